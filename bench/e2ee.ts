@@ -3,7 +3,7 @@ import type { Body } from '@parley/sdk';
 import { createDevices, createUsers } from './accounts.ts';
 import { round } from './fleet.ts';
 import type { BenchOptions, Report } from './options.ts';
-import { E2eeDevice } from './sealing-device.ts';
+import { E2eeDevice } from './e2ee-device.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
 const SIZES = [2, 16, 256];

@@ -16,8 +16,8 @@ import {
   SERVER,
 } from './frames.ts';
 import type { Transport } from './load.ts';
-import { openPoll } from './poll-wire.ts';
-import { openSocket, type RawSocket, type RawSocketEvents } from './wire.ts';
+import { openPoll } from './polling-client.ts';
+import { openSocket, type RawSocket, type RawSocketEvents } from './raw-socket.ts';
 
 const MARKS_PERIOD_MS = 100;
 

@@ -1,7 +1,7 @@
 /** The benchmark scenarios, described in README.md in this directory. Each scenario returns its measurements. */
 import { createDevices, createGroup, createUsers, type Account } from './accounts.ts';
 import { measureBackup } from './backups.ts';
-import { runTransports } from './carriers.ts';
+import { runTransports } from './transports.ts';
 import { runConsole } from './console.ts';
 import { runE2ee } from './e2ee.ts';
 import { measureEmptyNode } from './empty-node.ts';

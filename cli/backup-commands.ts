@@ -9,10 +9,10 @@ import type * as pb from '../proto/gen/parley/admin/v1/backup_pb.ts';
 import { BackupSchema } from '../proto/gen/parley/admin/v1/backup_pb.ts';
 import type { BackupStore } from '../services/backup/backup-store.ts';
 import type { Backup, BackupTest } from '../services/backup/contract.ts';
-import { embedCredentials } from '../services/backup/place-of.ts';
+import { embedCredentials } from '../services/backup/backup-location.ts';
 import type { Config } from '../server/config/config.ts';
 import { createLogger } from '../server/monitoring/log.ts';
-import { ask, loadSettings, printResult, withJson, type JsonOption } from './asking.ts';
+import { ask, loadSettings, printResult, withJson, type JsonOption } from './command-support.ts';
 import {
   pluralize,
   formatUtcTime,
@@ -114,7 +114,7 @@ async function runLocally(
   act: 'make' | 'test',
 ): Promise<BackupResult> {
   const { config, node, backups } = await openBackupStore(command, given);
-  const { toBackupInfo } = await import('../services/backup/backup-work.ts');
+  const { toBackupInfo } = await import('../services/backup/backup-runner.ts');
   const bar = new ProgressBar();
   const onProgress = bar.update;
   const shaped = (backup: Backup, tested?: BackupTest): BackupResult => {
@@ -126,7 +126,7 @@ async function runLocally(
     };
   };
   if (act === 'make') {
-    const { createBackup } = await import('../services/backup/make-backup.ts');
+    const { createBackup } = await import('../services/backup/create-backup.ts');
     return shaped(await createBackup({ node, backups, onProgress }));
   }
   const { testBackup } = await import('../services/backup/test-backup.ts');
@@ -175,7 +175,7 @@ async function fetchBackups(
     if (fromServer !== undefined && fromServer.place !== '') return fromServer;
   }
   const { openBackups } = await import('../services/backup/open-backups.ts');
-  const { toBackupInfo } = await import('../services/backup/backup-work.ts');
+  const { toBackupInfo } = await import('../services/backup/backup-runner.ts');
   const backups = await openBackups(
     { config: loadSettings(command), env: process.env },
     given,

@@ -1,7 +1,7 @@
 /** `parley bot …`: manages bot accounts. */
 import { Command } from 'commander';
-import { ask, listAll, withPagination, printResult, withJson } from './asking.ts';
-import type { JsonOption, ListOptions } from './asking.ts';
+import { ask, listAll, withPagination, printResult, withJson } from './command-support.ts';
+import type { JsonOption, ListOptions } from './command-support.ts';
 import { pluralize, formatDate, printOutput, printMessage, formatTable } from './output.ts';
 
 const BOT = 'username or user ID (usr_…)';

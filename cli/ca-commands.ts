@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import type { Authority } from '../server/links/node-certificates.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../services/system/real-time.ts';
-import { loadSettings, parsePositiveInteger } from './asking.ts';
+import { loadSettings, parsePositiveInteger } from './command-support.ts';
 import { printMessage } from './output.ts';
 
 const DAYS = 365;

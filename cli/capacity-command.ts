@@ -6,7 +6,7 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { getErrorCode, ParleyError } from '../core/errors.ts';
 import { parseCosts, getBundledCostsPath } from './capacity/costs.ts';
 import { fitCosts } from './capacity/fit.ts';
-import { SIZES, UTILIZATION_MAX, DEFAULT_USAGE, type UsageProfile } from './capacity/habits.ts';
+import { SIZES, UTILIZATION_MAX, DEFAULT_USAGE, type UsageProfile } from './capacity/usage-profile.ts';
 import { SIMULATED_NODES_MAX, planCapacity, type PlanRequest } from './capacity/plan.ts';
 import type { TrialContext } from './capacity/trial-nodes.ts';
 import { CONFIG_TABLE } from '../server/config/config-table.ts';
@@ -19,8 +19,8 @@ import {
   quantityParser,
   shareParser,
 } from './amounts.ts';
-import { loadSettings, printResult, withJson, type JsonOption } from './asking.ts';
-import { formatCapacity, formatPlan, formatTrial } from './capacity-words.ts';
+import { loadSettings, printResult, withJson, type JsonOption } from './command-support.ts';
+import { formatCapacity, formatPlan, formatTrial } from './capacity-report.ts';
 import { printOutput, printMessage } from './output.ts';
 
 interface Options extends JsonOption, Omit<UsageProfile, 'onlineShare' | 'hasSearch'> {
@@ -213,7 +213,7 @@ function planCluster(command: Command, options: Options): void {
 
 async function measure(command: Command, options: Options): Promise<void> {
   const { TRIAL_USERS } = await import('./capacity/trial.ts');
-  const { measureMachine } = await import('./capacity/this-machine.ts');
+  const { measureMachine } = await import('./capacity/measure-machine.ts');
   if (options.groupMembers > TRIAL_USERS)
     command.error(
       `error: --group-members must be at most ${formatExact(TRIAL_USERS)} in a measurement; use --users to simulate larger groups`,

@@ -4,8 +4,8 @@ import { toParleyError } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { ServerStatus } from '../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
-import { ask, printResult, withJson } from './asking.ts';
-import type { JsonOption } from './asking.ts';
+import { ask, printResult, withJson } from './command-support.ts';
+import type { JsonOption } from './command-support.ts';
 import { diagnoseCluster, diagnoseNotRunning, diagnoseBackups, type Finding } from './findings.ts';
 import { pluralize, printOutput, printMessage, escapeControls } from './output.ts';
 

@@ -1,7 +1,7 @@
 /** `parley group …`: lists groups and their members. */
 import { Command } from 'commander';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
-import { ask, printResult, withJson, type JsonOption } from './asking.ts';
+import { ask, printResult, withJson, type JsonOption } from './command-support.ts';
 import {
   formatDate,
   formatMinute,

@@ -15,12 +15,12 @@ import {
   type HistoryKind,
   type ParsedHistory,
 } from '../services/history/read-history.ts';
-import { ask, loadSettings, printResult, withJson, type JsonOption } from './asking.ts';
+import { ask, loadSettings, printResult, withJson, type JsonOption } from './command-support.ts';
 import { printSummary, buildSummary } from './import-summary.ts';
 import { checkWritable } from './output-file.ts';
 import { pluralize, printMessage } from './output.ts';
 import { Progress } from './progress.ts';
-import { escapeCell, CSV_BOM } from './spreadsheet.ts';
+import { escapeCell, CSV_BOM } from './csv.ts';
 
 interface ImportOptions extends JsonOption {
   readonly from?: HistoryKind;

@@ -1,8 +1,8 @@
 /** `parley invite …`: codes for PARLEY_SIGNUP=invite. */
 import { Command } from 'commander';
-import { buildSignupLink } from '../services/identity/sign-in/pages.ts';
-import { ask, listAll, withPagination, printResult, withJson } from './asking.ts';
-import type { JsonOption, ListOptions } from './asking.ts';
+import { buildSignupLink } from '../services/identity/sign-in/redirects.ts';
+import { ask, listAll, withPagination, printResult, withJson } from './command-support.ts';
+import type { JsonOption, ListOptions } from './command-support.ts';
 import { pluralize, formatDate, printOutput, printMessage, formatTable } from './output.ts';
 
 const INT32_MAX = 2 ** 31 - 1;

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { Command } from 'commander';
 import { REAL_CLOCK } from '../services/system/real-time.ts';
-import { loadSettings } from './asking.ts';
+import { loadSettings } from './command-support.ts';
 import { printMessage } from './output.ts';
 
 const CERTIFICATE = [

@@ -6,7 +6,7 @@ import type { Plain } from '../proto/codec.ts';
 import type { Logs, NodeLogs } from '../proto/gen/parley/admin/v1/logs_pb.ts';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
 import { getCleartextWarning } from '../server/config/cleartext-warnings.ts';
-import { ask, loadSettings, printResult, withJson, type JsonOption } from './asking.ts';
+import { ask, loadSettings, printResult, withJson, type JsonOption } from './command-support.ts';
 import { printOutput, printMessage, formatTable } from './output.ts';
 
 const OWN = 'own';

@@ -2,8 +2,8 @@
 import { Command } from 'commander';
 import type { Plain } from '../proto/codec.ts';
 import type { ClusterNode, ListSetting } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import { ask, parseSmallNumber, printResult, withJson } from './asking.ts';
-import type { JsonOption } from './asking.ts';
+import { ask, parseSmallNumber, printResult, withJson } from './command-support.ts';
+import type { JsonOption } from './command-support.ts';
 import { formatUtcTime, printOutput, printMessage, formatTable } from './output.ts';
 
 const IN_TURN =

@@ -3,8 +3,8 @@ import { Command, InvalidArgumentError } from 'commander';
 import { ParleyError } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { Erasure } from '../proto/gen/parley/admin/v1/privacy_pb.ts';
-import { ask, listAll, withPagination, printResult, withJson } from './asking.ts';
-import type { JsonOption, ListOptions } from './asking.ts';
+import { ask, listAll, withPagination, printResult, withJson } from './command-support.ts';
+import type { JsonOption, ListOptions } from './command-support.ts';
 import {
   pluralize,
   formatDate,

@@ -1,7 +1,7 @@
 /** `parley recover`. */
 import { Command, InvalidArgumentError } from 'commander';
 import { createLogger } from '../server/monitoring/log.ts';
-import { loadSettings, printResult, withJson, type JsonOption } from './asking.ts';
+import { loadSettings, printResult, withJson, type JsonOption } from './command-support.ts';
 import { printMessage } from './output.ts';
 
 interface RecoverOptions extends JsonOption {

@@ -1,7 +1,7 @@
 /** `parley report …`: manages user reports. */
 import { Command } from 'commander';
-import { ask, listAll, withPagination, printResult, withJson } from './asking.ts';
-import type { JsonOption, ListOptions } from './asking.ts';
+import { ask, listAll, withPagination, printResult, withJson } from './command-support.ts';
+import type { JsonOption, ListOptions } from './command-support.ts';
 import {
   formatMinute,
   formatUtcTime,

@@ -1,7 +1,7 @@
 /** `parley session …`. */
 import { Command } from 'commander';
-import { ask, listAll, withPagination, printResult, withJson } from './asking.ts';
-import type { JsonOption, ListOptions } from './asking.ts';
+import { ask, listAll, withPagination, printResult, withJson } from './command-support.ts';
+import type { JsonOption, ListOptions } from './command-support.ts';
 import { pluralize, formatMinute, printOutput, printMessage, formatTable } from './output.ts';
 
 export function sessionCommand(): Command {

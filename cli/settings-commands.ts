@@ -1,8 +1,8 @@
 /** `parley settings …`: shows the current settings and changes them without a restart. */
 import { Command } from 'commander';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
-import { ask, printResult, withJson } from './asking.ts';
-import type { JsonOption } from './asking.ts';
+import { ask, printResult, withJson } from './command-support.ts';
+import type { JsonOption } from './command-support.ts';
 import { formatUtcTime, printOutput, printMessage, formatTable } from './output.ts';
 
 type Setting = Awaited<ReturnType<AdminCalls['listSettings']>>['settings'][number];

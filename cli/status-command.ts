@@ -1,7 +1,7 @@
 /** `parley status`. */
 import { Command } from 'commander';
-import { ask, printResult, withJson } from './asking.ts';
-import type { JsonOption } from './asking.ts';
+import { ask, printResult, withJson } from './command-support.ts';
+import type { JsonOption } from './command-support.ts';
 import { formatNodeTable } from './node-commands.ts';
 import { formatUtcTime, printOutput, formatSize } from './output.ts';
 

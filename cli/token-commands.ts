@@ -1,7 +1,7 @@
 /** `parley token …`: manages tokens for bots and internal services. */
 import { Command } from 'commander';
-import { ask, listAll, printResult, withJson } from './asking.ts';
-import type { JsonOption, ListOptions } from './asking.ts';
+import { ask, listAll, printResult, withJson } from './command-support.ts';
+import type { JsonOption, ListOptions } from './command-support.ts';
 import { formatDate, printOutput, printMessage, escapeControls } from './output.ts';
 
 export function tokenCommand(): Command {

@@ -6,8 +6,8 @@ import type {
   TracedRecipient,
   TraceMessageResponse,
 } from '../proto/gen/parley/admin/v1/trace_pb.ts';
-import { ask, printResult, withJson } from './asking.ts';
-import type { JsonOption } from './asking.ts';
+import { ask, printResult, withJson } from './command-support.ts';
+import type { JsonOption } from './command-support.ts';
 import { printOutput, printMessage, escapeControls } from './output.ts';
 
 interface TraceOptions extends JsonOption {

@@ -1,8 +1,8 @@
 /** `parley user …`. */
 import { Argument, Command } from 'commander';
 import type { GetSignInResponse } from '../proto/gen/parley/admin/v1/sign_in_pb.ts';
-import { ask, listAll, withPagination, loadSettings, printResult, withJson } from './asking.ts';
-import type { JsonOption, ListOptions } from './asking.ts';
+import { ask, listAll, withPagination, loadSettings, printResult, withJson } from './command-support.ts';
+import type { JsonOption, ListOptions } from './command-support.ts';
 import {
   pluralize,
   formatDate,
@@ -14,7 +14,7 @@ import {
   formatSize,
   formatTable,
 } from './output.ts';
-import { readPassword } from './password-line.ts';
+import { readPassword } from './read-password.ts';
 import { userEraseCommand, userErasedCommand } from './privacy-commands.ts';
 
 const USER = 'username or user ID (usr_…)';

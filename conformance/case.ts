@@ -1,5 +1,5 @@
 /** Defines a test case and how a case reports that it cannot be run against this server. */
-import type { CaseFixture } from './stage.ts';
+import type { CaseFixture } from './case-fixture.ts';
 
 export interface Case {
   readonly number: number;

@@ -4,11 +4,11 @@
  */
 import { Command } from 'commander';
 import { createTransports } from './carriers/all.ts';
-import type { Carrier, Json } from './carriers/carrier.ts';
+import type { Carrier, Json } from './carriers/transport.ts';
 import { fetchJson } from './carriers/http-json.ts';
 import { ALL_CASES } from './cases/all.ts';
-import { runCases } from './judge.ts';
-import { AccountPool } from './people.ts';
+import { runCases } from './runner.ts';
+import { AccountPool } from './account-pool.ts';
 import { formatMatrix, buildReport } from './report.ts';
 
 interface Options {

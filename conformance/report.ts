@@ -1,5 +1,5 @@
 /** The matrix of cases and transports, in human-readable and machine-readable form. */
-import type { CaseResult, Verdict } from './judge.ts';
+import type { CaseResult, Verdict } from './runner.ts';
 
 export interface Report {
   readonly url: string;

@@ -1,5 +1,5 @@
 /** File names. Any name is accepted, and only characters that cannot be stored or displayed are changed. */
-import { isBlank, toSingleLine, truncate } from './texts.ts';
+import { isBlank, toSingleLine, truncate } from './text-cleanup.ts';
 
 /** ext4, APFS and NTFS limit names to 255 bytes, characters or UTF-16 units, which is never more than 255 code points. */
 export const FILE_NAME_CODE_POINTS_MAX = 255;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { findSnippet, parseQuery, toSearchableTexts } from './message-query.ts';
-import { mapOriginalOffsets, getSpellings } from './message-words.ts';
+import { mapOriginalOffsets, getSpellings } from './search-normalization.ts';
 import { SEARCH_CASES, textMessage } from './testing/search-cases.ts';
 import { seededRandom } from './testing/seeded-random.ts';
 

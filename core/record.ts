@@ -94,7 +94,7 @@ export const RECORD = {
    */
   spans: 47,
   /**
-   * Gateway → gateway: a client's request for a session on the receiving gateway (gateways/sessions/passed-on.ts).
+   * Gateway → gateway: a client's request for a session on the receiving gateway (gateways/sessions/forwarding-records.ts).
    * request; flags = SESSION_REQUEST. Answered by `sessionAnswer`.
    */
   sessionAsk: 64,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { buildSnippet } from './message-words.ts';
+import { buildSnippet } from './search-normalization.ts';
 
 describe('a search snippet', () => {
   it('neither starts nor ends inside a grapheme cluster', () => {

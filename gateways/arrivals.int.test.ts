@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, it } from 'mocha';
-import { startTransports, type AllTransports } from './testing/carriers.ts';
+import { startTransports, type AllTransports } from './testing/transports.ts';
 import { runGatewayNode, type RunningGateway } from './testing/running-gateway.ts';
 import { TestClient } from './testing/test-client.ts';
-import { FakeIdentity, type TestUser } from './testing/tiny-identity.ts';
+import { FakeIdentity, type TestUser } from './testing/fake-identity.ts';
 
 const REPLACED = { code: 4505, reason: 'REPLACED' };
 

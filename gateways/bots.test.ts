@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { afterEach, describe, it } from 'mocha';
-import { HttpFixture, type Reply } from './testing/http-house.ts';
-import type { TestUser } from './testing/tiny-identity.ts';
+import { HttpFixture, type Reply } from './testing/http-fixture.ts';
+import type { TestUser } from './testing/fake-identity.ts';
 
 const fixture = new HttpFixture();
 const BUTTONS = [

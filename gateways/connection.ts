@@ -4,17 +4,17 @@
  */
 import { ParleyError, toParleyError } from '../core/errors.ts';
 import type { Arrival } from '../core/link-payload.ts';
-import { errorFrame } from './protocol/frames-out.ts';
+import { errorFrame } from './protocol/server-frames.ts';
 import { isUserActivity } from './protocol/frame-kind.ts';
 import { FRAME_BYTES_MAX, READ_BYTES_PER_SECOND_MIN, SPACE_WAIT_MS } from './api/limits.ts';
 import type { KnownUsers } from './known-users.ts';
-import type { ActiveSender } from './pace.ts';
+import type { ActiveSender } from './loop-throttle.ts';
 import type { Caller } from './api/caller.ts';
 import type { ClientProtocol } from './protocol/client-protocol.ts';
 import type { ServerFrame, VisiblePresence } from './api/contract.ts';
 import type { Done, Effect } from './protocol/contract.ts';
-import type { PresenceFilter } from './presence/shown-people.ts';
-import type { Recipient } from './quality/acknowledgements.ts';
+import type { PresenceFilter } from './presence/presence-filter.ts';
+import type { Recipient } from './quality/ack-sampler.ts';
 import type { QualityMetrics } from './quality/quality.ts';
 import type { ReadsPrivacy } from './reads-privacy.ts';
 import type { RoutineRunner } from './routine-runner.ts';
@@ -28,7 +28,7 @@ import {
   type Batch,
   type FrameReader,
 } from './wire.ts';
-import type { Wakeable } from './wheel.ts';
+import type { Wakeable } from './timing-wheel.ts';
 
 /** The gateway interface that a connection depends on. */
 export interface ConnectionHost {

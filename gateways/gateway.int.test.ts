@@ -11,7 +11,7 @@ import { ClientFrameSchema } from '../proto/gen/parley/client/v1/session_pb.ts';
 import { encodeSyncToken } from './api/sync-token.ts';
 import { newConversationRaw } from './testing/new-conversation.ts';
 import { runGateway, type RunningGateway } from './testing/running-gateway.ts';
-import type { TestUser } from './testing/tiny-identity.ts';
+import type { TestUser } from './testing/fake-identity.ts';
 import type { Socket, SocketEvents } from './websocket/socket.ts';
 import { addLengthPrefix, type Batch, type Format } from './wire.ts';
 

@@ -17,10 +17,10 @@ import { Arrivals } from './arrivals.ts';
 import { Connection, type ConnectionHost } from './connection.ts';
 import { FanOut } from './fan-out.ts';
 import { Feed } from './feed.ts';
-import { createConnectionId, type GatewayLocation } from './gateway-place.ts';
+import { createConnectionId, type GatewayLocation } from './gateway-location.ts';
 import { KnownUsers } from './known-users.ts';
 import { LastSeen } from './last-seen.ts';
-import { staggerReconnects } from './leaving.ts';
+import { staggerReconnects } from './drain-schedule.ts';
 import type { Origins } from './origins.ts';
 import type {
   IdentityPort,
@@ -34,11 +34,11 @@ import type {
 } from './ports.ts';
 import { RateLimits } from './rate-limits.ts';
 import { encodeContent, readRequest } from './request-codecs.ts';
-import { LoopThrottle, type EventLoop } from './pace.ts';
+import { LoopThrottle, type EventLoop } from './loop-throttle.ts';
 import { QualityMetrics } from './quality/quality.ts';
 import { RoutineRunner } from './routine-runner.ts';
 import { Presence } from './presence/presence.ts';
-import { PresenceFilter } from './presence/shown-people.ts';
+import { PresenceFilter } from './presence/presence-filter.ts';
 import { ReadsPrivacy } from './reads-privacy.ts';
 import { Routes } from './routes.ts';
 import type { Caller } from './api/caller.ts';
@@ -54,7 +54,7 @@ import {
   type SocketAcceptor,
 } from './websocket/socket.ts';
 import { Batch, SUBPROTOCOLS, type Format } from './wire.ts';
-import { TimingWheel } from './wheel.ts';
+import { TimingWheel } from './timing-wheel.ts';
 
 interface GatewayOptions {
   /** One function per store that creates a Link to it. If it throws, it is retried later. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
-import { HttpFixture, type Reply } from './testing/http-house.ts';
-import type { TestUser } from './testing/tiny-identity.ts';
+import { HttpFixture, type Reply } from './testing/http-fixture.ts';
+import type { TestUser } from './testing/fake-identity.ts';
 
 const fixture = new HttpFixture();
 const claim = (who: TestUser, userIds: readonly string[]): Promise<Reply> =>

@@ -3,7 +3,7 @@ import type { Clock } from '../core/clock.ts';
 import type { SharedCounts } from './ports.ts';
 import type { ConnectionLimits } from './api/limits.ts';
 import { RateLimiter } from './request-rate.ts';
-import { SharedCountSync } from './telling.ts';
+import { SharedCountSync } from './shared-count-sync.ts';
 import { TokenAttempts } from './token-attempts.ts';
 
 const SECONDS = 60;

@@ -10,9 +10,9 @@ import { PublishRequestSchema } from '../proto/gen/parley/broker/v1/broker_pb.ts
 import { SendRequestSchema } from '../proto/gen/parley/client/v1/messages_pb.ts';
 import { publish } from './grpc/publish.ts';
 import { prepareSend } from './api/send.ts';
-import { ListeningFixture } from './testing/listening-house.ts';
+import { ListeningFixture } from './testing/listening-fixture.ts';
 import { TestClient } from './testing/test-client.ts';
-import type { TestUser } from './testing/tiny-identity.ts';
+import type { TestUser } from './testing/fake-identity.ts';
 
 const [THUMB, VARIANT] = ['👍', '👍\ufe0f'];
 const fixture = new ListeningFixture();

@@ -3,7 +3,7 @@
  * its first request. With shared counts, one limit applies across all nodes without delaying requests: each node counts
  * locally, and reports to the other nodes each time a caller uses up a fixed fraction of the limit.
  */
-import type { CountedWindow, SharedCountSync } from './telling.ts';
+import type { CountedWindow, SharedCountSync } from './shared-count-sync.ts';
 
 export interface RateDecision {
   readonly isGranted: boolean;

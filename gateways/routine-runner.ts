@@ -7,17 +7,17 @@ import { BoundedQueue } from '../core/bounded-queue.ts';
 import { sameBytes } from '../core/bytes.ts';
 import { COMMAND_KIND, commandKind } from '../core/command.ts';
 import { ParleyError, toParleyError } from '../core/errors.ts';
-import { TransientMap } from '../core/passing-map.ts';
+import { TransientMap } from '../core/transient-map.ts';
 import type { Clock, Timers } from '../core/clock.ts';
 import type { Logger } from '../core/observe.ts';
 import type { Codec } from '../proto/codec.ts';
-import { scatterGather, type ScatterRequest } from './each-leader.ts';
+import { scatterGather, type ScatterRequest } from './scatter-gather.ts';
 import type { KnownUsers } from './known-users.ts';
 import { getQuery } from './methods.ts';
 import type { IdentityPort, MediaPort, MessageModerator, SearchPort } from './ports.ts';
 import type { Presence } from './presence/presence.ts';
 import type { RateLimits } from './rate-limits.ts';
-import type { PresenceFilter } from './presence/shown-people.ts';
+import type { PresenceFilter } from './presence/presence-filter.ts';
 import type { ReadsPrivacy } from './reads-privacy.ts';
 import type { IdentityMethod } from './api/method-names.ts';
 import type { DecodeMode, RoutineRequest, Routine } from './api/routine.ts';
@@ -309,7 +309,7 @@ export class RoutineRunner {
     { messages }: Extract<RoutineRequest, { ask: 'mls-forms' }>,
     done: OutcomeCallback,
   ): void {
-    import('./mls-forms.ts').then(
+    import('./mls-message-kind.ts').then(
       ({ classifyMlsMessage }) => done(messages.map(classifyMlsMessage)),
       (error: unknown) => done(this.#toError(error)),
     );

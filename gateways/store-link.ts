@@ -3,7 +3,7 @@
  * store for each request.
  */
 import { toDataView } from '../core/bytes.ts';
-import { ReconnectingLink } from '../core/lasting-link.ts';
+import { ReconnectingLink } from '../core/reconnecting-link.ts';
 import { ROUTE_BYTES } from '../core/record-flags.ts';
 import { RECORD } from '../core/record.ts';
 

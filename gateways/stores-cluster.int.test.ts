@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { Routes } from '../broker/fanout/routes.ts';
-import { REJECTIONS } from '../broker/runtime/commands/refusals.ts';
+import { REJECTIONS } from '../broker/runtime/commands/rejections.ts';
 import { GatewayLink } from '../broker/runtime/links/gateway-link.ts';
-import { ALL_ROWS, DIRECT, buildMessage } from '../broker/runtime/testing/talk.ts';
+import { ALL_ROWS, DIRECT, buildMessage } from '../broker/runtime/testing/test-commands.ts';
 import { TestCluster } from '../broker/runtime/testing/test-cluster.ts';
 import { ParleyError } from '../core/errors.ts';
 import type { Link } from '../core/link.ts';

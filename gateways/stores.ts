@@ -10,7 +10,7 @@
  *   itself as the shard's leader.
  */
 import { sameBytes } from '../core/bytes.ts';
-import { isGroupChange, appendChangeKey } from '../core/change-name.ts';
+import { isGroupChange, appendChangeKey } from '../core/change-key.ts';
 import { COMMAND_OFFSET, COMMAND_KIND, commandKey } from '../core/command.ts';
 import type { Clock, Timer, Timers } from '../core/clock.ts';
 import { TRANSIENT_REASONS, ParleyError } from '../core/errors.ts';
@@ -18,7 +18,7 @@ import { newRawId, getSlot } from '../core/ids.ts';
 import { decodeError } from '../core/link-payload.ts';
 import type { Link } from '../core/link.ts';
 import { counter, gauge, type Logger, type Metered, type MetricSample } from '../core/observe.ts';
-import { TransientMap } from '../core/passing-map.ts';
+import { TransientMap } from '../core/transient-map.ts';
 import { QUERY_HEADER_BYTES } from '../core/query.ts';
 import {
   forEachRecord,
@@ -39,7 +39,7 @@ import { LEADS_FLAG, ROUTES_FLAG } from '../core/record-flags.ts';
 import type { Commit } from './api/caller.ts';
 import type { QualityMetrics } from './quality/quality.ts';
 import { ShardLeaders } from './shard-leaders.ts';
-import { readCommit, getLaneKey, overloadedError, unavailableError } from './store-answers.ts';
+import { readCommit, getLaneKey, overloadedError, unavailableError } from './store-responses.ts';
 import { StoreLink, type Route } from './store-link.ts';
 
 interface StoresOptions {

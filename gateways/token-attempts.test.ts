@@ -3,7 +3,7 @@ import { afterEach, describe, it } from 'mocha';
 import { ParleyError } from '../core/errors.ts';
 import { VirtualTime } from '../core/testing/virtual-time.ts';
 import { RateLimiter } from './request-rate.ts';
-import { HttpFixture } from './testing/http-house.ts';
+import { HttpFixture } from './testing/http-fixture.ts';
 import { TokenAttempts } from './token-attempts.ts';
 
 const LIMIT = 3;

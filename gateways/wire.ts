@@ -12,7 +12,7 @@ import {
   type ServerFrame as ServerFrameMessage,
 } from '../proto/gen/parley/client/v1/session_pb.ts';
 import { encodeCommitJson, encodeCommitProto, encodeResultProto } from './hot-frames.ts';
-import { describeJsonError } from './json-fault.ts';
+import { describeJsonError } from './json-syntax-error.ts';
 import { getMethod, toDecodeError } from './methods.ts';
 import type { MethodName } from './api/method-names.ts';
 import { FRAME_BYTES_MAX } from './api/limits.ts';

@@ -4,7 +4,7 @@ import type { Logger } from '../core/observe.ts';
 import { ClientAddresses } from '../gateways/client-addresses.ts';
 import { HttpEdge } from '../gateways/http/http-edge.ts';
 import { createListener } from '../gateways/http/node-http.ts';
-import { formatAddress, listenOn } from '../gateways/listening.ts';
+import { formatAddress, listenOn } from '../gateways/listen.ts';
 import { Origins } from '../gateways/origins.ts';
 import type { Config } from './config/config-table.ts';
 import { OpsPages, type OpsSources } from './monitoring/ops-page.ts';

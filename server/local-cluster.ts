@@ -11,7 +11,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ParleyError } from '../core/errors.ts';
-import { formatAddress } from '../gateways/listening.ts';
+import { formatAddress } from '../gateways/listen.ts';
 import { WEBSOCKET_PATH } from '../gateways/wire.ts';
 import { openKeyFile } from '../storage-engine/key-file.ts';
 import { lockDataDirectory, findOwnerPid, type DataDirectory } from './storage/data-directory.ts';
@@ -20,7 +20,7 @@ import { isAlive, waitUntil } from './postgres/postmaster.ts';
 import { REAL_RANDOM } from '../services/system/real-time.ts';
 import { formatPublicUrlLine, runService, type Service, type ServiceOptions } from './run.ts';
 import { toReachableHost } from './threads/web-socket-url.ts';
-import { LoadBalancer } from './local-cluster/front-door.ts';
+import { LoadBalancer } from './local-cluster/load-balancer.ts';
 import { LOOPBACK, findNodePorts, type NodePorts } from './local-cluster/node-ports.ts';
 import { NodeProcess } from './local-cluster/node-process.ts';
 

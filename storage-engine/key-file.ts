@@ -15,7 +15,7 @@ import { crc32 } from 'node:zlib';
 import type { Random } from '../core/clock.ts';
 import { getErrorCode, type ParleyError } from '../core/errors.ts';
 import { invariant } from '../core/invariant.ts';
-import { createExclusive } from './first-file.ts';
+import { createExclusive } from './exclusive-file.ts';
 import { storageError } from './storage-error.ts';
 
 export const KEY_BYTES = 32;

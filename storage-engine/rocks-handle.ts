@@ -8,7 +8,7 @@ import { invariant } from '../core/invariant.ts';
 import type { StateEntry, StateHealth } from './contract.ts';
 import { ALREADY_OPEN, type OpenRocks, type Rocks, type RocksOperation } from './rocks.ts';
 import type { RocksOptions } from './rocks-database.ts';
-import type { RocksRange } from './rocks-reads.ts';
+import type { RocksRange } from './rocks-reader.ts';
 import { getErrno, storageError } from './storage-error.ts';
 
 export class RocksHandle {

@@ -15,7 +15,7 @@ import {
   type ReadReply,
   type ReadRequest,
   type ReadThreadOptions,
-} from './rocks-reads.ts';
+} from './rocks-reader.ts';
 import { getErrno } from './storage-error.ts';
 
 const PIECE_BYTES: number = 256 << 10;

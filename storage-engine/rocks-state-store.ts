@@ -33,7 +33,7 @@ import { KEY_DIRECTORY, getKeyFileName, type DataKey, type DataKeys } from './ke
 import { checkKey, keyAfter } from './keys.ts';
 import { RocksHandle } from './rocks-handle.ts';
 import type { OpenRocks, RocksOperation } from './rocks.ts';
-import { migrateStateStore } from './state-takeover.ts';
+import { migrateStateStore } from './state-migration.ts';
 import { storageError } from './storage-error.ts';
 
 interface RocksStateStoreOptions {

@@ -8,7 +8,7 @@
 import type { RocksDatabase, Transaction } from '@harperfast/rocksdb-js';
 import type { StateEntry } from './contract.ts';
 import { toBuffer, loadBinding, type RocksOptions } from './rocks-database.ts';
-import { RocksReader, type RocksRange } from './rocks-reads.ts';
+import { RocksReader, type RocksRange } from './rocks-reader.ts';
 
 /** A deletion has no value. */
 export interface RocksOperation {

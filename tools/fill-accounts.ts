@@ -9,9 +9,9 @@ import { loadConfig } from '../server/config/config.ts';
 import { REAL_RANDOM } from '../services/system/real-time.ts';
 import { PgAuditStore } from '../services/audit/pg-audit-store.ts';
 import { Database } from '../services/database/database.ts';
-import { toEncryptedColumns } from '../services/identity/adapters/names-form.ts';
-import { NameEncryption } from '../services/identity/adapters/sealing.ts';
-import type { FieldCipher } from '../services/database/sealer.ts';
+import { toEncryptedColumns } from '../services/identity/adapters/name-columns.ts';
+import { NameEncryption } from '../services/identity/adapters/name-encryption.ts';
+import type { FieldCipher } from '../services/database/field-cipher.ts';
 
 const AT_ONCE = 2000;
 const GIVEN_NAMES = ['Ana', 'Bo', 'Chiara', 'Dmitri', 'Eun-ji', 'Farid', 'Greta'];

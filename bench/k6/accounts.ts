@@ -1,6 +1,6 @@
 /** Creates the accounts and groups that a script needs, over HTTP during setup. */
 import http from 'k6/http';
-import { URL_BASE } from './surroundings.ts';
+import { URL_BASE } from './environment.ts';
 
 export interface Account {
   readonly userId: string;

@@ -4,7 +4,7 @@
  *   k6 run -e URL=http://127.0.0.1:8080 -e STREAMS=10 -e SECONDS=10 bench/k6/connect.ts
  */
 import type { Options } from 'k6/options';
-import { lineOf, type Summary } from './figures.ts';
+import { lineOf, type Summary } from './metrics.ts';
 import { prepareUsers, REQUEST_OPTIONS, sendByRequests, type Prepared } from './request-load.ts';
 
 export const options: Options = REQUEST_OPTIONS;

@@ -3,9 +3,9 @@
  * message's text starts with its send timestamp.
  */
 import { clearInterval, setInterval } from 'k6/timers';
-import { ackMs, deliveries, disorder, duplicates, endToEndMs, refused, sends } from './figures.ts';
-import { HELLO_ID, type Line, type OpenLine, type Row, type ServerFrame } from './line.ts';
-import { FILLING } from './surroundings.ts';
+import { ackMs, deliveries, disorder, duplicates, endToEndMs, refused, sends } from './metrics.ts';
+import { HELLO_ID, type Line, type OpenLine, type Row, type ServerFrame } from './transport.ts';
+import { FILLING } from './environment.ts';
 
 const MARKS_PERIOD_MS = 100;
 

@@ -9,9 +9,9 @@ import type { Options } from 'k6/options';
 import { clearInterval, setInterval, setTimeout } from 'k6/timers';
 import { makeGroup, makeUsers, webSocketUrl, type Account } from './accounts.ts';
 import { Device } from './device.ts';
-import { lineOf, TREND_STATS, type Summary } from './figures.ts';
-import { count, SECONDS } from './surroundings.ts';
-import { webSocketLine } from './websocket-line.ts';
+import { lineOf, TREND_STATS, type Summary } from './metrics.ts';
+import { count, SECONDS } from './environment.ts';
+import { webSocketLine } from './websocket-transport.ts';
 
 const MEMBERS = count('MEMBERS', 100);
 const RATE = count('RATE', 50);

@@ -7,9 +7,9 @@ import type { Options } from 'k6/options';
 import { setTimeout } from 'k6/timers';
 import { makeUsers, webSocketUrl, type Account } from './accounts.ts';
 import { Device } from './device.ts';
-import { TREND_STATS } from './figures.ts';
-import type { OpenLine } from './line.ts';
-import { count, SECONDS } from './surroundings.ts';
+import { TREND_STATS } from './metrics.ts';
+import type { OpenLine } from './transport.ts';
+import { count, SECONDS } from './environment.ts';
 
 const PAIRS = count('PAIRS', 20);
 const WINDOW = count('WINDOW', 8);

@@ -4,9 +4,9 @@
  *   k6 run -e URL=http://127.0.0.1:8080 -e PAIRS=20 -e WINDOW=8 -e SECONDS=10 bench/k6/poll.ts
  */
 import type { Options } from 'k6/options';
-import { lineOf, type Summary } from './figures.ts';
+import { lineOf, type Summary } from './metrics.ts';
 import { PAIR_OPTIONS, preparePairs, talkInPairs, type Prepared } from './pair-load.ts';
-import { pollLine } from './poll-line.ts';
+import { pollLine } from './poll-transport.ts';
 
 export const options: Options = PAIR_OPTIONS;
 

@@ -21,8 +21,8 @@ import {
   sends,
   TREND_STATS,
   type Summary,
-} from './figures.ts';
-import { count, FILLING, SECONDS, setting } from './surroundings.ts';
+} from './metrics.ts';
+import { count, FILLING, SECONDS, setting } from './environment.ts';
 
 const STREAMS = count('STREAMS', 10);
 const WINDOW = count('WINDOW', 8);

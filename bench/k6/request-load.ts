@@ -6,8 +6,8 @@ import exec from 'k6/execution';
 import http from 'k6/http';
 import type { Options } from 'k6/options';
 import { makeUsers, type Account } from './accounts.ts';
-import { ackMs, deliveries, duplicates, refused, sends, TREND_STATS } from './figures.ts';
-import { count, FILLING, SECONDS, URL_BASE } from './surroundings.ts';
+import { ackMs, deliveries, duplicates, refused, sends, TREND_STATS } from './metrics.ts';
+import { count, FILLING, SECONDS, URL_BASE } from './environment.ts';
 
 const STREAMS = count('STREAMS', 10);
 

@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { hex } from '../../core/bytes.ts';
 import type { Index, ReplicaId, Term } from '../../core/ids.ts';
 import { decodeRecord, encodeRecord, classifyRecord, type ChainRecord } from './chain.ts';
-import { decodeBackend, encodeBackend, getFirstTerm } from './keeper.ts';
+import { decodeBackend, encodeBackend, getFirstTerm } from './log-backend.ts';
 import type { Entry } from './message.ts';
 import { Raft } from './raft.ts';
 import { RAFT_LIMITS } from './contract.ts';

@@ -11,7 +11,7 @@ import { ByteReader, ByteWriter } from '../../core/bytes.ts';
 import type { Index, Term } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { EntryId } from './contract.ts';
-import { getEra } from './keeper.ts';
+import { getEra } from './log-backend.ts';
 import type { Entry, EntryKind } from './message.ts';
 import type { RaftLog } from './raft-log.ts';
 

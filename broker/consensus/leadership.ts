@@ -24,7 +24,7 @@ import type {
   ReadIndexResult,
 } from './contract.ts';
 import { FollowerProgress } from './follower-progress.ts';
-import { isEngineTerm } from './keeper.ts';
+import { isEngineTerm } from './log-backend.ts';
 import type {
   AppendRejection,
   AppendReply,

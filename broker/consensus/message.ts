@@ -30,7 +30,7 @@ export interface Configuration {
   readonly learners: readonly ReplicaId[];
 }
 
-/** Identifies the system that stores a shard's log (keeper.ts). */
+/** Identifies the system that stores a shard's log (log-backend.ts). */
 export interface LogBackend {
   /** Even: the shard's own replicas. Odd: an engine. */
   readonly era: number;

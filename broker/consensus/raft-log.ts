@@ -10,7 +10,7 @@ import { invariant } from '../../core/invariant.ts';
 import type { Index, ReplicaId, Term } from '../../core/ids.ts';
 import { ConfigurationHistory, isVoter } from './configuration.ts';
 import type { EntryId, RestoredReplica } from './contract.ts';
-import { BackendHistory } from './keeper.ts';
+import { BackendHistory } from './log-backend.ts';
 import type { Configuration, Entry, SnapshotDescriptor } from './message.ts';
 
 /** The pending disk writes. */

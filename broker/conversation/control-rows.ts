@@ -12,7 +12,7 @@ import {
   reject,
   type ApplyContext,
   type Rejection,
-} from './applying.ts';
+} from './apply-context.ts';
 import type { ApplyResult } from './contract.ts';
 import { recordDeleted } from './deleted-unread.ts';
 import { FEATURE_LEVEL } from './features.ts';

@@ -7,7 +7,7 @@
  * If a member has more unread deleted messages than that, the older ones still count as unread.
  */
 import { ROW_FLAG, type RowView } from '../../core/row.ts';
-import type { ApplyContext } from './applying.ts';
+import type { ApplyContext } from './apply-context.ts';
 import { DELETED_BYTES, type HeaderCursor } from './header.ts';
 import type { MemberCursor } from './member.ts';
 import { readU48, writeU48 } from './packed.ts';

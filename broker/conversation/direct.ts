@@ -8,10 +8,10 @@ import type { SetBlockCommand } from '../../core/command.ts';
 import { ROLE } from '../../core/facts.ts';
 import { directConversationRaw } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
-import { createRejection, reject, registerResult, type ApplyContext } from './applying.ts';
+import { createRejection, reject, registerResult, type ApplyContext } from './apply-context.ts';
 import type { ApplyResult, MembershipChange } from './contract.ts';
 import { FEATURE_LEVEL } from './features.ts';
-import { freezeMarkers, unfreezeMarkers } from './frozen-marks.ts';
+import { freezeMarkers, unfreezeMarkers } from './frozen-markers.ts';
 import { HEADER_FLAG, HEADER_KIND } from './header.ts';
 
 /** Opens both memberships before the first row. In a direct conversation, all markers start at 0. */

@@ -12,11 +12,11 @@ import {
   noopResult,
   type ApplyContext,
   type Rejection,
-} from './applying.ts';
+} from './apply-context.ts';
 import type { ApplyResult } from './contract.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import { checkMembership, authorizeChange, checkVersion } from './group.ts';
-import { getMembersMax } from './sealed-rows.ts';
+import { getMembersMax } from './encrypted-rows.ts';
 
 export function applyEnableEncryption(
   applying: ApplyContext,

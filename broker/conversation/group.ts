@@ -12,11 +12,11 @@ import {
   unknownConversationError,
   type ApplyContext,
   type Rejection,
-} from './applying.ts';
+} from './apply-context.ts';
 import type { ApplyResult, MembershipChange } from './contract.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import { HEADER_FLAG, HEADER_KIND, encodeSettingsByte } from './header.ts';
-import { getMembersMax, encryptionMismatchError } from './sealed-rows.ts';
+import { getMembersMax, encryptionMismatchError } from './encrypted-rows.ts';
 
 /** Limits the header size. Gateways limit a name to 100 code points, which take at most this many bytes. */
 export const NAME_BYTES_MAX = 400;

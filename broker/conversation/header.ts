@@ -16,11 +16,11 @@
  * - Flag `more`: u48 first retained sequence (0 = all are retained), u16 pin count, then the pins (18 each: u48
  *   sequence, u48 row that pinned it, u48 stamp of that row).
  * - Flag `about`: u16 description length, u16 invitation count, the description, then the invitations (invitations.ts).
- * - Flag `frozen`: for each member slot of a direct conversation, its markers as visible to others (frozen-marks.ts):
+ * - Flag `frozen`: for each member slot of a direct conversation, its markers as visible to others (frozen-markers.ts):
  *   u48 delivered-through, read-through, delivered stamp, read stamp.
- * - Settings bit `sealed`: u48 latest row that changed keys or members, u48 latest commit (sealed-rows.ts).
+ * - Settings bit `sealed`: u48 latest row that changed keys or members, u48 latest commit (encrypted-rows.ts).
  * - Settings bit `kept`: u48 retention period in ms (0 = the global default), u8 1 = set by the operator, u8 0
- *   (updating.ts).
+ *   (update-conversation.ts).
  * - Settings bit `encryptedLater`: u48 row that turned on encryption (enable-encryption.ts).
  *
  * A direct conversation takes 360 bytes. If it was blocked before the first message, its head is 0 and it is not

@@ -10,7 +10,7 @@ import type { ApplyResult, DirtyUnit } from './contract.ts';
 import { decodeOverlay } from './overlay.ts';
 import { ModelIds } from './reference-ids.ts';
 import { ModelConversation } from './reference-model.ts';
-import type { ModelCommand, Settings } from './reference-order.ts';
+import type { ModelCommand, Settings } from './reference-commands.ts';
 import { listReactors, tallyReactions } from './reactions.ts';
 import { testId, buildMarkCommand, buildSendCommand, Shard } from './test-kit.ts';
 

@@ -20,8 +20,8 @@ import { decodeCommand } from '../../core/command-codec.ts';
 import { invariant } from '../../core/invariant.ts';
 import { getOriginTime } from '../../core/origin-time.ts';
 import { ROW_AT } from '../../core/row.ts';
-import { computeImportTime, computeLogTime, type ApplyContext } from './applying.ts';
-import { findEarlierChange, recordChange } from './change-names.ts';
+import { computeImportTime, computeLogTime, type ApplyContext } from './apply-context.ts';
+import { findEarlierChange, recordChange } from './change-dedup.ts';
 import type {
   ApplyResult,
   ConversationMachine,
@@ -37,8 +37,8 @@ import { EffectsChecksum } from './effects-checksum.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import { applyClose, applyCreateGroup } from './group.ts';
 import { isHeld } from './holds.ts';
-import { applyHide } from './hiding.ts';
-import { applyAcceptInvite, applyCreateInvite, applyRevokeInvite } from './inviting.ts';
+import { applyHide } from './hidden-messages.ts';
+import { applyAcceptInvite, applyCreateInvite, applyRevokeInvite } from './invite-commands.ts';
 import { LiveConversation } from './live-conversation.ts';
 import {
   applyMarker,
@@ -46,7 +46,7 @@ import {
   getMarkerScanRange,
   startTally,
   type MarkerTally,
-} from './marks.ts';
+} from './markers.ts';
 import {
   applyAddMembers,
   applyForgetMember,
@@ -59,7 +59,7 @@ import { applyMyState } from './my-state.ts';
 import { RecentIds } from './recent-ids.ts';
 import { Residents } from './residents.ts';
 import { ResidentView } from './resident-view.ts';
-import { RowAllocator } from './row-space.ts';
+import { RowAllocator } from './row-allocator.ts';
 import { applySend } from './send.ts';
 import { findSequence } from './send-window.ts';
 import {
@@ -71,9 +71,9 @@ import {
   type ShardSettings,
 } from './shard-settings.ts';
 import { listSeparateSenders } from './stored-header.ts';
-import { TargetCache } from './targets.ts';
+import { TargetCache } from './target-cache.ts';
 import { applyTrim } from './trims.ts';
-import { applyUpdate } from './updating.ts';
+import { applyUpdate } from './update-conversation.ts';
 
 export interface ConversationMachineOptions {
   /** The value from which the running effects checksum resumes after a restart. */

@@ -20,7 +20,7 @@ import {
   unknownConversationError,
   type ApplyContext,
   type Rejection,
-} from './applying.ts';
+} from './apply-context.ts';
 import type { CommandResult, ApplyResult, MembershipChange } from './contract.ts';
 import {
   dedupeUsers,
@@ -31,9 +31,9 @@ import {
 } from './group.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import { HEADER_FLAG, SETTINGS_BIT } from './header.ts';
-import { endUserInvitations } from './inviting.ts';
+import { endUserInvitations } from './invite-commands.ts';
 import { MEMBER_FLAG } from './member.ts';
-import { getMembersMax, encryptionMismatchError } from './sealed-rows.ts';
+import { getMembersMax, encryptionMismatchError } from './encrypted-rows.ts';
 
 export function applyAddMembers(applying: ApplyContext, command: AddMembersCommand): ApplyResult {
   const { live, conversation, nowMs } = applying;

@@ -3,7 +3,7 @@
  * contains the member's slot. Most entries refer to rows after the read marker that mention the member by name. Each
  * member has at most 256 of these. Beyond that limit, the oldest are dropped and the count stays at 256.
  *
- * The other entries refer to rows that the member has hidden (hiding.ts). Their slot value includes the HIDDEN bit,
+ * The other entries refer to rows that the member has hidden (hidden-messages.ts). Their slot value includes the HIDDEN bit,
  * plus bits that indicate which unread counts include the row, so that it can be subtracted from those counts.
  */
 import { MENTION_BYTES, PAGE_SLOTS, type HeaderCursor } from './header.ts';

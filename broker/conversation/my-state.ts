@@ -3,7 +3,7 @@
  * the last write wins.
  */
 import type { SetMyStateCommand } from '../../core/command.ts';
-import { reject, registerResult, type ApplyContext } from './applying.ts';
+import { reject, registerResult, type ApplyContext } from './apply-context.ts';
 import type { ApplyResult } from './contract.ts';
 import { checkMembership } from './group.ts';
 import { MEMBER_FLAG, type MemberCursor } from './member.ts';

@@ -6,7 +6,7 @@ import { Arena } from './arena.ts';
 import { IdTable } from './id-table.ts';
 import { IdWords, readU48, U48_MAX, writeU48 } from './packed.ts';
 import { RecencyList } from './recency-list.ts';
-import { RowAllocator } from './row-space.ts';
+import { RowAllocator } from './row-allocator.ts';
 
 describe('an arena', () => {
   it('allocates non-overlapping blocks of sufficient size and frees them', () => {

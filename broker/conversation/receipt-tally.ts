@@ -5,7 +5,7 @@
  */
 import { invariant } from '../../core/invariant.ts';
 import type { ReceiptCounter, ReceiptCounts, ReceiptSpan } from './contract.ts';
-import { getVisibleMarkers } from './frozen-marks.ts';
+import { getVisibleMarkers } from './frozen-markers.ts';
 import type { LiveConversation } from './live-conversation.ts';
 import { MEMBER_FLAG } from './member.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { hex } from '../../core/bytes.ts';
-import { appendChangeKey } from '../../core/change-name.ts';
+import { appendChangeKey } from '../../core/change-key.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
 import { COMMAND_KIND } from '../../core/command.ts';
 import { directConversationRaw } from '../../core/ids.ts';

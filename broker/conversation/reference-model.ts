@@ -12,7 +12,7 @@ import {
   checkEncryption,
   type ModelCommand,
   type Settings,
-} from './reference-order.ts';
+} from './reference-commands.ts';
 
 const DAY_MS = 24 * 3_600_000;
 

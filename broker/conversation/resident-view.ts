@@ -10,7 +10,7 @@ import type {
   ReceiptSpan,
 } from './contract.ts';
 import { countDeletedUnread } from './deleted-unread.ts';
-import { getVisibleMarkers } from './frozen-marks.ts';
+import { getVisibleMarkers } from './frozen-markers.ts';
 import { BUCKET_BYTES, SETTINGS_BIT } from './header.ts';
 import { groupGuestsByInvitation, readInvitations } from './invitations.ts';
 import { LiveConversation } from './live-conversation.ts';
@@ -20,7 +20,7 @@ import { MENTIONS_MAX } from './mentions.ts';
 import { listPins } from './pins.ts';
 import { ReceiptTally } from './receipt-tally.ts';
 import type { Residents } from './residents.ts';
-import { getMembersMax } from './sealed-rows.ts';
+import { getMembersMax } from './encrypted-rows.ts';
 import type { ShardSettings } from './shard-settings.ts';
 
 const DIRECT_MEMBERS_MAX = 2;

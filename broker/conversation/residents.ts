@@ -24,7 +24,7 @@ import { MEMBER_BYTES } from './member.ts';
 import { PAGE_FIXED_BYTES, PAGE_VERSION } from './member-page.ts';
 import { IdWords } from './packed.ts';
 import { RecencyList } from './recency-list.ts';
-import { RowAllocator } from './row-space.ts';
+import { RowAllocator } from './row-allocator.ts';
 import {
   INLINE_BYTES_MAX,
   INLINE_PREFIX_BYTES,

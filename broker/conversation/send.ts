@@ -17,7 +17,7 @@ import {
   unknownConversationError,
   type ApplyContext,
   type Rejection,
-} from './applying.ts';
+} from './apply-context.ts';
 import type { ApplyResult, MembershipChange } from './contract.ts';
 import { findControlHandler, checkFirstReaction } from './control-rows.ts';
 import { createDirect } from './direct.ts';
@@ -28,7 +28,7 @@ import {
   checkFirstEncrypted,
   featureDisabledError,
   encryptionMismatchError,
-} from './sealed-rows.ts';
+} from './encrypted-rows.ts';
 import { accept, appendSent, toKeyQuery, getRecentId, type SendContext } from './sent-row.ts';
 import { lookupKey, lookupWindow, isRingFullSince, type DedupResult } from './send-window.ts';
 

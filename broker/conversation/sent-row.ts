@@ -8,7 +8,7 @@ import {
 } from '../../core/command.ts';
 import { writeU53 } from '../../core/bytes.ts';
 import { BODY_KIND, ROW_AT, ROW_FIXED_BYTES, ROW_FLAG, ROW_VERSION } from '../../core/row.ts';
-import { advanceHead, type ApplyContext } from './applying.ts';
+import { advanceHead, type ApplyContext } from './apply-context.ts';
 import { isSameIdAt } from './packed.ts';
 import { toRecentId, type RecentId } from './recent-ids.ts';
 import { recordNumber, recordKey, type KeyQuery, type WindowQuery } from './send-window.ts';

@@ -13,7 +13,7 @@ import {
   noopResult,
   unknownConversationError,
   type ApplyContext,
-} from './applying.ts';
+} from './apply-context.ts';
 import type { ApplyResult } from './contract.ts';
 import { recordDeleted } from './deleted-unread.ts';
 import { decodeOverlay, encodeOverlay, withDelete } from './overlay.ts';

@@ -4,7 +4,7 @@ import { COMMAND_KIND } from '../../core/command.ts';
 import { decodeCommand } from '../../core/command-codec.ts';
 import { type ReplicaId, SLOT_COUNT, getSlot } from '../../core/ids.ts';
 import { Owner } from './owner.ts';
-import { placeShards, type Placement } from './replica-places.ts';
+import { placeShards, type Placement } from './replica-placement.ts';
 import { ShardMap } from './shard-map.ts';
 import {
   encodeSettingsCommand,

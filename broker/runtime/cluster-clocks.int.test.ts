@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { NOOP_LOGGER, type Logger } from '../../core/observe.ts';
 import { RowView } from '../../core/row.ts';
-import { ALL_ROWS, DIRECT, buildMessage } from './testing/talk.ts';
+import { ALL_ROWS, DIRECT, buildMessage } from './testing/test-commands.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 
 const LIMITS = { shards: 4 } as const;

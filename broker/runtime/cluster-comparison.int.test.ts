@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { getDirectLeader, sendMessages } from './testing/cluster-talk.ts';
-import { ALL_ROWS, DIRECT, sendMany } from './testing/talk.ts';
+import { getDirectLeader, sendMessages } from './testing/cluster-messages.ts';
+import { ALL_ROWS, DIRECT, sendMany } from './testing/test-commands.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 
 const LIMITS = { shards: 1 } as const;

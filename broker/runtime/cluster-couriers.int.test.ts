@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { sameBytes } from '../../core/bytes.ts';
 import { groupConversationRaw } from '../../core/ids.ts';
 import { testId } from '../conversation/test-kit.ts';
-import { ANA, createGroup } from './testing/talk.ts';
+import { ANA, createGroup } from './testing/test-commands.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 import { TestNode } from './testing/test-node.ts';
 

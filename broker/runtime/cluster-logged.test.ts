@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { BODY_KIND } from '../../core/row.ts';
-import type { LogPage } from './journal/logged-page.ts';
-import { getDirectLeader, sendMessages } from './testing/cluster-talk.ts';
-import { DIRECT } from './testing/talk.ts';
+import type { LogPage } from './journal/log-page.ts';
+import { getDirectLeader, sendMessages } from './testing/cluster-messages.ts';
+import { DIRECT } from './testing/test-commands.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 
 describe('a reader of a shard’s log', () => {

@@ -10,8 +10,8 @@ import { encodeMessage } from '../consensus/message-codec.ts';
 import type { Entry, Message } from '../consensus/message.ts';
 import { testId, buildSendCommand } from '../conversation/test-kit.ts';
 import { CLOSE_MS, REOPEN_CLOSE_MS, DRAIN_MS, FLUSH_AT_STOP_MS } from './store-bounds.ts';
-import { getDirectLeader, sendMessages } from './testing/cluster-talk.ts';
-import { ALL_ROWS, ANA, DIRECT, buildMessage } from './testing/talk.ts';
+import { getDirectLeader, sendMessages } from './testing/cluster-messages.ts';
+import { ALL_ROWS, ANA, DIRECT, buildMessage } from './testing/test-commands.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 
 const LIMITS = { shards: 1 } as const;

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { RECORD } from '../../core/record.ts';
 import { testId, buildSendCommand } from '../conversation/test-kit.ts';
-import { getDirectLeader, sendMessages } from './testing/cluster-talk.ts';
-import { ALL_ROWS, ANA, BO, DIRECT, buildMessage, setBlock } from './testing/talk.ts';
+import { getDirectLeader, sendMessages } from './testing/cluster-messages.ts';
+import { ALL_ROWS, ANA, BO, DIRECT, buildMessage, setBlock } from './testing/test-commands.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 
 const LIMITS = { shards: 4 } as const;

@@ -6,7 +6,7 @@ import type { Arrival, ErrorFields } from '../../core/link-payload.ts';
 import type { DirectoryView } from '../account/contract.ts';
 import type { ConversationView } from '../conversation/contract.ts';
 import type { JournalChanges } from './journal/journal-changes.ts';
-import type { LogPage, LogFilter } from './journal/logged-page.ts';
+import type { LogPage, LogFilter } from './journal/log-page.ts';
 
 /** The current state of a row. `overlay` is empty if the row has not changed since it was appended. */
 export interface CurrentRow {

@@ -5,7 +5,7 @@ import { seededRandom } from '../../core/testing/seeded-random.ts';
 import type { StoredRecord } from '../../storage-engine/log-engines/contract.ts';
 import type { Status } from '../consensus/contract.ts';
 import { EngineCluster } from './testing/engine-cluster.ts';
-import { buildMessage } from './testing/talk.ts';
+import { buildMessage } from './testing/test-commands.ts';
 
 const ON_ENGINE = { beginsOnEngine: true } as const;
 

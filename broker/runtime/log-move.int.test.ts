@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { ENGINE_URL, EngineCluster } from './testing/engine-cluster.ts';
-import { buildMessage } from './testing/talk.ts';
+import { buildMessage } from './testing/test-commands.ts';
 
 const ON_OWN = { beginsOnEngine: false } as const;
 /** Set MOVE_SEEDS=200 to run more seeds. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { getDirectLeader, sendMessages } from './testing/cluster-talk.ts';
+import { getDirectLeader, sendMessages } from './testing/cluster-messages.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 import { TestNode } from './testing/test-node.ts';
 

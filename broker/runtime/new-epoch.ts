@@ -24,8 +24,8 @@ import {
   getVoters,
 } from '../consensus/configuration.ts';
 import type { RestoredReplica } from '../consensus/contract.ts';
-import { BackendHistory, NATIVE_BACKEND, encodeBackend } from '../consensus/keeper.ts';
-import { getEra, getFirstTerm, isEngineEra } from '../consensus/keeper.ts';
+import { BackendHistory, NATIVE_BACKEND, encodeBackend } from '../consensus/log-backend.ts';
+import { getEra, getFirstTerm, isEngineEra } from '../consensus/log-backend.ts';
 import type { Entry } from '../consensus/message.ts';
 import type { ConversationMachine } from '../conversation/contract.ts';
 import { encodeSettingsCommand, type ShardSettings } from '../placement/shard-settings.ts';

@@ -7,7 +7,7 @@ import { RowView } from '../../core/row.ts';
 import type { ConversationMachine } from '../conversation/contract.ts';
 import { createConversationMachine } from '../conversation/test-kit.ts';
 import type { CurrentRow } from './contract.ts';
-import { ALL_ROWS, ANA, BO, CEM, DIRECT, buildMessage, sendMany } from './testing/talk.ts';
+import { ALL_ROWS, ANA, BO, CEM, DIRECT, buildMessage, sendMany } from './testing/test-commands.ts';
 import { type TestGateway, decodeRowRecord } from './testing/test-gateway.ts';
 import { TestNode } from './testing/test-node.ts';
 

@@ -14,7 +14,7 @@ import {
   STORED_READS_MAX,
   type LocalStoreReadsDependencies,
 } from './store-reads.ts';
-import { ALL_ROWS, ANA, DIRECT, buildMessage, sendMany } from './testing/talk.ts';
+import { ALL_ROWS, ANA, DIRECT, buildMessage, sendMany } from './testing/test-commands.ts';
 import { TestNode } from './testing/test-node.ts';
 
 function bodies(rows: readonly CurrentRow[]): string[] {

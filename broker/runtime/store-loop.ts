@@ -8,7 +8,7 @@
 import type { Clock, Timer, Timers } from '../../core/clock.ts';
 import { DELAY_BOUNDS_S, Histogram } from '../../core/histogram.ts';
 import { invariant } from '../../core/invariant.ts';
-import { SlowLog } from '../../core/slow-moments.ts';
+import { SlowLog } from '../../core/slow-log.ts';
 import type { Wal, WalListener } from '../../storage-engine/contract.ts';
 import { FrameWriter } from '../../storage-engine/wal/frame.ts';
 import type { RaftShardLog } from './log/raft-shard-log.ts';

@@ -15,7 +15,7 @@ import type { ConversationMachine } from '../conversation/contract.ts';
 import type { RenderConversation } from '../fanout/planner.ts';
 import type { ShardSettings } from '../placement/shard-settings.ts';
 import type { QueryHandler, StoreReads } from './contract.ts';
-import type { EngineOptions } from './log/engine-lines.ts';
+import type { EngineOptions } from './log/engine-manager.ts';
 import type { RaftShardLogOptions } from './log/raft-shard-log.ts';
 import type { ShardLog } from './log/shard-log.ts';
 import type { PeerLinksOptions } from './peers/peer-links.ts';

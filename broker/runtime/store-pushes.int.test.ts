@@ -17,7 +17,7 @@ import {
   buildMessage,
   removeMember,
   sendMany,
-} from './testing/talk.ts';
+} from './testing/test-commands.ts';
 import { readHandles, decodeRowRecord, type TestGateway } from './testing/test-gateway.ts';
 import { TestNode } from './testing/test-node.ts';
 

@@ -18,7 +18,7 @@ import {
   buildMessage,
   removeMember,
   sendMany,
-} from './testing/talk.ts';
+} from './testing/test-commands.ts';
 import { readHandles } from './testing/test-gateway.ts';
 import { TestNode } from './testing/test-node.ts';
 

@@ -11,7 +11,7 @@ import type { AccountMachine, DirectoryView } from '../account/contract.ts';
 import type { ConversationMachine, ConversationView } from '../conversation/contract.ts';
 import type { Planner } from '../fanout/planner.ts';
 import type { ShardMap } from '../placement/shard-map.ts';
-import { toRejectionError } from './commands/refusals.ts';
+import { toRejectionError } from './commands/rejections.ts';
 import type { Residency } from './commands/residency.ts';
 import type { StoreBudget } from './commands/store-budget.ts';
 import {
@@ -24,7 +24,7 @@ import {
 } from './contract.ts';
 import type { Erasures } from './flush/erasures.ts';
 import { readStoredHeldRows, type HeldRows } from './flush/held-rows.ts';
-import type { DeliveryBarrier } from './journal/delivery-waits.ts';
+import type { DeliveryBarrier } from './journal/delivery-barrier.ts';
 import {
   readChanges,
   listStored,
@@ -32,8 +32,8 @@ import {
   type UnflushedChanges,
 } from './journal/journal-changes.ts';
 import type { Heads } from './journal/heads.ts';
-import { readLogAfter, type UnflushedLog } from './journal/logged-after.ts';
-import type { LogPage } from './journal/logged-page.ts';
+import { readLogAfter, type UnflushedLog } from './journal/read-log.ts';
+import type { LogPage } from './journal/log-page.ts';
 import { toExtent, type BlockReads, type Extent } from './rows/block-reads.ts';
 import type { Overlays, StoredOverlay } from './rows/overlays.ts';
 import type { Shard } from './shard/shard.ts';

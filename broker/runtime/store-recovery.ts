@@ -8,9 +8,9 @@ import { invariant } from '../../core/invariant.ts';
 import type { RecoveredShard, StateStore, WalRecovery } from '../../storage-engine/contract.ts';
 import { readShardKey, shardKey, shardRange } from '../../storage-engine/keys.ts';
 import type { RestoredReplica } from '../consensus/contract.ts';
-import { isEngineTerm } from '../consensus/keeper.ts';
+import { isEngineTerm } from '../consensus/log-backend.ts';
 import type { ConversationMachine } from '../conversation/contract.ts';
-import type { Placement } from '../placement/replica-places.ts';
+import type { Placement } from '../placement/replica-placement.ts';
 import { getSettingsKey } from '../placement/shard-settings.ts';
 import { readUnits } from './commands/residency.ts';
 import {

@@ -5,7 +5,7 @@
 import { isZero } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { ConversationView, MyView } from '../conversation/contract.ts';
-import { parseConversationRef, type ReadContext } from './asked.ts';
+import { parseConversationRef, type ReadContext } from './read-context.ts';
 
 /** The conversation data that a read needs. `view` is valid until the read's next await. */
 export interface ReadableConversation {

@@ -9,7 +9,7 @@ import { getCodec } from '../../proto/codec.ts';
 import { ArrivalsQuerySchema } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import { testId } from '../conversation/test-kit.ts';
 import type { StoreReads } from '../runtime/contract.ts';
-import { ANA, BO } from '../runtime/testing/talk.ts';
+import { ANA, BO } from '../runtime/testing/test-commands.ts';
 import { TestCluster } from '../runtime/testing/test-cluster.ts';
 import type { TestGateway } from '../runtime/testing/test-gateway.ts';
 import { TestNode } from '../runtime/testing/test-node.ts';

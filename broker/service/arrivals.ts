@@ -12,7 +12,7 @@ import type {
   ArrivalsAnswer,
   ArrivalsQuery,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import type { ReadContext, ReadResult } from './asked.ts';
+import type { ReadContext, ReadResult } from './read-context.ts';
 
 export class Arrivals {
   readonly #clock: Clock;

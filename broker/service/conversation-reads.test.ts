@@ -20,10 +20,10 @@ import {
   DIRECT,
   buildMessage,
   removeMember,
-} from '../runtime/testing/talk.ts';
+} from '../runtime/testing/test-commands.ts';
 import { TestNode } from '../runtime/testing/test-node.ts';
 import { PAGE_BYTES_MAX } from './message-reads.ts';
-import { queryStore } from './testing/ask.ts';
+import { queryStore } from './testing/query-store.ts';
 
 /** The maximum number of group members in a TestNode. */
 const FULL = 500;

@@ -29,7 +29,7 @@ import {
   readMessagesBefore,
 } from './message-reads.ts';
 import { decodePageToken, encodePageToken } from './page-token.ts';
-import { parseConversationRef, type ReadContext, type ReadResult } from './asked.ts';
+import { parseConversationRef, type ReadContext, type ReadResult } from './read-context.ts';
 import { toConversationFields, renderMember, renderMessage } from './render.ts';
 
 const VIEWS_MAX = 200;

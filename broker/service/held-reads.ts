@@ -3,9 +3,9 @@ import { EMPTY } from '../../core/bytes.ts';
 import { RowView } from '../../core/row.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { HeldAnswer, HeldQuery } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import type { ReadContext, ReadResult } from './asked.ts';
+import type { ReadContext, ReadResult } from './read-context.ts';
 import { renderRow } from './render.ts';
-import { requireServerCaller } from './standing-reads.ts';
+import { requireServerCaller } from './mirror-reads.ts';
 
 /** A row can be up to 128 KiB. */
 const ROWS_MAX = 32;

@@ -20,9 +20,9 @@ import type {
 import type { Invite } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { InvitationView } from '../conversation/contract.ts';
 import { FEATURE_LEVEL } from '../conversation/features.ts';
-import { canRoleInvite } from '../conversation/inviting.ts';
+import { canRoleInvite } from '../conversation/invite-commands.ts';
 import { openReadable } from './access.ts';
-import { parseConversationRef, type ReadContext, type ReadResult } from './asked.ts';
+import { parseConversationRef, type ReadContext, type ReadResult } from './read-context.ts';
 
 /** Owners and admins see all invitations. Other members see only the ones that they created. */
 export async function listInvites(

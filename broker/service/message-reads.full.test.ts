@@ -15,10 +15,10 @@ import {
   SyncConversationResponseSchema,
 } from '../../proto/gen/parley/client/v1/sync_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import { BO, DIRECT, buildMessage } from '../runtime/testing/talk.ts';
+import { BO, DIRECT, buildMessage } from '../runtime/testing/test-commands.ts';
 import { TestNode } from '../runtime/testing/test-node.ts';
 import { PAGE_BYTES_MAX, PAGE_MAX } from './message-reads.ts';
-import { queryStore } from './testing/ask.ts';
+import { queryStore } from './testing/query-store.ts';
 
 const LIST = {
   method: 'Messages.List',

@@ -16,7 +16,7 @@ import {
 import type { Receipt } from '../../proto/gen/parley/v1/types_pb.ts';
 import { getRowBytes, type CurrentRow, type StoreReads } from '../runtime/contract.ts';
 import { unknownConversationError, openReadable, type ReadableConversation } from './access.ts';
-import type { ReadContext, ReadResult } from './asked.ts';
+import type { ReadContext, ReadResult } from './read-context.ts';
 import { encodeMessages } from './message-writer.ts';
 import { isErased, renderReceipt, renderRow, isTimelineRow } from './render.ts';
 

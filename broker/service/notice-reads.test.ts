@@ -13,9 +13,9 @@ import {
   type Notice,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import { ANA, DIRECT, buildMessage, sendMany } from '../runtime/testing/talk.ts';
+import { ANA, DIRECT, buildMessage, sendMany } from '../runtime/testing/test-commands.ts';
 import { TEST_LIMITS, TestNode } from '../runtime/testing/test-node.ts';
-import { queryStore } from './testing/ask.ts';
+import { queryStore } from './testing/query-store.ts';
 
 const NOTICES = {
   method: 'Link.Notices',

@@ -14,11 +14,11 @@ import type {
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { ConversationView } from '../conversation/contract.ts';
 import { getRowBytes, type CurrentRow, type StoreReads } from '../runtime/contract.ts';
-import type { ReadContext, ReadResult } from './asked.ts';
+import type { ReadContext, ReadResult } from './read-context.ts';
 import { listMemberIds } from './conversation-reads.ts';
 import { PAGE_BYTES_MAX } from './message-reads.ts';
 import { isErased, renderMessage, renderMe } from './render.ts';
-import { requireServerCaller } from './standing-reads.ts';
+import { requireServerCaller } from './mirror-reads.ts';
 
 /** The maximum number of rows to scan for messages and for members who left. If there are more rows, only the newest are scanned. */
 const ROWS_MAX = 64;

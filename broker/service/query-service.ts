@@ -17,7 +17,7 @@ import * as syncPb from '../../proto/gen/parley/client/v1/sync_pb.ts';
 import { ConversationSchema } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { QueryHandler, StoreReads } from '../runtime/contract.ts';
 import { Arrivals } from './arrivals.ts';
-import type { ReadContext, Caller, ReadResult } from './asked.ts';
+import type { ReadContext, Caller, ReadResult } from './read-context.ts';
 import {
   checkCapacity,
   getConversation,
@@ -27,12 +27,12 @@ import {
 } from './conversation-reads.ts';
 import { readHeld } from './held-reads.ts';
 import { readInvite, checkFeatureLevel, listInvites } from './invite-reads.ts';
-import { readLog } from './logged-reads.ts';
+import { readLog } from './log-reads.ts';
 import { listMessages, listReceipts, listRows } from './message-reads.ts';
 import { listReactions } from './reaction-reads.ts';
 import { readNotices } from './notice-reads.ts';
-import { PresenceTracker } from './presence-board.ts';
-import { readJournal, readCurrentState, listStored } from './standing-reads.ts';
+import { PresenceTracker } from './presence-tracker.ts';
+import { readJournal, readCurrentState, listStored } from './mirror-reads.ts';
 import { catchUp, readChanged, readDirectory, syncConversation } from './sync-reads.ts';
 
 interface QueryResult {

@@ -9,7 +9,7 @@ import type {
 import { decodeOverlay } from '../conversation/overlay.ts';
 import { listReactors } from '../conversation/reactions.ts';
 import { unknownConversationError, openReadable } from './access.ts';
-import type { ReadContext, ReadResult } from './asked.ts';
+import type { ReadContext, ReadResult } from './read-context.ts';
 import { readMessage, clampPageSize } from './message-reads.ts';
 import { decodePageToken, encodePageToken } from './page-token.ts';
 

@@ -11,10 +11,10 @@ import * as messages from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import * as sync from '../../proto/gen/parley/client/v1/sync_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { testId } from '../conversation/test-kit.ts';
-import { ANA, BO, CEM, createGroup, buildMessage } from '../runtime/testing/talk.ts';
+import { ANA, BO, CEM, createGroup, buildMessage } from '../runtime/testing/test-commands.ts';
 import { decodeRowRecord, type TestGateway } from '../runtime/testing/test-gateway.ts';
 import { TestNode } from '../runtime/testing/test-node.ts';
-import { queryStore } from './testing/ask.ts';
+import { queryStore } from './testing/query-store.ts';
 
 const contents = getCodec(ContentSchema);
 const REQUEST = testId(1, 6);

@@ -31,7 +31,7 @@ import {
   readMessagesBefore,
 } from './message-reads.ts';
 import { decodePageToken, encodePageToken, type TokenScope } from './page-token.ts';
-import type { ReadContext, ReadResult } from './asked.ts';
+import type { ReadContext, ReadResult } from './read-context.ts';
 import { toConversationFields, renderMessage, renderReceipt } from './render.ts';
 
 const CHANGED_PAGE = 256;

@@ -2,7 +2,7 @@
 import { availableParallelism, cpus } from 'node:os';
 import { CONFIG_TABLE } from '../../server/config/config-table.ts';
 import { computeUtilization, type Run, type Runs } from './fit.ts';
-import { DEFAULT_USAGE } from './habits.ts';
+import { DEFAULT_USAGE } from './usage-profile.ts';
 import { withTrial, type Step } from './trial.ts';
 import { trialError } from './trial-device.ts';
 import type { TrialContext } from './trial-nodes.ts';

@@ -4,7 +4,7 @@ import { describe, it } from 'mocha';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { computeCores, parseCosts, getBundledCostsPath, type Costs } from './costs.ts';
 import { computeUtilization, fitCosts, type Run, type Runs } from './fit.ts';
-import { DEFAULT_USAGE, type MessageMix } from './habits.ts';
+import { DEFAULT_USAGE, type MessageMix } from './usage-profile.ts';
 import { planCapacity, type Plan, type PlanRequest } from './plan.ts';
 import {
   rampUp,
@@ -12,7 +12,7 @@ import {
   evaluateRun,
   type MachineInfo,
   type StepResult,
-} from './this-machine.ts';
+} from './measure-machine.ts';
 import { simulateTraffic } from './traffic.ts';
 import { mapParts, computeSearchWork, sumBy, computeWork } from './work.ts';
 

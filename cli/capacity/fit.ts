@@ -1,6 +1,6 @@
 /** Finds the costs that make the simulation best fit the real runs. */
 import { computeCores, countWaits, type Costs } from './costs.ts';
-import type { MessageMix } from './habits.ts';
+import type { MessageMix } from './usage-profile.ts';
 import { simulateTraffic, type Topology } from './traffic.ts';
 import {
   PARTS,

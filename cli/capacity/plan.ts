@@ -13,7 +13,7 @@ import {
   peakRatePerUser,
   storedBytesPerUser,
   type UsageProfile,
-} from './habits.ts';
+} from './usage-profile.ts';
 import { simulateTraffic, type Topology, type Traffic } from './traffic.ts';
 import {
   PARTS,

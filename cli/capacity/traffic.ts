@@ -6,12 +6,12 @@ import { createHash } from 'node:crypto';
 import type { ConversationView } from '../../broker/conversation/contract.ts';
 import { Planner } from '../../broker/fanout/planner.ts';
 import { Routes, type Outlet } from '../../broker/fanout/routes.ts';
-import { placeShards, type Placement } from '../../broker/placement/replica-places.ts';
+import { placeShards, type Placement } from '../../broker/placement/replica-placement.ts';
 import { SHARDS_MAX, ShardMap } from '../../broker/placement/shard-map.ts';
 import { ID_BYTES, SLOT_COUNT, type ReplicaId } from '../../core/ids.ts';
 import { RECORD, SlabWriter, countAt, forEachRecord, kindAt } from '../../core/record.ts';
 import { ShardLeaders } from '../../gateways/shard-leaders.ts';
-import type { MessageMix } from './habits.ts';
+import type { MessageMix } from './usage-profile.ts';
 
 /** Every node stores conversations and serves users. */
 export interface Topology {

@@ -2,7 +2,7 @@
 import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { roundSignificant, type Run } from './fit.ts';
-import { TRIAL_MESSAGE_BYTES, type MessageMix } from './habits.ts';
+import { TRIAL_MESSAGE_BYTES, type MessageMix } from './usage-profile.ts';
 import { TrialDevice, trialError, type ReceivedMessage } from './trial-device.ts';
 import {
   TrialNodes,

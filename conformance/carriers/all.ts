@@ -1,5 +1,5 @@
 /** Creates every transport for one server. */
-import type { Carrier } from './carrier.ts';
+import type { Carrier } from './transport.ts';
 import { createConnectRpc, createGrpc, createGrpcWeb } from './generated.ts';
 import { createLongPoll } from './long-poll.ts';
 import { createRest } from './rest.ts';

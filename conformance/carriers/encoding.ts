@@ -40,7 +40,7 @@ import {
   ReportsService,
   UsersService,
 } from '../../proto/gen/parley/client/v1/users_pb.ts';
-import { getMethodName, type DownFrame, type Encoded, type Json } from './carrier.ts';
+import { getMethodName, type DownFrame, type Encoded, type Json } from './transport.ts';
 
 /** A request field that does not exist in any version. In protobuf, it is encoded with an unused field number. */
 export const UNKNOWN_FIELD = 'unheardOf';

@@ -22,7 +22,7 @@ import {
   type ServerFrame,
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import { ErrorInfoSchema } from '../../proto/gen/parley/v1/errors_pb.ts';
-import type { CallResult, Call, Carrier, Json, Line, OpenOptions, Rejection } from './carrier.ts';
+import type { CallResult, Call, Carrier, Json, Line, OpenOptions, Rejection } from './transport.ts';
 import { toClientFrame, toPlainFrame, toMessage, toPlain } from './encoding.ts';
 import { Uplink } from './uplink.ts';
 

@@ -1,5 +1,5 @@
 /** JSON over HTTP, including error responses. */
-import type { Json, Rejection } from './carrier.ts';
+import type { Json, Rejection } from './transport.ts';
 
 export interface HttpReply {
   readonly status: number;

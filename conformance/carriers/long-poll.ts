@@ -1,5 +1,5 @@
 /** The live protocol over plain requests: frames are sent with `submit` and fetched with `poll`. */
-import type { Carrier, Json, Line, OpenOptions } from './carrier.ts';
+import type { Carrier, Json, Line, OpenOptions } from './transport.ts';
 import { parseJsonFrame } from './encoding.ts';
 import { fetchJson, parseRejection } from './http-json.ts';
 import { Uplink } from './uplink.ts';

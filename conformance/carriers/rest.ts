@@ -1,7 +1,7 @@
 /** Calls unary methods through their HTTP routes. */
 import { getOption, type DescMethodUnary } from '@bufbuild/protobuf';
 import { http } from '../../proto/gen/parley/v1/options_pb.ts';
-import type { CallResult, Call, Carrier, Json } from './carrier.ts';
+import type { CallResult, Call, Carrier, Json } from './transport.ts';
 import { decodeResponse } from './encoding.ts';
 import { fetchJson, parseRejection } from './http-json.ts';
 

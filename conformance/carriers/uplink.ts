@@ -2,7 +2,7 @@
  * Batches outgoing frames for transports that send many frames per request. Only one request is in flight at a time, so
  * frames arrive in the order they were created.
  */
-import type { DownFrame, Json } from './carrier.ts';
+import type { DownFrame, Json } from './transport.ts';
 
 export interface UplinkOptions {
   /** Resolves with the replies. */

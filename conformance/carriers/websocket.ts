@@ -6,7 +6,7 @@ import {
   ClientFrameSchema,
   ServerFrameSchema,
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
-import type { Carrier, DownFrame, Json, Line, OpenOptions } from './carrier.ts';
+import type { Carrier, DownFrame, Json, Line, OpenOptions } from './transport.ts';
 import { toClientFrame, toPlainFrame, parseJsonFrame } from './encoding.ts';
 
 type Format = 'json' | 'proto';

@@ -6,9 +6,9 @@ import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts
 import { SyncService } from '../../proto/gen/parley/client/v1/sync_pb.ts';
 import { UsersService } from '../../proto/gen/parley/client/v1/users_pb.ts';
 import { UNKNOWN_FIELD } from '../carriers/encoding.ts';
-import type { Json } from '../carriers/carrier.ts';
+import type { Json } from '../carriers/transport.ts';
 import type { Case } from '../case.ts';
-import { textBody, type TestClient } from '../speaker.ts';
+import { textBody, type TestClient } from '../test-client.ts';
 import { readBodies, one, range, readRows, two } from './reading.ts';
 
 const { send, list, listReactions, search } = MessagesService.method;

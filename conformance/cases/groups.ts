@@ -9,11 +9,11 @@ import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts
 import { PresenceService } from '../../proto/gen/parley/client/v1/presence_pb.ts';
 import { SyncService } from '../../proto/gen/parley/client/v1/sync_pb.ts';
 import { AuthService, UsersService } from '../../proto/gen/parley/client/v1/users_pb.ts';
-import type { Json } from '../carriers/carrier.ts';
+import type { Json } from '../carriers/transport.ts';
 import type { Case } from '../case.ts';
-import { PrerequisiteError } from '../not-judged.ts';
-import type { Account } from '../people.ts';
-import { textBody } from '../speaker.ts';
+import { PrerequisiteError } from '../skip-errors.ts';
+import type { Account } from '../account-pool.ts';
+import { textBody } from '../test-client.ts';
 import { readBodies, one, range, readRows, three, two } from './reading.ts';
 
 const { create, get, createInvite, revokeInvite, getInvite, acceptInvite, listMembers } =

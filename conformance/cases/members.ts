@@ -4,8 +4,8 @@ import { ConversationsService } from '../../proto/gen/parley/client/v1/conversat
 import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { UsersService } from '../../proto/gen/parley/client/v1/users_pb.ts';
 import type { Case } from '../case.ts';
-import { PrerequisiteError } from '../not-judged.ts';
-import type { TestClient } from '../speaker.ts';
+import { PrerequisiteError } from '../skip-errors.ts';
+import type { TestClient } from '../test-client.ts';
 import { one, range, three, two } from './reading.ts';
 
 const { report, listReceipts, send } = MessagesService.method;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { Plain } from '../../proto/codec.ts';
 import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import type { Row } from '../../proto/gen/parley/v1/types_pb.ts';
-import type { TestClient } from '../speaker.ts';
+import type { TestClient } from '../test-client.ts';
 
 const { list, listRows } = MessagesService.method;
 const PAGE = 200;

@@ -2,7 +2,7 @@
  * Converts Slack's attachments and Block Kit blocks to text, with each part on its own line. Buttons without a URL
  * and other interactive elements are omitted, because only the app that posted them can handle them.
  */
-import { normalizeLineEnds } from '../texts.ts';
+import { normalizeLineEnds } from '../text-cleanup.ts';
 import { formatDate, DialectWriter, type NameResolver } from './dialects.ts';
 import { TextWriter, type FormattedText } from './text-writer.ts';
 

@@ -1,5 +1,5 @@
 /** Converts Slack's mrkdwn and Mattermost's Markdown: their links, mentions and emoji names. */
-import { normalizeLineEnds } from '../texts.ts';
+import { normalizeLineEnds } from '../text-cleanup.ts';
 import type { EmojiNames } from './emoji-names.ts';
 import { matchAt, writeInline, writeMarkup, type Syntax, type Token } from './parser.ts';
 import { TextWriter, type FormattedText } from './text-writer.ts';

@@ -1,5 +1,5 @@
 /** Builds, joins and splits text with entities. Offsets are UTF-16 units. */
-import { findGraphemeStart } from '../texts.ts';
+import { findGraphemeStart } from '../text-cleanup.ts';
 
 /** Like a message entity, except that a mention identifies the user by their key in the source system. */
 export interface TextEntity {

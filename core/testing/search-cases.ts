@@ -1,5 +1,5 @@
 /** Test cases for the matcher and the index: queries, each with texts that it must and must not match. */
-import type { SearchableMessage } from '../message-words.ts';
+import type { SearchableMessage } from '../search-normalization.ts';
 
 type SearchCase = readonly [query: string, matches: readonly string[], others?: readonly string[]];
 

@@ -6,7 +6,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { directConversationRaw, encodeId, parseId } from '../../core/ids.ts';
 import type { Caller } from './caller.ts';
 import { FOCUS_CONVERSATIONS_MAX } from './limits.ts';
-import { badField } from './refusals.ts';
+import { badField } from './field-errors.ts';
 
 export interface Address {
   readonly conversation: Uint8Array;

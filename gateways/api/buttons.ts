@@ -1,5 +1,5 @@
 /** Validates the buttons below a message. */
-import { badField } from './refusals.ts';
+import { badField } from './field-errors.ts';
 import type { Content } from './contract.ts';
 import { checkText } from './text-rules.ts';
 

@@ -8,7 +8,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { decodeId, ID_BYTES, parseId } from '../../core/ids.ts';
 import { getMessageMediaIds } from '../../core/message-media.ts';
 import { BODY_KIND, type BodyKind } from '../../core/row.ts';
-import { isBlank } from '../../core/texts.ts';
+import { isBlank } from '../../core/text-cleanup.ts';
 import { checkButtons } from './buttons.ts';
 import * as limits from './limits.ts';
 import { checkAttachment, checkLink, checkLinkPreview } from './reference-rules.ts';
@@ -19,10 +19,10 @@ import {
   tooLarge,
   unknownConstant,
   unknownField,
-} from './refusals.ts';
+} from './field-errors.ts';
 import type { ContentFacts } from './content-facts.ts';
 import type { Content } from './contract.ts';
-import { checkEncryptedContent } from './sealed-content.ts';
+import { checkEncryptedContent } from './encrypted-content.ts';
 import { checkText, splitsSurrogatePair } from './text-rules.ts';
 
 type TextMessage = NonNullable<Content['message']>;

@@ -26,11 +26,11 @@ import {
 import { enableEncryption } from './enable-encryption.ts';
 import { isEncrypted, requireKeys } from './encryption-rules.ts';
 import { revokeGuests } from './guests.ts';
-import { LEVEL, requireFeatureLevel } from './known-level.ts';
+import { LEVEL, requireFeatureLevel } from './feature-level.ts';
 import { encodeMarkerCommand } from './mark-command.ts';
 import { retainGroupImage } from './media-calls.ts';
-import { isEncryptionEnabled } from './offered.ts';
-import { badField, checkCount, oneOf } from './refusals.ts';
+import { isEncryptionEnabled } from './features.ts';
+import { badField, checkCount, oneOf } from './field-errors.ts';
 import {
   runCommand,
   rawQuery,

@@ -11,7 +11,7 @@ import type { InviteAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
 import { parseAddress, type Address } from './address.ts';
 import type { Caller } from './caller.ts';
-import { badField } from './refusals.ts';
+import { badField } from './field-errors.ts';
 import { query, type Routine } from './routine.ts';
 
 interface HookCreator {

@@ -23,7 +23,7 @@ import * as calls from './conversation-calls.ts';
 import { authorizeGuestCall } from './guests.ts';
 import { handleHookCall, isHookMethod } from './hook-calls.ts';
 import * as invites from './invite-calls.ts';
-import { toSenderError, checkSend, type SendDecision } from './judged-send.ts';
+import { toSenderError, checkSend, type SendDecision } from './send-checks.ts';
 import { isKeyMethod, handleKeyCall } from './key-calls.ts';
 import { MARKERS_PER_REPORT_MAX } from './limits.ts';
 import { listConversations, type ListRequest } from './listing.ts';
@@ -38,9 +38,9 @@ import {
   type ReadMethod,
   type WriteMethod,
 } from './method-names.ts';
-import { assertFeatureEnabled } from './offered.ts';
+import { assertFeatureEnabled } from './features.ts';
 import { getPresence, setPresence } from './presence-calls.ts';
-import { badField } from './refusals.ts';
+import { badField } from './field-errors.ts';
 import { createReport } from './report-calls.ts';
 import {
   runCommand,

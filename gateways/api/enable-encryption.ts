@@ -11,11 +11,11 @@ import type {
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { Caller, Commit } from './caller.ts';
 import { requireKeys, findNonRegularUsers, readConversation } from './encryption-rules.ts';
-import { LEVEL, requireFeatureLevel } from './known-level.ts';
-import { badField } from './refusals.ts';
+import { LEVEL, requireFeatureLevel } from './feature-level.ts';
+import { badField } from './field-errors.ts';
 import { runCommand, query, type Routine } from './routine.ts';
 
-/** The limit from broker/conversation/sealed-rows.ts. The log rejects larger groups. */
+/** The limit from broker/conversation/encrypted-rows.ts. The log rejects larger groups. */
 const ENCRYPTED_MEMBERS_MAX = 350;
 const PAGE_SIZE = 200;
 

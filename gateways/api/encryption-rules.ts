@@ -6,9 +6,9 @@ import type { GetKeysResponse } from '../../proto/gen/parley/client/v1/keys_pb.t
 import type { SearchUsersResponse } from '../../proto/gen/parley/client/v1/users_pb.ts';
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { Caller } from './caller.ts';
-import { badField } from './refusals.ts';
+import { badField } from './field-errors.ts';
 import { query, type RoutineRequest, type MlsForm, type Routine } from './routine.ts';
-import type { Sealed } from './sealed-content.ts';
+import type { Sealed } from './encrypted-content.ts';
 
 /** The maximum number of users that Users.Search accepts per call. */
 const USERS_AT_ONCE = 200;

@@ -15,7 +15,7 @@ import type { Caller } from './caller.ts';
 import { addMembers, removeMember, type WriteResult } from './conversation-calls.ts';
 import { canCreatorManage, isInGroup, requireManager } from './delegated-access.ts';
 import type { MethodName } from './method-names.ts';
-import { badField } from './refusals.ts';
+import { badField } from './field-errors.ts';
 import type { Routine } from './routine.ts';
 
 type HookMethod = 'Bots.CreateHook' | 'Bots.ListHooks' | 'Bots.RevokeHook';

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
-import { HttpFixture, type Reply } from '../testing/http-house.ts';
+import { HttpFixture, type Reply } from '../testing/http-fixture.ts';
 import { ID } from '../testing/one-conversation.ts';
 import { ScriptedProtocol } from '../testing/scripted-protocol.ts';
-import type { TestUser } from '../testing/tiny-identity.ts';
+import type { TestUser } from '../testing/fake-identity.ts';
 
 describe('invitations and guests', () => {
   const fixture = new HttpFixture();

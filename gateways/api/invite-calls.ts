@@ -23,8 +23,8 @@ import {
 import { isInviteAuthorized } from './delegated-access.ts';
 import { requireKeys } from './encryption-rules.ts';
 import { revokeGuests } from './guests.ts';
-import { requireFeatureLevel } from './known-level.ts';
-import { badField, checkCount } from './refusals.ts';
+import { requireFeatureLevel } from './feature-level.ts';
+import { badField, checkCount } from './field-errors.ts';
 import { callMedia, runCommand, query, type Routine } from './routine.ts';
 import { normalizeName } from './text-rules.ts';
 

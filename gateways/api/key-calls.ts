@@ -5,7 +5,7 @@
  */
 import type { Plain } from '../../proto/codec.ts';
 import type { ClaimKeysRequest } from '../../proto/gen/parley/client/v1/keys_pb.ts';
-import { parseUsers } from './acquaintance.ts';
+import { parseUsers } from './presence-access.ts';
 import type { Caller } from './caller.ts';
 import type { MethodName } from './method-names.ts';
 import { waitForSpace, type Routine } from './routine.ts';

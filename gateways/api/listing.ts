@@ -16,7 +16,7 @@ import {
   type ChangedConversation,
 } from './changes.ts';
 import { PAGE_DEFAULT, PAGE_MAX, RECENT_CONVERSATIONS } from './limits.ts';
-import { badField } from './refusals.ts';
+import { badField } from './field-errors.ts';
 import type { Routine } from './routine.ts';
 import type { Caller } from './caller.ts';
 import type { GatewayContext } from './contract.ts';

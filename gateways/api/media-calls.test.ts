@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'mocha';
 import { encodeId, newRawId } from '../../core/ids.ts';
-import { HttpFixture } from '../testing/http-house.ts';
-import type { TestUser } from '../testing/tiny-identity.ts';
+import { HttpFixture } from '../testing/http-fixture.ts';
+import type { TestUser } from '../testing/fake-identity.ts';
 import { directConversationRaw } from '../../core/ids.ts';
 
 type Json = Readonly<Record<string, unknown>>;

@@ -14,9 +14,9 @@ import { parseAddress } from './address.ts';
 import type { Caller } from './caller.ts';
 import { isGuest } from './guests.ts';
 import type { MediaMethod } from './method-names.ts';
-import { readMessageAt } from './one-message.ts';
+import { readMessageAt } from './read-message.ts';
 import { checkPageUrl } from './reference-rules.ts';
-import { badField } from './refusals.ts';
+import { badField } from './field-errors.ts';
 import { callMedia, type Routine } from './routine.ts';
 
 /** Used in place of a message sequence when a group's picture has changed. */

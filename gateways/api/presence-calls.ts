@@ -4,11 +4,11 @@ import type {
   GetPresenceRequest,
   SetPresenceRequest,
 } from '../../proto/gen/parley/client/v1/presence_pb.ts';
-import { findVisibleUsers, parseUsers } from './acquaintance.ts';
+import { findVisibleUsers, parseUsers } from './presence-access.ts';
 import type { Caller } from './caller.ts';
 import type { GatewayContext } from './contract.ts';
 import { parseConversations } from './address.ts';
-import { oneOf } from './refusals.ts';
+import { oneOf } from './field-errors.ts';
 import type { Routine } from './routine.ts';
 
 interface CallResponse {

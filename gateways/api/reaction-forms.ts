@@ -5,7 +5,7 @@
 import { canonicalEmoji, chooseReactionForm } from '../../core/emoji-forms.ts';
 import type { Caller } from './caller.ts';
 import type { Content } from './contract.ts';
-import { readMessageAt } from './one-message.ts';
+import { readMessageAt } from './read-message.ts';
 import type { Routine } from './routine.ts';
 
 /** Returns undefined unless the content is a reaction in a non-canonical form. */

@@ -3,7 +3,7 @@ import { FILE_NAME_CODE_POINTS_MAX } from '../../core/file-name.ts';
 import { parseId } from '../../core/ids.ts';
 import type { Content } from './contract.ts';
 import * as limits from './limits.ts';
-import { badField, checkCount, tooLarge } from './refusals.ts';
+import { badField, checkCount, tooLarge } from './field-errors.ts';
 import { checkText } from './text-rules.ts';
 
 type TextMessage = NonNullable<Content['message']>;

@@ -12,7 +12,7 @@ import type {
 } from '../../proto/gen/parley/client/v1/users_pb.ts';
 import { parseAddress, type Address } from './address.ts';
 import type { Caller } from './caller.ts';
-import { badField } from './refusals.ts';
+import { badField } from './field-errors.ts';
 import { query, type ReportSubject, type Routine } from './routine.ts';
 
 type Message = Plain<ListMessagesResponse>['messages'][number];

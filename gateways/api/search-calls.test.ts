@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
-import type { SearchableMessage } from '../../core/message-words.ts';
+import type { SearchableMessage } from '../../core/search-normalization.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { TokenHashes } from '../../services/search/token-hashes.ts';
 import type { SearchPart } from './search-parts.ts';

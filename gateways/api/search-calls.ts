@@ -20,7 +20,7 @@ import {
   senderLabel,
   getSpellings,
   type SearchKind,
-} from '../../core/message-words.ts';
+} from '../../core/search-normalization.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { DirectoryAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type {
@@ -34,7 +34,7 @@ import type { Caller } from './caller.ts';
 import { splitIds } from './changes.ts';
 import { readConversation } from './encryption-rules.ts';
 import { hashText } from './listing.ts';
-import { badField, checkCount, oneOf } from './refusals.ts';
+import { badField, checkCount, oneOf } from './field-errors.ts';
 import { query, type RoutineRequest, type Routine } from './routine.ts';
 import { toBase64Url, fromBase64Url } from './sync-token.ts';
 

@@ -13,7 +13,7 @@ export interface IndexQuery {
   readonly conversations: Uint8Array;
   /** The query as the user typed it. */
   readonly query: string;
-  /** The required sender and kind, as labels of core/message-words.ts. */
+  /** The required sender and kind, as labels of core/search-normalization.ts. */
   readonly labels: readonly string[];
   readonly fromTimeMs: number;
   /** 0 means up to the present. */

@@ -11,7 +11,7 @@ import type { DirectoryAnswer } from '../../proto/gen/parley/broker/v1/link_pb.t
 import type { Caller } from './caller.ts';
 import { findNonRegularUsers } from './encryption-rules.ts';
 import { retainMedia, type MediaSend } from './media-calls.ts';
-import { readMessageAt } from './one-message.ts';
+import { readMessageAt } from './read-message.ts';
 import { query, findUnknownUsers, type Routine } from './routine.ts';
 import type { PreparedSend } from './send.ts';
 

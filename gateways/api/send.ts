@@ -14,14 +14,14 @@ import type { SendRequest as SendRequestMessage } from '../../proto/gen/parley/c
 import { parseAddress } from './address.ts';
 import { authorizeContent } from './bots.ts';
 import { checkContent } from './content.ts';
-import { normalizeContent } from './content-as-kept.ts';
+import { normalizeContent } from './normalize-content.ts';
 import type { ContentFacts } from './content-facts.ts';
 import { authorizeGuestSend } from './guests.ts';
 import { COMMIT_BYTES_MAX, CONTENT_BYTES_MAX } from './limits.ts';
-import { findContentVeto } from './offered.ts';
+import { findContentVeto } from './features.ts';
 import { canonicalizeReaction } from './reaction-forms.ts';
-import { badField, tooLarge } from './refusals.ts';
-import type { Sealed } from './sealed-content.ts';
+import { badField, tooLarge } from './field-errors.ts';
+import type { Sealed } from './encrypted-content.ts';
 import type { Caller } from './caller.ts';
 import type { Content, GatewayContext } from './contract.ts';
 

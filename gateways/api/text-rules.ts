@@ -1,9 +1,9 @@
 /**
  * Validation rules for text: it must be well-formed UTF-16 with no control characters except newline and tab, and
- * lengths are measured in code points. Line endings have already been normalized (core/texts.ts).
+ * lengths are measured in code points. Line endings have already been normalized (core/text-cleanup.ts).
  */
 import { ParleyError } from '../../core/errors.ts';
-import { isBlank, toSingleLine } from '../../core/texts.ts';
+import { isBlank, toSingleLine } from '../../core/text-cleanup.ts';
 import { NAME_CODE_POINTS_MAX } from './limits.ts';
 
 // Matches all surrogates and all control characters except tab and newline. Text that does not match can skip further

@@ -10,9 +10,9 @@ import { ConversationsService } from '../../proto/gen/parley/client/v1/conversat
 import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { UsersService } from '../../proto/gen/parley/client/v1/users_pb.ts';
 import { CLIENT_PROTOCOLS, captureRejection } from '../testing/client-protocols.ts';
-import { HttpFixture, type Reply } from '../testing/http-house.ts';
-import { ListeningFixture } from '../testing/listening-house.ts';
-import type { TestUser } from '../testing/tiny-identity.ts';
+import { HttpFixture, type Reply } from '../testing/http-fixture.ts';
+import { ListeningFixture } from '../testing/listening-fixture.ts';
+import type { TestUser } from '../testing/fake-identity.ts';
 
 function text(body: string): { message: { text: { body: string } } } {
   return { message: { text: { body } } };

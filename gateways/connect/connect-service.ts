@@ -28,16 +28,16 @@ import {
   type HttpResponse,
   type HttpService,
 } from '../http/exchange.ts';
-import { HttpError } from '../http/refusal.ts';
+import { HttpError } from '../http/http-error.ts';
 import type { OperatorPort } from '../ports.ts';
 import type { GatewayContext } from '../api/contract.ts';
 import { FRAME_BYTES_MAX } from '../api/limits.ts';
 import type { RoutineRunner } from '../routine-runner.ts';
 import type { Sessions } from '../sessions/sessions.ts';
 import { UnaryCalls } from '../unary-calls.ts';
-import { JSON_OPTIONS, JSON_TEXT, PROTOBUF, type Encoding } from './carried-messages.ts';
+import { JSON_OPTIONS, JSON_TEXT, PROTOBUF, type Encoding } from './message-encoding.ts';
 import { createOperatorMethods } from './operator-methods.ts';
-import { RequestState } from './passage.ts';
+import { RequestState } from './request-state.ts';
 import type { ServedCall, ServedMethod } from './served-method.ts';
 import { createSessionMethods } from './session-methods.ts';
 import { createTopicMethods } from './topic-methods.ts';

@@ -1,7 +1,7 @@
 /** A method as served by the protocols in this directory. */
 import type { DescMethod, Message } from '@bufbuild/protobuf';
-import type { Encoding } from './carried-messages.ts';
-import type { RequestState } from './passage.ts';
+import type { Encoding } from './message-encoding.ts';
+import type { RequestState } from './request-state.ts';
 
 /** A call whose messages the library has extracted from their envelopes. */
 export interface ServedCall {

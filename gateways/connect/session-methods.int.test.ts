@@ -10,8 +10,8 @@ import {
   type ServerFrame,
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import { CLIENT_PROTOCOLS, captureRejection } from '../testing/client-protocols.ts';
-import { ListeningFixture } from '../testing/listening-house.ts';
-import type { TestUser } from '../testing/tiny-identity.ts';
+import { ListeningFixture } from '../testing/listening-fixture.ts';
+import type { TestUser } from '../testing/fake-identity.ts';
 
 type Frame = MessageInitShape<typeof ClientFrameSchema>;
 

@@ -34,7 +34,7 @@ import {
   type Received,
 } from './grpc-calls.ts';
 import { ClientAddresses } from '../client-addresses.ts';
-import { formatAddress, listenError } from '../listening.ts';
+import { formatAddress, listenError } from '../listen.ts';
 import { startSpan, endSpan } from '../spans.ts';
 import type { TokenAttempts } from '../token-attempts.ts';
 import { publish, type PublishDependencies } from './publish.ts';

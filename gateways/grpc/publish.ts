@@ -16,7 +16,7 @@ import type { ListMessagesResponse } from '../../proto/gen/parley/client/v1/mess
 import type { KnownUsers } from '../known-users.ts';
 import { getQuery } from '../methods.ts';
 import type { MediaPort, MediaProblem } from '../ports.ts';
-import { UNREADABLE } from '../api/one-message.ts';
+import { UNREADABLE } from '../api/read-message.ts';
 import { matchExistingForm } from '../api/reaction-forms.ts';
 import { prepareSend, type PreparedSend } from '../api/send.ts';
 import type { Caller, Commit } from '../api/caller.ts';

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, it } from 'mocha';
 import { WebSocket } from 'ws';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { runGateway } from '../testing/running-gateway.ts';
-import { ANY_PORT, ListeningFixture } from '../testing/listening-house.ts';
+import { ANY_PORT, ListeningFixture } from '../testing/listening-fixture.ts';
 import { WsTransport } from '../websocket/ws-socket.ts';
 import { EdgePort } from './edge-port.ts';
 import type { HttpHandler, HttpRequest } from './exchange.ts';

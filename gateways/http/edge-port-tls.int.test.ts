@@ -13,7 +13,7 @@ import { WebSocket } from 'ws';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { createNodeCertificates } from '../../server/links/node-certificates.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
-import { ListeningFixture } from '../testing/listening-house.ts';
+import { ListeningFixture } from '../testing/listening-fixture.ts';
 import { TlsCertificate } from './tls-certificate.ts';
 
 describe('TLS on the edge port (R114)', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterEach, describe, it } from 'mocha';
-import { ListeningFixture } from '../testing/listening-house.ts';
+import { ListeningFixture } from '../testing/listening-fixture.ts';
 
 /** The headers as Java's HTTP client sends them. */
 const H2C =

@@ -11,13 +11,13 @@ import {
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:tls';
-import { listenOn } from '../listening.ts';
+import { listenOn } from '../listen.ts';
 import type { WsTransport } from '../websocket/ws-socket.ts';
 import { WEBSOCKET_PATH } from '../wire.ts';
 import type { HttpHandler } from './exchange.ts';
-import { peekFirstBytes, detectProtocol } from './first-bytes.ts';
+import { peekFirstBytes, detectProtocol } from './protocol-detection.ts';
 import { createListener, getRequestTarget, type NodeListener } from './node-http.ts';
-import { withoutUpgrade } from './offers.ts';
+import { withoutUpgrade } from './upgrade-offers.ts';
 import type { TlsCertificate } from './tls-certificate.ts';
 
 interface EdgePortOptions {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { trace, type Tracer } from '@opentelemetry/api';
 import { afterEach, describe, it } from 'mocha';
-import { HttpFixture } from '../testing/http-house.ts';
+import { HttpFixture } from '../testing/http-fixture.ts';
 
 describe('spans of HTTP requests', () => {
   const fixture = new HttpFixture();

@@ -17,7 +17,7 @@ import {
   type HttpResponse,
   type HttpService,
 } from './exchange.ts';
-import { HttpError, errorResponse } from './refusal.ts';
+import { HttpError, errorResponse } from './http-error.ts';
 
 /** The interactive API documentation, which is the only page under the API's paths. */
 export const API_PAGE = '/v1/docs';

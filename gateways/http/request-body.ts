@@ -2,7 +2,7 @@
 import { ParleyError } from '../../core/errors.ts';
 import { FRAME_BYTES_MAX } from '../api/limits.ts';
 import { getHeader, type HttpRequest } from './exchange.ts';
-import { HttpError } from './refusal.ts';
+import { HttpError } from './http-error.ts';
 
 /** Rejects with PAYLOAD_TOO_LARGE, MEDIA_TYPE or CANCELED. */
 export async function readBytes(request: HttpRequest): Promise<Buffer> {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { HttpFixture, type Reply } from '../testing/http-house.ts';
-import type { TestUser } from '../testing/tiny-identity.ts';
+import { HttpFixture, type Reply } from '../testing/http-fixture.ts';
+import type { TestUser } from '../testing/fake-identity.ts';
 
 interface Frames {
   readonly frames: readonly Readonly<Record<string, unknown>>[];

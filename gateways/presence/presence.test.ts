@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { PresenceTracker } from '../../broker/service/presence-board.ts';
+import { PresenceTracker } from '../../broker/service/presence-tracker.ts';
 import { hex } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, newRawId, getSlot } from '../../core/ids.ts';

@@ -1,6 +1,6 @@
 /**
  * Tracks presence across all gateways. Twice per second, the gateway sends one combined report and query to each store
- * that leads the shard of a local or watched user (`broker/service/presence-board.ts`). Lost reports are resent. A
+ * that leads the shard of a local or watched user (`broker/service/presence-tracker.ts`). Lost reports are resent. A
  * store running an older version does not track presence, so its users appear offline.
  *
  * Last-seen times come from the accounts service. Invisible users are looked up there just like offline users, so the
@@ -16,8 +16,8 @@ import { joinIds } from '../api/changes.ts';
 import { getQuery } from '../methods.ts';
 import type { IdentityPort, SharedPresence } from '../ports.ts';
 import type { Stores } from '../stores.ts';
-import { LocalUsers } from './people-here.ts';
-import { encodeStatus, WatchedUsers, type UserPresence, type Watcher } from './watched-people.ts';
+import { LocalUsers } from './local-users.ts';
+import { encodeStatus, WatchedUsers, type UserPresence, type Watcher } from './watched-users.ts';
 
 interface PresenceOptions {
   readonly stores: Pick<Stores, 'query' | 'getShardLeader'>;

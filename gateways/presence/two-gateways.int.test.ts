@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { encodeId } from '../../core/ids.ts';
-import { startTransports, type AllTransports } from '../testing/carriers.ts';
+import { startTransports, type AllTransports } from '../testing/transports.ts';
 import { runGatewayNode, type RunningGateway } from '../testing/running-gateway.ts';
 import { TestClient, type ReceivedFrame } from '../testing/test-client.ts';
-import { FakeIdentity, type TestUser } from '../testing/tiny-identity.ts';
+import { FakeIdentity, type TestUser } from '../testing/fake-identity.ts';
 
 describe('users visible to a client (case 50)', () => {
   let identity: FakeIdentity;

@@ -3,7 +3,7 @@
  * these conversations. It receives presence for these users, if permitted.
  */
 import { ParleyError } from '../../core/errors.ts';
-import { findVisibleUsers, parseUsers } from '../api/acquaintance.ts';
+import { findVisibleUsers, parseUsers } from '../api/presence-access.ts';
 import { parseConversations } from '../api/address.ts';
 import type { Caller } from '../api/caller.ts';
 import type { ClientFrame, GatewayContext } from '../api/contract.ts';

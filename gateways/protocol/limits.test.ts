@@ -4,7 +4,7 @@ import { REASONS } from '../../core/reasons.ts';
 import type { Reason } from '../../core/errors.ts';
 import { getCloseCode } from './close-codes.ts';
 import { TokenBucket } from '../api/limits.ts';
-import { MarkerCoalescer } from './marks.ts';
+import { MarkerCoalescer } from './marker-coalescer.ts';
 import { encodeId } from '../../core/ids.ts';
 import { newConversationRaw } from '../testing/new-conversation.ts';
 import { ScriptedProtocol } from '../testing/scripted-protocol.ts';

@@ -12,19 +12,19 @@ import {
   parseReport,
   type CallOutcome,
 } from '../api/dispatcher.ts';
-import { errorFrame } from './frames-out.ts';
+import { errorFrame } from './server-frames.ts';
 import * as bounds from '../api/limits.ts';
-import { MarkerCoalescer } from './marks.ts';
+import { MarkerCoalescer } from './marker-coalescer.ts';
 import { encodeMarkerCommand } from '../api/mark-command.ts';
 import { reportMediaChange } from '../api/media-calls.ts';
-import { badField } from '../api/refusals.ts';
+import { badField } from '../api/field-errors.ts';
 import {
   toSenderError,
   isModerated,
   checkSend,
   notifySender,
   type SendDecision,
-} from '../api/judged-send.ts';
+} from '../api/send-checks.ts';
 import { prepareSend, type PreparedSend, type SendRequest } from '../api/send.ts';
 import type { Caller, Commit } from '../api/caller.ts';
 import type { ClientFrame, GatewayContext } from '../api/contract.ts';

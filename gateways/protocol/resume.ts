@@ -16,7 +16,7 @@ import {
   RESUME_CURSORS_MAX,
   RESUME_ROWS_MAX,
 } from '../api/limits.ts';
-import { badField } from '../api/refusals.ts';
+import { badField } from '../api/field-errors.ts';
 import { query, waitForSpace, type Routine } from '../api/routine.ts';
 import type { Caller } from '../api/caller.ts';
 import type { ClientFrame, ServerFrame, GatewayContext } from '../api/contract.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import { newRawId } from '../../core/ids.ts';
-import { OVERDUE_MS, type Recipient } from './acknowledgements.ts';
+import { OVERDUE_MS, type Recipient } from './ack-sampler.ts';
 import { QualityMetrics } from './quality.ts';
 
 const START_MS = 1_800_000_000_000;

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { afterEach, describe, it } from 'mocha';
-import { ListeningFixture } from '../testing/listening-house.ts';
-import type { TestUser } from '../testing/tiny-identity.ts';
+import { ListeningFixture } from '../testing/listening-fixture.ts';
+import type { TestUser } from '../testing/fake-identity.ts';
 
 const fixture = new ListeningFixture();
 

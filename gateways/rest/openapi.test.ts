@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { METHOD_TABLE } from '../methods.ts';
-import { HttpFixture } from '../testing/http-house.ts';
+import { HttpFixture } from '../testing/http-fixture.ts';
 
 interface Operation {
   readonly operationId: string;

@@ -10,7 +10,7 @@ import { getMethod } from '../methods.ts';
 import { PUBLIC_METHODS } from '../api/method-names.ts';
 import { API_TEXTS } from './api-texts.ts';
 import { CONDITION_FIELD, getHeaderFields } from './header-fields.ts';
-import { PLAIN_ROW_SCHEMAS, getPlainResponseSchema } from './plain/answer-schemas.ts';
+import { PLAIN_ROW_SCHEMAS, getPlainResponseSchema } from './plain/response-schemas.ts';
 import { getFieldType, getExampleFields } from './plain/fields.ts';
 import type { PlainRoute } from './plain/plain-api.ts';
 import { PATCH_RESOURCE_FIELDS, type Route, type RouteTable } from './routes.ts';

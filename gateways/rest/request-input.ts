@@ -1,7 +1,7 @@
 /** Parses an HTTP request's body, query (with dotted names) and headers. */
 import { createHash } from 'node:crypto';
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
-import { badField, unknownField } from '../api/refusals.ts';
+import { badField, unknownField } from '../api/field-errors.ts';
 import { getHeader, type HttpRequest } from '../http/exchange.ts';
 import { decodeJsonObject } from '../http/json-body.ts';
 import { readBytes } from '../http/request-body.ts';

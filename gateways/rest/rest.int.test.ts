@@ -4,9 +4,9 @@ import { afterEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { newConversationRaw } from '../testing/new-conversation.ts';
-import { HttpFixture } from '../testing/http-house.ts';
+import { HttpFixture } from '../testing/http-fixture.ts';
 import { ALLOWED_ORIGIN } from '../testing/running-gateway.ts';
-import type { TestUser } from '../testing/tiny-identity.ts';
+import type { TestUser } from '../testing/fake-identity.ts';
 import { RouteTable } from './routes.ts';
 
 const fixture = new HttpFixture();

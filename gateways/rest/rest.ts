@@ -12,10 +12,10 @@ import {
   type HttpResponse,
   type HttpService,
 } from '../http/exchange.ts';
-import { jsonResponse } from '../http/refusal.ts';
+import { jsonResponse } from '../http/http-error.ts';
 import type { IdentityPort, MediaPort } from '../ports.ts';
 import type { GatewayContext } from '../api/contract.ts';
-import { getClientLimits } from '../protocol/frames-out.ts';
+import { getClientLimits } from '../protocol/server-frames.ts';
 import { getAccessLevel } from '../api/method-names.ts';
 import type { RoutineRunner } from '../routine-runner.ts';
 import type { CallerContext } from '../unary-calls.ts';
@@ -24,10 +24,10 @@ import { matchesEtag } from './etags.ts';
 import { rankGateways, type GatewayAddress } from './gateway-list.ts';
 import { getHeaderFields } from './header-fields.ts';
 import { buildOpenApiDocument } from './openapi.ts';
-import { translateErrorField } from './plain/own-names.ts';
+import { translateErrorField } from './plain/error-fields.ts';
 import { PlainApi, type PlainRoute } from './plain/plain-api.ts';
 import * as input from './request-input.ts';
-import { renameErrorField } from './renamed.ts';
+import { renameErrorField } from './rename-error-field.ts';
 import { PATCH_RESOURCE_FIELDS, RouteTable, type RouteMatch } from './routes.ts';
 
 interface RestOptions {

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, it } from 'mocha';
-import { HttpFixture } from '../testing/http-house.ts';
+import { HttpFixture } from '../testing/http-fixture.ts';
 
 const fixture = new HttpFixture();
 let dir = '';

@@ -8,7 +8,7 @@ import { extname, join, normalize, sep } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { getHeader, type HttpRequest, type HttpResponse } from '../http/exchange.ts';
 import { API_PAGE, type HttpPages } from '../http/http-edge.ts';
-import { HttpError } from '../http/refusal.ts';
+import { HttpError } from '../http/http-error.ts';
 import { matchesEtag } from './etags.ts';
 
 interface StaticFilesOptions {

@@ -12,9 +12,9 @@ import {
   type PollRequest,
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import { toDecodeError } from '../methods.ts';
-import { badField } from '../api/refusals.ts';
+import { badField } from '../api/field-errors.ts';
 import type { Format } from '../wire.ts';
-import type { FrameBatch } from './held-frames.ts';
+import type { FrameBatch } from './frame-buffer.ts';
 import type { SessionHello } from './sessions.ts';
 
 /** A message as received: a JSON value or protobuf bytes. */

@@ -1,6 +1,6 @@
 import { afterEach, describe } from 'mocha';
-import { startTransports } from '../testing/carriers.ts';
-import { TransportFixture } from '../testing/carrier-house.ts';
+import { startTransports } from '../testing/transports.ts';
+import { TransportFixture } from '../testing/transport-fixture.ts';
 import { liveProtocolSuite } from '../testing/live-contract.ts';
 
 for (const [transport, format] of [

@@ -16,8 +16,8 @@ import { CLOSE_NORMAL } from '../protocol/close-codes.ts';
 import type { ClientFrame } from '../api/contract.ts';
 import { decodeServerFrame, readFrames, type Format, type FrameReader } from '../wire.ts';
 import type { Socket } from '../websocket/socket.ts';
-import type { FrameBatch } from './held-frames.ts';
-import { VirtualSocket } from './held-socket.ts';
+import type { FrameBatch } from './frame-buffer.ts';
+import { VirtualSocket } from './virtual-socket.ts';
 import {
   POLL_WAIT_MS_MAX,
   SUBMIT_WAIT_MS_MAX,
@@ -26,7 +26,7 @@ import {
   type ResponseReader,
   type SessionClaim,
 } from './session-requests.ts';
-import type { SessionForwarder } from './sessions-elsewhere.ts';
+import type { SessionForwarder } from './session-forwarder.ts';
 
 /** The client that opens a session, and its wire format. */
 export interface SessionPeer {

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { getMethod } from '../methods.ts';
-import { startTransports, type AllTransports, type TransportName } from '../testing/carriers.ts';
+import { startTransports, type AllTransports, type TransportName } from '../testing/transports.ts';
 import { runGateway, type RunningGateway } from '../testing/running-gateway.ts';
 import { TestClient } from '../testing/test-client.ts';
-import type { TestUser } from '../testing/tiny-identity.ts';
+import type { TestUser } from '../testing/fake-identity.ts';
 
 const TOUR: readonly TransportName[] = ['WebSocket', 'long-poll', 'Stream and Submit', 'Connect'];
 const ROUNDS = 3;

@@ -5,7 +5,7 @@ import { REAL_TIMERS } from '../../services/system/real-time.ts';
 import type { ConnectionLimits } from '../api/limits.ts';
 import { runGateway, type RunningGateway } from '../testing/running-gateway.ts';
 import { createReader } from '../testing/stream-socket.ts';
-import type { TestUser } from '../testing/tiny-identity.ts';
+import type { TestUser } from '../testing/fake-identity.ts';
 import { decodeServerFrame } from '../wire.ts';
 import type { ResponseReader, SessionClaim } from './session-requests.ts';
 import { Sessions, type SessionPeer } from './sessions.ts';

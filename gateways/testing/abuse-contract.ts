@@ -5,7 +5,7 @@ import { connect as connectTcp } from 'node:net';
 import { it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { Format } from '../wire.ts';
-import type { TransportFixture } from './carrier-house.ts';
+import type { TransportFixture } from './transport-fixture.ts';
 
 export function abuseSuite(fixture: TransportFixture): void {
   it('closes with 4509 on a frame larger than 256 KiB', async () => {

@@ -6,7 +6,7 @@ import { encodeId } from '../../core/ids.ts';
 import { getCodec } from '../../proto/codec.ts';
 import { ListConversationsResponseSchema } from '../../proto/gen/parley/client/v1/sync_pb.ts';
 import { AUTH_WARNING_MS } from '../api/limits.ts';
-import type { TransportFixture } from './carrier-house.ts';
+import type { TransportFixture } from './transport-fixture.ts';
 
 export function liveProtocolSuite(fixture: TransportFixture): void {
   liveConversationSuite(fixture);

@@ -10,7 +10,7 @@ import {
   type ClientFrame,
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import { getCloseCode } from '../protocol/close-codes.ts';
-import { errorFrame } from '../protocol/frames-out.ts';
+import { errorFrame } from '../protocol/server-frames.ts';
 import {
   decodeServerFrame,
   addLengthPrefix,

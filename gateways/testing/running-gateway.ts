@@ -3,7 +3,7 @@ import type { Clock } from '../../core/clock.ts';
 import { NOOP_LOGGER, type Logger } from '../../core/observe.ts';
 import { ClientAddresses } from '../client-addresses.ts';
 import { Gateway } from '../gateway.ts';
-import { FEATURES } from '../api/offered.ts';
+import { FEATURES } from '../api/features.ts';
 import { Origins } from '../origins.ts';
 import type { MessageModerator } from '../ports.ts';
 import { type ConnectionLimits } from '../api/limits.ts';
@@ -11,9 +11,9 @@ import { DEFAULT_LIMITS } from './default-limits.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { MEMORY_STORE, STORE_SHARDS } from './memory-store.ts';
 import { TestBroker } from './test-broker.ts';
-import { MATCH_ALL_INDEX } from './whole-index.ts';
-import { FakeIdentity } from './tiny-identity.ts';
-import { FakeMedia } from './tiny-media.ts';
+import { MATCH_ALL_INDEX } from './match-all-index.ts';
+import { FakeIdentity } from './fake-identity.ts';
+import { FakeMedia } from './fake-media.ts';
 
 export interface RunningGateway {
   readonly gateway: Gateway;

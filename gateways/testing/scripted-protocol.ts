@@ -2,7 +2,7 @@
  * Test helper: a manually driven client protocol. Each call injects an event and collects the protocol's effects.
  * Routines pause at each request until the test responds.
  */
-import { FEATURES } from '../api/offered.ts';
+import { FEATURES } from '../api/features.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { getCodec } from '../../proto/codec.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
 import { ALLOWED_ORIGIN } from '../testing/running-gateway.ts';
 import { abuseSuite } from '../testing/abuse-contract.ts';
-import { TransportFixture, type StartTransport } from '../testing/carrier-house.ts';
+import { TransportFixture, type StartTransport } from '../testing/transport-fixture.ts';
 import { liveProtocolSuite } from '../testing/live-contract.ts';
 
 export function webSocketSuite(name: string, start: StartTransport): void {

@@ -3,7 +3,7 @@
  * The library is optional. If it cannot be loaded, only `ws` is used.
  */
 import type { ClientAddresses } from '../client-addresses.ts';
-import { listenError } from '../listening.ts';
+import { listenError } from '../listen.ts';
 import type { ConnectionLimits } from '../api/limits.ts';
 import { WEBSOCKET_PATH, type Batch, type Format } from '../wire.ts';
 import {

@@ -6,7 +6,7 @@ import { describe, it } from 'mocha';
 import { WebSocket } from 'ws';
 import { ClientAddresses } from '../client-addresses.ts';
 import { EdgePort } from '../http/edge-port.ts';
-import { ANY_PORT } from '../testing/listening-house.ts';
+import { ANY_PORT } from '../testing/listening-fixture.ts';
 import { runGateway } from '../testing/running-gateway.ts';
 import { buildHandshake } from '../testing/abuse-contract.ts';
 import { Batch } from '../wire.ts';

@@ -38,7 +38,7 @@ import {
 import { createSecretWrap, type SecretWrap } from '../storage/key-wrap.ts';
 import { ProviderGroups } from './provider-groups.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
-import { loadMailer, loadOidcProvider } from './sign-in-parts.ts';
+import { loadMailer, loadOidcProvider } from './sign-in-adapters.ts';
 
 export interface AccountsOptions {
   readonly config: Config;

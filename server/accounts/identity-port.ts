@@ -48,7 +48,7 @@ import {
   omitEmpty,
   requireCaller,
   toApiUser,
-} from './identity-shapes.ts';
+} from './identity-conversions.ts';
 import { RecentUsers } from './recent-users.ts';
 import { Relations } from './relations.ts';
 import { createSignInHandlers } from './sign-in-port.ts';

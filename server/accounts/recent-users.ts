@@ -1,7 +1,7 @@
 /**
  * A cache of the profiles that clients read by ID. Each client refetches all users on its screen every few seconds, and
  * profiles rarely change, so one response from the accounts service can serve all clients. Changes made through this
- * gateway apply immediately. Changes on other nodes arrive within seconds (people-news.ts).
+ * gateway apply immediately. Changes on other nodes arrive within seconds (user-watcher.ts).
  */
 import { BoundedMap } from '../../core/bounded-map.ts';
 import type { Clock } from '../../core/clock.ts';

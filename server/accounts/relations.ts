@@ -1,6 +1,6 @@
 /**
  * Caches the contact relations between viewers and the users they view. Clients refetch the users on screen every few
- * seconds, and contacts rarely change. The accounts service reports changes within seconds (people-news.ts).
+ * seconds, and contacts rarely change. The accounts service reports changes within seconds (user-watcher.ts).
  */
 import { BoundedMap } from '../../core/bounded-map.ts';
 import type { Clock } from '../../core/clock.ts';

@@ -4,7 +4,7 @@ import type { IdentityMethod } from '../../gateways/api/method-names.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/client/v1/sign_in_pb.ts';
 import type { SignInService } from '../../services/identity/sign-in/contract.ts';
-import { toAuthResponse, toDeviceInput, requireCaller } from './identity-shapes.ts';
+import { toAuthResponse, toDeviceInput, requireCaller } from './identity-conversions.ts';
 
 type Handler = (request: never, context: IdentityContext) => Promise<object>;
 type SignInMethod = Extract<IdentityMethod, `SignIn.${string}`>;

@@ -13,8 +13,8 @@ import {
   requestCodec,
   type AdminHandlers,
 } from '../../services/admin/admin-calls.ts';
-import { AdminDispatcher } from './admin-desk.ts';
-import { OperatorAuthorizer } from './operators.ts';
+import { AdminDispatcher } from './admin-dispatcher.ts';
+import { OperatorAuthorizer } from './operator-authorizer.ts';
 
 /** Methods that grant access or are irreversible. Callers who authenticate with an account must have signed in recently. */
 const GRAVE: ReadonlySet<string> = new Set([

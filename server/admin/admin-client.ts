@@ -14,14 +14,14 @@ import type { Config } from '../config/config-table.ts';
 import { LiveSettings } from '../live/live-settings.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { createAdminCalls, type AdminCalls } from '../../services/admin/admin-calls.ts';
-import { AdminDispatcher } from './admin-desk.ts';
+import { AdminDispatcher } from './admin-dispatcher.ts';
 import { getAdminSocketPath } from './admin-server.ts';
 import { createAdminHandlers } from './admin-service.ts';
 import { noClusterHandlers } from './cluster-service.ts';
 import { callMethod, isUnknownMethod } from '../links/admin-wire.ts';
 import { clusterHint, listNodeDirectories } from './local-nodes.ts';
 import { getOperatorName, formatSystemUser } from './operator-name.ts';
-import { LocalAudit } from './own-audit.ts';
+import { LocalAudit } from './local-audit.ts';
 import { getStoppedStatus } from './server-status.ts';
 import { withSocketPath } from './socket-path.ts';
 

@@ -9,7 +9,7 @@ import { validateUrl } from '../../services/outside/public-address.ts';
 import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
 import type { GroupHandlers } from './groups.ts';
 import { auditHandlers } from './audit-service.ts';
-import { createUserHandlers } from './people-service.ts';
+import { createUserHandlers } from './user-service.ts';
 import { privacyHandlers } from './privacy-service.ts';
 import { settingsHandlers, type SettingsServiceDependencies } from './settings-service.ts';
 import { signInHandlers } from './sign-in-service.ts';

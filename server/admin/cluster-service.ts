@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { Metered } from '../../core/observe.ts';
-import type { SlowOperation } from '../../core/slow-moments.ts';
+import type { SlowOperation } from '../../core/slow-log.ts';
 import { splitIds, joinIds } from '../../gateways/api/changes.ts';
 import { computeLoad, type GatewayAddress } from '../../gateways/rest/gateway-list.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
@@ -28,7 +28,7 @@ import {
   hasRole,
   getAdvertisedRoles,
 } from '../config/config.ts';
-import type { LiveConnection } from '../../services/push/live-people.ts';
+import type { LiveConnection } from '../../services/push/live-users.ts';
 import type { Config, Role } from '../config/config-table.ts';
 import type { GatewayCalls } from '../threads/gateway-thread.ts';
 import { readProgramVersion } from '../monitoring/version.ts';
@@ -40,7 +40,7 @@ import {
 } from '../../services/admin/admin-calls.ts';
 import type { ClusterHandlers, MemberHandlers } from './admin-service.ts';
 import { DEFAULT_REPLICAS, buildClusterView, type NodeResult } from './cluster-view.ts';
-import { getDiskSpace } from '../../services/system/disk-use.ts';
+import { getDiskSpace } from '../../services/system/disk-usage.ts';
 import { clusterHint } from './local-nodes.ts';
 import { LogService, type AdminLogs } from './log-service.ts';
 import { findNodeMethod } from '../links/node-methods.ts';
@@ -51,7 +51,7 @@ import {
   SLOW_WITHIN_MS,
   findProblems,
   findUpgradeProblems,
-} from './troubles.ts';
+} from './problems.ts';
 
 export interface ClusterServiceOptions {
   readonly config: Config;

@@ -1,8 +1,8 @@
 /** The admin.v1 handlers that report where the shards' logs are stored and move them. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isEngineEra } from '../../broker/consensus/keeper.ts';
+import { isEngineEra } from '../../broker/consensus/log-backend.ts';
 import { FEATURE_LEVEL, FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
-import type { EngineReport } from '../../broker/runtime/log/engine-lines.ts';
+import type { EngineReport } from '../../broker/runtime/log/engine-manager.ts';
 import type { ShardReport, StoreReport } from '../../broker/runtime/peers/store-report.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
@@ -10,9 +10,9 @@ import type { Logs, NodeLogs } from '../../proto/gen/parley/admin/v1/logs_pb.ts'
 import { getBrokerNodes } from '../config/config.ts';
 import type { Config } from '../config/config-table.ts';
 import { isLogUrl, toDisplayUrl } from '../storage/open-log-engine.ts';
-import { areSnapshotsLocal, requireSnapshotStorage } from '../snapshots/snapshot-place.ts';
+import { areSnapshotsLocal, requireSnapshotStorage } from '../snapshots/snapshot-storage.ts';
 import type { AdminCalls, AdminHandlers } from '../../services/admin/admin-calls.ts';
-import type { Problem } from './troubles.ts';
+import type { Problem } from './problems.ts';
 
 export interface AdminLogs {
   report(): Promise<StoreReport>;

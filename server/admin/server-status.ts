@@ -8,7 +8,7 @@ import type { Config } from '../config/config-table.ts';
 import { findOwnerPid } from '../storage/data-directory.ts';
 import { readProgramVersion } from '../monitoring/version.ts';
 import type { ClusterHandlers } from './admin-service.ts';
-import { measureDiskUsage } from '../../services/system/disk-use.ts';
+import { measureDiskUsage } from '../../services/system/disk-usage.ts';
 import { clusterHint, listNodeDirectories } from './local-nodes.ts';
 
 /** The state of a running node. */

@@ -9,9 +9,9 @@ import { getClusterAddresses, hasRole } from '../config/config.ts';
 import type { Config } from '../config/config-table.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { checkRedis } from '../redis/redis-counts.ts';
-import { loadMailer, loadOidcProvider } from '../accounts/sign-in-parts.ts';
+import { loadMailer, loadOidcProvider } from '../accounts/sign-in-adapters.ts';
 import type { AdminCalls } from '../../services/admin/admin-calls.ts';
-import type { Problem } from './troubles.ts';
+import type { Problem } from './problems.ts';
 
 interface ServiceCheck {
   /** The service's name, which follows "cannot use" in the message. */

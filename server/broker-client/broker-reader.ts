@@ -19,7 +19,7 @@ import type { ShardLogs } from '../../services/events/contract.ts';
 import type { StatusSource } from '../../services/events/status-recorder.ts';
 import type { UserChats } from '../../services/bots/contract.ts';
 import type { Conversations } from '../../services/push/contract.ts';
-import { LeaderPresenceBoard } from './leaders-board.ts';
+import { LeaderPresenceBoard } from './leader-presence-board.ts';
 import { MainStores } from './main-stores.ts';
 import type {
   BrokerJournal,

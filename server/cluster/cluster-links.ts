@@ -20,14 +20,14 @@ import {
   hasMarker,
   assertSameBootstrap,
   removeMarker,
-} from './joining.ts';
-import { withPreviousNodes } from '../links/former-nodes.ts';
+} from './cluster-discovery.ts';
+import { withPreviousNodes } from '../links/previous-nodes.ts';
 import { beginRun } from '../links/known-runs.ts';
 import type { NodeLane } from '../links/node-links.ts';
 import { REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { RecoveryWatch } from './recovery-watch.ts';
 import { createRpcClient, serveCalls, markTransferable } from '../links/rpc.ts';
-import { createClusterReader } from './recall-cluster.ts';
+import { createClusterReader } from './restore-cluster.ts';
 import type { InboundHandlers, NodesCalls, NodesThreadOptions } from '../threads/nodes-thread.ts';
 import { reduceGcFrequency } from '../threads/spawn.ts';
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { PackedConversationMachine } from '../../broker/conversation/machine.ts';
 import { beginEpoch } from '../../broker/runtime/new-epoch.ts';
 import { allocateSharedChunk } from '../../core/bytes.ts';
-import { placeShards, findSurvivors } from '../../broker/placement/replica-places.ts';
+import { placeShards, findSurvivors } from '../../broker/placement/replica-placement.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
@@ -19,7 +19,7 @@ import { CLUSTER_FILE, RECOVERING_FILE, readCluster, startNewEpoch } from '../st
 import { getBrokerNodes, hasRole } from '../config/config.ts';
 import type { Config } from '../config/config-table.ts';
 import { lockDataDirectory } from '../storage/data-directory.ts';
-import { pinNodeNumber } from './joining.ts';
+import { pinNodeNumber } from './cluster-discovery.ts';
 import { createSecretWrap } from '../storage/key-wrap.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
 import { createStoreFiles } from '../storage/store-storage.ts';

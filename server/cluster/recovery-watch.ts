@@ -10,7 +10,7 @@
 import type { Timer, Timers } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
-import { isLaterEpoch, countLargestOtherCluster } from './joining.ts';
+import { isLaterEpoch, countLargestOtherCluster } from './cluster-discovery.ts';
 import type { Introduction } from '../links/node-links.ts';
 
 interface RecoveryWatchOptions {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
-import { findUpgradeProblems } from '../admin/troubles.ts';
+import { findUpgradeProblems } from '../admin/problems.ts';
 import { saveFeatureLevel, openCluster, readCluster, startNewEpoch } from '../storage/cluster.ts';
 import type { SecretWrap } from '../storage/key-wrap.ts';
 import { createLogger } from '../monitoring/log.ts';

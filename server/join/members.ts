@@ -13,7 +13,7 @@ import type { MemberHandlers } from '../admin/admin-service.ts';
 import { getClusterAddresses, toEnvName } from '../config/config.ts';
 import { CLUSTER_NODE, type Config } from '../config/config-table.ts';
 import { SECRET_BYTES, formatCode, deriveProof, deriveCipher } from '../links/join-code.ts';
-import { ActiveCode } from './open-code.ts';
+import { ActiveCode } from './active-code.ts';
 import { findSecretSettings, buildNodeSettings, type NewNode } from './shared-settings.ts';
 
 export interface MembersOptions {

@@ -2,11 +2,11 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ParleyError } from '../../core/errors.ts';
-import { createExclusive } from '../../storage-engine/first-file.ts';
+import { createExclusive } from '../../storage-engine/exclusive-file.ts';
 import { CLUSTER_FILE } from '../storage/cluster.ts';
 import type { Config } from '../config/config-table.ts';
 import { getSettingsPath, formatSettings } from '../config/settings-file.ts';
-import { requestJoin } from '../links/join-call.ts';
+import { requestJoin } from '../links/join-protocol.ts';
 import { parseCode, deriveCipher } from '../links/join-code.ts';
 import type { JoinPayload } from './members.ts';
 

@@ -8,7 +8,7 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Clock } from '../../core/clock.ts';
 import { messageOf, ParleyError } from '../../core/errors.ts';
-import { writeFileAtomic } from '../../services/system/whole-file.ts';
+import { writeFileAtomic } from '../../services/system/atomic-write.ts';
 import {
   parseAuthority,
   issueCertificate,

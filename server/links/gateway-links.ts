@@ -3,7 +3,7 @@
  * the Link endpoints to this node's gateway threads, or requests that another node do so.
  */
 import type { MessagePort } from 'node:worker_threads';
-import type { GatewayLocation } from '../../gateways/gateway-place.ts';
+import type { GatewayLocation } from '../../gateways/gateway-location.ts';
 import type { NodeLane } from './node-links.ts';
 import { markTransferable } from './rpc.ts';
 

@@ -10,7 +10,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Random } from '../../core/clock.ts';
 import { hex } from '../../core/bytes.ts';
-import { writeFileAtomic } from '../../services/system/whole-file.ts';
+import { writeFileAtomic } from '../../services/system/atomic-write.ts';
 import type { Greeting } from './tls-link.ts';
 
 /** One run of a node on a data directory. */

@@ -23,7 +23,7 @@ import {
   type Authority,
 } from './node-certificates.ts';
 import { NodeLinks, type NodeLane } from './node-links.ts';
-import { issueTestCertificate } from './testing/certificate-for.ts';
+import { issueTestCertificate } from './testing/test-certificate.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'parley-links-'));
 const ADDRESSES = new Map<number, string>();

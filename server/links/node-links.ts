@@ -21,7 +21,7 @@ import type { Logger } from '../../core/observe.ts';
 import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
 import { addMethods, callMethod, isUnknownMethod, type CallHandler } from './admin-wire.ts';
 import { NODE_METHODS } from './node-methods.ts';
-import { JOIN_PROTOCOL, handleJoin } from './join-call.ts';
+import { JOIN_PROTOCOL, handleJoin } from './join-protocol.ts';
 import type { RelayLink } from './credit-window.ts';
 import { KnownRuns, encodeRun, parseRun, type Run } from './known-runs.ts';
 import { parseHost, parsePort } from './node-address.ts';

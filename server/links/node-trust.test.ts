@@ -11,7 +11,7 @@ import {
   type Authority,
 } from './node-certificates.ts';
 import { checkOwnCertificate } from './node-trust.ts';
-import { issueTestCertificate } from './testing/certificate-for.ts';
+import { issueTestCertificate } from './testing/test-certificate.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const NOW_MS = REAL_CLOCK.nowMs();

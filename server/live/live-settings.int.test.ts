@@ -11,7 +11,7 @@ import type { ConfigOrigins } from '../config/config.ts';
 import { identitySlice } from '../config/config-slices.ts';
 import { defaultConfig } from '../testing/default-config.ts';
 import { LiveSettings } from './live-settings.ts';
-import { SettingsWatcher } from './settings-watch.ts';
+import { SettingsWatcher } from './settings-watcher.ts';
 
 const set = (name: string, value: string | undefined, timeMs = 1): StoredSetting => ({
   ...{ name, value, timeMs },

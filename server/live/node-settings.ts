@@ -11,8 +11,8 @@ import { REAL_TIMERS } from '../../services/system/real-time.ts';
 import type { GatewayCalls } from '../threads/gateway-thread.ts';
 import type { StoreCalls } from '../threads/store-thread.ts';
 import { LiveSettings } from './live-settings.ts';
-import { SettingsWatcher } from './settings-watch.ts';
-import { auditStartup } from './started-with.ts';
+import { SettingsWatcher } from './settings-watcher.ts';
+import { auditStartup } from './startup-audit.ts';
 
 interface NodeSettingsOptions {
   readonly config: Config;

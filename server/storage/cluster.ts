@@ -19,9 +19,9 @@ import type { Clock, Random } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { hex } from '../../core/bytes.ts';
 import { newRawId, SLOT_COUNT } from '../../core/ids.ts';
-import { createExclusive } from '../../storage-engine/first-file.ts';
+import { createExclusive } from '../../storage-engine/exclusive-file.ts';
 import type { SecretWrap } from './key-wrap.ts';
-import { writeFileAtomic } from '../../services/system/whole-file.ts';
+import { writeFileAtomic } from '../../services/system/atomic-write.ts';
 
 export const CLUSTER_FILE = 'cluster.json';
 export const RECOVERING_FILE = 'recovering';

@@ -19,7 +19,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { getErrorCode, ParleyError } from '../../core/errors.ts';
-import { isLinkUnsupported } from '../../storage-engine/first-file.ts';
+import { isLinkUnsupported } from '../../storage-engine/exclusive-file.ts';
 import { readProcessState } from './process-state.ts';
 
 const LOCK = 'lock';

@@ -8,7 +8,7 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { getErrorCode, ParleyError } from '../../core/errors.ts';
-import { writeFileAtomic } from '../../services/system/whole-file.ts';
+import { writeFileAtomic } from '../../services/system/atomic-write.ts';
 
 const FILE = 'used.json';
 const VERSION = 1;

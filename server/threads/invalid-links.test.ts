@@ -4,7 +4,7 @@ import type { ParleyError } from '../../core/errors.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { Admission } from '../../gateways/http/admission.ts';
 import type { HttpExchange, HttpService } from '../../gateways/http/exchange.ts';
-import { errorResponse } from '../../gateways/http/refusal.ts';
+import { errorResponse } from '../../gateways/http/http-error.ts';
 import { RateLimiter } from '../../gateways/request-rate.ts';
 import { TokenAttempts } from '../../gateways/token-attempts.ts';
 import { DirectoryStore, FILES_PATH } from '../../services/media/adapters/directory-store.ts';

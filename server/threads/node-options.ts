@@ -9,7 +9,7 @@ import { formatIdentity, type Cluster } from '../storage/cluster.ts';
 import { getBrokerNodes } from '../config/config.ts';
 import { connectionSlice, edgeSlice, getEnabledFeatures } from '../config/config-slices.ts';
 import type { Config } from '../config/config-table.ts';
-import { snapshotSlice } from '../snapshots/snapshot-place.ts';
+import { snapshotSlice } from '../snapshots/snapshot-storage.ts';
 import type { GatewayThreadOptions } from './gateway-thread.ts';
 import type { StoreThreadOptions } from './store-thread.ts';
 import { getFileOrigins, getDirectorySlice } from '../config/media-settings.ts';

@@ -1,6 +1,6 @@
 /** Lets the gateway measure and pause its own event loop. */
 import { performance } from 'node:perf_hooks';
-import type { EventLoop } from '../../gateways/pace.ts';
+import type { EventLoop } from '../../gateways/loop-throttle.ts';
 
 /** This is never notified, so every wait on it ends by timeout. */
 const NEVER = new Int32Array(new SharedArrayBuffer(4));

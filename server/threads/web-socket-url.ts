@@ -1,5 +1,5 @@
 /** The URLs advertised to clients, based on the host name that they used to reach this server. */
-import { formatAddress } from '../../gateways/listening.ts';
+import { formatAddress } from '../../gateways/listen.ts';
 import { WEBSOCKET_PATH } from '../../gateways/wire.ts';
 
 export interface EdgeAddress {

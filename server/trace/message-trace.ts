@@ -20,7 +20,7 @@ import type { LiveUsers } from '../../services/push/contract.ts';
 import type { TraceHandlers } from '../admin/admin-service.ts';
 import type { BrokerReader } from '../broker-client/broker-reader.ts';
 import { ANONYMOUS_CALLER } from '../../services/identity/nobody.ts';
-import { findMessage } from './message-place.ts';
+import { findMessage } from './find-message.ts';
 import {
   buildTraceLines,
   traceRecipient,

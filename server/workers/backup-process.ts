@@ -4,9 +4,9 @@ import { toParleyError } from '../../core/errors.ts';
 import { loadConfig } from '../config/config.ts';
 import { createLogger } from '../monitoring/log.ts';
 import type { BackupJob, BackupOutcome } from '../../services/backup/backup-job.ts';
-import { createBackup } from '../../services/backup/make-backup.ts';
+import { createBackup } from '../../services/backup/create-backup.ts';
 import { openBackups } from '../../services/backup/open-backups.ts';
-import { createProgressWriter } from '../../services/backup/told-progress.ts';
+import { createProgressWriter } from '../../services/backup/backup-progress.ts';
 import { testBackup } from '../../services/backup/test-backup.ts';
 import { createBackupNode } from './backup-node.ts';
 

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import type { Logger } from '../../core/observe.ts';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 import type { Stores } from '../../gateways/stores.ts';
-import type { BackupProcess } from '../../services/backup/backup-work.ts';
+import type { BackupProcess } from '../../services/backup/backup-runner.ts';
 import { Backups } from '../../services/backup/backups.ts';
 import { BrokerReader } from '../broker-client/broker-reader.ts';
 import type { Config } from '../config/config-table.ts';

@@ -20,7 +20,7 @@ import { getEnabledFeatures } from '../config/config-slices.ts';
 import { getClusterAddresses, hasRole } from '../config/config.ts';
 import type { Config } from '../config/config-table.ts';
 import type { ClusterService } from '../admin/cluster-service.ts';
-import { GatewayLiveUsers } from '../../services/push/live-people.ts';
+import { GatewayLiveUsers } from '../../services/push/live-users.ts';
 import { Projections } from '../../services/projections/projections.ts';
 import type { TopicCalls } from '../../services/events/contract.ts';
 import type { PushCalls } from '../../services/push/contract.ts';
@@ -35,7 +35,7 @@ import { type SendHook, createSendHook } from '../../services/webhooks/send-hook
 import { ServiceTopics } from '../../services/events/topic-service.ts';
 import { MessageTrace } from '../trace/message-trace.ts';
 import { Webhooks } from '../../services/webhooks/webhooks.ts';
-import { createSendContext } from '../broker-client/sending-parts.ts';
+import { createSendContext } from '../broker-client/send-context.ts';
 
 export interface WorkersOptions {
   readonly config: Config;

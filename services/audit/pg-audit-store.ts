@@ -9,7 +9,7 @@ import { invariant } from '../../core/invariant.ts';
 import type { Database, DatabaseSession, Row, Statement } from '../database/database.ts';
 import { inTransaction } from '../database/migrate.ts';
 import { readBytes, readText, readTime } from '../database/rows.ts';
-import type { FieldCipher } from '../database/sealer.ts';
+import type { FieldCipher } from '../database/field-cipher.ts';
 import type {
   AuditEvent,
   AuditEntry,

@@ -5,15 +5,15 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { DirectoryStorage } from './adapters/directory-place.ts';
+import { DirectoryStorage } from './adapters/directory-storage.ts';
 import { BackupKey } from './backup-key.ts';
 import { BackupStore } from './backup-store.ts';
 import type { Backup } from './contract.ts';
-import { selectRetained } from './kept-backups.ts';
-import { LineChunker, readLines } from './line-parts.ts';
+import { selectRetained } from './retention.ts';
+import { LineChunker, readLines } from './line-chunker.ts';
 // The AWS library sets a global when it is first loaded. That is not a leak from a test.
-import './adapters/s3-place.ts';
-import { parseBackupLocation, embedCredentials } from './place-of.ts';
+import './adapters/s3-storage.ts';
+import { parseBackupLocation, embedCredentials } from './backup-location.ts';
 
 const HOUR = 3_600_000;
 const KEY = new BackupKey(new Uint8Array(32).fill(7), 'seven');

@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { BackupKey } from './backup-key.ts';
 import type { Backup, BackupFile, BackupStorage, BackupTest } from './contract.ts';
-import { selectRetained } from './kept-backups.ts';
-import { readLines } from './line-parts.ts';
+import { selectRetained } from './retention.ts';
+import { readLines } from './line-chunker.ts';
 
 const OWNER = 'backups.json';
 const FOLDER = 'backups';

@@ -5,8 +5,8 @@ import { getErrorCode } from '../../core/errors.ts';
 import { NodeDisk } from '../../storage-engine/node-disk.ts';
 import { findSegmentEnd } from '../../storage-engine/wal/segment-end.ts';
 import { parseSegmentIds, segmentPath } from '../../storage-engine/wal/segment.ts';
-import type { PinnedData } from './held-data.ts';
-import { pinFiles } from './hold-files.ts';
+import type { PinnedData } from './pinned-data.ts';
+import { pinFiles } from './pin-files.ts';
 import { SNAPSHOT_FOLDER } from './contract.ts';
 import type { BackupSettings } from './backup-node.ts';
 

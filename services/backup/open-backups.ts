@@ -6,7 +6,7 @@ import { hex } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { BackupKey } from './backup-key.ts';
 import { BackupStore } from './backup-store.ts';
-import { parseBackupLocation } from './place-of.ts';
+import { parseBackupLocation } from './backup-location.ts';
 import { computeFingerprint, openKeyFile } from '../../storage-engine/key-file.ts';
 import { lockFile } from '../../storage-engine/rocks-database.ts';
 import { REAL_RANDOM } from '../system/real-time.ts';

@@ -14,11 +14,11 @@ import { ConversationSumsSchema } from '../../proto/gen/parley/admin/v1/backup_p
 import type { BackupStore } from './backup-store.ts';
 import type { Backup, BackupTest } from './contract.ts';
 import type { AdminCalls } from '../admin/admin-calls.ts';
-import { getDiskSpace } from '../system/disk-use.ts';
+import { getDiskSpace } from '../system/disk-usage.ts';
 import { REAL_CLOCK } from '../system/real-time.ts';
-import { describeDifference, computeChecksums } from './conversation-sums.ts';
+import { describeDifference, computeChecksums } from './conversation-checksums.ts';
 import { BACKUP_FOLDER, acquireBackupLock } from './open-backups.ts';
-import { createThrottle } from './pace.ts';
+import { createThrottle } from './throttle.ts';
 import { prepareRestore } from './restore.ts';
 import { restoreData } from './restored-data.ts';
 import type { BackupNode, BackupSettings, OpenedStore } from './backup-node.ts';

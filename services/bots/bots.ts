@@ -4,7 +4,7 @@ import { msUntilNextPeriod } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';
-import { BotDispatcher } from './bot-courier.ts';
+import { BotDispatcher } from './bot-dispatcher.ts';
 import type { CallbackBot, PostCallback, Poster, UserChats } from './contract.ts';
 import { JournalFollower } from '../consumers/journal-follower.ts';
 import { SharedPositions } from '../consumers/shared-positions.ts';

@@ -6,7 +6,7 @@ import type { Plain } from '../../proto/codec.ts';
 import type { LoggedAnswer, Notice } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Conversations, NoticeQuery } from '../push/contract.ts';
 import { getNotifyLevel } from '../push/decision.ts';
-import { isMentioned } from '../push/wording.ts';
+import { isMentioned } from '../push/push-content.ts';
 import type { TopicEvent } from './contract.ts';
 import { deriveEventId } from './event-id.ts';
 import { readRows } from './log-events.ts';

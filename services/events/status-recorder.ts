@@ -5,7 +5,7 @@
 import { msUntilNextPeriod, type Clock, type Timers } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { PositionStore } from '../consumers/contract.ts';
-import { WorkLoops } from '../consumers/turns.ts';
+import { WorkLoops } from '../consumers/work-loops.ts';
 import type { EventTables, UserStatus } from './event-tables.ts';
 import { STATUS_TOPIC } from './recorded-source.ts';
 

@@ -4,7 +4,7 @@ import { ITEM_KINDS, countItems, type ItemKind, type SkipInfo } from './contract
 import { uploadFile, type UploadResult, type UploadOptions } from './file-upload.ts';
 import type { ParsedHistory } from './read-history.ts';
 import { deriveConversationTag, buildRowName } from './row-names.ts';
-import { buildRows, type Row } from './rows-of-message.ts';
+import { buildRows, type Row } from './message-rows.ts';
 import type { PlacedMessage } from './spool.ts';
 
 export interface JoiningMember {

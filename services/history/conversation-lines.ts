@@ -1,4 +1,4 @@
-/** Converts a conversation to export lines (services/history/own-lines.ts), page by page. */
+/** Converts a conversation to export lines (services/history/native-format.ts), page by page. */
 import { text, utf8 } from '../../core/bytes.ts';
 import { encodeId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';

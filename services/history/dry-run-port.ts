@@ -11,12 +11,12 @@ import {
   newRawId,
   parseId,
 } from '../../core/ids.ts';
-import { FEATURES } from '../../gateways/api/offered.ts';
+import { FEATURES } from '../../gateways/api/features.ts';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { ImportPort } from './import-port.ts';
-import { deriveUsername } from '../identity/imported-people.ts';
+import { deriveUsername } from '../identity/imported-users.ts';
 import { isAllowed, parseMimeType } from '../media/media-types.ts';
 import { checkGroupSettings } from './imported-groups.ts';
 import { prepareRow } from './imported-row.ts';

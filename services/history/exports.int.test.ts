@@ -10,8 +10,8 @@ import { openArchive } from './archive.ts';
 import { readText } from './file-text.ts';
 import type { MediaReader } from '../media/contract.ts';
 import { Exports, type ExportSelection } from './exports.ts';
-import type { AccountExport } from './own-account.ts';
-import { renderExportPage } from './own-page.ts';
+import type { AccountExport } from './account-export.ts';
+import { renderExportPage } from './export-html.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 
 const ANA = new Uint8Array(16).fill(1);

@@ -9,8 +9,8 @@ import { ZipFile } from 'yazl';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
-import { FORMAT_VERSION } from './own-lines.ts';
-import { decryptFile } from './unsealed.ts';
+import { FORMAT_VERSION } from './native-format.ts';
+import { decryptFile } from './decrypt-file.ts';
 import type { MediaReader } from '../media/contract.ts';
 import {
   exportConversation,
@@ -19,8 +19,8 @@ import {
   type ExportReferences,
 } from './conversation-lines.ts';
 import { exportHeldRows } from './held-lines.ts';
-import type { AccountExport } from './own-account.ts';
-import { renderExportPage } from './own-page.ts';
+import type { AccountExport } from './account-export.ts';
+import { renderExportPage } from './export-html.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 
 export interface ExportedUser {

@@ -23,7 +23,7 @@ import { ExportLinks } from './export-links.ts';
 import { Exports, type ExportSelection } from './exports.ts';
 import { withHeldNames, type HeldNames } from './held-names.ts';
 import { Imports, type ImportHandlers } from './imports.ts';
-import { exportAccount } from './own-account.ts';
+import { exportAccount } from './account-export.ts';
 import type { AdminHandlers } from '../admin/admin-calls.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 import type { PublishDependencies } from '../../gateways/grpc/publish.ts';

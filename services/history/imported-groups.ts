@@ -6,7 +6,7 @@ import { encodeCommand } from '../../core/command-codec.ts';
 import { ROLE, ROLES } from '../../core/facts.ts';
 import { decodeId, groupConversationRaw, parseId } from '../../core/ids.ts';
 import { RETENTION_MS_MAX, SLOW_MODE_MS_MAX } from '../../gateways/api/limits.ts';
-import { badField } from '../../gateways/api/refusals.ts';
+import { badField } from '../../gateways/api/field-errors.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import { deriveGroupRequestId } from './row-names.ts';

@@ -11,7 +11,7 @@ import { ConversationImport, type JoiningMember } from './conversation-import.ts
 import { isTemporary, withRetries, type ImportPort } from './import-port.ts';
 import type { ParsedHistory } from './read-history.ts';
 import { TIME_US_MAX } from './row-names.ts';
-import { truncateLine } from '../../core/shortened.ts';
+import { truncateLine } from '../../core/truncate-line.ts';
 
 export interface ImporterOptions {
   readonly port: ImportPort;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { readLines } from './file-text.ts';
 import { readMattermost } from './mattermost.ts';
-import { readNativeLines } from './own-lines.ts';
+import { readNativeLines } from './native-format.ts';
 import { RecordingSink, createMemoryArchive } from './testing/memory-archive.ts';
 
 const PATH = 'import.jsonl';

@@ -26,7 +26,7 @@ import {
   type Json,
 } from './json-fields.ts';
 import { forEachObject } from './json-lines.ts';
-import { parseUnixTime } from './own-fields.ts';
+import { parseUnixTime } from './native-fields.ts';
 
 const ADMIN = /admin/;
 const GUEST = /\b(system|team)_guest\b/;

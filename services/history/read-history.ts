@@ -14,7 +14,7 @@ import { readLines } from './file-text.ts';
 import { getDepth, findHistoryFiles, readFirstLineType } from './history-files.ts';
 import type { ImportReport } from './import-report.ts';
 import { readMattermost } from './mattermost.ts';
-import { readNativeLines } from './own-lines.ts';
+import { readNativeLines } from './native-format.ts';
 import { rejectPackedFiles } from './packed-files.ts';
 import { TIME_US_MAX } from './row-names.ts';
 import { hasSlackLists, hasSlackUsers, isSlack, readSlack } from './slack.ts';

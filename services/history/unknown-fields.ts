@@ -1,6 +1,6 @@
 /** Finds the fields of a line in Parley's format that the import ignores. */
 import { isObject, type Json } from './json-fields.ts';
-import { FieldError, readList } from './own-fields.ts';
+import { FieldError, readList } from './native-fields.ts';
 
 const toSet = (names: string): ReadonlySet<string> => new Set(names.split(' '));
 

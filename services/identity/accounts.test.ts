@@ -9,7 +9,7 @@ import type { KeyRotationStores } from './key-rotation.ts';
 import { LoginThrottle } from './login-throttle.ts';
 import type { AccountRow, AccountStore, RevokeMatch } from './ports.ts';
 import type { Sessions } from './sessions.ts';
-import type { SignupPolicy } from './sign-in/newcomers.ts';
+import type { SignupPolicy } from './sign-in/signup-policy.ts';
 
 const CLOCK = { nowMs: () => 1_800_000_000_000, monotonicMs: () => 1000 };
 const ORIGIN = { address: '198.51.100.7' };

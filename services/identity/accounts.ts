@@ -3,7 +3,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { UserId } from '../../core/ids.ts';
-import type { AccountAudit } from './account-acts.ts';
+import type { AccountAudit } from './account-audit.ts';
 import { rejectCommonPassword } from './common-passwords.ts';
 import type {
   Caller,
@@ -22,8 +22,8 @@ import { newUserId } from './new-ids.ts';
 import type { AccountRow, AccountStore, PasswordHasher } from './ports.ts';
 import { toUser } from './profiles.ts';
 import type { Sessions } from './sessions.ts';
-import type { SignupPolicy } from './sign-in/newcomers.ts';
-import type { TwoFactorService } from './sign-in/second-factors.ts';
+import type { SignupPolicy } from './sign-in/signup-policy.ts';
+import type { TwoFactorService } from './sign-in/two-factor.ts';
 import type { PasswordResetStep, SignupStep } from './sign-in/steps.ts';
 import { checkName, checkPassword, checkUsername, getPasswordForms } from './text-rules.ts';
 

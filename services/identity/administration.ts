@@ -7,23 +7,23 @@ import { randomBytes } from 'node:crypto';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId, decodeUuid, type UserId } from '../../core/ids.ts';
-import { AccountAdmin } from './account-office.ts';
+import { AccountAdmin } from './account-admin.ts';
 import { hashClaimCode, hashInviteCode, createSignupCode } from './accounts.ts';
 import type { AdministrationStore, InviteRecord, UserRecord } from './administration-store.ts';
 import { parseCommands } from './bot-commands.ts';
 import { Bots } from './bots.ts';
 import type { Revocation, ServiceToken } from './contract.ts';
-import { importUsers, type ImportUsersResult, type ImportRequest } from './imported-people.ts';
+import { importUsers, type ImportUsersResult, type ImportRequest } from './imported-users.ts';
 import type { HoldStore } from './hold-store.ts';
-import { PrivacyActions } from './privacy-acts.ts';
+import { PrivacyActions } from './privacy-actions.ts';
 import type { ReportAction, ReportRow } from './report-store.ts';
 import type { Mailer } from './sign-in/email.ts';
-import { buildSignupLink } from './sign-in/pages.ts';
-import { SignInAdminService } from './sign-in/sign-in-office.ts';
+import { buildSignupLink } from './sign-in/redirects.ts';
+import { SignInAdminService } from './sign-in/sign-in-admin.ts';
 import { parseSessionId, parseUserId } from './new-ids.ts';
 import { rejectCommonPassword } from './common-passwords.ts';
 import { removeKeyHolders } from './key-rotation.ts';
-import { generatePassword } from './new-password.ts';
+import { generatePassword } from './generate-password.ts';
 import type {
   AccountRow,
   IdentityStores,

@@ -12,7 +12,7 @@ import type {
   PutKeysRequest,
   VaultEntry,
   VaultPage,
-} from './key-forms.ts';
+} from './key-types.ts';
 
 /** The caller of a request, from a verified access token. */
 export interface Caller {

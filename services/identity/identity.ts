@@ -3,7 +3,7 @@ import type { Clock } from '../../core/clock.ts';
 import type { SessionId, UserId } from '../../core/ids.ts';
 import type { AuditLog } from '../audit/contract.ts';
 import { ACCESS_TOKEN_AUDIENCE, AccessTokenIssuer } from './access-tokens.ts';
-import { AccountAudit } from './account-acts.ts';
+import { AccountAudit } from './account-audit.ts';
 import { Accounts, createDummyHash, createSignupCode } from './accounts.ts';
 import { Bots } from './bots.ts';
 import { Contacts } from './contacts.ts';
@@ -45,7 +45,7 @@ import type {
   VerificationKeys,
 } from './contract.ts';
 import { Devices } from './devices.ts';
-import { shouldDeleteMessages, AccountEraser } from './erasing.ts';
+import { shouldDeleteMessages, AccountEraser } from './account-eraser.ts';
 import { Guests } from './guests.ts';
 import type {
   AccountKeys,
@@ -54,7 +54,7 @@ import type {
   PutKeysRequest,
   VaultEntry,
   VaultPage,
-} from './key-forms.ts';
+} from './key-types.ts';
 import { KnownUsers } from './known-users.ts';
 import { LoginThrottle, type ThrottleLimits } from './login-throttle.ts';
 import type { IdentityStores, KeyWrap, PasswordHasher } from './ports.ts';

@@ -1,6 +1,6 @@
 /** The storage interfaces for keys and vaults. Each method is atomic. */
 import type { DeviceId, UserId } from '../../core/ids.ts';
-import type { AccountKeys, ClaimedPackage, PutKeysRequest, VaultEntry } from './key-forms.ts';
+import type { AccountKeys, ClaimedPackage, PutKeysRequest, VaultEntry } from './key-types.ts';
 
 export interface KeysWrite extends PutKeysRequest {
   readonly userId: UserId;

@@ -4,7 +4,7 @@
  */
 import { createHash, createPublicKey, verify } from 'node:crypto';
 import type { SignatureStatus, DisclosedContent } from './contract.ts';
-import type { AccountKeys } from './key-forms.ts';
+import type { AccountKeys } from './key-types.ts';
 
 const SIGNED = 'parley message 1|';
 

@@ -107,7 +107,7 @@ export interface AccountStore {
   findAccounts(userIds: readonly UserId[]): Promise<readonly AccountRow[]>;
   /**
    * Returns the accounts whose username starts with the query, followed by those in which every query word is a prefix
-   * of some part of the name (core/search-words.ts).
+   * of some part of the name (core/name-search.ts).
    */
   searchAccounts(query: string, limit: number): Promise<readonly AccountRow[]>;
   /** Returns the first searchable users, sorted by username. */

@@ -3,7 +3,7 @@ import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { UserId } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
-import { isBlank, toSingleLine } from '../../core/texts.ts';
+import { isBlank, toSingleLine } from '../../core/text-cleanup.ts';
 import { parseCommands } from './bot-commands.ts';
 import type {
   Caller,

@@ -5,7 +5,7 @@
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Caller } from './contract.ts';
-import type { AccountKeys, ClaimedPackage, PutKeysRequest } from './key-forms.ts';
+import type { AccountKeys, ClaimedPackage, PutKeysRequest } from './key-types.ts';
 import { badFieldError, checkSize } from './key-rules.ts';
 import type { PublicKeyStore } from './key-stores.ts';
 import { parseUserId } from './new-ids.ts';

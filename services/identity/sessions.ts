@@ -3,14 +3,14 @@
  * presenting it makes its successor current. Until the current token is presented, presenting the previous token
  * returns the current token again. There is no time limit on this, because the response may have been lost and the
  * device may not retry until its network is back. If an older token is presented, or if every token is presented twice
- * (late-repeats.ts), the token has been copied. Either case ends the session.
+ * (token-reuse-detector.ts), the token has been copied. Either case ends the session.
  */
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { DeviceId, SessionId, UserId } from '../../core/ids.ts';
 import type { AccessTokenIssuer } from './access-tokens.ts';
 import type { Caller, Revocation, Session, Tokens } from './contract.ts';
-import { TokenReuseDetector } from './late-repeats.ts';
+import { TokenReuseDetector } from './token-reuse-detector.ts';
 import { newSessionId, parseSessionId } from './new-ids.ts';
 import type { RevokeMatch, SessionRow, SessionStore } from './ports.ts';
 import type { RefreshTokens } from './refresh-tokens.ts';

@@ -1,7 +1,7 @@
 /** Validation rules for names, passwords and other text. Errors name the field but do not include its value. */
 import { ParleyError } from '../../core/errors.ts';
-import { foldText } from '../../core/search-words.ts';
-import { isBlank, toSingleLine, normalizeLineEnds } from '../../core/texts.ts';
+import { foldText } from '../../core/name-search.ts';
+import { isBlank, toSingleLine, normalizeLineEnds } from '../../core/text-cleanup.ts';
 
 const USERNAME = /^[a-z0-9._-]{3,50}$/;
 const NAME_CODE_POINTS_MAX = 100;

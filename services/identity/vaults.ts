@@ -5,7 +5,7 @@
 import { ParleyError } from '../../core/errors.ts';
 import type { DeviceId } from '../../core/ids.ts';
 import type { Caller } from './contract.ts';
-import type { GetVaultRequest, VaultEntry, VaultPage } from './key-forms.ts';
+import type { GetVaultRequest, VaultEntry, VaultPage } from './key-types.ts';
 import { badFieldError, checkSize } from './key-rules.ts';
 import type { VaultStore } from './key-stores.ts';
 import { parseDeviceId } from './new-ids.ts';

@@ -6,7 +6,7 @@
 import type { Timers } from '../../core/clock.ts';
 import { counter, type Logger, type Metered, type MetricSample } from '../../core/observe.ts';
 import { RENEW_MS, type PositionStore } from '../consumers/contract.ts';
-import { WorkLoops } from '../consumers/turns.ts';
+import { WorkLoops } from '../consumers/work-loops.ts';
 import { TopicFollower } from '../events/topic-follower.ts';
 import type { Topics } from '../events/topics.ts';
 import { splitIntoBatches, toKafkaMessage, type KafkaMessage } from './kafka-messages.ts';

@@ -11,7 +11,7 @@ import {
   type HttpResponse,
   type HttpService,
 } from '../../gateways/http/exchange.ts';
-import { HttpError } from '../../gateways/http/refusal.ts';
+import { HttpError } from '../../gateways/http/http-error.ts';
 import { FILES_PATH, type DirectoryStore } from './adapters/directory-store.ts';
 import { formatDisposition } from './disposition.ts';
 import type { SignedLinks } from './signed-links.ts';

@@ -29,10 +29,10 @@ import type {
   MediaReferences,
 } from './contract.ts';
 import { toFileRef, toStorageKey, toRenditionRef, unknownMediaError } from './file-names.ts';
-import type { LinkPreviews } from './link-cards.ts';
+import type { LinkPreviews } from './link-previews.ts';
 import { getServedType, isAllowed, resolveKind, parseMimeType } from './media-types.ts';
 import { ORIGINAL, type MediaRow, type MediaTables } from './media-tables.ts';
-import type { ReferenceTracker } from './media-uses.ts';
+import type { ReferenceTracker } from './reference-tracker.ts';
 import { PartHashes } from './part-hashes.ts';
 import type { MediaProcessing } from './processing.ts';
 import { getDefaultQuota } from './quota.ts';

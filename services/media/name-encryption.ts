@@ -6,7 +6,7 @@
 import { hkdfSync } from 'node:crypto';
 import type { Database, Row, Statement } from '../database/database.ts';
 import { readText } from '../database/rows.ts';
-import { FieldCipher } from '../database/sealer.ts';
+import { FieldCipher } from '../database/field-cipher.ts';
 
 const MARKER = 'encrypted file names';
 const BATCH = 200;

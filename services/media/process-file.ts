@@ -20,7 +20,7 @@ import { SignedLinks } from './signed-links.ts';
 import type { FileStore } from './ports.ts';
 import type { ProcessResult } from './processing.ts';
 import { enforceMemoryLimit, type ProcessJob, type ProcessOutput } from './process-job.ts';
-import { writeVideoRenditions, writeAudioRenditions } from './player-versions.ts';
+import { writeVideoRenditions, writeAudioRenditions } from './playback-renditions.ts';
 import { RenditionWriter } from './rendition-writer.ts';
 
 type Result = Omit<ProcessResult, 'renditions'>;
@@ -65,7 +65,7 @@ async function prepareImage(
 ): Promise<Result> {
   let cause = 'conversion was skipped';
   if (job.step !== 'fallback') {
-    const { convertImage } = await import('./picture-versions.ts');
+    const { convertImage } = await import('./image-renditions.ts');
     const converted = await convertImage(store.read(job.file), job.file.sizeBytes);
     if ('renditions' in converted) {
       for (const { about, data } of converted.renditions) await writer.write(about, [data]);

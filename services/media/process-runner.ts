@@ -5,7 +5,7 @@ import { resolveThreadFile } from '../../core/thread-file.ts';
 import type { StoredRendition } from './media-tables.ts';
 import type { ProcessResult, ProcessPort } from './processing.ts';
 import { toFileRef } from './file-names.ts';
-import { runProgram } from '../system/launched.ts';
+import { runProgram } from '../system/launcher-client.ts';
 import type { ProcessJob, ProcessOutput } from './process-job.ts';
 
 const PROGRAM = fileURLToPath(resolveThreadFile('./process-file', import.meta.url));

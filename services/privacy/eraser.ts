@@ -1,12 +1,12 @@
 /**
  * Erases accounts in a series of idempotent steps. If a server is killed, the next server to poll resumes the erasure.
- * The user appears as deleted to everyone from the start (services/identity/erasing.ts).
+ * The user appears as deleted to everyone from the start (services/identity/account-eraser.ts).
  */
 import { msUntilNextPeriod, type Clock, type Timers } from '../../core/clock.ts';
 import type { UserId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { AuditLog } from '../audit/contract.ts';
-import { WorkLoops } from '../consumers/turns.ts';
+import { WorkLoops } from '../consumers/work-loops.ts';
 import {
   isOnlyNameLeft,
   type ErasedPart,

@@ -16,7 +16,7 @@ import type { IdentityService } from '../identity/contract.ts';
 import type { KeyWrap } from '../identity/ports.ts';
 import type { MediaService } from '../media/contract.ts';
 import { Eraser } from './eraser.ts';
-import { HoldManager } from './hold-keeper.ts';
+import { HoldManager } from './hold-manager.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
 import { LoggedChats } from './personal-chats.ts';
 import type { PrivacyOperations } from './contract.ts';

@@ -5,7 +5,7 @@ import type { NoticeMember } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { PushTarget } from './contract.ts';
 import type { Decision } from './decision.ts';
-import type { FetchedNotice } from './found-notices.ts';
+import type { FetchedNotice } from './notice-fetcher.ts';
 import type { Delivery, DeliveryWrite, Recipient, ReadPosition } from './push-tables.ts';
 
 /** A message that may be pushed to a device. */

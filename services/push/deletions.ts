@@ -1,6 +1,6 @@
 /** Deleted and expired messages, whose notifications must be retracted. */
 import { BoundedSet } from '../../core/bounded-map.ts';
-import type { FetchedNotice } from './found-notices.ts';
+import type { FetchedNotice } from './notice-fetcher.ts';
 import { SCHEMA } from './push-schema.ts';
 
 export interface Deletion {

@@ -15,11 +15,11 @@ import {
 import { readNumber, readOptionalTime, readText, readTime } from '../database/rows.ts';
 import type { PushPreview, PushProvider, QuietHours } from '../identity/contract.ts';
 import { parseQuietHours } from '../identity/quiet-hours.ts';
-import type { FieldCipher } from '../database/sealer.ts';
+import type { FieldCipher } from '../database/field-cipher.ts';
 import type { PushKind, PushTarget } from './contract.ts';
 import { RETRACT_DELETED, type Deletion } from './deletions.ts';
 import { MIGRATIONS, SCHEMA } from './push-schema.ts';
-import { MARK_READ_QUERY } from './read-elsewhere.ts';
+import { MARK_READ_QUERY } from './mark-read-query.ts';
 
 /** `joined`: superseded by a later message in the conversation. */
 export type DeliveryState = 'waiting' | 'sending' | 'taken' | 'dropped' | 'joined';

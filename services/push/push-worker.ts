@@ -33,8 +33,8 @@ import {
   type DecidedCandidate,
 } from './candidates.ts';
 import { decide, getNotifyLevel } from './decision.ts';
-import { NoticeFetcher, type FetchedNotice } from './found-notices.ts';
-import { isMentioned, buildPushMessage, buildReadPush } from './wording.ts';
+import { NoticeFetcher, type FetchedNotice } from './notice-fetcher.ts';
+import { isMentioned, buildPushMessage, buildReadPush } from './push-content.ts';
 import { toNoticeMessage, TEST_MESSAGE } from './notice-text.ts';
 import { PushDelays } from './push-delays.ts';
 import {
@@ -45,7 +45,7 @@ import {
   type Ledger,
   type Recipient,
 } from './push-tables.ts';
-import { QuietHoursChecker } from './quiet.ts';
+import { QuietHoursChecker } from './quiet-hours.ts';
 import { Retractions } from './retractions.ts';
 import type { Sender } from './sender.ts';
 import { Settlements } from './settlements.ts';

@@ -17,7 +17,7 @@ import { SharedPositions } from '../consumers/shared-positions.ts';
 import type { PositionStore, Journal } from '../consumers/contract.ts';
 import { Database } from '../database/database.ts';
 import type { DatabaseTarget } from '../database/database-target.ts';
-import { NameEncryption } from '../identity/adapters/sealing.ts';
+import { NameEncryption } from '../identity/adapters/name-encryption.ts';
 import type { Caller, IdentityService, PushProvider } from '../identity/contract.ts';
 import type { KeyWrap } from '../identity/ports.ts';
 import type {
@@ -28,7 +28,7 @@ import type {
   PushCalls,
   Conversations,
 } from './contract.ts';
-import { PushRequestHandler } from './push-desk.ts';
+import { PushRequestHandler } from './push-request-handler.ts';
 import { openPushKeys } from './push-keys.ts';
 import { PushTables } from './push-tables.ts';
 import { PushWorker } from './push-worker.ts';

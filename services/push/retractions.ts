@@ -4,7 +4,7 @@ import type { Logger } from '../../core/observe.ts';
 import { supportsSilentPush, getReadPositions } from './candidates.ts';
 import type { LiveUsers, PushMessage, PushTarget } from './contract.ts';
 import { RecentDeletions, type Deletion } from './deletions.ts';
-import type { FetchedNotice } from './found-notices.ts';
+import type { FetchedNotice } from './notice-fetcher.ts';
 import {
   getDeliveryKey,
   type Delivery,
@@ -14,7 +14,7 @@ import {
   type ReadPosition,
 } from './push-tables.ts';
 import { RecentReads } from './recent-reads.ts';
-import { buildReadPush } from './wording.ts';
+import { buildReadPush } from './push-content.ts';
 
 interface RetractionDependencies {
   readonly tables: Ledger;

@@ -4,7 +4,7 @@
  */
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
 import type { Conversations } from './contract.ts';
-import type { FetchedNotice, NoticeFetcher } from './found-notices.ts';
+import type { FetchedNotice, NoticeFetcher } from './notice-fetcher.ts';
 import type { Ledger, Recipient, UnreadCount } from './push-tables.ts';
 
 const COUNTED_AT_ONCE = 64;

@@ -13,7 +13,7 @@ import {
 } from './contract.ts';
 import type { LegacyIndex } from './legacy-index.ts';
 import { getBlockNumber, type PartBuilder } from './part-builder.ts';
-import { compareNewestFirst } from './parts-scope.ts';
+import { compareNewestFirst } from './search-scope.ts';
 import type { SearchTables } from './search-tables.ts';
 import type { TokenHashes } from './token-hashes.ts';
 

@@ -3,14 +3,14 @@
  * prefixes. Older nodes keep writing and reading it until the upgrade is finished, so this version does not modify it
  * before then.
  */
-import { foldText } from '../../core/search-words.ts';
+import { foldText } from '../../core/name-search.ts';
 import type { Database } from '../database/database.ts';
 import type { PartMatch, SearchScope } from './contract.ts';
-import { toPartMatch, IN_SCOPE, NEWEST_FIRST, toScopeValues } from './parts-scope.ts';
+import { toPartMatch, IN_SCOPE, NEWEST_FIRST, toScopeValues } from './search-scope.ts';
 import { SCHEMA } from './search-schema.ts';
 import type { TokenHashes } from './token-hashes.ts';
 
-/** The word-splitting rules from 0.2.0. Do not update them when core/message-words.ts changes. */
+/** The word-splitting rules from 0.2.0. Do not update them when core/search-normalization.ts changes. */
 const UNSPACED =
   '\\p{sc=Han}\\p{sc=Hira}\\p{sc=Kana}\\p{sc=Thai}\\p{sc=Lao}\\p{sc=Khmr}\\p{sc=Mymr}';
 const WORD = new RegExp(

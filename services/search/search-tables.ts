@@ -21,7 +21,7 @@ import {
   IN_SCOPE_OR_MERGED,
   NEWEST_FIRST,
   toScopeValues,
-} from './parts-scope.ts';
+} from './search-scope.ts';
 import { MIGRATIONS, SCHEMA } from './search-schema.ts';
 import type { TokenQuery } from './tokens.ts';
 

@@ -20,7 +20,7 @@ import { LegacyIndex } from './legacy-index.ts';
 import { PartBuilder } from './part-builder.ts';
 import { SearchTables } from './search-tables.ts';
 import { TokenHashes } from './token-hashes.ts';
-import { BackgroundThrottle } from './give-way.ts';
+import { BackgroundThrottle } from './background-throttle.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
 import type { AdminHandlers } from '../admin/admin-calls.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';

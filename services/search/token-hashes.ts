@@ -8,7 +8,7 @@ import {
   getSearchText,
   senderLabel,
   type SearchableMessage,
-} from '../../core/message-words.ts';
+} from '../../core/search-normalization.ts';
 import { tokenizeQuery, tokenizeText, type TokenQuery } from './tokens.ts';
 
 /** Most text uses a small set of distinct words, and hashing costs a hundred times as much as a cache lookup. */

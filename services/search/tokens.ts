@@ -15,7 +15,7 @@ import {
   JOINER,
   splitPieces,
   getSpellings,
-} from '../../core/message-words.ts';
+} from '../../core/search-normalization.ts';
 
 /** Every term must match in at least one of its forms. A form can match only if all of its tokens are present. */
 export type TokenQuery<Token> = readonly (readonly (readonly Token[])[])[];

@@ -2,7 +2,7 @@
  * A small process that spawns the file-processing programs. Spawning copies the parent's page tables. For the server
  * process that takes up to 100 ms, during which it cannot serve requests.
  */
-import { killAll, runIsolated, type Program } from './own-process.ts';
+import { killAll, runIsolated, type Program } from './isolated-process.ts';
 
 export interface LaunchRequest {
   readonly id: number;

@@ -1,6 +1,6 @@
 /** The webhook types and the dependencies of the webhook sender. */
 import type { TopicEvent } from '../events/contract.ts';
-import type { FieldCipher } from '../database/sealer.ts';
+import type { FieldCipher } from '../database/field-cipher.ts';
 
 /** A URL that receives the events of selected topics. */
 export interface Webhook {

@@ -12,7 +12,7 @@ import type {
   DeliveryOutcome,
   WebhookLedger,
 } from './contract.ts';
-import type { WebhookClient } from './webhook-post.ts';
+import type { WebhookClient } from './webhook-client.ts';
 
 interface WebhookSenderOptions {
   readonly ledger: Pick<WebhookLedger, 'due' | 'settle' | 'setFailing' | 'pause'>;

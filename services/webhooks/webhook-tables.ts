@@ -3,7 +3,7 @@
  * are also encrypted, with a per-webhook key that is deleted along with the webhook.
  */
 import { randomBytes } from 'node:crypto';
-import { truncate } from '../../core/texts.ts';
+import { truncate } from '../../core/text-cleanup.ts';
 import type { TopicEvent } from '../events/contract.ts';
 import type { Database, Row, Value } from '../database/database.ts';
 import { migrate } from '../database/migrate.ts';
@@ -18,7 +18,7 @@ import {
   toUuid,
 } from '../database/rows.ts';
 import type { KeyWrap } from '../identity/ports.ts';
-import { FieldCipher } from '../database/sealer.ts';
+import { FieldCipher } from '../database/field-cipher.ts';
 import type {
   AttemptResult,
   DeliveryState,
@@ -27,7 +27,7 @@ import type {
   DeliveryOutcome,
   WebhookLedger,
 } from './contract.ts';
-import { buildBody } from './webhook-post.ts';
+import { buildBody } from './webhook-client.ts';
 import { MIGRATIONS, SCHEMA } from './webhook-schema.ts';
 
 /** A delivery as shown to an operator. */

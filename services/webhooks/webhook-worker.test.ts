@@ -4,7 +4,7 @@ import type { Timers } from '../../core/clock.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { MemoryLedger, createWebhook } from './testing/memory-ledger.ts';
-import { WebhookClient } from './webhook-post.ts';
+import { WebhookClient } from './webhook-client.ts';
 import { SLOTS, WebhookWorker } from './webhook-worker.ts';
 
 /** Timers fire immediately, so time passes as fast as the test can poll. */

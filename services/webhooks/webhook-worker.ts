@@ -6,11 +6,11 @@ import { msUntilNextPeriod, type Clock, type Random, type Timers } from '../../c
 import type { Logger, Metered, MetricSample } from '../../core/observe.ts';
 import { counter, gauge } from '../../core/observe.ts';
 import { RENEW_MS, type PositionStore } from '../consumers/contract.ts';
-import { WorkLoops } from '../consumers/turns.ts';
+import { WorkLoops } from '../consumers/work-loops.ts';
 import type { Topics } from '../events/topics.ts';
 import type { KeyedWebhook, WebhookLedger } from './contract.ts';
-import type { WebhookClient } from './webhook-post.ts';
-import { getGroupName, WebhookRunner } from './webhook-run.ts';
+import type { WebhookClient } from './webhook-client.ts';
+import { getGroupName, WebhookRunner } from './webhook-runner.ts';
 import { WebhookSender } from './webhook-sender.ts';
 
 interface WebhookWorkerOptions {

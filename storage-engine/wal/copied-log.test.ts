@@ -6,7 +6,7 @@ import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { RECORD_KIND, type RecoveredShard } from '../contract.ts';
 import { MemoryDisk } from '../memory-disk.ts';
 import { TEST_KEYS, testDataKey } from '../testing.ts';
-import { truncateLog } from './cut-log.ts';
+import { truncateLog } from './truncate-log.ts';
 import { FrameWriter, getFrameBody } from './frame.ts';
 import { recoverWal } from './recovery.ts';
 import { findSegmentEnd } from './segment-end.ts';

@@ -14,7 +14,7 @@ import {
 import type { DataKey, DataKeys } from '../key-ring.ts';
 import { storageError } from '../storage-error.ts';
 import { readRecords } from './frame.ts';
-import { FRAME_KIND, decryptFrame, readFrameSize, type DecryptedFrame } from './sealed-frame.ts';
+import { FRAME_KIND, decryptFrame, readFrameSize, type DecryptedFrame } from './encrypted-frame.ts';
 import {
   SEGMENT_HEADER_BYTES,
   WAL_DIRECTORY,

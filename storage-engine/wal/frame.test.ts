@@ -13,7 +13,7 @@ import {
   isFrameAt,
   decryptFrame,
   findFrameAfter,
-} from './sealed-frame.ts';
+} from './encrypted-frame.ts';
 import {
   decodeSegmentHeader,
   encodeSegmentHeader,

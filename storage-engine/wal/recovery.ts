@@ -13,7 +13,7 @@ import {
   type WalSegment,
 } from '../contract.ts';
 import type { DataKeys } from '../key-ring.ts';
-import { FRAME_KIND } from './sealed-frame.ts';
+import { FRAME_KIND } from './encrypted-frame.ts';
 import { readRecords } from './frame.ts';
 import { WAL_DIRECTORY, segmentPath } from './segment.ts';
 import { ShardTracker } from './shard-tracker.ts';

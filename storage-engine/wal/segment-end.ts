@@ -4,7 +4,7 @@
  * power failure at this moment.
  */
 import type { Disk } from '../contract.ts';
-import { isFrameAt, readFrameSize } from './sealed-frame.ts';
+import { isFrameAt, readFrameSize } from './encrypted-frame.ts';
 import { SEGMENT_HEADER_BYTES, decodeSegmentHeader, segmentPath } from './segment.ts';
 
 const READ_BYTES: number = 4 << 20;

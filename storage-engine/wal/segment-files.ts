@@ -6,7 +6,7 @@
 import { invariant } from '../../core/invariant.ts';
 import type { Disk, DiskFile } from '../contract.ts';
 import { isDiskFull } from '../storage-error.ts';
-import { Preallocator } from './preparation.ts';
+import { Preallocator } from './preallocator.ts';
 import { SEGMENT_HEADER_BYTES, WAL_DIRECTORY } from './segment.ts';
 
 /** A zero-filled file, durable under this name. */

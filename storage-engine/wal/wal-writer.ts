@@ -13,7 +13,7 @@ import {
   FrameEncryptor,
   ENCRYPTED_HEADER_BYTES,
   type FrameKind,
-} from './sealed-frame.ts';
+} from './encrypted-frame.ts';
 import { SEGMENT_HEADER_BYTES, encodeSegmentHeader, segmentPath } from './segment.ts';
 import { LOW_SPACE_HYSTERESIS, SegmentFiles } from './segment-files.ts';
 import { ShardTracker, encodeCarryOver } from './shard-tracker.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { type Credential, createClient } from '@parley/sdk';
 import { nodeWebSocket } from '@parley/sdk/node';
-import { PASSWORD } from './person.ts';
+import { PASSWORD } from './user-actions.ts';
 
 export interface Caller {
   readonly url: string;

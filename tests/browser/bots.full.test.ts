@@ -7,10 +7,10 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { call, logIn } from './api.ts';
-import { BrowserFixture, type TestUser } from './company.ts';
-import { checkAccessibility } from './inspect.ts';
-import { getComposer, openDirect, pageErrors, waitForRows } from './person.ts';
-import { createGroup } from './walking.ts';
+import { BrowserFixture, type TestUser } from './browser-fixture.ts';
+import { checkAccessibility } from './accessibility-check.ts';
+import { getComposer, openDirect, pageErrors, waitForRows } from './user-actions.ts';
+import { createGroup } from './walkthrough-steps.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 

@@ -5,8 +5,8 @@ import type { Browser } from 'playwright-core';
 import { after, before, describe, it } from 'mocha';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { openBrowser } from './browser.ts';
-import { runTransportWalkthrough } from './carrier-walk.ts';
-import { closeDevice, type Device, openDevice } from './person.ts';
+import { runTransportWalkthrough } from './transport-walkthrough.ts';
+import { closeDevice, type Device, openDevice } from './user-actions.ts';
 
 describe('the web client against three nodes, without WebSockets', () => {
   let cluster: ClusterProcess | undefined;

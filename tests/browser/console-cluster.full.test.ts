@@ -7,8 +7,8 @@ import type { Browser, Locator, Page } from 'playwright-core';
 import { after, before, describe, it } from 'mocha';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { openBrowser } from './browser.ts';
-import { checkAccessibility } from './inspect.ts';
-import { closeDevice, type Device, uniqueUsername, openDevice, signUp } from './person.ts';
+import { checkAccessibility } from './accessibility-check.ts';
+import { closeDevice, type Device, uniqueUsername, openDevice, signUp } from './user-actions.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 /** Allows time for nodes to start and elect leaders. */

@@ -12,11 +12,11 @@ import { promisify } from 'node:util';
 import type { Locator, Page } from 'playwright-core';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { FakeWebPush } from '../../services/push/testing/web-push-stand-in.ts';
-import { RestUser } from '../system/push-people.ts';
-import { BrowserFixture, type TestUser } from './company.ts';
-import { checkAccessibility } from './inspect.ts';
-import { uniqueUsername, openDirect, pageErrors, send } from './person.ts';
+import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
+import { RestUser } from '../system/rest-user.ts';
+import { BrowserFixture, type TestUser } from './browser-fixture.ts';
+import { checkAccessibility } from './accessibility-check.ts';
+import { uniqueUsername, openDirect, pageErrors, send } from './user-actions.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 

@@ -1,6 +1,6 @@
 /** Sends a message and observes its row inside the page. */
 import type { Page } from 'playwright-core';
-import { getComposer } from './person.ts';
+import { getComposer } from './user-actions.ts';
 
 /** Measures, inside the page, the time from the key press until the row appears. Saves the row for later. */
 export async function measureEcho(page: Page, text: string): Promise<number> {

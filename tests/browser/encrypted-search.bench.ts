@@ -11,7 +11,7 @@ import {
   openDirect,
   send,
   signUp,
-} from './person.ts';
+} from './user-actions.ts';
 import { RunningServer } from './running-server.ts';
 
 const MESSAGES = 10_000;

@@ -14,9 +14,9 @@ import { createAuth } from '@parley/sdk/auth';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { BrowserFixture } from './company.ts';
-import { waitForImages, chooseFiles, createVideo, createPhoto, sendStaged } from './files-kit.ts';
-import { checkAccessibility } from './inspect.ts';
+import { BrowserFixture } from './browser-fixture.ts';
+import { waitForImages, chooseFiles, createVideo, createPhoto, sendStaged } from './test-files.ts';
+import { checkAccessibility } from './accessibility-check.ts';
 import {
   getComposer,
   find,
@@ -29,9 +29,9 @@ import {
   signIn,
   signUp,
   waitForRows,
-} from './person.ts';
+} from './user-actions.ts';
 import { RunningServer } from './running-server.ts';
-import { createGroup } from './walking.ts';
+import { createGroup } from './walkthrough-steps.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const SECRET = 'Hello from the lighthouse';

@@ -7,7 +7,7 @@ import sharp from 'sharp';
 import { logIn } from './api.ts';
 import { BrowserProcesses } from './browser-processes.ts';
 import { openFirefox } from './firefox.ts';
-import { PASSWORD } from './person.ts';
+import { PASSWORD } from './user-actions.ts';
 import { RunningServer } from './running-server.ts';
 import { ENTER, type WebDriverPage } from './webdriver.ts';
 import { openWebKit } from './webkit.ts';

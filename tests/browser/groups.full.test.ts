@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
-import { BrowserFixture, type TestUser } from './company.ts';
-import { checkAccessibility } from './inspect.ts';
+import { BrowserFixture, type TestUser } from './browser-fixture.ts';
+import { checkAccessibility } from './accessibility-check.ts';
 import {
   areSettled,
   getComposer,
@@ -14,8 +14,8 @@ import {
   send,
   readTexts,
   waitForRows,
-} from './person.ts';
-import { createGroup } from './walking.ts';
+} from './user-actions.ts';
+import { createGroup } from './walkthrough-steps.ts';
 
 describe('groups in a browser', () => {
   const company = new BrowserFixture();

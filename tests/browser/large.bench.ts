@@ -18,7 +18,7 @@ import {
   waitForReady,
   signIn,
   waitForRows,
-} from './person.ts';
+} from './user-actions.ts';
 import { RunningServer } from './running-server.ts';
 
 const CONVERSATIONS = 10_000;

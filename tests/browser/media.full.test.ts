@@ -12,9 +12,9 @@ import {
   ISO_POSITION,
   mp4WithLocation,
 } from '../../core/testing/geotagged.ts';
-import { MediaClient } from '../system/media-kit.ts';
+import { MediaClient } from '../system/media-client.ts';
 import { logIn, sendMessage } from './api.ts';
-import { BrowserFixture, type TestUser } from './company.ts';
+import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import {
   waitForImages,
   chooseFiles,
@@ -23,7 +23,7 @@ import {
   locateImages,
   sendStaged,
   type TestFile,
-} from './files-kit.ts';
+} from './test-files.ts';
 import {
   FULL_DEVICE,
   areSettled,
@@ -36,7 +36,7 @@ import {
   send,
   signUp,
   waitForRows,
-} from './person.ts';
+} from './user-actions.ts';
 
 describe('files in a browser (R060, R061)', () => {
   const company = new BrowserFixture(FULL_DEVICE);

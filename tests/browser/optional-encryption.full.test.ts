@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
-import { BrowserFixture } from './company.ts';
-import { checkAccessibility } from './inspect.ts';
-import { find, openFromList, openDirect, pageErrors, send, signIn, waitForRows } from './person.ts';
+import { BrowserFixture } from './browser-fixture.ts';
+import { checkAccessibility } from './accessibility-check.ts';
+import { find, openFromList, openDirect, pageErrors, send, signIn, waitForRows } from './user-actions.ts';
 
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
 

@@ -7,7 +7,7 @@ import { after, afterEach, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { BrowserFixture } from './company.ts';
+import { BrowserFixture } from './browser-fixture.ts';
 import {
   areSettled,
   goOnline,
@@ -25,7 +25,7 @@ import {
   readTexts,
   pageErrors,
   waitForRows,
-} from './person.ts';
+} from './user-actions.ts';
 import { RunningServer } from './running-server.ts';
 
 const HOUR = 3_600_000;

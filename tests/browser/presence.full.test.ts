@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
-import { BrowserFixture, type TestUser } from './company.ts';
-import { openFromList, openDirect, pageErrors, send } from './person.ts';
+import { BrowserFixture, type TestUser } from './browser-fixture.ts';
+import { openFromList, openDirect, pageErrors, send } from './user-actions.ts';
 
 describe('presence in a browser (R050, R051, R053)', () => {
   const company = new BrowserFixture();

@@ -9,10 +9,10 @@ import { pathToFileURL } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import { openArchive } from '../../services/history/archive.ts';
 import { readText } from '../../services/history/file-text.ts';
-import { BrowserFixture, type TestUser } from './company.ts';
-import { checkAccessibility } from './inspect.ts';
-import { openFromList, openDirect, pageErrors, PASSWORD, send } from './person.ts';
-import { createGroup } from './walking.ts';
+import { BrowserFixture, type TestUser } from './browser-fixture.ts';
+import { checkAccessibility } from './accessibility-check.ts';
+import { openFromList, openDirect, pageErrors, PASSWORD, send } from './user-actions.ts';
+import { createGroup } from './walkthrough-steps.ts';
 
 describe('privacy', () => {
   const company = new BrowserFixture();

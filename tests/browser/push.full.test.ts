@@ -9,10 +9,10 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { CDPSession, Page, Worker } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { FakeWebPush } from '../../services/push/testing/web-push-stand-in.ts';
+import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
 import { logIn, sendMessage } from './api.ts';
-import { BrowserFixture, type TestUser } from './company.ts';
-import { FULL_DEVICE, openFromList, openDirect, pageErrors, send } from './person.ts';
+import { BrowserFixture, type TestUser } from './browser-fixture.ts';
+import { FULL_DEVICE, openFromList, openDirect, pageErrors, send } from './user-actions.ts';
 
 interface Shown {
   readonly title: string;

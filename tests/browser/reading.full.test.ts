@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { logIn, sendMessage, sendTexts } from './api.ts';
-import { BrowserFixture, type TestUser } from './company.ts';
+import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import {
   areSettled,
   closeDevice,
@@ -21,7 +21,7 @@ import {
   readTexts,
   pageErrors,
   waitForRows,
-} from './person.ts';
+} from './user-actions.ts';
 
 describe('reading in a browser', () => {
   const company = new BrowserFixture();

@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { call } from '../../bench/accounts.ts';
-import { BrowserFixture } from './company.ts';
-import { checkAccessibility } from './inspect.ts';
-import { uniqueUsername } from './person.ts';
+import { BrowserFixture } from './browser-fixture.ts';
+import { checkAccessibility } from './accessibility-check.ts';
+import { uniqueUsername } from './user-actions.ts';
 
 const PASSWORD = 'correct horse battery';
 

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'mocha';
 import type { Browser, Page } from 'playwright-core';
 import { openBrowser } from './browser.ts';
-import { waitForImages, chooseFiles, createVideo, createPhoto, sendStaged } from './files-kit.ts';
+import { waitForImages, chooseFiles, createVideo, createPhoto, sendStaged } from './test-files.ts';
 import {
   areSettled,
   closeDevice,
@@ -18,7 +18,7 @@ import {
   send,
   signUp,
   waitForRows,
-} from './person.ts';
+} from './user-actions.ts';
 import { RunningServer } from './running-server.ts';
 import { S3UnderTest } from '../s3/s3-under-test.ts';
 

@@ -20,7 +20,7 @@ import {
   signUp,
   readTexts,
   waitForRows,
-} from './person.ts';
+} from './user-actions.ts';
 import { RunningServer } from './running-server.ts';
 
 const CONVERSATIONS = 200;

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
-import { BrowserFixture, type TestUser } from './company.ts';
+import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import { measureEcho } from './echo.ts';
 import {
   areSettled,
@@ -21,7 +21,7 @@ import {
   readTexts,
   pageErrors,
   waitForRows,
-} from './person.ts';
+} from './user-actions.ts';
 
 /** The number of messages that each user sends while the other user is also sending. */
 const SENDS = 8;

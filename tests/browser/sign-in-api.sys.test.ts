@@ -7,7 +7,7 @@ import { createAuth, signInWays, wantedStep } from '@parley/sdk/auth';
 import { after, before, describe, it } from 'mocha';
 import { TOTP } from 'otpauth';
 import { findFreePort } from '../../core/testing/free-port.ts';
-import { SsoProvider } from '../system/company-provider.ts';
+import { SsoProvider } from '../system/sso-provider.ts';
 import { Inbox } from '../system/inbox.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 

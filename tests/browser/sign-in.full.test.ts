@@ -11,7 +11,7 @@ import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { call, type Caller, logIn } from './api.ts';
 import { openBrowser } from './browser.ts';
-import { SsoProvider } from '../system/company-provider.ts';
+import { SsoProvider } from '../system/sso-provider.ts';
 import { Inbox } from '../system/inbox.ts';
 import {
   LIGHT_DEVICE,
@@ -22,7 +22,7 @@ import {
   waitForReady,
   signUp,
   WAIT_MS,
-} from './person.ts';
+} from './user-actions.ts';
 import { signInAtProvider } from './provider.ts';
 import { RunningServer } from './running-server.ts';
 

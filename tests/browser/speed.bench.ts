@@ -21,7 +21,7 @@ import {
   readTexts,
   pageErrors,
   waitForRows,
-} from './person.ts';
+} from './user-actions.ts';
 import { RunningServer } from './running-server.ts';
 
 const ROWS = 10_000;

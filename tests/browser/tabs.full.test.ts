@@ -3,7 +3,7 @@
 /** Checks that no data is lost with multiple tabs and page reloads, and that every tab stays up to date. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { BrowserFixture, type TestUser } from './company.ts';
+import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import {
   areSettled,
   getComposer,
@@ -16,7 +16,7 @@ import {
   signUp,
   readTexts,
   waitForRows,
-} from './person.ts';
+} from './user-actions.ts';
 
 describe('tabs', () => {
   const company = new BrowserFixture();

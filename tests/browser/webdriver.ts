@@ -1,6 +1,6 @@
 /** The subset of W3C WebDriver commands that the end-to-end tests need, over any transport. */
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
-import { WAIT_MS } from './person.ts';
+import { WAIT_MS } from './user-actions.ts';
 
 export const ENTER = '\uE007';
 const ELEMENT_KEY = 'element-6066-11e4-a52e-4f735466cecf';

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
-import { BackupRunner } from '../system/backup-kit.ts';
-import { MediaClient } from '../system/media-kit.ts';
+import { BackupRunner } from '../system/backup-runner.ts';
+import { MediaClient } from '../system/media-client.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 
 const SENT = 30;

@@ -6,7 +6,7 @@ import { after, before, describe, it } from 'mocha';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { ChatTraffic } from './talking.ts';
+import { ChatTraffic } from './chat-traffic.ts';
 
 describe('three nodes on one machine', () => {
   let cluster: ClusterProcess;

@@ -15,9 +15,9 @@ import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
-import { ChatTraffic } from './talking.ts';
+import { ChatTraffic } from './chat-traffic.ts';
 import { waitForLeadership } from './cluster-faults.ts';
-import { waitUntilHealthy } from './well.ts';
+import { waitUntilHealthy } from './doctor-findings.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const QUIET = '--disable-warning=ExperimentalWarning';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { runProgram } from '../run-program.ts';
-import './carriers.full.test.ts';
+import './transports.full.test.ts';
 import './cluster.sys.test.ts';
 
 describe('three machines under load', () => {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ClusterProcess } from '../../bench/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { MediaClient, createRandomBytes } from '../system/media-kit.ts';
+import { MediaClient, createRandomBytes } from '../system/media-client.ts';
 import { useSharedCluster } from './shared-cluster.ts';
 
 const MIB = 1024 * 1024;

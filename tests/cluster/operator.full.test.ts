@@ -16,7 +16,7 @@ import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { CUT_OFF } from '../../server/monitoring/ops-page.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
-import { getFindings, waitUntilHealthy } from './well.ts';
+import { getFindings, waitUntilHealthy } from './doctor-findings.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 /** A node starts in seconds, but takes much longer on a busy machine. */

@@ -8,10 +8,10 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { FakeWebPush } from '../../services/push/testing/web-push-stand-in.ts';
-import { RestUser } from '../system/push-people.ts';
+import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
+import { RestUser } from '../system/rest-user.ts';
 import type { ServerUnderTest } from '../system/server-under-test.ts';
-import { SeparateNodes } from './nodes-apart.ts';
+import { SeparateNodes } from './separate-nodes.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 

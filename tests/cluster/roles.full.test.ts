@@ -12,9 +12,9 @@ import { ShardMap } from '../../broker/placement/shard-map.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { ServerUnderTest } from '../system/server-under-test.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
-import { SeparateNodes } from './nodes-apart.ts';
-import { ChatTraffic } from './talking.ts';
-import { waitUntilHealthy } from './well.ts';
+import { SeparateNodes } from './separate-nodes.ts';
+import { ChatTraffic } from './chat-traffic.ts';
+import { waitUntilHealthy } from './doctor-findings.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const QUIET = '--disable-warning=ExperimentalWarning';

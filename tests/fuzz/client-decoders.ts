@@ -10,9 +10,9 @@ import { ParleyError } from '../../core/errors.ts';
 import { decodeId, decodeUuid, newRawId } from '../../core/ids.ts';
 import { encodePageToken, decodePageToken } from '../../broker/service/page-token.ts';
 import { ClientAddresses } from '../../gateways/client-addresses.ts';
-import { RequestState } from '../../gateways/connect/passage.ts';
+import { RequestState } from '../../gateways/connect/request-state.ts';
 import type { HttpExchange } from '../../gateways/http/exchange.ts';
-import { detectProtocol } from '../../gateways/http/first-bytes.ts';
+import { detectProtocol } from '../../gateways/http/protocol-detection.ts';
 import { decodeJsonObject } from '../../gateways/http/json-body.ts';
 import { METHOD_TABLE, getMethod } from '../../gateways/methods.ts';
 import { parseAddress } from '../../gateways/api/address.ts';
@@ -44,7 +44,7 @@ import {
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import { listConfigNames, toEnvName, loadConfig } from '../../server/config/config.ts';
 import { RefreshTokens } from '../../services/identity/refresh-tokens.ts';
-import type { FuzzRandom } from './chance.ts';
+import type { FuzzRandom } from './fuzz-random.ts';
 import type { Decoder } from './fuzz.ts';
 import { generateMessage, mutateJson } from './messages.ts';
 

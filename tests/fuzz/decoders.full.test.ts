@@ -4,7 +4,7 @@ import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { CLIENT_DECODERS } from './client-decoders.ts';
 import { fuzz, type Decoder } from './fuzz.ts';
-import { INTERNAL_DECODERS } from './inner-decoders.ts';
+import { INTERNAL_DECODERS } from './internal-decoders.ts';
 
 const INPUTS = 100;
 

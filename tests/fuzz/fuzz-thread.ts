@@ -2,7 +2,7 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { CLIENT_DECODERS } from './client-decoders.ts';
 import { measureLiveMemory, fuzz } from './fuzz.ts';
-import { INTERNAL_DECODERS } from './inner-decoders.ts';
+import { INTERNAL_DECODERS } from './internal-decoders.ts';
 
 export interface FuzzTask {
   readonly decoder: string;

@@ -4,7 +4,7 @@
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { FuzzRandom } from './chance.ts';
+import { FuzzRandom } from './fuzz-random.ts';
 
 export interface Decoder {
   readonly name: string;

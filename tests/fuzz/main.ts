@@ -6,7 +6,7 @@ import { Worker } from 'node:worker_threads';
 import { Command, InvalidArgumentError } from 'commander';
 import { CLIENT_DECODERS } from './client-decoders.ts';
 import type { FuzzProgress, FuzzTask } from './fuzz-thread.ts';
-import { INTERNAL_DECODERS } from './inner-decoders.ts';
+import { INTERNAL_DECODERS } from './internal-decoders.ts';
 
 const THREAD = new URL('./fuzz-thread.ts', import.meta.url);
 /** Several times longer than one batch of inputs takes on a busy machine. */

@@ -1,7 +1,7 @@
 /** Generates valid API messages from their descriptors, and malformed JSON values. */
 import { ScalarType, type DescField, type DescMessage } from '@bufbuild/protobuf';
 import { newId } from '../../core/ids.ts';
-import type { FuzzRandom } from './chance.ts';
+import type { FuzzRandom } from './fuzz-random.ts';
 
 const ID = newId('usr', 1, (count) => new Uint8Array(count));
 const TEXTS: readonly string[] = [

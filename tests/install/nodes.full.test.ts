@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
-import { getNetworkSettings, assertChatSurvivesKill } from './running.ts';
+import { getNetworkSettings, assertChatSurvivesKill } from './running-server.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 /**

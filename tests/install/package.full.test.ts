@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
-import { assertChatSurvivesKill } from './running.ts';
+import { assertChatSurvivesKill } from './running-server.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const FREE_PORTS = { PARLEY_HTTP_PORT: '0', PARLEY_WS_PORT: '0', PARLEY_GRPC_PORT: '0' };

@@ -46,7 +46,7 @@ describe('k6', () => {
     cpSync(join(ROOT, 'bench/k6'), scripts, { recursive: true });
     symlinkSync(join(ROOT, 'proto'), join(server.root, 'proto'));
     if (await hasWebSockets()) return;
-    const path = join(scripts, 'websocket-line.ts');
+    const path = join(scripts, 'websocket-transport.ts');
     const older = readFileSync(path, 'utf8').replace('k6/websockets', 'k6/experimental/websockets');
     writeFileSync(path, older);
   });

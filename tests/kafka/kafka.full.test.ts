@@ -9,7 +9,7 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { parseKafkaUrl } from '../../services/kafka/kafka-url.ts';
 import { checkKafka } from '../../services/kafka/tcp-producer.ts';
 import { KILL_TEST_SETTINGS, KILLS, KILLS_MS_MAX, KillsUnderLoad } from '../system/events-kills.ts';
-import { RestUser } from '../system/push-people.ts';
+import { RestUser } from '../system/rest-user.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { KafkaUnderTest } from './kafka-under-test.ts';
 

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { BackupRunner } from '../system/backup-kit.ts';
-import { assertStartFails } from '../system/life-kit.ts';
+import { BackupRunner } from '../system/backup-runner.ts';
+import { assertStartFails } from '../system/lifecycle-checks.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { EngineCluster } from './engine-cluster.ts';
 import { PostgresUnderTest, buildUrl } from './postgres-under-test.ts';
@@ -19,7 +19,7 @@ import {
   WAIT_MS,
   isTrimmed,
   loseDisk,
-} from './snapshot-kit.ts';
+} from './snapshot-fixture.ts';
 
 describe('snapshots of logs in PostgreSQL', () => {
   let postgres: PostgresUnderTest;

@@ -5,7 +5,7 @@ import { findFreePort } from '../../core/testing/free-port.ts';
 import { ServiceChecks } from '../../server/admin/service-checks.ts';
 import { loadConfig } from '../../server/config/config.ts';
 import type { Config } from '../../server/config/config-table.ts';
-import { SsoProvider } from '../system/company-provider.ts';
+import { SsoProvider } from '../system/sso-provider.ts';
 import { Inbox } from '../system/inbox.ts';
 
 describe('service checks', () => {

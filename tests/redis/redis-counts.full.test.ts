@@ -7,7 +7,7 @@ import { NOOP_LOGGER } from '../../core/observe.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { RateLimiter } from '../../gateways/request-rate.ts';
-import { SharedCountSync } from '../../gateways/telling.ts';
+import { SharedCountSync } from '../../gateways/shared-count-sync.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { RedisCounts } from '../../server/redis/redis-counts.ts';
 import { RedisUnderTest, startRedisCluster } from './redis-under-test.ts';

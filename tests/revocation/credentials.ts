@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { inspect } from 'node:util';
-import type { Carrier } from '../../conformance/carriers/carrier.ts';
+import type { Carrier } from '../../conformance/carriers/transport.ts';
 import { createGrpc } from '../../conformance/carriers/generated.ts';
 import { createLongPoll } from '../../conformance/carriers/long-poll.ts';
 import { createWebSocket } from '../../conformance/carriers/websocket.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { MediaClient, createRandomBytes } from '../system/media-kit.ts';
+import { MediaClient, createRandomBytes } from '../system/media-client.ts';
 import { toAdminRoute, type Json } from './deployment.ts';
 import { deliveryProbe, toOutcome, probeGroups, singleUseProbe, type Probe } from './probes.ts';
 import { newPassword, newUsername, toSession, signUp } from './subject.ts';

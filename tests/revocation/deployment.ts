@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { FakeWebPush } from '../../services/push/testing/web-push-stand-in.ts';
+import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
-import { SsoProvider } from '../system/company-provider.ts';
+import { SsoProvider } from '../system/sso-provider.ts';
 import { Inbox } from '../system/inbox.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));

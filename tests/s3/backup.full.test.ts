@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
 import { after, before, describe, it } from 'mocha';
-import { BackupRunner } from '../system/backup-kit.ts';
-import { MediaClient } from '../system/media-kit.ts';
+import { BackupRunner } from '../system/backup-runner.ts';
+import { MediaClient } from '../system/media-client.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { S3UnderTest } from './s3-under-test.ts';
 

@@ -12,11 +12,11 @@ import sharp from 'sharp';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { ISO_POSITION, mp4WithLocation } from '../../core/testing/geotagged.ts';
 import { checkBucket } from '../../services/media/bucket-check.ts';
-import { parseBackupLocation } from '../../services/backup/place-of.ts';
+import { parseBackupLocation } from '../../services/backup/backup-location.ts';
 import { S3Store } from '../../services/media/adapters/s3-store.ts';
 import { installSdk, getReleasedTarball } from '../compat/packed-sdk.ts';
-import { BackupRunner } from '../system/backup-kit.ts';
-import { MediaClient, sha256, createRandomBytes } from '../system/media-kit.ts';
+import { BackupRunner } from '../system/backup-runner.ts';
+import { MediaClient, sha256, createRandomBytes } from '../system/media-client.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { S3UnderTest, type S3Product } from './s3-under-test.ts';
 

@@ -10,7 +10,7 @@ import {
   ChatPair,
   isTrimmed,
   loseDisk,
-} from '../log-engines/snapshot-kit.ts';
+} from '../log-engines/snapshot-fixture.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { S3UnderTest } from './s3-under-test.ts';
 

@@ -4,7 +4,7 @@
  */
 import { ParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
-import type { SimRandom } from './chance.ts';
+import type { SimRandom } from './sim-random.ts';
 import { KEEPALIVE_MS, type VirtualCluster } from './virtual-cluster.ts';
 import type { VirtualGateway } from './virtual-gateway.ts';
 import type { VirtualNode } from './virtual-node.ts';

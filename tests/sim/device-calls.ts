@@ -1,6 +1,6 @@
 /** A device's calls. Each call is retried until it receives a final response. */
 import { REASONS, type Reason } from '../../core/reasons.ts';
-import type { DeviceConnection, DeviceTime } from './device-world.ts';
+import type { DeviceConnection, DeviceTime } from './device-environment.ts';
 import type { Json } from './wire.ts';
 
 export type ResponseCallback = (answer: Json | undefined, reason: string) => void;

@@ -4,7 +4,7 @@ import {
   resolveConversationId,
   type DeviceConnection,
   type DeviceOptions,
-} from './device-world.ts';
+} from './device-environment.ts';
 import { digestContent, asNumber, type Json } from './wire.ts';
 import { isFinal } from './device-calls.ts';
 

@@ -10,7 +10,7 @@ import {
   type StorePut,
   type StoreRange,
 } from '@parley/sdk';
-import type { SimRandom } from './chance.ts';
+import type { SimRandom } from './sim-random.ts';
 import type { Scope } from './virtual-time.ts';
 
 const TABLES: Readonly<Record<DatabaseName, readonly string[]>> = {

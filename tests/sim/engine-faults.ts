@@ -2,10 +2,10 @@
  * Faults in the engine and in media storage, and log moves by the operator. While the engine stores the logs, any
  * number of disks may be lost at once.
  */
-import { isEngineEra } from '../../broker/consensus/keeper.ts';
+import { isEngineEra } from '../../broker/consensus/log-backend.ts';
 import type { ShardReport } from '../../broker/runtime/peers/store-report.ts';
 import { ParleyError } from '../../core/errors.ts';
-import type { SimRandom } from './chance.ts';
+import type { SimRandom } from './sim-random.ts';
 import type { VirtualCluster } from './virtual-cluster.ts';
 import { ENGINE_URL, type VirtualEngine } from './virtual-engine.ts';
 import type { VirtualNode } from './virtual-node.ts';

@@ -1,9 +1,9 @@
 /** A short version of `npm run sim -- --engine`: full clusters on an engine that exercises every behavior its contract allows. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { SimRandom } from './chance.ts';
+import { SimRandom } from './sim-random.ts';
 import { withEngine, createSwarm } from './swarm.ts';
-import { Simulation, type Outcome } from './world.ts';
+import { Simulation, type Outcome } from './simulation.ts';
 
 const WORLDS = 4;
 const ACTS = 60;

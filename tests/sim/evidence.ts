@@ -2,7 +2,7 @@
 import { encodeId } from '../../core/ids.ts';
 import type { ExpectedConversation } from './final-log.ts';
 import { asList, asObject, type Json } from './wire.ts';
-import type { Simulation } from './world.ts';
+import type { Simulation } from './simulation.ts';
 
 /** A conversation as one of its members sees it at the end of the run. */
 export interface ListedConversation {

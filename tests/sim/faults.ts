@@ -3,7 +3,7 @@
  * it can be explained by an injected fault.
  */
 import { DiskFault } from '../../storage-engine/memory-disk.ts';
-import { SimRandom } from './chance.ts';
+import { SimRandom } from './sim-random.ts';
 import { ClusterFaults, type ClusterFaultKind } from './cluster-faults.ts';
 import { ENGINE_FAULTS, EngineFaults, type EngineFaultKind } from './engine-faults.ts';
 import type { ScriptedDevice } from './scripted-device.ts';

@@ -1,8 +1,8 @@
 /** A worker thread for long-run.ts that runs the simulations it is assigned. */
 import { parentPort } from 'node:worker_threads';
-import { createLongSwarm } from './lives.ts';
+import { createLongSwarm } from './long-scenarios.ts';
 import type { LongScenario } from './long-run.ts';
-import { Simulation } from './world.ts';
+import { Simulation } from './simulation.ts';
 
 parentPort?.on('message', (life: LongScenario) => {
   void new Simulation(createLongSwarm(life))

@@ -3,7 +3,7 @@
  * simulations and prints the seed to continue from.
  */
 import { Worker } from 'node:worker_threads';
-import type { Outcome } from './world.ts';
+import type { Outcome } from './simulation.ts';
 
 export interface LongScenario {
   readonly seed: number;

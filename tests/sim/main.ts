@@ -4,11 +4,11 @@
  */
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { SimRandom } from './chance.ts';
-import { createLongSwarm } from './lives.ts';
+import { SimRandom } from './sim-random.ts';
+import { createLongSwarm } from './long-scenarios.ts';
 import { LongRun } from './long-run.ts';
 import { withEngine, createSwarm, type Swarm } from './swarm.ts';
-import { Simulation } from './world.ts';
+import { Simulation } from './simulation.ts';
 
 const ACTS = 150;
 /** The default duration of a long cluster run. */

@@ -2,7 +2,7 @@
 import { encodeId } from '../../core/ids.ts';
 import { readConversation, type ExpectedConversation } from './final-log.ts';
 import { createReplicaReads } from './virtual-cluster.ts';
-import type { Simulation } from './world.ts';
+import type { Simulation } from './simulation.ts';
 
 const LEVEL_MS = 60_000;
 const TRIES = 20;

@@ -10,8 +10,8 @@ import type {
   DeviceOptions,
   DeviceSocket,
   DeviceEnvironment,
-} from './device-world.ts';
-import { type DeviceConversation, DeviceConversations } from './known-conversations.ts';
+} from './device-environment.ts';
+import { type DeviceConversation, DeviceConversations } from './device-conversations.ts';
 import type { DeviceSocketEvents } from './virtual-socket.ts';
 import { asNumber, asList, asObject, asString, type Json } from './wire.ts';
 

@@ -1,11 +1,11 @@
 /** Deterministic, scripted simulations of the known fault classes that can affect a single node. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { SimRandom } from './chance.ts';
+import { SimRandom } from './sim-random.ts';
 import type { ScriptedDevice } from './scripted-device.ts';
 import type { SdkDevice } from './sdk-device.ts';
 import { createSwarm, type Swarm } from './swarm.ts';
-import { Simulation } from './world.ts';
+import { Simulation } from './simulation.ts';
 
 const DAY_MS = 24 * 3_600_000;
 

@@ -14,7 +14,7 @@ import {
   type TransportEvents,
 } from '@parley/sdk';
 import type { HistoryEvent } from '../checker/history.ts';
-import type { SimRandom } from './chance.ts';
+import type { SimRandom } from './sim-random.ts';
 import { DeviceStorage } from './device-storage.ts';
 import type { DeviceSocketEvents, VirtualSocket } from './virtual-socket.ts';
 import type { Scope } from './virtual-time.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
-import { SimRandom } from './chance.ts';
+import { SimRandom } from './sim-random.ts';
 import { createSwarm, type Swarm } from './swarm.ts';
-import { Simulation } from './world.ts';
+import { Simulation } from './simulation.ts';
 
 const SEEDS = [1, 2, 3];
 

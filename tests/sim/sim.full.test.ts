@@ -1,9 +1,9 @@
 /** A short version of `npm run sim`, with enough simulation runs to catch regressions. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { SimRandom } from './chance.ts';
+import { SimRandom } from './sim-random.ts';
 import { createSwarm } from './swarm.ts';
-import { Simulation, type Outcome } from './world.ts';
+import { Simulation, type Outcome } from './simulation.ts';
 
 const WORLDS = 10;
 const ACTS = 60;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { runProgram } from '../run-program.ts';
-import './lives.full.test.ts';
-import './weak-twins.full.test.ts';
+import './long-scenarios.full.test.ts';
+import './mutants.full.test.ts';
 
 describe('the simulation', () => {
   it('finds no violation in 100 seeds', async () => {

@@ -6,7 +6,7 @@ import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import { RETAINED_LOG_BYTES, LAN_TICKS } from '../../broker/runtime/store-options.ts';
 import { DEFAULT_LIMITS } from '../../gateways/testing/default-limits.ts';
 import { CLUSTER_FAULTS, type ClusterFaultKind } from './cluster-faults.ts';
-import { SimRandom } from './chance.ts';
+import { SimRandom } from './sim-random.ts';
 import { ENGINE_FAULTS, type EngineFaultKind } from './engine-faults.ts';
 import type { EngineSettings } from './virtual-engine.ts';
 import type { NodeSettings } from './virtual-node.ts';

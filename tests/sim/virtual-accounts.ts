@@ -14,7 +14,7 @@ import type {
 } from '../../gateways/ports.ts';
 import type { IdentityMethod } from '../../gateways/api/method-names.ts';
 import type { Caller } from '../../gateways/api/caller.ts';
-import type { SimRandom } from './chance.ts';
+import type { SimRandom } from './sim-random.ts';
 import { SIMULATION_START_MS, type Scope } from './virtual-time.ts';
 
 export interface Account {

@@ -2,14 +2,14 @@
  * The additional components of a run with an engine: the engine itself, which exhibits every behavior that its contract
  * allows, media storage for the snapshots, faults for both, and an operator who moves the logs to the engine and back.
  */
-import type { EngineOptions } from '../../broker/runtime/log/engine-lines.ts';
+import type { EngineOptions } from '../../broker/runtime/log/engine-manager.ts';
 import type { SnapshotLimits } from '../../broker/runtime/snapshots/contract.ts';
 import { CHECKSUM_SEAL, MemorySnapshots } from '../../broker/runtime/testing/memory-snapshots.ts';
 import {
   MemoryLogs,
   type MemoryLogEngine,
 } from '../../storage-engine/log-engines/memory-log-engine.ts';
-import type { SimRandom } from './chance.ts';
+import type { SimRandom } from './sim-random.ts';
 import type { Scope } from './virtual-time.ts';
 
 export interface EngineSettings {

@@ -1,5 +1,5 @@
 /** A gateway process. It outlives its sockets and Links, and may share a process with its node's store. */
-import { FEATURES } from '../../gateways/api/offered.ts';
+import { FEATURES } from '../../gateways/api/features.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { Gateway } from '../../gateways/gateway.ts';
 import { Origins } from '../../gateways/origins.ts';

@@ -7,7 +7,7 @@
 import { ParleyError } from '../../core/errors.ts';
 import type { Link, LinkEvents } from '../../core/link.ts';
 import { Slab } from '../../core/record.ts';
-import type { SimRandom } from './chance.ts';
+import type { SimRandom } from './sim-random.ts';
 import type { Scope } from './virtual-time.ts';
 
 export interface LinkSettings {

@@ -25,12 +25,12 @@ import { LocalWal } from '../../storage-engine/wal/local-wal.ts';
 import { recoverWal } from '../../storage-engine/wal/recovery.ts';
 import { IDLE_MARK_MS } from '../../storage-engine/wal/sync-loop.ts';
 import { WalWriter, type WalOptions } from '../../storage-engine/wal/wal-writer.ts';
-import type { SimRandom } from './chance.ts';
+import type { SimRandom } from './sim-random.ts';
 import type { VirtualAccounts } from './virtual-accounts.ts';
 import type { VirtualEngine } from './virtual-engine.ts';
 import { VirtualLink } from './virtual-link.ts';
 import type { Scope, VirtualTime } from './virtual-time.ts';
-import type { Mutant } from './weak-twins.ts';
+import type { Mutant } from './mutants.ts';
 
 export interface NodeSettings {
   readonly limits: StoreLimits;

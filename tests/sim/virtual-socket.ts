@@ -5,7 +5,7 @@
  */
 import type { Socket, SocketEvents } from '../../gateways/websocket/socket.ts';
 import type { Batch, Format } from '../../gateways/wire.ts';
-import type { SimRandom } from './chance.ts';
+import type { SimRandom } from './sim-random.ts';
 import type { Scope } from './virtual-time.ts';
 
 export interface DeviceSocketEvents {

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import type { Caller } from '../../services/identity/contract.ts';
 import type { Identity } from '../../services/identity/identity.ts';
-import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './fresh-identity.ts';
-import { toCaller, type Node } from './identity-bench.ts';
-import { captureRejection, assertRejected } from './refusal.ts';
+import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
+import { toCaller, type Node } from './identity-fixture.ts';
+import { captureRejection, assertRejected } from './rejection.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const KEY = new Uint8Array(32).fill(1);

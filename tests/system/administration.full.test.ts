@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import { newId } from '../../core/ids.ts';
 import { Administration } from '../../services/identity/administration.ts';
-import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './fresh-identity.ts';
-import { toCaller } from './identity-bench.ts';
-import { assertRejected } from './refusal.ts';
+import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
+import { toCaller } from './identity-fixture.ts';
+import { assertRejected } from './rejection.ts';
 
 const ALL = { after: '', limit: 0 };
 

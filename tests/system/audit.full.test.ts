@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { AuditQuery, TimedAuditEvent } from '../../services/audit/contract.ts';
-import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './fresh-identity.ts';
-import { toCaller } from './identity-bench.ts';
+import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
+import { toCaller } from './identity-fixture.ts';
 
 const ANA = 'usr_00000000000000000000000001';
 const ALL: AuditQuery = {

@@ -9,7 +9,7 @@ import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { checkHistory } from '../checker/chat-checker.ts';
 import type { HistoryEvent } from '../checker/history.ts';
-import { BackupRunner, waitForExit } from './backup-kit.ts';
+import { BackupRunner, waitForExit } from './backup-runner.ts';
 import { waitForResponse, startLoad, NEMESIS_ENV, createRandom, type Load } from './nemesis-run.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 

@@ -4,8 +4,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { BackupRunner } from './backup-kit.ts';
-import { MediaClient, createRandomBytes } from './media-kit.ts';
+import { BackupRunner } from './backup-runner.ts';
+import { MediaClient, createRandomBytes } from './media-client.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 describe('operating backups', () => {

@@ -7,8 +7,8 @@ import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { DURABLE_TABLES } from '../../services/backup/durable-tables.ts';
 import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
-import { BackupRunner } from './backup-kit.ts';
-import { MediaClient, createRandomBytes } from './media-kit.ts';
+import { BackupRunner } from './backup-runner.ts';
+import { MediaClient, createRandomBytes } from './media-client.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 /** Data that is rebuilt from the log at startup. */

@@ -6,8 +6,8 @@ import { LeaseLostError } from '../../services/consumers/contract.ts';
 import { SharedPositions } from '../../services/consumers/shared-positions.ts';
 import { Database } from '../../services/database/database.ts';
 import type { DatabaseTarget } from '../../services/database/database-target.ts';
-import { IdentityFixture } from './identity-bench.ts';
-import { StallingDatabase } from './standing-database.ts';
+import { IdentityFixture } from './identity-fixture.ts';
+import { StallingDatabase } from './stalling-database.ts';
 
 const SHARDS = 16;
 

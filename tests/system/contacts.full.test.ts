@@ -4,9 +4,9 @@ import { randomUUID } from 'node:crypto';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import type { Caller, ContactChange, ReportRequest } from '../../services/identity/contract.ts';
-import { useFreshIdentity } from './fresh-identity.ts';
-import { toCaller } from './identity-bench.ts';
-import { assertRejected } from './refusal.ts';
+import { useFreshIdentity } from './identity-setup.ts';
+import { toCaller } from './identity-fixture.ts';
+import { assertRejected } from './rejection.ts';
 
 describe('contacts', () => {
   const fixture = useFreshIdentity();

@@ -11,7 +11,7 @@ import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import { createUser } from './conformance/accounts.ts';
-import { MediaClient, createRandomBytes, type Json } from './media-kit.ts';
+import { MediaClient, createRandomBytes, type Json } from './media-client.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 /** The interface that the client uses to decrypt rows. */

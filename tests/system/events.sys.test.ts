@@ -7,8 +7,8 @@ import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { TopicsService } from '../../proto/gen/parley/events/v1/events_pb.ts';
 import { ErrorInfoSchema } from '../../proto/gen/parley/v1/errors_pb.ts';
-import { createServiceToken, TopicReader, type Event } from './events-kit.ts';
-import { RestUser } from './push-people.ts';
+import { createServiceToken, TopicReader, type Event } from './topic-reader.ts';
+import { RestUser } from './rest-user.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 describe('topics for other services', () => {

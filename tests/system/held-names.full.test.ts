@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ExportSelection } from '../../services/history/exports.ts';
 import { withHeldNames } from '../../services/history/held-names.ts';
-import { useFreshIdentity } from './fresh-identity.ts';
-import { toCaller } from './identity-bench.ts';
+import { useFreshIdentity } from './identity-setup.ts';
+import { toCaller } from './identity-fixture.ts';
 
 describe('the name of an erased user in a held conversation', () => {
   const fresh = useFreshIdentity();

@@ -13,7 +13,7 @@ import { after, before, describe, it } from 'mocha';
 import { openArchive } from '../../services/history/archive.ts';
 import { readLines, readText } from '../../services/history/file-text.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
-import type { Json } from './media-kit.ts';
+import type { Json } from './media-client.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));

@@ -4,9 +4,9 @@ import { AccessTokenVerifier } from '../../services/identity/access-token-verifi
 import { Database } from '../../services/database/database.ts';
 import { migrate, MIGRATION_LOCK } from '../../services/database/migrate.ts';
 import { MIGRATIONS } from '../../services/identity/adapters/pg-stores.ts';
-import { toCaller } from './identity-bench.ts';
-import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './fresh-identity.ts';
-import { captureRejection, assertRejected } from './refusal.ts';
+import { toCaller } from './identity-fixture.ts';
+import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
+import { captureRejection, assertRejected } from './rejection.ts';
 
 describe('identity nodes on PostgreSQL', () => {
   const fixture = useFreshIdentity();

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { newId, type UserId } from '../../core/ids.ts';
 import { AccessTokenVerifier } from '../../services/identity/access-token-verifier.ts';
-import { toCaller } from './identity-bench.ts';
-import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './fresh-identity.ts';
-import { captureRejection, assertRejected } from './refusal.ts';
+import { toCaller } from './identity-fixture.ts';
+import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
+import { captureRejection, assertRejected } from './rejection.ts';
 
 const DAY = 86_400_000;
 

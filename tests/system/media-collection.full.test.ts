@@ -17,11 +17,11 @@ import { DirectoryStore } from '../../services/media/adapters/directory-store.ts
 import { toStorageKey } from '../../services/media/file-names.ts';
 import { Media } from '../../services/media/media.ts';
 import { GROUP_IMAGE, MediaTables } from '../../services/media/media-tables.ts';
-import { ReferenceTracker } from '../../services/media/media-uses.ts';
+import { ReferenceTracker } from '../../services/media/reference-tracker.ts';
 import { NameEncryption } from '../../services/media/name-encryption.ts';
 import { SignedLinks } from '../../services/media/signed-links.ts';
-import { useFreshIdentity } from './fresh-identity.ts';
-import { sha256 } from './media-kit.ts';
+import { useFreshIdentity } from './identity-setup.ts';
+import { sha256 } from './media-client.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import sharp from 'sharp';
 import { EXIF_POSITION, heicWithGps } from '../../core/testing/geotagged.ts';
-import { MediaClient, type Json } from './media-kit.ts';
+import { MediaClient, type Json } from './media-client.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 /** Returns a photo with GPS metadata. */

@@ -6,9 +6,9 @@ import { SEARCH } from '../../services/identity/adapters/pg-accounts.ts';
 import { buildSearchValues } from '../../services/identity/adapters/pg-user-words.ts';
 import type { DatabaseTarget } from '../../services/database/database-target.ts';
 import { newUserId } from '../../services/identity/new-ids.ts';
-import { toCaller } from './identity-bench.ts';
-import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './fresh-identity.ts';
-import { assertRejected } from './refusal.ts';
+import { toCaller } from './identity-fixture.ts';
+import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
+import { assertRejected } from './rejection.ts';
 
 /** Runs `text` and holds its locks until the returned function is called to commit. */
 async function held(target: DatabaseTarget, text: string): Promise<() => Promise<void>> {

@@ -7,7 +7,7 @@ import pg from 'pg';
 import { call } from '../../bench/accounts.ts';
 import { decodeId, encodeUuid, type IdPrefix } from '../../core/ids.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { truncate } from '../../core/texts.ts';
+import { truncate } from '../../core/text-cleanup.ts';
 import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
 import { previewSql } from '../../services/projections/table-definitions.ts';
 import { CLEAN_ENV } from '../clean-env.ts';

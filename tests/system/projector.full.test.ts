@@ -16,8 +16,8 @@ import { Database } from '../../services/database/database.ts';
 import type { DatabaseTarget } from '../../services/database/database-target.ts';
 import { ProjectedTables } from '../../services/projections/projected-tables.ts';
 import { Projector } from '../../services/projections/projector.ts';
-import { IdentityFixture } from './identity-bench.ts';
-import { StallingDatabase } from './standing-database.ts';
+import { IdentityFixture } from './identity-fixture.ts';
+import { StallingDatabase } from './stalling-database.ts';
 import type { BrokerJournal } from '../../services/consumers/broker-queries.ts';
 
 const answers = {

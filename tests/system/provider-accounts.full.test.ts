@@ -10,9 +10,9 @@ import {
   type ProviderRules,
 } from '../../services/identity/sign-in/provider-accounts.ts';
 import type { ProviderUser } from '../../services/identity/sign-in/provider.ts';
-import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './fresh-identity.ts';
-import { toCaller, type Node } from './identity-bench.ts';
-import { assertRejected } from './refusal.ts';
+import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
+import { toCaller, type Node } from './identity-fixture.ts';
+import { assertRejected } from './rejection.ts';
 
 const ADA: ProviderUser = {
   subject: 'https://login.example.org 17',

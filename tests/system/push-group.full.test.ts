@@ -6,8 +6,8 @@ import { nodeWebSocket } from '@parley/sdk/node';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
-import { FakeWebPush } from '../../services/push/testing/web-push-stand-in.ts';
-import { RestUser } from './push-people.ts';
+import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
+import { RestUser } from './rest-user.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const MEMBERS = 50;

@@ -10,8 +10,8 @@ import { after, before, describe, it } from 'mocha';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { FakeWebPush } from '../../services/push/testing/web-push-stand-in.ts';
-import { RestUser, type Json } from './push-people.ts';
+import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
+import { RestUser, type Json } from './rest-user.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const PAIRS = 8;

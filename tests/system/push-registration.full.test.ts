@@ -6,13 +6,13 @@ import { afterEach, beforeEach, describe, it } from 'mocha';
 import { createSecretWrap } from '../../server/storage/key-wrap.ts';
 import { Database } from '../../services/database/database.ts';
 import { toUuid } from '../../services/database/rows.ts';
-import { NameEncryption } from '../../services/identity/adapters/sealing.ts';
+import { NameEncryption } from '../../services/identity/adapters/name-encryption.ts';
 import type { Caller } from '../../services/identity/contract.ts';
 import type { PushTarget } from '../../services/push/contract.ts';
 import { PushTables } from '../../services/push/push-tables.ts';
-import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './fresh-identity.ts';
-import { toCaller } from './identity-bench.ts';
-import { assertRejected } from './refusal.ts';
+import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
+import { toCaller } from './identity-fixture.ts';
+import { assertRejected } from './rejection.ts';
 
 const OWNERS = 'token-of-the-owners-phone';
 const THIEFS = 'token-of-the-thiefs-phone';

@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, before, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { FakeWebPush, type AcceptedPush } from '../../services/push/testing/web-push-stand-in.ts';
-import { RestUser, type Json } from './push-people.ts';
+import { FakeWebPush, type AcceptedPush } from '../../services/push/testing/fake-web-push.ts';
+import { RestUser, type Json } from './rest-user.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));

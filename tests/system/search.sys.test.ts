@@ -16,7 +16,7 @@ import { MIGRATIONS, SCHEMA } from '../../services/search/search-schema.ts';
 import { SearchTables } from '../../services/search/search-tables.ts';
 import { TokenHashes } from '../../services/search/token-hashes.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
-import { IdentityFixture } from './identity-bench.ts';
+import { IdentityFixture } from './identity-fixture.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));

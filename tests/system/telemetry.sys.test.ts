@@ -1,7 +1,7 @@
 /** Spans are exported over OTLP if the operator configures a receiver through the standard OpenTelemetry variables. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import { FakeOtlpReceiver } from './otlp-stand-in.ts';
+import { FakeOtlpReceiver } from './fake-otlp-receiver.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const TRACE_ID = '0af7651916cd43dd8448eb211c80319c';

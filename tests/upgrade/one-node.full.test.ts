@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import { unpack } from '../compat/unpack.ts';
-import { BackupRunner } from '../system/backup-kit.ts';
+import { BackupRunner } from '../system/backup-runner.ts';
 import { startLoad, createRandom, type Load } from '../system/nemesis-run.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import {
@@ -21,7 +21,7 @@ import {
   startVersion,
   waitForNewestLevel,
   runDataset,
-} from './upgrade-kit.ts';
+} from './upgrade-steps.ts';
 import { RELEASE, CURRENT_VERSION, extractRelease } from './versions.ts';
 
 const FIRST_FORMAT = fileURLToPath(new URL('../compat/d9f5a09/stopped.tar.br', import.meta.url));

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { call, createUsers } from '../../bench/accounts.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { WAIT_MS } from './upgrade-kit.ts';
+import { WAIT_MS } from './upgrade-steps.ts';
 
 /** Every version finds the whole word. Only the current index finds its second half. */
 export const WORD = 'Spülmaschine';

@@ -26,7 +26,7 @@ import {
   startVersion,
   waitForNewestLevel,
   runDataset,
-} from './upgrade-kit.ts';
+} from './upgrade-steps.ts';
 import { RELEASE, CURRENT_VERSION, extractRelease, type Version } from './versions.ts';
 
 const SHARDS = 4;

@@ -15,7 +15,7 @@ import {
 import { dirname, join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { readProgramVersion } from '../../server/monitoring/version.ts';
-import { renderLayout, buildMenu } from './frame.ts';
+import { renderLayout, buildMenu } from './layout.ts';
 import { HOME, renderPage, toSitePath, type Page } from './page.ts';
 
 export interface SitePaths {

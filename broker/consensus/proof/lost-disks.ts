@@ -7,7 +7,7 @@ import { invariant } from '../../../core/invariant.ts';
 import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
 import { seededRandom } from '../../../core/testing/seeded-random.ts';
 import type { Message } from '../message.ts';
-import { SafetyChecker } from './safety-judge.ts';
+import { SafetyChecker } from './safety-checker.ts';
 import { SimulatedReplica } from './simulated-replica.ts';
 
 const ELECTION_TICKS = 4;

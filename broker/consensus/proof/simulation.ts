@@ -11,7 +11,7 @@ import { seededRandom } from '../../../core/testing/seeded-random.ts';
 import { getMembers } from '../configuration.ts';
 import type { Message } from '../message.ts';
 import type { Raft } from '../raft.ts';
-import { SafetyChecker } from './safety-judge.ts';
+import { SafetyChecker } from './safety-checker.ts';
 import { SimulatedReplica } from './simulated-replica.ts';
 
 const ELECTION_TICKS = 6;

@@ -6,9 +6,9 @@
 import { invariant } from '../../../core/invariant.ts';
 import type { Index, ReplicaId } from '../../../core/ids.ts';
 import type { Message } from '../message.ts';
-import { SafetyChecker } from './safety-judge.ts';
+import { SafetyChecker } from './safety-checker.ts';
 import { SimulatedReplica } from './simulated-replica.ts';
-import { formatEntry, formatMessage, formatStatus } from './transcript-text.ts';
+import { formatEntry, formatMessage, formatStatus } from './transcript-format.ts';
 
 export interface Scope {
   readonly replicas: number;

@@ -24,7 +24,7 @@ import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
 import type { Effects, RaftLimits } from '../contract.ts';
 import type { Entry, Message } from '../message.ts';
 import { SimulatedReplica } from './simulated-replica.ts';
-import { formatEffects, formatEntry, formatMessage, formatStatus } from './transcript-text.ts';
+import { formatEffects, formatEntry, formatMessage, formatStatus } from './transcript-format.ts';
 import type { Raft } from '../raft.ts';
 
 /** The maximum number of rounds in one `settle`. */

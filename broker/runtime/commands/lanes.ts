@@ -4,7 +4,7 @@
  * outbox.
  */
 import { IdMap } from '../../../core/id-map.ts';
-import type { Responder } from './answers.ts';
+import type { Responder } from './pending-responses.ts';
 
 /** The maximum number of waiting commands per conversation. A session has at most 32 sends in flight per conversation. */
 const LANE_COMMANDS_MAX = 1024;

@@ -5,7 +5,7 @@
  */
 import { COMMAND_KIND, SendView, commandKind } from '../../../core/command.ts';
 import { BODY_KIND } from '../../../core/row.ts';
-import type { RejectionKind } from './refusals.ts';
+import type { RejectionKind } from './rejections.ts';
 
 /** The memory overhead of an in-flight command, in addition to its own bytes. */
 const COMMAND_OVERHEAD_BYTES = 256;

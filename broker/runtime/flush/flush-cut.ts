@@ -34,12 +34,12 @@ import {
   storedOverlayKey,
   type PendingOverlay,
 } from '../rows/overlays.ts';
-import { putExpiryChanges, type ExpiryChange } from '../trims/due-messages.ts';
+import { putExpiryChanges, type ExpiryChange } from '../trims/expiry-index.ts';
 import { eraseOverlays, type TrimmedRows } from '../trims/trimmed-overlays.ts';
 import { eraseStored, type Erasure } from './erasures.ts';
 import { putHeld, type HeldRow } from './held-rows.ts';
 import { SHARD_PART, encodeApplied, encodeCouriers, type AppliedMeta } from './shard-meta.ts';
-import type { TimeSlicer } from './slices.ts';
+import type { TimeSlicer } from './time-slicer.ts';
 
 export interface FlushCut {
   readonly shard: number;

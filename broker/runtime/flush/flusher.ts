@@ -15,7 +15,7 @@ import type { HotTail } from '../rows/hot-tail.ts';
 import { PENDING_MERGES_MAX, mergeStored, type MergeRequest } from './block-merge.ts';
 import { hasErasures, writeCut, type FlushCut } from './flush-cut.ts';
 import { SHARD_PART } from './shard-meta.ts';
-import { TimeSlicer } from './slices.ts';
+import { TimeSlicer } from './time-slicer.ts';
 
 /** The flusher's interface to a shard. */
 export interface FlushableShard {

@@ -4,7 +4,7 @@ import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
 import { encodeCommand } from '../../../core/command-codec.ts';
 import { RowView } from '../../../core/row.ts';
 import { getSettingsKey } from '../../placement/shard-settings.ts';
-import { ANA, DIRECT, buildMessage } from '../testing/talk.ts';
+import { ANA, DIRECT, buildMessage } from '../testing/test-commands.ts';
 import { TestNode } from '../testing/test-node.ts';
 
 const SECRET = 'the-held-one';

@@ -5,7 +5,7 @@
 import { ByteReader, ByteWriter } from '../../../core/bytes.ts';
 import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { decodeBackend, encodeBackend } from '../../consensus/keeper.ts';
+import { decodeBackend, encodeBackend } from '../../consensus/log-backend.ts';
 import type { Configuration, SnapshotDescriptor } from '../../consensus/message.ts';
 import type { ShardSettings } from '../../placement/shard-settings.ts';
 

@@ -1,7 +1,7 @@
 /** Infrequent store maintenance between flushes: journal trimming and compaction. */
 import type { Clock } from '../../../core/clock.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
-import { JOURNAL_RETENTION_MS, trimJournal } from '../journal/journal-walk.ts';
+import { JOURNAL_RETENTION_MS, trimJournal } from '../journal/journal-scan.ts';
 import type { StampClock } from '../log/stamp-clock.ts';
 import type { Compaction } from './compaction.ts';
 

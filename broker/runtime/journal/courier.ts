@@ -11,8 +11,8 @@ import type { Timer, Timers } from '../../../core/clock.ts';
 import { encodeCommand } from '../../../core/command-codec.ts';
 import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { TransientMap } from '../../../core/passing-map.ts';
-import type { SimpleResponder } from '../commands/answers.ts';
+import { TransientMap } from '../../../core/transient-map.ts';
+import type { SimpleResponder } from '../commands/pending-responses.ts';
 import type { JournalMembership } from './journal.ts';
 
 /** The courier's name as a journal consumer. */

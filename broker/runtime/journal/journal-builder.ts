@@ -14,7 +14,7 @@ import {
   encodeSpan,
   type JournalMembership,
 } from './journal.ts';
-import type { JournalPart, RegisterEntry } from './logged-page.ts';
+import type { JournalPart, RegisterEntry } from './log-page.ts';
 import { RowOrder } from './row-order.ts';
 
 /** A changed conversation and the first row that the change may have added, or 0 if it added none. */

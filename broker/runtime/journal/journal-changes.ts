@@ -19,7 +19,7 @@ import { getSettingsKey } from '../../placement/shard-settings.ts';
 import { scanSlots, type ShardPartition } from '../peers/shard-content.ts';
 import type { ChangedConversation } from './journal-builder.ts';
 import { decodeJournal, type JournalValue } from './journal.ts';
-import { findValueStart } from './journal-walk.ts';
+import { findValueStart } from './journal-scan.ts';
 
 const VALUES_AT_ONCE = 16;
 const UNITS_AT_ONCE = 64;

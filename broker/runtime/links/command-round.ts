@@ -5,7 +5,7 @@
  */
 import { TRANSIENT_REASONS } from '../../../core/errors.ts';
 import type { ErrorFields } from '../../../core/link-payload.ts';
-import type { Responder, CommitResponse } from '../commands/answers.ts';
+import type { Responder, CommitResponse } from '../commands/pending-responses.ts';
 
 export class CommandRound implements Responder {
   readonly number: number;

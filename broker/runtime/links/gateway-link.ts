@@ -30,8 +30,8 @@ import {
 } from '../../../core/record.ts';
 import { Feed } from '../../fanout/feed.ts';
 import type { Outlet, Routes } from '../../fanout/routes.ts';
-import type { Responder, CommitResponse } from '../commands/answers.ts';
-import { REJECTIONS, type RejectionKind } from '../commands/refusals.ts';
+import type { Responder, CommitResponse } from '../commands/pending-responses.ts';
+import { REJECTIONS, type RejectionKind } from '../commands/rejections.ts';
 import type { QueryHandler, QueryReply } from '../contract.ts';
 import { CommandRound } from './command-round.ts';
 

@@ -10,7 +10,7 @@ import { ROW_FLAG, RowView } from '../../../core/row.ts';
 import type { ConversationMachine } from '../../conversation/contract.ts';
 import type { Planner } from '../../fanout/planner.ts';
 import type { Routes } from '../../fanout/routes.ts';
-import { TimeSlicer } from '../flush/slices.ts';
+import { TimeSlicer } from '../flush/time-slicer.ts';
 import { toExtent, type BlockReads } from '../rows/block-reads.ts';
 
 const ROWS_COUNTED = 100;

@@ -6,9 +6,9 @@ import {
   getLastIndex,
   type ChainRecord,
 } from '../../consensus/chain.ts';
-import { getEra } from '../../consensus/keeper.ts';
+import { getEra } from '../../consensus/log-backend.ts';
 import type { Raft } from '../../consensus/raft.ts';
-import type { EngineConnection, RecordListener } from './engine-line.ts';
+import type { EngineConnection, RecordListener } from './engine-connection.ts';
 
 /**
  * lacking: this replica needs entries that the engine never had or has trimmed, and a leader or snapshot must supply

@@ -5,7 +5,7 @@
  * clock.
  */
 import { RAFT_LIMITS } from '../../consensus/contract.ts';
-import type { EngineConnection } from './engine-line.ts';
+import type { EngineConnection } from './engine-connection.ts';
 
 interface Read {
   readonly context: number;

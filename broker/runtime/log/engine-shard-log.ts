@@ -1,6 +1,6 @@
 /**
  * A ShardLog that can be stored in an engine. While the log is stored by the shard's own replicas, this class behaves
- * like its base class, RaftShardLog. On an engine, the engine's chain (engine-stay.ts) replaces voting and quorums.
+ * like its base class, RaftShardLog. On an engine, the engine's chain (engine-replica.ts) replaces voting and quorums.
  * Everything else is unchanged: the on-disk log, sending entries and state to other replicas, membership, and
  * leadership transfer.
  */
@@ -14,12 +14,12 @@ import {
   getFirstTerm,
   isEngineEra,
   isEngineTerm,
-} from '../../consensus/keeper.ts';
+} from '../../consensus/log-backend.ts';
 import type { LogBackend, Message, SnapshotDescriptor } from '../../consensus/message.ts';
 import { isQuorum } from '../../consensus/quorum.ts';
 import type { ChainFault } from './chain-reader.ts';
-import type { EngineConnection } from './engine-line.ts';
-import { EngineReplica, type EngineReplicaOptions } from './engine-stay.ts';
+import type { EngineConnection } from './engine-connection.ts';
+import { EngineReplica, type EngineReplicaOptions } from './engine-replica.ts';
 import { RaftShardLog, type RaftShardLogOptions } from './raft-shard-log.ts';
 import type { AppendResult, ShardLogEvents } from './shard-log.ts';
 

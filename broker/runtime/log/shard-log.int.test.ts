@@ -3,10 +3,10 @@ import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { seededRandom } from '../../../core/testing/seeded-random.ts';
 import type { LogEngine, StoredRecord } from '../../../storage-engine/log-engines/contract.ts';
 import { MemoryLogs } from '../../../storage-engine/log-engines/memory-log-engine.ts';
-import { createRecordCipher } from '../../../storage-engine/log-engines/record-seal.ts';
+import { createRecordCipher } from '../../../storage-engine/log-engines/record-cipher.ts';
 import { LogGroup } from '../testing/log-group.ts';
 import { shardLogContract } from '../testing/shard-log-contract.ts';
-import { EngineManager } from './engine-lines.ts';
+import { EngineManager } from './engine-manager.ts';
 import { EngineShardLog } from './engine-shard-log.ts';
 import { RaftShardLog } from './raft-shard-log.ts';
 

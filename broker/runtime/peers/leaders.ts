@@ -1,8 +1,8 @@
 /** Hands over leadership before a store stops, and balances leadership across healthy stores. */
 import type { FollowerStatus, Status } from '../../consensus/contract.ts';
-import type { Placement } from '../../placement/replica-places.ts';
+import type { Placement } from '../../placement/replica-placement.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
-import type { LeaderPreferences } from './leader-wishes.ts';
+import type { LeaderPreferences } from './leader-preferences.ts';
 
 /** The number of successful health checks, one second apart, before a store that has rejoined becomes a leader again. */
 const HEALTHY_CHECKS = 10;

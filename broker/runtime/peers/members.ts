@@ -1,5 +1,5 @@
 /**
- * Reconciles the membership of each shard that this store leads with the shard's placement (replica-places.ts). A new
+ * Reconciles the membership of each shard that this store leads with the shard's placement (replica-placement.ts). A new
  * member joins as a learner and becomes a voter once it has nearly caught up. A member that is no longer in the
  * placement is removed. Changes happen one step at a time, because Raft rejects a change until the previous one is
  * committed.
@@ -14,7 +14,7 @@ import type { ReplicaId } from '../../../core/ids.ts';
 import { LEADERS_FLAG } from '../../../core/record-flags.ts';
 import type { ConfigurationTarget } from '../../consensus/contract.ts';
 import type { Configuration } from '../../consensus/message.ts';
-import type { Placement } from '../../placement/replica-places.ts';
+import type { Placement } from '../../placement/replica-placement.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 
 /** A store's announcement about shard placement. */

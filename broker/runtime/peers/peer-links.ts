@@ -5,7 +5,7 @@
  */
 import type { Timers } from '../../../core/clock.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
-import { ReconnectingLink } from '../../../core/lasting-link.ts';
+import { ReconnectingLink } from '../../../core/reconnecting-link.ts';
 import type { Link } from '../../../core/link.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { RECORD, type RecordHeader } from '../../../core/record.ts';

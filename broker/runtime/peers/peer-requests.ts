@@ -5,7 +5,7 @@
  */
 import type { Timer, Timers } from '../../../core/clock.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
-import type { ReconnectingLink } from '../../../core/lasting-link.ts';
+import type { ReconnectingLink } from '../../../core/reconnecting-link.ts';
 import type { Link } from '../../../core/link.ts';
 import { PEER_RESPONSE_FLAG } from '../../../core/record-flags.ts';
 import {
@@ -18,7 +18,7 @@ import {
   type RecordHeader,
   type Slab,
 } from '../../../core/record.ts';
-import type { SimpleResponder } from '../commands/answers.ts';
+import type { SimpleResponder } from '../commands/pending-responses.ts';
 
 /** The maximum number of in-flight requests across all other stores. */
 const REQUESTS_MAX = 4096;

@@ -1,7 +1,7 @@
 /**
  * State transfers between this store and its peers. Outgoing transfers go to replicas that need entries that are no
  * longer in the local log, either in memory or on disk (log-transfers.ts). Incoming transfers bring state from a leader
- * to local replicas (state-arrivals.ts). Only one shard is sent at a time, and Raft retries any request that cannot be
+ * to local replicas (inbound-transfers.ts). Only one shard is sent at a time, and Raft retries any request that cannot be
  * served yet.
  */
 import { ParleyError } from '../../../core/errors.ts';
@@ -9,7 +9,7 @@ import type { ReplicaId } from '../../../core/ids.ts';
 import { STATE_FLAG } from '../../../core/record-flags.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import { LogTransfers, type LogTransfersDependencies } from './log-transfers.ts';
-import { InboundTransfers, type StateTransfersOptions } from './state-arrivals.ts';
+import { InboundTransfers, type StateTransfersOptions } from './inbound-transfers.ts';
 import { StateSender, type PeerStateRecord } from './state-sender.ts';
 
 /** How often a leader checks whether the other replicas have committed the entry that it is waiting for. */

@@ -4,7 +4,7 @@
  */
 import { IdMap } from '../../../core/id-map.ts';
 import { invariant } from '../../../core/invariant.ts';
-import { RowArena } from './kept-rows.ts';
+import { RowArena } from './row-arena.ts';
 import { PackedIds } from './packed-ids.ts';
 
 interface Tail {

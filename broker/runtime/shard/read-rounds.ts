@@ -3,7 +3,7 @@
  * loop iteration share one round, for which the log returns an index. The reads are served once that index has been
  * applied.
  */
-import { TransientMap } from '../../../core/passing-map.ts';
+import { TransientMap } from '../../../core/transient-map.ts';
 import type { ShardLog } from '../log/shard-log.ts';
 
 interface PendingRead {

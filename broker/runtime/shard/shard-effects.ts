@@ -15,7 +15,7 @@ import type {
   RegisterChange,
 } from '../../conversation/contract.ts';
 import type { ShardEpoch, Planner } from '../../fanout/planner.ts';
-import type { Responder, CommitResponse, PendingResponses } from '../commands/answers.ts';
+import type { Responder, CommitResponse, PendingResponses } from '../commands/pending-responses.ts';
 import type { Erasures } from '../flush/erasures.ts';
 import type { HeldRows } from '../flush/held-rows.ts';
 import { COURIER, type Courier } from '../journal/courier.ts';
@@ -26,7 +26,7 @@ import type { BlockCache } from '../rows/block-cache.ts';
 import { findBucket } from '../rows/block-reads.ts';
 import type { HotTail } from '../rows/hot-tail.ts';
 import type { Overlays } from '../rows/overlays.ts';
-import { toRetentionEntry, type ExpiryIndex } from '../trims/due-messages.ts';
+import { toRetentionEntry, type ExpiryIndex } from '../trims/expiry-index.ts';
 import type { TrimmedRows } from '../trims/trimmed-overlays.ts';
 
 interface ShardEffectsOptions {

@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { RAFT_LIMITS } from '../../consensus/contract.ts';
 import { testId, buildSendCommand } from '../../conversation/test-kit.ts';
-import type { Responder, PendingResponses } from '../commands/answers.ts';
+import type { Responder, PendingResponses } from '../commands/pending-responses.ts';
 import { StoreBudget } from '../commands/store-budget.ts';
 import type { ShardLogEntry, ShardLog } from '../log/shard-log.ts';
 import { COMMAND_BYTES_MAX, Shard, type ShardOptions } from './shard.ts';

@@ -12,7 +12,7 @@ import type {
 } from '../../../storage-engine/log-engines/contract.ts';
 import { decodeRecord, getLastIndex, type ChainRecord } from '../../consensus/chain.ts';
 import type { EntryId } from '../../consensus/contract.ts';
-import { BackendHistory, getEra } from '../../consensus/keeper.ts';
+import { BackendHistory, getEra } from '../../consensus/log-backend.ts';
 import { decodeApplied } from '../flush/shard-meta.ts';
 import type { Snapshot } from './contract.ts';
 

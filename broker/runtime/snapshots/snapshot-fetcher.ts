@@ -8,8 +8,8 @@ import { messageOf, ParleyError } from '../../../core/errors.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import type { Snapshot } from './contract.ts';
 import { scanTail } from './engine-tail.ts';
-import type { SnapshotDependencies } from './snapshot-parts.ts';
-import { isCorruptionError, type SnapshotStore } from './snapshot-shelf.ts';
+import type { SnapshotDependencies } from './snapshot-dependencies.ts';
+import { isCorruptionError, type SnapshotStore } from './snapshot-store.ts';
 
 /** Times are monotonic. */
 interface FetchState {

@@ -5,7 +5,7 @@ import { SHARD_PART } from '../flush/shard-meta.ts';
 import { scanEntries, type ShardPartition } from '../peers/shard-content.ts';
 import { encodeEntries } from '../peers/state-parts.ts';
 import type { Snapshot } from './contract.ts';
-import { decodePosition, type SnapshotStore } from './snapshot-shelf.ts';
+import { decodePosition, type SnapshotStore } from './snapshot-store.ts';
 
 export interface WriteSnapshotOptions extends ShardPartition {
   readonly view: StateView;

@@ -4,13 +4,13 @@ import { hex } from '../../../core/bytes.ts';
 import { BODY_KIND } from '../../../core/row.ts';
 import type { Index, Term } from '../../../core/ids.ts';
 import { NOOP_LOGGER, type LogFields, type Logger } from '../../../core/observe.ts';
-import { createRecordCipher } from '../../../storage-engine/log-engines/record-seal.ts';
+import { createRecordCipher } from '../../../storage-engine/log-engines/record-cipher.ts';
 import { encodeApplied } from '../flush/shard-meta.ts';
 import { ENGINE_URL, EngineCluster } from '../testing/engine-cluster.ts';
 import { MemorySnapshots } from '../testing/memory-snapshots.ts';
-import { ALL_ROWS, DIRECT } from '../testing/talk.ts';
+import { ALL_ROWS, DIRECT } from '../testing/test-commands.ts';
 import type { SnapshotLimits } from './contract.ts';
-import { SnapshotStore, decodePosition } from './snapshot-shelf.ts';
+import { SnapshotStore, decodePosition } from './snapshot-store.ts';
 
 const SMALL = { bytesMin: 2000, keptMs: 300, lookMs: 100, partBytes: 1000 } as const;
 const PATIENCE_MS = 60_000;

@@ -4,9 +4,9 @@ import type { Tasks } from '../../../core/tasks.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import type { StoreOptions } from '../store-options.ts';
 import { SnapshotFetcher } from './snapshot-fetcher.ts';
-import { SnapshotManager } from './snapshot-keeper.ts';
-import type { SnapshotDependencies } from './snapshot-parts.ts';
-import { SnapshotStore } from './snapshot-shelf.ts';
+import { SnapshotManager } from './snapshot-manager.ts';
+import type { SnapshotDependencies } from './snapshot-dependencies.ts';
+import { SnapshotStore } from './snapshot-store.ts';
 
 export interface SnapshotCounts {
   readonly written: number;

@@ -7,10 +7,10 @@ import {
   MemoryLogs,
   type MemoryLogEngine,
 } from '../../../storage-engine/log-engines/memory-log-engine.ts';
-import { createRecordCipher } from '../../../storage-engine/log-engines/record-seal.ts';
-import { isEngineEra } from '../../consensus/keeper.ts';
-import type { EngineOptions } from '../log/engine-lines.ts';
-import { DIRECT, buildMessage } from './talk.ts';
+import { createRecordCipher } from '../../../storage-engine/log-engines/record-cipher.ts';
+import { isEngineEra } from '../../consensus/log-backend.ts';
+import type { EngineOptions } from '../log/engine-manager.ts';
+import { DIRECT, buildMessage } from './test-commands.ts';
 import { TestCluster } from './test-cluster.ts';
 import type { TestNode, TestNodeOptions } from './test-node.ts';
 

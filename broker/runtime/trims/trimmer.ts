@@ -14,8 +14,8 @@ import { keyAfter, readDueKey, type KeyRange } from '../../../storage-engine/key
 import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import type { StampClock } from '../log/stamp-clock.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
-import { isRetentionEntry, getExpiryRanges, type ExpiringMessage } from './due-messages.ts';
-import type { RetentionScanner, Trim } from './old-messages.ts';
+import { isRetentionEntry, getExpiryRanges, type ExpiringMessage } from './expiry-index.ts';
+import type { RetentionScanner, Trim } from './retention-scanner.ts';
 
 const ROUND_MS = 10_000;
 const OWN_EVERY_MS: number = 60 * 60 * 1000;

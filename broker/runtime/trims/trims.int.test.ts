@@ -7,7 +7,7 @@ import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import { decodeOverlay } from '../../conversation/overlay.ts';
 import { testId, buildMarkCommand } from '../../conversation/test-kit.ts';
 import type { CurrentRow } from '../contract.ts';
-import { ALL_ROWS, ANA, BO, DIRECT, buildMessage } from '../testing/talk.ts';
+import { ALL_ROWS, ANA, BO, DIRECT, buildMessage } from '../testing/test-commands.ts';
 import { TestNode } from '../testing/test-node.ts';
 
 /** A store scans for old messages one minute after startup. */

@@ -8,7 +8,7 @@ import type { DeviceId, InvitePreview, Tokens, User, WireError } from './protoco
 import { ClientError, toClientError, getReason } from './protocol/errors.ts';
 import { parseInviteCode } from './protocol/invite-code.ts';
 import { newUuid } from './protocol/uuid.ts';
-import type { AuthResponse, Entered } from './wanted-step.ts';
+import type { AuthResponse, Entered } from './sign-in-step.ts';
 
 export {
   type Factor,
@@ -16,8 +16,8 @@ export {
   type OwnSignIn,
   type SignInWays,
   signInWays,
-} from './sign-in-ways.ts';
-export { type Entered, type SecondFactorStep, type WantedStep, wantedStep } from './wanted-step.ts';
+} from './sign-in-methods.ts';
+export { type Entered, type SecondFactorStep, type WantedStep, wantedStep } from './sign-in-step.ts';
 
 /** The session data that persists across restarts. Protect it like a password. */
 export interface StoredSession {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { collectGarbage } from '../test/garbage.ts';
-import { ANA, BO, messages, textContent, getTexts, ClientFixture } from '../test/world.ts';
+import { collectGarbage } from '../test/collect-garbage.ts';
+import { ANA, BO, messages, textContent, getTexts, ClientFixture } from '../test/client-fixture.ts';
 
 /** Dereferencing a weak reference keeps its target alive until the current task ends. */
 async function takeTheUnheld(): Promise<void> {

@@ -16,7 +16,7 @@ import type { OwnStatus, Presence } from './own/presence.ts';
 import { Engine } from './engine.ts';
 import { DevicePush } from './own/push.ts';
 import { MessageSearch } from './views/message-search.ts';
-import type { UserStore } from './views/people.ts';
+import type { UserStore } from './views/users.ts';
 
 interface OwnPresence {
   readonly status?: OwnStatus;

@@ -1,4 +1,4 @@
-/** The running client. Owns its components and routes events between them. tabs/life.ts decides when it runs. */
+/** The running client. Owns its components and routes events between them. tabs/lifecycle.ts decides when it runs. */
 import { Account } from './account.ts';
 import { announce } from './announce.ts';
 import { CACHE_BYTES_MAX } from './sync/cache-pages.ts';
@@ -11,30 +11,30 @@ import type { ConversationId, Ready, Sequence, UserId } from './protocol/contrac
 import { LiveConversation } from './views/conversation.ts';
 import type { ConversationLog } from './log/conversation-log.ts';
 import type { ViewContext, SettingsPatch, OpenTimeline } from './views/view-context.ts';
-import { LocalDirects } from './own/directs.ts';
+import { LocalDirects } from './own/local-directs.ts';
 import { SavedDraft } from './own/draft.ts';
 import { Emitter } from './emitter.ts';
 import { ClientError } from './protocol/errors.ts';
 import { Focus } from './own/focus.ts';
-import { GroupCreator } from './own/group-maker.ts';
+import { GroupCreator } from './own/group-creator.ts';
 import { History } from './sync/history.ts';
 import { type HostPort, platformHost } from './host.ts';
 import { directConversationId } from './protocol/ids.ts';
 import type { LocalGroup } from './views/info.ts';
-import { Lifecycle } from './tabs/life.ts';
+import { Lifecycle } from './tabs/lifecycle.ts';
 import type { FirstScreen, LoadedCache } from './storage/load.ts';
 import { type LiveListWindow, createListSource } from './views/list-window.ts';
 import { LostMessages } from './outbox/lost-messages.ts';
-import { Markers } from './own/marks.ts';
+import { Markers } from './own/markers.ts';
 import type { MessageBatch } from './sync/message-batch.ts';
 import { MySettings } from './own/my-settings.ts';
 import { Outbox } from './outbox/outbox.ts';
-import { CurrentUser } from './own/myself.ts';
-import { LocalState } from './own/own-state.ts';
-import { UserStore } from './views/people.ts';
+import { CurrentUser } from './own/current-user.ts';
+import { LocalState } from './own/local-state.ts';
+import { UserStore } from './views/users.ts';
 import type { Reason } from './protocol/reasons.ts';
-import { ResilientStore } from './storage/saved-store.ts';
-import { FirstScreenCache } from './storage/shelf.ts';
+import { ResilientStore } from './storage/resilient-store.ts';
+import { FirstScreenCache } from './storage/first-screen-cache.ts';
 import { memoryStore } from './storage/memory.ts';
 import { Sync } from './sync/sync.ts';
 import type { SyncOutcome } from './sync/sync-machine.ts';

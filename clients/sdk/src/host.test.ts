@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { memoryStore } from './storage/memory.ts';
 import { FakeHost } from '../test/fake-host.ts';
-import { ANA, BO, textContent, ClientFixture } from '../test/world.ts';
+import { ANA, BO, textContent, ClientFixture } from '../test/client-fixture.ts';
 import { type HostSignal, platformHost } from './host.ts';
 
 describe('the platform', () => {

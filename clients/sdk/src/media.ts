@@ -1,4 +1,4 @@
-export { type FileShelf, memoryFiles } from './media/file-shelf.ts';
+export { type FileShelf, memoryFiles } from './media/file-store.ts';
 export { indexedDbFiles } from './media/indexeddb-files.ts';
 export {
   type FilePlace,

@@ -26,7 +26,7 @@ import type {
   TimelineState,
 } from './conversation-interface.ts';
 import type { MessageRef, MessageRow, SendState } from './message-interface.ts';
-import { ManagedStore } from './opened-store.ts';
+import { ManagedStore } from './managed-store.ts';
 import type { Presence } from './own/presence.ts';
 import type { Sequence, User, UserId } from './protocol/contract.ts';
 import type { Store } from './store.ts';

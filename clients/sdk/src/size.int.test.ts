@@ -6,8 +6,8 @@ import { gzipSync } from 'node:zlib';
 import { describe, it } from 'mocha';
 import { rolldown } from 'rolldown';
 import { memoryStore } from './storage/memory.ts';
-import { ANA, userId, ClientFixture } from '../test/world.ts';
-import { collectGarbage } from '../test/garbage.ts';
+import { ANA, userId, ClientFixture } from '../test/client-fixture.ts';
+import { collectGarbage } from '../test/collect-garbage.ts';
 import { bindMethods } from '../test/store-methods.ts';
 
 const SRC = fileURLToPath(new URL('./', import.meta.url));

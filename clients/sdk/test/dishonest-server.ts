@@ -1,7 +1,7 @@
 /** An in-memory server with dishonest behaviors that a test can enable. It accepts every row, regardless of the log's rules. */
 import type { ConversationId, ConversationResource, UserId } from '../src/protocol/contract.ts';
 import { ClientError } from '../src/protocol/errors.ts';
-import { type AnyRequest, E2eeServer } from './sealed-server.ts';
+import { type AnyRequest, E2eeServer } from './e2ee-server.ts';
 
 export interface Misbehavior {
   /** Reports conversations as plaintext and accounts as unable to encrypt. */

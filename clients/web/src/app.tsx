@@ -1,16 +1,16 @@
 /** Shows either the sign-in screen or the signed-in client. */
 import { type Auth, createAuth } from '@parley/sdk/auth';
 import { lazy, type ReactNode, Suspense, useCallback, useEffect, useMemo, useState } from 'react';
-import { useIsConsole } from './admin/place.ts';
+import { useIsConsole } from './admin/route.ts';
 import { getDeviceName } from './account/device-name.ts';
-import { AuthGate } from './account/gate.tsx';
-import { saveUsername, createSessionStore, readSession } from './account/kept-session.ts';
+import { AuthGate } from './account/auth-gate.tsx';
+import { saveUsername, createSessionStore, readSession } from './account/session-store.ts';
 import { isProviderRedirect } from './account/provider-return.ts';
 import { SignedIn } from './account/signed-in.tsx';
 import { Splash } from './art/splash.tsx';
 import { clearSnapshot } from './list/snapshot.ts';
 import { getInvalidField, getReason, describeReason } from './text/reason-text.ts';
-import { loadChatStrings, loadRareStrings, strings } from './words/words.ts';
+import { loadChatStrings, loadRareStrings, strings } from './words/strings.ts';
 
 /** For operators only. */
 const AdminConsole = lazy(async () => {

@@ -2,10 +2,10 @@
 import './styles/all.css';
 import { createRoot } from 'react-dom/client';
 import { App } from './app.tsx';
-import { redirectAdminPath } from './admin/place.ts';
+import { redirectAdminPath } from './admin/route.ts';
 import { applyTheme, readTheme } from './settings/theme.ts';
 import { isBrowserSupported } from './status/browser-support.ts';
-import { loadStrings, strings } from './words/words.ts';
+import { loadStrings, strings } from './words/strings.ts';
 import { startServiceWorker } from './worker/register.ts';
 
 performance.mark('parley:start');

@@ -15,7 +15,7 @@ import {
   type FormattedText,
   type TextEntity,
 } from '../../../core/markup/text-writer.ts';
-import { isBlank } from '../../../core/texts.ts';
+import { isBlank } from '../../../core/text-cleanup.ts';
 import { BODY_CODE_POINTS_MAX } from '../../api/limits.ts';
 import { SlackError, type Payload } from './slack-payload.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
-import { HttpFixture } from '../../testing/http-house.ts';
-import type { TestUser } from '../../testing/tiny-identity.ts';
+import { HttpFixture } from '../../testing/http-fixture.ts';
+import type { TestUser } from '../../testing/fake-identity.ts';
 
 const fixture = new HttpFixture();
 type Row = Record<string, unknown>;

@@ -8,7 +8,7 @@ import { decodeUuid, encodeId } from '../../../core/ids.ts';
 import { getHeader, type HttpRequest } from '../../http/exchange.ts';
 import type { MediaPort } from '../../ports.ts';
 import { authorizeRead } from '../../api/bots.ts';
-import { badField } from '../../api/refusals.ts';
+import { badField } from '../../api/field-errors.ts';
 import { requireCaller, type CallerContext } from '../../unary-calls.ts';
 import type { JsonCalls } from '../calls.ts';
 import type { Fields } from '../request-input.ts';

@@ -3,7 +3,7 @@ import { ByteReader, ByteWriter } from '../../../core/bytes.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { encodeId, messageSequence, parseId } from '../../../core/ids.ts';
 import { MARKERS_PER_REPORT_MAX } from '../../api/limits.ts';
-import { badField, oneOf } from '../../api/refusals.ts';
+import { badField, oneOf } from '../../api/field-errors.ts';
 import type { GatewayContext } from '../../api/contract.ts';
 import { toBase64Url, fromBase64Url } from '../../api/sync-token.ts';
 import type { HttpHeaders } from '../../http/exchange.ts';

@@ -1,4 +1,4 @@
-/** Stores accounts in PostgreSQL. See sealing.ts for how names are stored. */
+/** Stores accounts in PostgreSQL. See name-encryption.ts for how names are stored. */
 import type { UserId } from '../../../core/ids.ts';
 import type { DisabledFilter, Seen } from '../contract.ts';
 import type { AccountRow, AccountStore, InsertOutcome, ProfileWrite } from '../ports.ts';
@@ -18,10 +18,10 @@ import {
   toEncryptedColumns,
   hashUsername,
   type ProfileNames,
-} from './names-form.ts';
+} from './name-columns.ts';
 import { hashSubject } from './pg-sign-in.ts';
 import { SEARCH_HITS, buildSearchValues, getSearchWords } from './pg-user-words.ts';
-import { IS_ENCRYPTED, type NameEncryption } from './sealing.ts';
+import { IS_ENCRYPTED, type NameEncryption } from './name-encryption.ts';
 import {
   readId,
   readNumber,

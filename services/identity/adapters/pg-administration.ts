@@ -10,9 +10,9 @@ import type {
 } from '../administration-store.ts';
 import type { ServiceToken, UserRole } from '../contract.ts';
 import type { ListedSession } from '../ports.ts';
-import type { FieldCipher } from '../../database/sealer.ts';
+import type { FieldCipher } from '../../database/field-cipher.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';
-import { readNames, hashQuery, hashUsername } from './names-form.ts';
+import { readNames, hashQuery, hashUsername } from './name-columns.ts';
 import { toServiceToken, TOKEN_COLUMNS } from './pg-secrets.ts';
 import { toListedSession } from './pg-sessions.ts';
 import { matchesName } from './pg-user-words.ts';

@@ -7,7 +7,7 @@ import type {
   BotSummary,
   BotTokenRecord,
 } from '../bot-store.ts';
-import type { FieldCipher } from '../../database/sealer.ts';
+import type { FieldCipher } from '../../database/field-cipher.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';
 import {
   readBytes,

@@ -5,7 +5,7 @@
 import type { UserId } from '../../../core/ids.ts';
 import type { ContactChange } from '../contract.ts';
 import type { ContactsQuery, ContactStore, KeyedContact } from '../ports.ts';
-import type { FieldCipher } from '../../database/sealer.ts';
+import type { FieldCipher } from '../../database/field-cipher.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';
 import { readBytes, readTime, readUserId, toUuid } from '../../database/rows.ts';
 

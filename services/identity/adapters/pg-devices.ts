@@ -1,9 +1,9 @@
 /** Devices in PostgreSQL. */
 import type { DeviceId, UserId } from '../../../core/ids.ts';
 import type { DeviceRow, DeviceStore } from '../ports.ts';
-import type { FieldCipher } from '../../database/sealer.ts';
+import type { FieldCipher } from '../../database/field-cipher.ts';
 import type { Database, Row, Statement, Value } from '../../database/database.ts';
-import { toDeviceColumns, readDeviceNames } from './names-form.ts';
+import { toDeviceColumns, readDeviceNames } from './name-columns.ts';
 import {
   CLEAR_PUSH,
   encryptPushColumns,
@@ -23,7 +23,7 @@ import {
   readUserId,
   toUuid,
 } from '../../database/rows.ts';
-import type { NameEncryption } from './sealing.ts';
+import type { NameEncryption } from './name-encryption.ts';
 
 const COLUMNS = `device_id, user_id, name, platform, sealed, created_at, updated_at, last_seen_at,
   version, push_provider, push_token, push_sealed, push_preview, ${PUSH_SESSION} as session_id,

@@ -10,7 +10,7 @@ import {
 import { listTables } from '../../database/account-tables.ts';
 import type { Database, DatabaseSession, Row, Statement } from '../../database/database.ts';
 import { inTransaction, type Migration } from '../../database/migrate.ts';
-import { readNames, toEncryptedColumns, hashUsername } from './names-form.ts';
+import { readNames, toEncryptedColumns, hashUsername } from './name-columns.ts';
 import {
   readNumber,
   readEnum,
@@ -20,7 +20,7 @@ import {
   readUserId,
   toUuid,
 } from '../../database/rows.ts';
-import type { NameEncryption } from './sealing.ts';
+import type { NameEncryption } from './name-encryption.ts';
 
 const COLUMNS =
   'user_id, asked_by, asked_at, messages, stage, walked, parts, due_at, ends_at' as const;

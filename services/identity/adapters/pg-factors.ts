@@ -1,7 +1,7 @@
 /** Stores 2FA factors and recovery codes in PostgreSQL. Factor secrets are encrypted, and codes are stored as keyed hashes. */
 import { ParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
-import type { FieldCipher } from '../../database/sealer.ts';
+import type { FieldCipher } from '../../database/field-cipher.ts';
 import type { FactorRow, FactorStore } from '../sign-in/factor-store.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';
 import {

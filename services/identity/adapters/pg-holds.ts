@@ -4,7 +4,7 @@ import { readU53, sameBytes, toDataView, writeU53 } from '../../../core/bytes.ts
 import { decodeId, decodeUuid, encodeId, encodeUuid, ID_BYTES } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
 import type { HeldIds, LogState, HoldRow, HoldStore } from '../hold-store.ts';
-import type { FieldCipher } from '../../database/sealer.ts';
+import type { FieldCipher } from '../../database/field-cipher.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';
 import { inTransaction } from '../../database/migrate.ts';
 import { readBytes, readText, readTime, toUuid } from '../../database/rows.ts';

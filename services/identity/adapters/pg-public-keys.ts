@@ -1,6 +1,6 @@
 /** Public keys and key packages in PostgreSQL. */
 import type { UserId } from '../../../core/ids.ts';
-import type { AccountKeys, ClaimedPackage } from '../key-forms.ts';
+import type { AccountKeys, ClaimedPackage } from '../key-types.ts';
 import type { KeysQuery, KeysWrite, PublicKeyStore } from '../key-stores.ts';
 import type { Database, DatabaseSession, Statement } from '../../database/database.ts';
 import { inTransaction } from '../../database/migrate.ts';

@@ -3,7 +3,7 @@ import { ParleyError } from '../../../core/errors.ts';
 import { decodeId } from '../../../core/ids.ts';
 import type { CreatedReport } from '../contract.ts';
 import type { NewReport, ReportAction, ReportRow, ReportStore } from '../report-store.ts';
-import type { FieldCipher } from '../../database/sealer.ts';
+import type { FieldCipher } from '../../database/field-cipher.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';
 import {
   readBytes,

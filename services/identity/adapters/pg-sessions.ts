@@ -5,9 +5,9 @@
 import type { SessionId, UserId } from '../../../core/ids.ts';
 import type { Revocation } from '../contract.ts';
 import type { ListedSession, RevokeMatch, Rotation, SessionRow, SessionStore } from '../ports.ts';
-import type { FieldCipher } from '../../database/sealer.ts';
+import type { FieldCipher } from '../../database/field-cipher.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';
-import { readDeviceNames } from './names-form.ts';
+import { readDeviceNames } from './name-columns.ts';
 import {
   readDeviceId,
   readNumber,

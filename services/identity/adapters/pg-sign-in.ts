@@ -1,6 +1,6 @@
 /** Stores sign-in steps and provider accounts in PostgreSQL. */
 import type { UserId } from '../../../core/ids.ts';
-import type { FieldCipher } from '../../database/sealer.ts';
+import type { FieldCipher } from '../../database/field-cipher.ts';
 import { normalizeEmail } from '../sign-in/email.ts';
 import type { SignInStore } from '../sign-in/sign-in-store.ts';
 import type { Database, Statement } from '../../database/database.ts';

@@ -39,8 +39,8 @@ import { PgSettings } from './pg-settings.ts';
 import { PgVaults } from './pg-vaults.ts';
 import { beginPushEncryption } from './push-columns.ts';
 import { refoldNames } from './refold-names.ts';
-import { NameEncryption } from './sealing.ts';
-import { NAMES, PUSH_TOKENS, encryptRows, type EncryptionOutcome } from './seal-rows.ts';
+import { NameEncryption } from './name-encryption.ts';
+import { NAMES, PUSH_TOKENS, encryptRows, type EncryptionOutcome } from './encrypt-rows.ts';
 
 export const MIGRATIONS: readonly Migration[] = [
   ACCOUNTS,

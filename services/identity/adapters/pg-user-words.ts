@@ -1,9 +1,9 @@
 /**
- * The user search index: one row per name part (core/search-words.ts), in byte order, so that a prefix search is an
+ * The user search index: one row per name part (core/name-search.ts), in byte order, so that a prefix search is an
  * index range scan under any database locale.
  */
-import { expandDigraphs } from '../../../core/message-words.ts';
-import { foldText, splitName, splitQuery } from '../../../core/search-words.ts';
+import { expandDigraphs } from '../../../core/search-normalization.ts';
+import { foldText, splitName, splitQuery } from '../../../core/name-search.ts';
 import type { Value } from '../../database/database.ts';
 
 interface Names {

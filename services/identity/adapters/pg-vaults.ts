@@ -1,5 +1,5 @@
 /** Stores vaults in PostgreSQL. A deleted entry is kept as an empty entry, so that its version numbers are never reused. */
-import type { VaultEntry } from '../key-forms.ts';
+import type { VaultEntry } from '../key-types.ts';
 import type { EntriesQuery, EntryWrite, VaultStore } from '../key-stores.ts';
 import type { Database, Statement, Value } from '../../database/database.ts';
 import { readBytes, readNumber, readText, toUuid } from '../../database/rows.ts';

@@ -3,7 +3,7 @@
  * it, and encrypted in `push_sealed` from then on. A row in `backfills` switches all nodes to the encrypted form.
  */
 import { createHash } from 'node:crypto';
-import type { FieldCipher } from '../../database/sealer.ts';
+import type { FieldCipher } from '../../database/field-cipher.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';
 import { readText } from '../../database/rows.ts';
 

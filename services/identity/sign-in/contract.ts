@@ -1,9 +1,9 @@
 /** The interface for sign-in methods other than a plain password. Edge adapters translate it to their own protocols. */
 import type { Caller, DeviceInput, Origin, SignInResult } from '../contract.ts';
 import type { FactorKind } from './factor-store.ts';
-import type { ForgotPasswordRequest, ResetRequest } from './forgotten-passwords.ts';
-import type { SetEmailRequest } from './own-email.ts';
-import type { AddFactorRequest, NewFactor } from './second-factors.ts';
+import type { ForgotPasswordRequest, ResetRequest } from './password-reset.ts';
+import type { SetEmailRequest } from './account-email.ts';
+import type { AddFactorRequest, NewFactor } from './two-factor.ts';
 
 /** The information that a sign-in page needs before the user is authenticated. */
 export interface SignInMethods {

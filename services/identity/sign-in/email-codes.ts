@@ -3,9 +3,9 @@ import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { generateCode } from './codes.ts';
 import { normalizeEmail, type Email, type Mailer } from './email.ts';
-import { getEmailTemplates } from './email-texts.ts';
+import { getEmailTemplates } from './email-templates.ts';
 import type { Step, Steps } from './steps.ts';
-import { WindowLimiter } from './tally.ts';
+import { WindowLimiter } from './window-limiter.ts';
 
 interface EmailCodesOptions {
   readonly steps: Steps;

@@ -10,7 +10,7 @@ import type {
 import { ParleyError } from '../../../core/errors.ts';
 import { wrongCodeError } from './codes.ts';
 import type { FactorRow, PasskeySecret } from './factor-store.ts';
-import type { RedirectRules } from './pages.ts';
+import type { RedirectRules } from './redirects.ts';
 
 /** Loaded on the first passkey request. */
 type Library = typeof webAuthn;

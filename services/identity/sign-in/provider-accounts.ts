@@ -5,13 +5,13 @@
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
-import { truncate } from '../../../core/texts.ts';
+import { truncate } from '../../../core/text-cleanup.ts';
 import { requireInviteHash, buildAccountRow, signupClosed } from '../accounts.ts';
 import type { SignupMode, UserRole } from '../contract.ts';
 import type { AccountRow, AccountStore, RoleStore } from '../ports.ts';
 import { checkName } from '../text-rules.ts';
 import { isEmail, hasAllowedDomain } from './email.ts';
-import { wrongDomainError } from './newcomers.ts';
+import { wrongDomainError } from './signup-policy.ts';
 import type { ProviderUser } from './provider.ts';
 import type { SignInStore } from './sign-in-store.ts';
 

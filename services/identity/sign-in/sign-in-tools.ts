@@ -4,10 +4,10 @@ import type { LoginThrottle } from '../login-throttle.ts';
 import type { IdentityStores } from '../ports.ts';
 import { EmailCodes } from './email-codes.ts';
 import type { Mailer } from './email.ts';
-import { SignupPolicy, type SignupRules } from './newcomers.ts';
-import type { RedirectRules } from './pages.ts';
+import { SignupPolicy, type SignupRules } from './signup-policy.ts';
+import type { RedirectRules } from './redirects.ts';
 import { Passkeys } from './passkeys.ts';
-import { TwoFactorService, type FactorRules } from './second-factors.ts';
+import { TwoFactorService, type FactorRules } from './two-factor.ts';
 import { Steps } from './steps.ts';
 
 export interface SignInTools {

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import type { AuditEvent } from '../../audit/contract.ts';
-import { AccountAudit } from '../account-acts.ts';
+import { AccountAudit } from '../account-audit.ts';
 import { buildAccountRow, type Accounts } from '../accounts.ts';
 import type { Caller } from '../contract.ts';
 import type { IdentityStores } from '../ports.ts';
 import { wrongCodeError } from './codes.ts';
 import type { Email } from './email.ts';
-import type { TwoFactorService } from './second-factors.ts';
+import type { TwoFactorService } from './two-factor.ts';
 import { SignIn } from './sign-in.ts';
 import type { Steps } from './steps.ts';
 

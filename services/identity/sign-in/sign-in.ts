@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { ParleyError } from '../../../core/errors.ts';
 import { decodeUuid } from '../../../core/ids.ts';
-import type { AccountAudit } from '../account-acts.ts';
+import type { AccountAudit } from '../account-audit.ts';
 import type { Accounts } from '../accounts.ts';
 import type { Caller, Origin, SignInResult } from '../contract.ts';
 import type { IdentityStores } from '../ports.ts';
@@ -20,20 +20,20 @@ import type {
   SignInService,
   SignInMethods,
 } from './contract.ts';
-import { buildFactorAddedEmail } from './email-texts.ts';
+import { buildFactorAddedEmail } from './email-templates.ts';
 import {
   PasswordResetService,
   type ForgotPasswordRequest,
   type ResetRequest,
-} from './forgotten-passwords.ts';
-import type { SignupRules } from './newcomers.ts';
-import { AccountEmail, type SetEmailRequest } from './own-email.ts';
-import { checkReturnUrl, type RedirectRules } from './pages.ts';
+} from './password-reset.ts';
+import type { SignupRules } from './signup-policy.ts';
+import { AccountEmail, type SetEmailRequest } from './account-email.ts';
+import { checkReturnUrl, type RedirectRules } from './redirects.ts';
 import { ProviderAccounts, type ProviderRules } from './provider-accounts.ts';
 import type { SyncGroups, Provider } from './provider.ts';
 import type { SignInTools } from './sign-in-tools.ts';
 import type { FactorStep, SignupStep, PasskeyStep, ProviderStep } from './steps.ts';
-import type { AddFactorRequest, FactorRules, NewFactor } from './second-factors.ts';
+import type { AddFactorRequest, FactorRules, NewFactor } from './two-factor.ts';
 
 export interface SignInRules extends RedirectRules, ProviderRules, SignupRules, FactorRules {
   readonly passwords: 'on' | 'off';

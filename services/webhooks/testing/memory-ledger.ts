@@ -1,6 +1,6 @@
 /** In-memory webhooks and deliveries, mirroring the PostgreSQL tables in webhook-tables.ts. */
 import type { TopicEvent } from '../../events/contract.ts';
-import { FieldCipher } from '../../database/sealer.ts';
+import { FieldCipher } from '../../database/field-cipher.ts';
 import type { DueDelivery, KeyedWebhook, DeliveryOutcome, WebhookLedger } from '../contract.ts';
 
 type Waiting = DueDelivery & { readonly dueMs: number };

@@ -20,7 +20,7 @@ import {
   SOCKETS,
   createApiClient,
   type ApiClient,
-} from './carriers.ts';
+} from './transports.ts';
 import { useDedicatedServer, useSharedServer } from './shared-server.ts';
 import { RandomFrames, readResidentMiB } from './random-frames.ts';
 

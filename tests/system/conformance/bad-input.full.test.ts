@@ -20,7 +20,7 @@ import {
   createApiClient,
   type Rejection,
   type ApiClient,
-} from './carriers.ts';
+} from './transports.ts';
 import { useSharedServer } from './shared-server.ts';
 
 /** Anna and Ben share a direct conversation and a group. Eve is in neither. */

@@ -25,7 +25,7 @@ import { encodeId, groupConversationRaw, newId, newRawId } from '../../../core/i
 import { findFreePort } from '../../../core/testing/free-port.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { createUsers, type Account } from './accounts.ts';
-import { closeAfterEach, goOnline, createApiClient, textContent } from './carriers.ts';
+import { closeAfterEach, goOnline, createApiClient, textContent } from './transports.ts';
 import { useDedicatedServer } from './shared-server.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));

@@ -13,7 +13,7 @@ import {
   SOCKETS,
   createApiClient,
   textContent,
-} from './carriers.ts';
+} from './transports.ts';
 import { useDedicatedServer, useSharedServer } from './shared-server.ts';
 
 /** A client is warned when half of this time remains, and that half must be longer than a machine stall. */

@@ -12,7 +12,7 @@ import {
   createApiClient,
   textContent,
   type ApiClient,
-} from './carriers.ts';
+} from './transports.ts';
 import { useSharedServer } from './shared-server.ts';
 
 const FULL = 500;

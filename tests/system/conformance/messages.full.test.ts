@@ -14,8 +14,8 @@ import {
   createApiClient,
   type Transport,
   type ApiClient,
-} from './carriers.ts';
-import { buildOutboxSend } from './said.ts';
+} from './transports.ts';
+import { buildOutboxSend } from './message-content.ts';
 import { useDedicatedServer, useSharedServer } from './shared-server.ts';
 
 const EDIT_WINDOW_MS = 600;

@@ -17,7 +17,7 @@ import {
   SOCKETS,
   createApiClient,
   ApiClient,
-} from './carriers.ts';
+} from './transports.ts';
 import { useSharedServer } from './shared-server.ts';
 
 const PAGE = 200;

@@ -5,7 +5,7 @@ import { describe, it } from 'mocha';
 import { deliberatePause } from '../../../core/testing/deliberate-pause.ts';
 import { TestClient } from '../../../gateways/testing/test-client.ts';
 import { createUsers } from './accounts.ts';
-import { ApiClient, createApiClient } from './carriers.ts';
+import { ApiClient, createApiClient } from './transports.ts';
 import { useSharedServer } from './shared-server.ts';
 
 const MESSAGES = 60;

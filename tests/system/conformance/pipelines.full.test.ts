@@ -12,9 +12,9 @@ import {
   SOCKETS,
   createApiClient,
   textContent,
-} from './carriers.ts';
+} from './transports.ts';
 import { useSharedServer } from './shared-server.ts';
-import { getDirectId, buildOutboxSend, listRows, listBodies } from './said.ts';
+import { getDirectId, buildOutboxSend, listRows, listBodies } from './message-content.ts';
 
 describe('conformance of pipelines', () => {
   const server = useSharedServer();

@@ -7,7 +7,7 @@ import { ClientFrameSchema } from '../../../proto/gen/parley/client/v1/session_p
 import { getMethod } from '../../../gateways/methods.ts';
 import { addLengthPrefix } from '../../../gateways/wire.ts';
 import type { MethodName } from '../../../gateways/api/method-names.ts';
-import { connect, callRest, type RestResponse } from './carriers.ts';
+import { connect, callRest, type RestResponse } from './transports.ts';
 
 type Json = Record<string, unknown>;
 

@@ -21,9 +21,9 @@ import {
   type Transport,
   type Rejection,
   type ApiClient,
-} from './carriers.ts';
+} from './transports.ts';
 import { useSharedServer } from './shared-server.ts';
-import { getDirectId, buildOutboxSend, listRows, listBodies } from './said.ts';
+import { getDirectId, buildOutboxSend, listRows, listBodies } from './message-content.ts';
 
 type Committed = Awaited<ReturnType<ApiClient['sendText']>>;
 

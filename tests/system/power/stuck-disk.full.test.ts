@@ -4,7 +4,7 @@ import { after, describe, it } from 'mocha';
 import { call } from '../../../bench/accounts.ts';
 import { waitFor } from '../../../core/testing/wait-for.ts';
 import { createUser, type Account } from '../conformance/accounts.ts';
-import { isAlive } from '../life-kit.ts';
+import { isAlive } from '../lifecycle-checks.ts';
 import { buildInterposer } from '../power-cut.ts';
 import { ServerUnderTest } from '../server-under-test.ts';
 

@@ -5,7 +5,7 @@ import {
   type ConnectionEvent,
   ConnectionMachine,
 } from './connection-machine.ts';
-import { ANA, BO, textContent, ClientFixture } from '../../test/world.ts';
+import { ANA, BO, textContent, ClientFixture } from '../../test/client-fixture.ts';
 
 /** Feeds events to the machine at chosen times and returns its effects. */
 class Script {

@@ -19,7 +19,7 @@ import { Cell, isShallowEqual } from '../store.ts';
 import { Gateways } from './gateways.ts';
 import { type Attempt, getAttemptTimeoutMs } from './attempt.ts';
 import { Race } from './race.ts';
-import type { ResilientStore } from '../storage/saved-store.ts';
+import type { ResilientStore } from '../storage/resilient-store.ts';
 import type { StoredPair } from '../storage/store-port.ts';
 import type { Transport } from './transport.ts';
 

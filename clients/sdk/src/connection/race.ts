@@ -4,7 +4,7 @@
  * wins.
  */
 import type { HostPort } from '../host.ts';
-import type { ResilientStore } from '../storage/saved-store.ts';
+import type { ResilientStore } from '../storage/resilient-store.ts';
 import type { StoredPair } from '../storage/store-port.ts';
 import { Attempt } from './attempt.ts';
 import type { Transport, TransportEvents, TransportName } from './transport.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { afterEach, describe, it } from 'mocha';
-import type { E2eeDevice } from '../../test/sealed-device.ts';
-import { E2eeFixture } from '../../test/two.ts';
-import { ANA } from '../../test/world.ts';
+import type { E2eeDevice } from '../../test/e2ee-device.ts';
+import { E2eeFixture } from '../../test/e2ee-fixture.ts';
+import { ANA } from '../../test/client-fixture.ts';
 
 /** Creating a recovery code starts with a check of the vault. */
 async function checkVault(device: E2eeDevice): Promise<void> {

@@ -31,13 +31,13 @@ import {
   buildPendingEntry,
   buildSignedEntry,
 } from './device-keys.ts';
-import type { DeviceStore } from './device-shelf.ts';
+import type { DeviceStore } from './device-store.ts';
 import type { E2eeClient, EncryptionState } from './e2ee-interface.ts';
 import type { EncryptedSet } from './encrypted-set.ts';
 import type { Account, Groups } from './group.ts';
 import { type OwnPackage, OwnPackages, PACKAGES, RENEW_MS } from './own-packages.ts';
 import { type Bytes, randomBytes, type Suite } from './suite.ts';
-import { SerialQueue } from './turn.ts';
+import { SerialQueue } from './serial-queue.ts';
 import { readKeyNumber, decryptEntry, encryptEntry, Vault, type VaultEntry } from './vault.ts';
 
 interface DeviceRecord {

@@ -7,7 +7,7 @@ import type { ConversationId, Message, Sequence, UserId } from '../protocol/cont
 import { getReason } from '../protocol/errors.ts';
 import type { AccountKeys } from './account-keys.ts';
 import { encodeJson } from './device-keys.ts';
-import type { DeviceStore } from './device-shelf.ts';
+import type { DeviceStore } from './device-store.ts';
 import { getVerifiedPeer } from './direct-peer.ts';
 import type { E2eeClient, Readers, SealedRow } from './e2ee-interface.ts';
 import type { Group, Groups } from './group.ts';
@@ -15,7 +15,7 @@ import type { OwnCommitSecrets } from './group-commit.ts';
 import { KeyRing, type OwnCommit, type SerializedRing } from './key-ring.ts';
 import type { OwnPackage } from './own-packages.ts';
 import type { Bytes } from './suite.ts';
-import { SerialQueue } from './turn.ts';
+import { SerialQueue } from './serial-queue.ts';
 
 export interface ChainOptions {
   readonly id: ConversationId;

@@ -5,11 +5,11 @@
 import type { ConversationId } from '../protocol/contract.ts';
 import { isPermanentError, getReason } from '../protocol/errors.ts';
 import { isId } from '../protocol/ids.ts';
-import { DeviceStore } from './device-shelf.ts';
+import { DeviceStore } from './device-store.ts';
 import type { E2eeClient } from './e2ee-interface.ts';
 import type { SerializedRing } from './key-ring.ts';
 import type { Bytes } from './suite.ts';
-import { SerialQueue } from './turn.ts';
+import { SerialQueue } from './serial-queue.ts';
 import { Vault, type VaultEntry } from './vault.ts';
 
 interface EncryptedSetDependencies {

@@ -1,8 +1,8 @@
 /** Tests encryption from the user's perspective: two users, their devices, and a server that enforces the log's rules. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { NOTES, DM, readTexts, E2eeFixture } from '../../test/two.ts';
-import { ANA, BO, CY } from '../../test/world.ts';
+import { NOTES, DM, readTexts, E2eeFixture } from '../../test/e2ee-fixture.ts';
+import { ANA, BO, CY } from '../../test/client-fixture.ts';
 import { ClientError } from '../protocol/errors.ts';
 
 describe('end-to-end encryption', () => {

@@ -4,12 +4,12 @@ import type { EncryptOptions } from '../protocol/content-port.ts';
 import type { Body, ConversationId, DeviceId, UserId } from '../protocol/contract.ts';
 import { ClientError, isPermanentError, getReason } from '../protocol/errors.ts';
 import { directConversationId } from '../protocol/ids.ts';
-import { createEncryptedConversations } from '../sealed/sealed-conversations.ts';
+import { createEncryptedConversations } from '../sealed/encrypted-conversations.ts';
 import { Cell, type Store } from '../store.ts';
 import { AccountKeys, lockedError } from './account-keys.ts';
 import { createLinkCode } from './codes.ts';
 import { ConversationKeys } from './conversation-keys.ts';
-import { DeviceStore } from './device-shelf.ts';
+import { DeviceStore } from './device-store.ts';
 import type {
   E2eeClient,
   EncryptionState,
@@ -24,15 +24,15 @@ import { ENVELOPE, getEnvelopeFields } from './envelope.ts';
 import { Groups } from './group.ts';
 import { listKeyHolders, removeOtherKeyHolders, rotateKeys } from './key-holders.ts';
 import { KnownKeys } from './known-keys.ts';
-import { MessageCipher } from './message-seal.ts';
-import { areKeysAbandoned, enableEncryption, listWaitingDevices } from './on-request.ts';
-import { decryptRow } from './open-row.ts';
+import { MessageCipher } from './message-cipher.ts';
+import { areKeysAbandoned, enableEncryption, listWaitingDevices } from './opt-in.ts';
+import { decryptRow } from './decrypt-row.ts';
 import { PACKAGES_MAX } from './own-packages.ts';
-import { ReplayDetector } from './places.ts';
+import { ReplayDetector } from './replay-detector.ts';
 import { listEncrypted, Renewals } from './renewals.ts';
 import { markVerified, getSafetyNumber, type SafetySources } from './safety-numbers.ts';
 import type { Bytes } from './suite.ts';
-import { waitOrAbort } from './unless-stopped.ts';
+import { waitOrAbort } from './wait-or-abort.ts';
 import type { Call } from './vault.ts';
 
 /** The components that require the platform's cryptography and the device's storage. */

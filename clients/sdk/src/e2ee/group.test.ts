@@ -5,7 +5,7 @@ import { defaultClientConfig } from 'ts-mls/clientConfig.js';
 import { createCommit } from 'ts-mls/createCommit.js';
 import { initializeEpoch } from 'ts-mls/keySchedule.js';
 import { decodeMlsMessage, encodeMlsMessage } from 'ts-mls/message.js';
-import { createRandom } from '../../test/chance.ts';
+import { createRandom } from '../../test/random.ts';
 import { toBase64 } from '../media/bytes.ts';
 import { type Account, type Group, Groups, type PackageKeys } from './group.ts';
 import { commitOf } from './group-commit.ts';

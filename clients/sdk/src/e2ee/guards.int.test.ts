@@ -1,12 +1,12 @@
 /** Tests attacks by a server that tries to read messages and by an attacker who holds old keys. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { createRandom } from '../../test/chance.ts';
-import type { E2eeDevice } from '../../test/sealed-device.ts';
-import type { AnyRequest } from '../../test/sealed-server.ts';
-import { SeededScheduler } from '../../test/turns.ts';
-import { NOTES, DM, readTexts, E2eeFixture } from '../../test/two.ts';
-import { ANA, BO, CY } from '../../test/world.ts';
+import { createRandom } from '../../test/random.ts';
+import type { E2eeDevice } from '../../test/e2ee-device.ts';
+import type { AnyRequest } from '../../test/e2ee-server.ts';
+import { SeededScheduler } from '../../test/scheduler.ts';
+import { NOTES, DM, readTexts, E2eeFixture } from '../../test/e2ee-fixture.ts';
+import { ANA, BO, CY } from '../../test/client-fixture.ts';
 import { fromBase64, toBase64 } from '../media/bytes.ts';
 import type { UserId } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';

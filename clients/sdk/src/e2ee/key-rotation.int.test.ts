@@ -1,9 +1,9 @@
 /** After a password change or reset, other devices lose their access to new messages. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { E2eeDevice } from '../../test/sealed-device.ts';
-import { DM, readTexts, E2eeFixture } from '../../test/two.ts';
-import { ANA, BO } from '../../test/world.ts';
+import type { E2eeDevice } from '../../test/e2ee-device.ts';
+import { DM, readTexts, E2eeFixture } from '../../test/e2ee-fixture.ts';
+import { ANA, BO } from '../../test/client-fixture.ts';
 import { ClientError } from '../protocol/errors.ts';
 
 async function withStolenPhone(): Promise<

@@ -5,7 +5,7 @@
  */
 import { fromBase64, toBase64 } from '../media/bytes.ts';
 import type { ConversationId, Sequence, UserId } from '../protocol/contract.ts';
-import type { DeviceStore } from './device-shelf.ts';
+import type { DeviceStore } from './device-store.ts';
 import type { Bytes } from './suite.ts';
 
 interface UserKeyRecord {

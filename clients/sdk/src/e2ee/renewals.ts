@@ -4,7 +4,7 @@
  */
 import type { ConversationId, ConversationResource } from '../protocol/contract.ts';
 import { ClientError, isPermanentError, getReason } from '../protocol/errors.ts';
-import type { DeviceStore } from './device-shelf.ts';
+import type { DeviceStore } from './device-store.ts';
 import type { Call } from './vault.ts';
 
 interface RenewalsDependencies {

@@ -12,7 +12,7 @@ import type { Signature } from 'ts-mls/crypto/signature.js';
 import { constantTimeEqual } from 'ts-mls/util/constantTimeCompare.js';
 import { createCipher } from '../media/aes-gcm.ts';
 import { toBase64 } from '../media/bytes.ts';
-import { LruCache } from './recent.ts';
+import { LruCache } from './lru-cache.ts';
 
 export type Bytes = Uint8Array<ArrayBuffer>;
 export type Suite = CiphersuiteImpl;

@@ -21,7 +21,7 @@ import type {
   UserId,
 } from '../protocol/contract.ts';
 import { ConversationReceipts, type Watermarks } from './conversation-receipts.ts';
-import { isHidden } from './gone.ts';
+import { isHidden } from './hidden-messages.ts';
 import type { Messages } from '../sync/message-batch.ts';
 import {
   applyControl,

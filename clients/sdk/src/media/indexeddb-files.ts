@@ -1,6 +1,6 @@
 /** Stores files that are waiting to be uploaded in IndexedDB. */
 import { type IDBPDatabase, openDB } from 'idb';
-import type { FileShelf, StoredFile } from './file-shelf.ts';
+import type { FileShelf, StoredFile } from './file-store.ts';
 
 const TABLE = 'files';
 

@@ -3,7 +3,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { describe, it } from 'mocha';
 import type { Attachment } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
-import { type FileShelf, memoryFiles } from './file-shelf.ts';
+import { type FileShelf, memoryFiles } from './file-store.ts';
 import { mediaFiles, type MediaFiles } from './media-files.ts';
 import type { MediaTransfers, OutgoingFile } from './media-interface.ts';
 import type { PutPart } from './put-part.ts';

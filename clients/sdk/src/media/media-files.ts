@@ -5,10 +5,10 @@
 import type { Attachment, ConversationId, LinkCard, Sequence } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
 import { fromBase64 } from './bytes.ts';
-import { type FileShelf, memoryFiles } from './file-shelf.ts';
+import { type FileShelf, memoryFiles } from './file-store.ts';
 import type { MediaPort, MediaServer, MediaTransfers, OutgoingFile } from './media-interface.ts';
 import { type PutPart, putPart } from './put-part.ts';
-import { countChunks, FileCipher, ENCRYPTED_CHUNK_BYTES } from './seal.ts';
+import { countChunks, FileCipher, ENCRYPTED_CHUNK_BYTES } from './file-cipher.ts';
 import { Uploads } from './uploads.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;

@@ -3,14 +3,14 @@ import { describe, it } from 'mocha';
 import { FakeHost, settle } from '../../test/fake-host.ts';
 import type { FakeServer } from '../../test/fake-server.ts';
 import { OutboxScript } from '../../test/outbox-script.ts';
-import { ANA, BO, type TestDevice, textContent, ClientFixture } from '../../test/world.ts';
+import { ANA, BO, type TestDevice, textContent, ClientFixture } from '../../test/client-fixture.ts';
 import type { MessageRef } from '../message-interface.ts';
 import type { ClientFrame, ServerFrame } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
 import type { OutboxEntry } from './outbox-entry.ts';
 import { Outbox } from './outbox.ts';
 import { createPlaintextPort } from '../protocol/content-port.ts';
-import { ResilientStore } from '../storage/saved-store.ts';
+import { ResilientStore } from '../storage/resilient-store.ts';
 import { memoryStore } from '../storage/memory.ts';
 
 /**

@@ -11,7 +11,7 @@
  * user is not allowed to read some of the rows) or `not-compared` (the comparison is retried later).
  */
 import type { EventContext } from '../host.ts';
-import type { OutboxState } from './outbox-contents.ts';
+import type { OutboxState } from './outbox-state.ts';
 import { toPut, withoutNumber } from './outbox-entry.ts';
 import type { ComparisonEvent } from './outbox-events.ts';
 import { computeBackoffMs, type OutboxLane } from './outbox-lane.ts';

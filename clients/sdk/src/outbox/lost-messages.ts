@@ -13,11 +13,11 @@ import type {
   Message,
   Sequence,
 } from '../protocol/contract.ts';
-import { getRecipient } from '../own/directs.ts';
-import type { Markers } from '../own/marks.ts';
-import type { LocalState } from '../own/own-state.ts';
+import { getRecipient } from '../own/local-directs.ts';
+import type { Markers } from '../own/markers.ts';
+import type { LocalState } from '../own/local-state.ts';
 import { getReason } from '../protocol/errors.ts';
-import { isAtEdge, type PageRequest } from '../sync/covers.ts';
+import { isAtEdge, type PageRequest } from '../sync/page-coverage.ts';
 import type { SyncOutcome } from '../sync/sync-machine.ts';
 import type { ViewContext } from '../views/view-context.ts';
 import type { Views } from '../views/views.ts';

@@ -26,7 +26,7 @@ import type { Key, SendState } from '../message-interface.ts';
 import type { ConversationId } from '../protocol/contract.ts';
 import type { EventContext } from '../host.ts';
 import { DoubtfulSends } from './doubtful-sends.ts';
-import { OutboxState } from './outbox-contents.ts';
+import { OutboxState } from './outbox-state.ts';
 import {
   type OutboxEntry,
   toPut,
@@ -45,7 +45,7 @@ import {
   toSendState,
   requeueSend,
 } from './pending-send.ts';
-import { ResponseHandler } from './server-answers.ts';
+import { ResponseHandler } from './response-handler.ts';
 
 export const ENTRIES_MAX = 10_000;
 

@@ -34,7 +34,7 @@ import type { OutboxEffect, OutboxEvent, EncryptResult, SettledSend } from './ou
 import { ENTRIES_MAX, OutboxMachine } from './outbox-machine.ts';
 import type { Reason } from '../protocol/reasons.ts';
 import type { MediaTransfers, OutgoingFile } from '../media/media-interface.ts';
-import type { ResilientStore } from '../storage/saved-store.ts';
+import type { ResilientStore } from '../storage/resilient-store.ts';
 import { type RefActions, SendRef } from './send-ref.ts';
 import { type ClockRecord, ServerClock } from './server-clock.ts';
 import type { Cell } from '../store.ts';

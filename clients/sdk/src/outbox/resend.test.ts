@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import type { ServerFrame } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
 import { under } from '../storage/store-port.ts';
-import { ANA, BO, textContent, getTexts, ClientFixture } from '../../test/world.ts';
+import { ANA, BO, textContent, getTexts, ClientFixture } from '../../test/client-fixture.ts';
 
 describe('resending', () => {
   it('transmits nothing before its number is stored (S4, S5)', async () => {

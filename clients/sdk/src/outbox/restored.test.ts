@@ -8,7 +8,7 @@ import {
   textContent,
   getTexts,
   ClientFixture,
-} from '../../test/world.ts';
+} from '../../test/client-fixture.ts';
 import type { Conversation } from '../conversation-interface.ts';
 import type { LogRow } from '../protocol/contract.ts';
 import type { OutboxEntry } from './outbox-entry.ts';

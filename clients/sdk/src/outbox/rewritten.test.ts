@@ -8,7 +8,7 @@ import {
   textContent,
   getTexts,
   ClientFixture,
-} from '../../test/world.ts';
+} from '../../test/client-fixture.ts';
 import { ClientError } from '../protocol/errors.ts';
 import { under } from '../storage/store-port.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Contact, ServerFrame } from '../protocol/contract.ts';
-import { ANA, BO, CY, ClientFixture } from '../../test/world.ts';
+import { ANA, BO, CY, ClientFixture } from '../../test/client-fixture.ts';
 
 /** A fake server that stores Ana's contacts and notifies her devices of changes. */
 class ContactsWorld extends ClientFixture {

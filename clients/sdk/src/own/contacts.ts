@@ -5,7 +5,7 @@
 import type { ContactState } from '../account-interface.ts';
 import type { ServerCalls } from '../connection/connection.ts';
 import type { Contact, UserId } from '../protocol/contract.ts';
-import type { ResilientStore } from '../storage/saved-store.ts';
+import type { ResilientStore } from '../storage/resilient-store.ts';
 import type { StoredPair } from '../storage/store-port.ts';
 import { Cell } from '../store.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { isDraftKept } from './draft.ts';
 import { under } from '../storage/store-port.ts';
-import { ANA, BO, CY, messages, textContent, ClientFixture } from '../../test/world.ts';
+import { ANA, BO, CY, messages, textContent, ClientFixture } from '../../test/client-fixture.ts';
 
 describe('drafts', () => {
   it('lose an oversized text on reload, which an application can detect in advance', async () => {

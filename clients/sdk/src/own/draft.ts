@@ -5,7 +5,7 @@
 import type { Draft, DraftStore } from '../conversation-interface.ts';
 import type { ConversationId } from '../protocol/contract.ts';
 import type { HostPort } from '../host.ts';
-import type { LocalState } from './own-state.ts';
+import type { LocalState } from './local-state.ts';
 import { Cell, isShallowEqual, type Watch } from '../store.ts';
 import { type OwnTable, type StorePut, VALUE_BYTES_MAX } from '../storage/store-port.ts';
 

@@ -4,7 +4,7 @@
  */
 import type { ClientFrame, ConversationId, ServerFrame } from '../protocol/contract.ts';
 import type { HostPort } from '../host.ts';
-import { PresenceTracker } from './present-people.ts';
+import { PresenceTracker } from './presence-tracker.ts';
 
 const FOCUS_MS = 50;
 const TYPING_EVERY_MS = 3_000;

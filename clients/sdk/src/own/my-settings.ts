@@ -6,8 +6,8 @@ import type { ConversationId, ConversationResource } from '../protocol/contract.
 import type { ViewContext, SettingsPatch } from '../views/view-context.ts';
 import { getReason } from '../protocol/errors.ts';
 import type { HostPort } from '../host.ts';
-import type { PendingHide } from '../log/gone.ts';
-import type { LocalState } from './own-state.ts';
+import type { PendingHide } from '../log/hidden-messages.ts';
+import type { LocalState } from './local-state.ts';
 import { REASONS } from '../protocol/reasons.ts';
 
 const RETRY_MS = 5_000;

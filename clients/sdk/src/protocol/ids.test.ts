@@ -4,7 +4,7 @@ import { describe, it } from 'mocha';
 import { ClientError } from './errors.ts';
 import { decodeId, directConversationId, encodeId, groupConversationId, isId } from './ids.ts';
 import { newUuid } from './uuid.ts';
-import { ANA, BO } from '../../test/world.ts';
+import { ANA, BO } from '../../test/client-fixture.ts';
 
 function derived(label: string, ...parts: Uint8Array[]): string {
   const hash = createHash('sha256').update(label);

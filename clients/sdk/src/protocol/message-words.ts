@@ -1,4 +1,4 @@
-// Copied from core/message-words.ts by `npm run generate`; do not edit.
+// Copied from core/search-normalization.ts by `npm run generate`; do not edit.
 /**
  * Normalizes message text for search. The index, the gateway and the SDK's search of encrypted conversations share
  * these rules, so that they agree on what a word is. Queries are parsed and matched in message-query.ts.

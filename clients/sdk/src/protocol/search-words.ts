@@ -1,4 +1,4 @@
-// Copied from core/search-words.ts by `npm run generate`; do not edit.
+// Copied from core/name-search.ts by `npm run generate`; do not edit.
 /**
  * Name search, shared by servers and clients. It ignores differences in case, accents, apostrophes, hyphens, width and
  * word order, and accepts substitutes for letters that are missing from a keyboard. A name matches if every word in the

@@ -6,7 +6,7 @@
 import type { ConversationLog } from '../log/conversation-log.ts';
 import { addSpan, findHoles, type Ranges, type Span } from '../log/ranges.ts';
 import type { ConversationId } from '../protocol/contract.ts';
-import type { EncryptionContext } from './sealed-interface.ts';
+import type { EncryptionContext } from './encryption-interface.ts';
 import type { SealedRecords } from './sealed-records.ts';
 
 const PAGE_ROWS = 100;

@@ -4,7 +4,7 @@ import { describe, it } from 'mocha';
 import { applyControl, pickNewer, toTombstone } from '../log/message-merge.ts';
 import type { Body, LogRow, Message } from '../protocol/contract.ts';
 import { type MemberChanges, listReactors, withChange, withChanges } from './changes.ts';
-import { sanitizeBody, NO_ROW } from './checked-content.ts';
+import { sanitizeBody, NO_ROW } from './sanitize-content.ts';
 
 const ANA = 'usr_ana';
 const target = { sequence: 3 };

@@ -1,9 +1,9 @@
 /** Tests the whole client with real encryption against a server that lies about flags and members. */
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
-import { FakeKeys } from '../../test/bare-encryption.ts';
+import { FakeKeys } from '../../test/fake-encryption.ts';
 import { FakeConversation } from '../../test/fake-conversation.ts';
-import { type AnyRequest, E2eeServer } from '../../test/sealed-server.ts';
+import { type AnyRequest, E2eeServer } from '../../test/e2ee-server.ts';
 import {
   ANA,
   BO,
@@ -13,7 +13,7 @@ import {
   textContent,
   getTexts,
   ClientFixture,
-} from '../../test/world.ts';
+} from '../../test/client-fixture.ts';
 import { createClient } from '../client.ts';
 import type { Conversation } from '../conversation-interface.ts';
 import type { EndToEnd } from '../e2ee/e2ee-interface.ts';

@@ -6,7 +6,7 @@ import type { Key } from '../message-interface.ts';
 import type { Body, ConversationId, Message, Sequence } from '../protocol/contract.ts';
 import { isPermanentError, getRetryAfterMs } from '../protocol/errors.ts';
 import { newUuid } from '../protocol/uuid.ts';
-import type { EncryptionContext } from './sealed-interface.ts';
+import type { EncryptionContext } from './encryption-interface.ts';
 import type { SealedRecords } from './sealed-records.ts';
 
 const EXPIRY_MS_MIN = 1_000;

@@ -1,7 +1,7 @@
 /** Tests encrypted groups from their members' perspective. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { FakeEncryption, FakeKeys, decryptBody } from '../../test/bare-encryption.ts';
+import { FakeEncryption, FakeKeys, decryptBody } from '../../test/fake-encryption.ts';
 import type { FakeConversation } from '../../test/fake-conversation.ts';
 import {
   ANA,
@@ -11,7 +11,7 @@ import {
   textContent,
   getTexts,
   ClientFixture,
-} from '../../test/world.ts';
+} from '../../test/client-fixture.ts';
 
 class Crew extends ClientFixture {
   readonly keys: FakeKeys = new FakeKeys(this.server);

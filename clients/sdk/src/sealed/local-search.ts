@@ -11,7 +11,7 @@ import {
   toSearchableTexts,
 } from '../protocol/message-query.ts';
 import { isOfKind, type SearchableMessage, type SearchKind } from '../protocol/message-words.ts';
-import type { EncryptionContext } from './sealed-interface.ts';
+import type { EncryptionContext } from './encryption-interface.ts';
 
 export interface SearchRequest {
   readonly query: string;

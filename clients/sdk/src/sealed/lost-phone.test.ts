@@ -1,8 +1,8 @@
 /** Tests a lost phone, using the real encryption engine and a server that colludes with the person who found the phone. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { DM, E2eeFixture, readTexts } from '../../test/two.ts';
-import { ANA, BO } from '../../test/world.ts';
+import { DM, E2eeFixture, readTexts } from '../../test/e2ee-fixture.ts';
+import { ANA, BO } from '../../test/client-fixture.ts';
 
 describe('a phone lost on Monday', () => {
   it('is replaced on Tuesday with full history, and cannot read later messages', async () => {

@@ -1,7 +1,7 @@
 /** Tests a conversation that starts in plaintext and is encrypted later, from its members' perspective. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { FakeEncryption, createCommit, FakeKeys, encryptBody } from '../../test/bare-encryption.ts';
+import { FakeEncryption, createCommit, FakeKeys, encryptBody } from '../../test/fake-encryption.ts';
 import type { FakeConversation } from '../../test/fake-conversation.ts';
 import {
   ANA,
@@ -10,7 +10,7 @@ import {
   textContent,
   getTexts,
   ClientFixture,
-} from '../../test/world.ts';
+} from '../../test/client-fixture.ts';
 import type { Body } from '../protocol/contract.ts';
 
 class OptionalWorld extends ClientFixture {

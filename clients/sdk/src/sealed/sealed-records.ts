@@ -12,7 +12,7 @@ import type {
   Sequence,
   UserId,
 } from '../protocol/contract.ts';
-import type { ResilientStore } from '../storage/saved-store.ts';
+import type { ResilientStore } from '../storage/resilient-store.ts';
 import { type CacheTable, type StorePut, under } from '../storage/store-port.ts';
 
 export interface SealedRecord {

@@ -1,7 +1,7 @@
 /** Stores members' changes to a conversation's messages on the device, with one record per message and member. */
 import type { Span } from '../log/ranges.ts';
 import type { ConversationId, Sequence, UserId } from '../protocol/contract.ts';
-import type { ResilientStore } from '../storage/saved-store.ts';
+import type { ResilientStore } from '../storage/resilient-store.ts';
 import type { CacheTable, StoredPair, StorePut, StoreRange } from '../storage/store-port.ts';
 import { type ChangeRow, type MemberChanges, type MessageChanges, withChange } from './changes.ts';
 

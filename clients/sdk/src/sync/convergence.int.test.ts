@@ -12,7 +12,7 @@ import {
   createCommit,
   createPlaintextCopy,
   encryptBody,
-} from '../../test/bare-encryption.ts';
+} from '../../test/fake-encryption.ts';
 import type { FakeConversation } from '../../test/fake-conversation.ts';
 import type { FakeConnection } from '../../test/fake-server.ts';
 import { memoryStore } from '../storage/memory.ts';
@@ -25,7 +25,7 @@ import {
   textContent,
   getTexts,
   ClientFixture,
-} from '../../test/world.ts';
+} from '../../test/client-fixture.ts';
 
 type Step =
   | {

@@ -10,11 +10,11 @@ import type {
   Sequence,
 } from '../protocol/contract.ts';
 import type { ServerCalls } from '../connection/connection.ts';
-import { getCoveredRange, isAtEdge, type PageRequest } from './covers.ts';
+import { getCoveredRange, isAtEdge, type PageRequest } from './page-coverage.ts';
 import { ClientError, getReason } from '../protocol/errors.ts';
 import { pickNewer } from '../log/message-merge.ts';
 import type { OutboxEntry } from '../outbox/outbox-entry.ts';
-import type { ResilientStore } from '../storage/saved-store.ts';
+import type { ResilientStore } from '../storage/resilient-store.ts';
 import type { Sync } from './sync.ts';
 
 const PAGE_TRIES = 3;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { memoryStore } from '../storage/memory.ts';
-import { ANA, BO, getTexts, ClientFixture } from '../../test/world.ts';
+import { ANA, BO, getTexts, ClientFixture } from '../../test/client-fixture.ts';
 import { bindMethods } from '../../test/store-methods.ts';
 
 describe('reading the whole list', () => {

@@ -18,7 +18,7 @@ import type {
   SyncConversationAnswer,
   UserId,
 } from '../protocol/contract.ts';
-import { collectRemoved, applyHide, type PendingHide } from '../log/gone.ts';
+import { collectRemoved, applyHide, type PendingHide } from '../log/hidden-messages.ts';
 import { ConversationLog, type RowContext, type RowsOutcome } from '../log/conversation-log.ts';
 import type { MessageBatch } from './message-batch.ts';
 import { notifyLevel } from '../views/notify-level.ts';

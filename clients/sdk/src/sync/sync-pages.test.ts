@@ -9,7 +9,7 @@ import {
   type TestDeviceOptions,
   getTexts,
   ClientFixture,
-} from '../../test/world.ts';
+} from '../../test/client-fixture.ts';
 
 const SYNC = 'Sync.SyncConversation';
 const LIST = 'Sync.ListConversations';

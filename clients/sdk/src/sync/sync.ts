@@ -15,8 +15,8 @@ import { ClientError, isPermanentError, getReason, getRetryAfterMs } from '../pr
 import type { HostPort } from '../host.ts';
 import { MessageBatch, type MessageSizeDelta } from './message-batch.ts';
 import { readPages } from './read-pages.ts';
-import type { ResilientStore } from '../storage/saved-store.ts';
-import type { EncryptedConversations } from '../sealed/sealed-interface.ts';
+import type { ResilientStore } from '../storage/resilient-store.ts';
+import type { EncryptedConversations } from '../sealed/encryption-interface.ts';
 import { type CacheTable, type StorePut, under } from '../storage/store-port.ts';
 import {
   createOutcome,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { TabsFixture } from '../../test/tabs.ts';
-import { ANA, BO, textContent, getTexts } from '../../test/world.ts';
-import { RELOAD_MS_MAX } from './life.ts';
+import { TabsFixture } from '../../test/tabs-fixture.ts';
+import { ANA, BO, textContent, getTexts } from '../../test/client-fixture.ts';
+import { RELOAD_MS_MAX } from './lifecycle.ts';
 
 describe('when the tab that owns the client closes', () => {
   it('the first tab takes over automatically after the second tab closes (S11)', async () => {

@@ -3,8 +3,8 @@ import { describe, it } from 'mocha';
 import type { Client } from '../client-interface.ts';
 import { ClientError } from '../protocol/errors.ts';
 import { type StorePort, under } from '../storage/store-port.ts';
-import { TabsFixture } from '../../test/tabs.ts';
-import { ANA, BO, textContent, getTexts, ClientFixture } from '../../test/world.ts';
+import { TabsFixture } from '../../test/tabs-fixture.ts';
+import { ANA, BO, textContent, getTexts, ClientFixture } from '../../test/client-fixture.ts';
 
 /** Wraps the tabs' store so that selected calls from one tab block until the test releases them. */
 function slow(

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { decodeId } from '../protocol/ids.ts';
-import { ANA, BO, CY, getTexts, ClientFixture } from '../../test/world.ts';
+import { ANA, BO, CY, getTexts, ClientFixture } from '../../test/client-fixture.ts';
 
 describe('conversation views', () => {
   it('load the peer’s display name for a DM automatically', async () => {

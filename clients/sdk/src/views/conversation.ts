@@ -17,14 +17,14 @@ import type {
   SendState,
 } from '../message-interface.ts';
 import type { ConversationId, Message, Reactor, Sequence, UserId } from '../protocol/contract.ts';
-import { normalizeContent } from '../protocol/content-as-kept.ts';
+import { normalizeContent } from '../protocol/normalize-content.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
 import { chooseReactionForm } from '../protocol/emoji-forms.ts';
 import type { ViewContext } from './view-context.ts';
-import { getRecipient } from '../own/directs.ts';
+import { getRecipient } from '../own/local-directs.ts';
 import type { SavedDraft } from '../own/draft.ts';
 import { ClientError } from '../protocol/errors.ts';
-import { isInLog } from './landed.ts';
+import { isInLog } from './accepted-sends.ts';
 import { buildMessageId } from '../protocol/ids.ts';
 import { newUuid } from '../protocol/uuid.ts';
 import { LiveBots } from './bots.ts';
@@ -34,13 +34,13 @@ import { LiveInvites } from './invites.ts';
 import { withFiles } from '../media/outgoing.ts';
 import { LiveMembers } from './members.ts';
 import { MessageReceipts } from './message-receipts.ts';
-import { createCompletedRef } from '../outbox/done-ref.ts';
+import { createCompletedRef } from '../outbox/completed-ref.ts';
 import type { OutboxEntry, RowRef } from '../outbox/outbox-entry.ts';
 import type { SettledRef } from '../outbox/outbox.ts';
 import { Quotes } from './quotes.ts';
 import type { Span } from '../log/ranges.ts';
 import { Cell, Derived, isShallowEqual, type Store, type Watch } from '../store.ts';
-import { SendStates } from './ticks.ts';
+import { SendStates } from './send-states.ts';
 import { type TimelineOwner, WindowTimeline } from './timeline.ts';
 import { type PendingChange, RowBuilder, type RowsInput } from './timeline-rows.ts';
 

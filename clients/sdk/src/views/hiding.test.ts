@@ -8,7 +8,7 @@ import {
   getTexts,
   ClientFixture,
   type TestDevice,
-} from '../../test/world.ts';
+} from '../../test/client-fixture.ts';
 
 /** Sets up three messages from Bo, and Ana's phone. */
 async function setUpMessages(): Promise<{ world: ClientFixture; ana: TestDevice }> {

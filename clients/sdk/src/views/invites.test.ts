@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { parseInviteCode } from '../protocol/invite-code.ts';
-import { ANA, BO, ClientFixture } from '../../test/world.ts';
+import { ANA, BO, ClientFixture } from '../../test/client-fixture.ts';
 
 describe('invitations', () => {
   it('are created with their limits and include a shareable link', async () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Timeline } from '../conversation-interface.ts';
 import type { ServerFrame } from '../protocol/contract.ts';
-import { ANA, BO, messages, type TestDevice, ClientFixture } from '../../test/world.ts';
+import { ANA, BO, messages, type TestDevice, ClientFixture } from '../../test/client-fixture.ts';
 
 const LIST = 'Messages.List';
 

@@ -12,7 +12,7 @@ import {
   textContent,
   getTexts,
   ClientFixture,
-} from '../../test/world.ts';
+} from '../../test/client-fixture.ts';
 
 async function withHistory(count: number): Promise<{ world: ClientFixture; ana: TestDevice }> {
   const fixture = new ClientFixture();

@@ -5,7 +5,7 @@
 import type { Place, Timeline, TimelineState } from '../conversation-interface.ts';
 import type { ListMessagesAnswer, Message, Sequence } from '../protocol/contract.ts';
 import type { ViewContext } from './view-context.ts';
-import { isAtEdge, type PageRequest } from '../sync/covers.ts';
+import { isAtEdge, type PageRequest } from '../sync/page-coverage.ts';
 import { ClientError, getReason } from '../protocol/errors.ts';
 import { isCountable, pickNewer } from '../log/message-merge.ts';
 import { findHoles, type Span, findSpan } from '../log/ranges.ts';

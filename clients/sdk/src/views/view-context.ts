@@ -2,12 +2,12 @@
 import type { ConversationId, Sequence, UserId } from '../protocol/contract.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
 import type { History } from '../sync/history.ts';
-import type { PendingHide } from '../log/gone.ts';
+import type { PendingHide } from '../log/hidden-messages.ts';
 import type { HostPort } from '../host.ts';
 import type { LocalGroup } from './info.ts';
 import type { Outbox } from '../outbox/outbox.ts';
-import type { UserStore } from './people.ts';
-import type { EncryptedConversations } from '../sealed/sealed-interface.ts';
+import type { UserStore } from './users.ts';
+import type { EncryptedConversations } from '../sealed/encryption-interface.ts';
 import type { Span } from '../log/ranges.ts';
 import type { ServerCalls } from '../connection/connection.ts';
 

@@ -4,11 +4,11 @@ import type { Auth, Entered, SecondFactorStep, WantedStep } from '@parley/sdk/au
 import { type ReactNode, useState } from 'react';
 import { readField } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/words.ts';
-import { TotpSecret } from './app-secret.tsx';
+import { strings } from '../words/strings.ts';
+import { TotpSecret } from './totp-secret.tsx';
 import { Field } from './field.tsx';
-import { AuthForm } from './gate-form.tsx';
-import { handleSignIn } from './or-next.ts';
+import { AuthForm } from './auth-form.tsx';
+import { handleSignIn } from './sign-in-result.ts';
 import { requestPasskey } from './passkey.ts';
 import { RecoveryCodes } from './recovery-codes.tsx';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Auth } from '@parley/sdk/auth';
 import { afterEach, beforeEach, describe, it } from 'mocha';
-import { saveUsername, readUsername } from './kept-session.ts';
+import { saveUsername, readUsername } from './session-store.ts';
 import { completeSignIn } from './provider.ts';
 
 const GLOBALS = ['localStorage', 'location', 'history'] as const;

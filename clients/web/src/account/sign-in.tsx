@@ -5,10 +5,10 @@ import { lazy, type SubmitEvent, type ReactNode, Suspense, useRef, useState } fr
 import { flushSync } from 'react-dom';
 import { Brand } from '../art/brand.tsx';
 import { readField } from '../text/form-text.ts';
-import { strings } from '../words/words.ts';
-import { type SignInValues, validateForm, type FormError, toFormError } from './entry.ts';
+import { strings } from '../words/strings.ts';
+import { type SignInValues, validateForm, type FormError, toFormError } from './form-validation.ts';
 import { Field } from './field.tsx';
-import { extractInviteCode, type SignupPolicy } from './signup-terms.ts';
+import { extractInviteCode, type SignupPolicy } from './signup-policy.ts';
 
 /** These are loaded lazily, because not every user needs them and the form should not wait for them. */
 const ProviderButton = lazy(async () => {
@@ -16,7 +16,7 @@ const ProviderButton = lazy(async () => {
   return { default: button };
 });
 const SignInAlternatives = lazy(async () => {
-  const { SignInAlternatives: ways } = await import('./other-ways.tsx');
+  const { SignInAlternatives: ways } = await import('./sign-in-alternatives.tsx');
   return { default: ways };
 });
 

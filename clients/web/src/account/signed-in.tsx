@@ -1,8 +1,8 @@
 /** The signed-in view. It immediately shows whatever is available, and then shows the chat once it has loaded and opened. */
 import type { Auth } from '@parley/sdk/auth';
 import { type ComponentType, type ReactNode, useCallback, useEffect, useState } from 'react';
-import { StartupPlaceholder } from '../list/opening.tsx';
-import { loadChatStrings, strings } from '../words/words.ts';
+import { StartupPlaceholder } from '../list/startup-placeholder.tsx';
+import { loadChatStrings, strings } from '../words/strings.ts';
 import type { SessionProps } from './session.tsx';
 
 interface SignedInProps {

@@ -3,25 +3,25 @@ import type { Auth } from '@parley/sdk/auth';
 import { type ReactNode, useMemo, useRef, useState } from 'react';
 import { Icon, type IconName } from '../art/icons.tsx';
 import { TimesProvider } from '../chat/use-times.tsx';
-import { ToastProvider } from '../status/notices.tsx';
+import { ToastProvider } from '../status/toasts.tsx';
 import './admin.css';
 import { Audit } from './audit.tsx';
 import { Backups } from './backups.tsx';
 import { Groups } from './groups.tsx';
 import { Invitations } from './invitations.tsx';
 import { LiveSettings } from './live-settings.tsx';
-import { AdminClient, AdminProvider, AdminError } from './operator.ts';
+import { AdminClient, AdminProvider, AdminError } from './admin-client.ts';
 import { Overview } from './overview.tsx';
-import { Users } from './people.tsx';
-import { buildLink, PAGES, type PageName, useAdminRoute } from './place.ts';
-import { Integrations } from './programs.tsx';
+import { Users } from './users.tsx';
+import { buildLink, PAGES, type PageName, useAdminRoute } from './route.ts';
+import { Integrations } from './integrations.tsx';
 import { Reports } from './reports.tsx';
-import { adminStrings } from './say.ts';
+import { adminStrings } from './admin-strings.ts';
 import { Server } from './server.tsx';
-import { Reauthenticate } from './sign-again.tsx';
+import { Reauthenticate } from './reauthenticate.tsx';
 import { Trace } from './trace.tsx';
 
-export { loadAdminStrings } from './say.ts';
+export { loadAdminStrings } from './admin-strings.ts';
 
 const SHOWN: Readonly<Record<PageName, readonly [IconName, () => ReactNode]>> = {
   overview: ['info', Overview],

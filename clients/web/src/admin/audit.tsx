@@ -2,11 +2,11 @@
 import { type ReactNode, useState } from 'react';
 import { useTimes } from '../chat/use-times.tsx';
 import type { AuditEntry } from './contract.ts';
-import { type AdminClient, useList, useAdmin } from './operator.ts';
-import { ActionButton, Rows } from './parts.tsx';
-import { buildLink, useAdminRoute } from './place.ts';
-import { SearchField } from './query-entry.tsx';
-import { adminStrings } from './say.ts';
+import { type AdminClient, useList, useAdmin } from './admin-client.ts';
+import { ActionButton, Rows } from './components.tsx';
+import { buildLink, useAdminRoute } from './route.ts';
+import { SearchField } from './search-field.tsx';
+import { adminStrings } from './admin-strings.ts';
 
 export function Audit(): ReactNode {
   const { by = '', about = '', act = '' } = useAdminRoute().query;

@@ -2,9 +2,9 @@
 import type { ReactNode } from 'react';
 import { useTimes } from '../chat/use-times.tsx';
 import type { BackupStatus as Kept } from './contract.ts';
-import { useQuery, useAdmin } from './operator.ts';
-import { ActionButton, formatBytes, ErrorMessage } from './parts.tsx';
-import { adminStrings } from './say.ts';
+import { useQuery, useAdmin } from './admin-client.ts';
+import { ActionButton, formatBytes, ErrorMessage } from './components.tsx';
+import { adminStrings } from './admin-strings.ts';
 
 export function Backups(): ReactNode {
   const operator = useAdmin();

@@ -3,14 +3,14 @@ import { type ReactNode, useEffect, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { Flag } from '../art/flag.tsx';
 import { useTimes } from '../chat/use-times.tsx';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 import type { Group, GroupMember } from './contract.ts';
-import { getErrorText, useQuery, useAdmin } from './operator.ts';
-import { DetailList, ErrorMessage } from './parts.tsx';
-import { getDisplayName } from './person-row.tsx';
-import { buildLink, useAdminRoute } from './place.ts';
-import { SearchField } from './query-entry.tsx';
-import { adminStrings } from './say.ts';
+import { getErrorText, useQuery, useAdmin } from './admin-client.ts';
+import { DetailList, ErrorMessage } from './components.tsx';
+import { getDisplayName } from './user-row.tsx';
+import { buildLink, useAdminRoute } from './route.ts';
+import { SearchField } from './search-field.tsx';
+import { adminStrings } from './admin-strings.ts';
 
 export function Groups(): ReactNode {
   const { id } = useAdminRoute();

@@ -2,9 +2,9 @@
 import { type ReactNode, useState } from 'react';
 import { useTimes } from '../chat/use-times.tsx';
 import type { SignupCode } from './contract.ts';
-import { useList, useAdmin } from './operator.ts';
-import { ActionButton, TextField, OneTimeSecret, Rows } from './parts.tsx';
-import { adminStrings } from './say.ts';
+import { useList, useAdmin } from './admin-client.ts';
+import { ActionButton, TextField, OneTimeSecret, Rows } from './components.tsx';
+import { adminStrings } from './admin-strings.ts';
 
 export function Invitations(): ReactNode {
   const operator = useAdmin();

@@ -3,13 +3,13 @@
  * where the value comes from.
  */
 import { type ReactNode, useId, useState } from 'react';
-import { useToast } from '../status/notices.tsx';
+import { useToast } from '../status/toasts.tsx';
 import type { Setting } from './contract.ts';
-import { useQuery, useAdmin } from './operator.ts';
-import { ActionButton, Section, ErrorMessage } from './parts.tsx';
-import { useAdminRoute } from './place.ts';
-import { SearchField } from './query-entry.tsx';
-import { adminStrings } from './say.ts';
+import { useQuery, useAdmin } from './admin-client.ts';
+import { ActionButton, Section, ErrorMessage } from './components.tsx';
+import { useAdminRoute } from './route.ts';
+import { SearchField } from './search-field.tsx';
+import { adminStrings } from './admin-strings.ts';
 
 export function LiveSettings(): ReactNode {
   const { answer, trouble: error, refetch } = useQuery<{ settings?: Setting[] }>('ListSettings');

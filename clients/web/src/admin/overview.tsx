@@ -3,10 +3,10 @@ import type { ReactNode } from 'react';
 import { useTimes } from '../chat/use-times.tsx';
 import type { BackupStatus, Cluster, NodeProblem, ServerStatus, UserReport } from './contract.ts';
 import { isNearlyFull, getNodeStatus, getOutageScope } from './health.ts';
-import { ALWAYS, useQuery } from './operator.ts';
-import { DetailList, formatBytes, ErrorMessage } from './parts.tsx';
-import { buildLink } from './place.ts';
-import { adminStrings } from './say.ts';
+import { ALWAYS, useQuery } from './admin-client.ts';
+import { DetailList, formatBytes, ErrorMessage } from './components.tsx';
+import { buildLink } from './route.ts';
+import { adminStrings } from './admin-strings.ts';
 
 interface OpenReports {
   readonly reports?: readonly UserReport[];

@@ -1,9 +1,9 @@
 /** Shows a user's file storage usage and quota. */
 import { type ReactNode, useState } from 'react';
 import type { ManagedUser, Quota } from './contract.ts';
-import { useQuery, useAdmin } from './operator.ts';
-import { ActionButton, TextField, Section, formatBytes, ErrorMessage } from './parts.tsx';
-import { adminStrings } from './say.ts';
+import { useQuery, useAdmin } from './admin-client.ts';
+import { ActionButton, TextField, Section, formatBytes, ErrorMessage } from './components.tsx';
+import { adminStrings } from './admin-strings.ts';
 
 export function UserQuota({ user: { userId: user } }: { user: ManagedUser }): ReactNode {
   const operator = useAdmin();

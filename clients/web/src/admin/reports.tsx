@@ -3,7 +3,7 @@ import { type ReactNode, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { useTimes } from '../chat/use-times.tsx';
 import type { ManagedUser, UserReport } from './contract.ts';
-import { useQuery, useList, useAdmin } from './operator.ts';
+import { useQuery, useList, useAdmin } from './admin-client.ts';
 import {
   ActionButton,
   TextField,
@@ -12,10 +12,10 @@ import {
   Rows,
   Switch,
   ErrorMessage,
-} from './parts.tsx';
-import { getDisplayName } from './person-row.tsx';
-import { buildLink, replaceRoute, useAdminRoute } from './place.ts';
-import { adminStrings } from './say.ts';
+} from './components.tsx';
+import { getDisplayName } from './user-row.tsx';
+import { buildLink, replaceRoute, useAdminRoute } from './route.ts';
+import { adminStrings } from './admin-strings.ts';
 
 export function Reports(): ReactNode {
   const { id } = useAdminRoute();

@@ -2,9 +2,9 @@
 import type { ReactNode } from 'react';
 import type { Cluster, ClusterNode, SearchIndex } from './contract.ts';
 import { canDrain, getNodeStatus, getOutageScope } from './health.ts';
-import { ALWAYS, useQuery, useAdmin } from './operator.ts';
-import { ActionButton, DetailList, Section, formatBytes, ErrorMessage } from './parts.tsx';
-import { adminStrings } from './say.ts';
+import { ALWAYS, useQuery, useAdmin } from './admin-client.ts';
+import { ActionButton, DetailList, Section, formatBytes, ErrorMessage } from './components.tsx';
+import { adminStrings } from './admin-strings.ts';
 
 export function Server(): ReactNode {
   const {

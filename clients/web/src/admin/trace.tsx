@@ -4,10 +4,10 @@ import { useTimes } from '../chat/use-times.tsx';
 import { readField } from '../text/form-text.ts';
 import type { MessageTrace, PushDelivery, TracedHop } from './contract.ts';
 import { formatDuration, formatHopTimes } from './hop-times.ts';
-import { useQuery } from './operator.ts';
-import { DetailList, Section, ErrorMessage } from './parts.tsx';
-import { buildLink, useAdminRoute } from './place.ts';
-import { adminStrings } from './say.ts';
+import { useQuery } from './admin-client.ts';
+import { DetailList, Section, ErrorMessage } from './components.tsx';
+import { buildLink, useAdminRoute } from './route.ts';
+import { adminStrings } from './admin-strings.ts';
 
 export function Trace(): ReactNode {
   const { id } = useAdminRoute();

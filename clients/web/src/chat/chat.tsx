@@ -17,10 +17,10 @@ import { ListPane } from '../list/list-pane.tsx';
 import { Welcome } from '../list/welcome.tsx';
 import { ErrorBoundary, RenderError } from '../status/error-boundary.tsx';
 import { LiveRegion } from '../status/live-region.tsx';
-import { ToastProvider } from '../status/notices.tsx';
+import { ToastProvider } from '../status/toasts.tsx';
 import { useNotifications } from '../status/notifications.ts';
 import { StatusTab, useIsLate } from '../status/status-tab.tsx';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 import { ConversationPane } from './conversation-pane.tsx';
 import { GuestStart } from './guest-start.tsx';
 import {
@@ -30,7 +30,7 @@ import {
   NewConversation,
   Settings,
   usePreloadScreens,
-} from './rare-screens.tsx';
+} from './lazy-screens.tsx';
 import { closeConversation, openConversation, useRoute } from './route.ts';
 import { Sheet } from './sheet.tsx';
 import { useShellKeys } from './use-shell-keys.ts';

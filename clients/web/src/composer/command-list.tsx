@@ -2,7 +2,7 @@
 import type { ReactNode } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { getDisplayName } from '../text/names.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 import type { Commands } from './commands.ts';
 
 interface CommandListProps {

@@ -31,20 +31,20 @@ import { parseMarkup } from '../markup/markup.ts';
 import { countCodePoints } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
 import { useStaging, ComposerRow } from '../media/add-files.tsx';
-import type { StagedFiles } from '../media/staged.ts';
+import type { StagedFiles } from '../media/staged-files.ts';
 import { StagedList } from '../media/staged-list.tsx';
-import { cleanField, hasVisibleText } from '../text/typed-text.ts';
+import { cleanField, hasVisibleText } from '../text/clean-text.ts';
 import { getSpokenText } from '../timeline/row-text.ts';
-import { useToast } from '../status/notices.tsx';
-import { strings } from '../words/words.ts';
+import { useToast } from '../status/toasts.tsx';
+import { strings } from '../words/strings.ts';
 import { CommandList } from './command-list.tsx';
 import { type Commands, trySendHidden, useCommands } from './commands.ts';
 import { EmojiButton } from './emoji-button.tsx';
 import { isSendKey } from './enter-key.ts';
 import { MentionList } from './mention-list.tsx';
 import { createMentionResolver, type Mentions, insertText, useMentions } from './mentions.ts';
-import { StagedPreviewNote, useStagedPreview } from './staged-card.tsx';
-import { useMessageTimer, applyMessageTimer } from './vanishing.ts';
+import { StagedPreviewNote, useStagedPreview } from './staged-preview.tsx';
+import { useMessageTimer, applyMessageTimer } from './message-timer.ts';
 
 interface ComposerProps {
   readonly conversation: Conversation;

@@ -1,9 +1,9 @@
 /** Suggests users who match the mention being typed. Focus stays in the text field. */
 import type { ReactNode } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
-import { UserLabel } from '../list/person-lines.tsx';
+import { UserLabel } from '../list/user-label.tsx';
 import { getDisplayName } from '../text/names.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 import type { Mentions } from './mentions.ts';
 
 interface MentionListProps {

@@ -1,13 +1,13 @@
 /** Links a new device from an existing one, using either device's QR code or a typed code. */
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
-import { InlineConfirm } from '../chat/ask-here.tsx';
+import { InlineConfirm } from '../chat/inline-confirm.tsx';
 import { Sheet } from '../chat/sheet.tsx';
-import { useToast } from '../status/notices.tsx';
+import { useToast } from '../status/toasts.tsx';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 import { CodeForm } from './code-form.tsx';
-import { GroupedCode } from './grouped.tsx';
+import { GroupedCode } from './grouped-code.tsx';
 import { LinkQr } from './link-qr.tsx';
 import { useEncryption, useEndToEnd } from './use-encryption.ts';
 import { findWaitingDevices } from './waiting-devices.ts';

@@ -5,12 +5,12 @@
 import type { Conversation } from '@parley/sdk';
 import { useInfo, usePerson } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
-import { InlineConfirm } from '../chat/ask-here.tsx';
+import { InlineConfirm } from '../chat/inline-confirm.tsx';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { getDisplayName } from '../text/names.ts';
 import { getMetadata, getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 import { useEncryption, useEndToEnd } from './use-encryption.ts';
 import { useEncryptionSheet } from './use-encryption-sheet.ts';
 

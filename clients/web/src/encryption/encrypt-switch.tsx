@@ -1,9 +1,9 @@
 /** The switch that makes a new group encrypted, with an explanation. */
 import type { User } from '@parley/sdk';
 import { type ReactNode, useId, useState } from 'react';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 import { useEncryption } from './use-encryption.ts';
-import { useMissingKeys } from './use-in-the-way.ts';
+import { useMissingKeys } from './use-missing-keys.ts';
 
 interface EncryptChoice {
   readonly encrypted: boolean;

@@ -4,13 +4,13 @@
  */
 import { useMe } from '@parley/sdk/react';
 import { type ReactNode, useContext, useEffect, useRef, useState } from 'react';
-import { ApproveSheet, RecoverySheet, SafetySheet, UnlockSheet } from '../chat/rare-screens.tsx';
+import { ApproveSheet, RecoverySheet, SafetySheet, UnlockSheet } from '../chat/lazy-screens.tsx';
 import { useRoute } from '../chat/route.ts';
-import { useToast } from '../status/notices.tsx';
-import { strings } from '../words/words.ts';
-import { rotateKeys, isRotationPending } from './key-change.ts';
+import { useToast } from '../status/toasts.tsx';
+import { strings } from '../words/strings.ts';
+import { rotateKeys, isRotationPending } from './key-rotation.ts';
 import { takeDeviceLink } from './link-url.ts';
-import { isPromptDismissed, dismissPrompt } from './put-off.ts';
+import { isPromptDismissed, dismissPrompt } from './dismissed-prompts.ts';
 import { EncryptionContext, useEncryption, useHasEncryptedChats } from './use-encryption.ts';
 import { type EncryptionSheet, ShowSheetContext } from './use-encryption-sheet.ts';
 

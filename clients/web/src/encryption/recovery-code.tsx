@@ -3,10 +3,10 @@ import { useMe } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useEffect, useState } from 'react';
 import { Sheet } from '../chat/sheet.tsx';
 import { saveBlob } from '../media/save.ts';
-import { useCopy } from '../status/notices.tsx';
+import { useCopy } from '../status/toasts.tsx';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/words.ts';
-import { GroupedCode, splitIntoGroups } from './grouped.tsx';
+import { strings } from '../words/strings.ts';
+import { GroupedCode, splitIntoGroups } from './grouped-code.tsx';
 import { Unlock } from './unlock.tsx';
 import { useEncryption, useEndToEnd } from './use-encryption.ts';
 

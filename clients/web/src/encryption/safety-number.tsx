@@ -6,8 +6,8 @@ import { useRoute } from '../chat/route.ts';
 import { Sheet } from '../chat/sheet.tsx';
 import { useName } from '../chat/use-title.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/words.ts';
-import { GroupedCode } from './grouped.tsx';
+import { strings } from '../words/strings.ts';
+import { GroupedCode } from './grouped-code.tsx';
 import { useEncryption, useEndToEnd } from './use-encryption.ts';
 
 export interface SafetySheetProps {

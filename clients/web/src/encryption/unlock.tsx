@@ -3,13 +3,13 @@
  * code, or create new keys.
  */
 import { type ReactNode, useCallback, useEffect, useState } from 'react';
-import { InlineConfirm } from '../chat/ask-here.tsx';
+import { InlineConfirm } from '../chat/inline-confirm.tsx';
 import { Sheet } from '../chat/sheet.tsx';
-import { ActionRow } from '../info/act-row.tsx';
+import { ActionRow } from '../info/action-row.tsx';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 import { CodeForm } from './code-form.tsx';
-import { GroupedCode } from './grouped.tsx';
+import { GroupedCode } from './grouped-code.tsx';
 import { LinkQr } from './link-qr.tsx';
 import { useEncryption, useEndToEnd } from './use-encryption.ts';
 import { useHasOtherLinkedDevice } from './use-linked-device.ts';

@@ -3,10 +3,10 @@ import type { Conversation, User } from '@parley/sdk';
 import { useInfo } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { FooterButton, Sheet } from '../chat/sheet.tsx';
-import { useMissingKeys } from '../encryption/use-in-the-way.ts';
-import { strings } from '../words/words.ts';
+import { useMissingKeys } from '../encryption/use-missing-keys.ts';
+import { strings } from '../words/strings.ts';
 import type { ActionRunner } from './member-menu.tsx';
-import { UserPicker } from './people-picker.tsx';
+import { UserPicker } from './user-picker.tsx';
 
 interface AddMembersProps {
   readonly conversation: Conversation;

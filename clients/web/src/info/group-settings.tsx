@@ -2,11 +2,11 @@
 import type { Conversation, ConversationSettings } from '@parley/sdk';
 import { useInfo } from '@parley/sdk/react';
 import { type SubmitEvent, type ReactNode, useState } from 'react';
-import { InlineConfirm } from '../chat/ask-here.tsx';
+import { InlineConfirm } from '../chat/inline-confirm.tsx';
 import { Sheet } from '../chat/sheet.tsx';
 import { readField } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 
 interface GroupSettingsProps {
   readonly conversation: Conversation;

@@ -2,27 +2,27 @@
 import type { Conversation, Member, Role } from '@parley/sdk';
 import { useClient, useMembers, useStore } from '@parley/sdk/react';
 import { type ReactNode, useRef, useState } from 'react';
-import { BotBadge } from '../art/bot-mark.tsx';
+import { BotBadge } from '../art/bot-badge.tsx';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
-import { LockBadge } from '../art/lock-mark.tsx';
-import { useRetainFocus } from '../chat/use-kept-focus.ts';
+import { LockBadge } from '../art/lock-badge.tsx';
+import { useRetainFocus } from '../chat/use-retain-focus.ts';
 import { useIsReadOnly, useTitle } from '../chat/use-title.ts';
-import { EncryptionStatus } from '../encryption/encryption-facts.tsx';
+import { EncryptionStatus } from '../encryption/encryption-status.tsx';
 import { ReaderNames } from '../encryption/reader-names.tsx';
 import { useEncryption } from '../encryption/use-encryption.ts';
 import { useEncryptionSheet } from '../encryption/use-encryption-sheet.ts';
-import { PhotoButton } from '../media/picture-button.tsx';
+import { PhotoButton } from '../media/photo-button.tsx';
 import { getHandle, getDisplayName } from '../text/names.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 import { AddMembers } from './add-members.tsx';
-import { ClearHistory, GroupActions, LeaveGroup } from './group-acts.tsx';
+import { ClearHistory, GroupActions, LeaveGroup } from './group-actions.tsx';
 import { GroupName } from './group-name.tsx';
-import { RetentionField } from './keeping-field.tsx';
+import { RetentionField } from './retention-field.tsx';
 import { type ActionRunner, MemberMenu } from './member-menu.tsx';
-import { UserActions } from './person-acts.tsx';
-import { MessageTimerField } from './vanishing-field.tsx';
+import { UserActions } from './user-actions.tsx';
+import { MessageTimerField } from './message-timer-field.tsx';
 
 export interface InfoProps {
   readonly conversation: Conversation;

@@ -2,12 +2,12 @@
 import type { Auth } from '@parley/sdk/auth';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useId, useMemo, useState } from 'react';
-import { GroupPreview } from '../account/invited.tsx';
+import { GroupPreview } from '../account/invite-page.tsx';
 import { useInvitation } from '../account/use-invitation.ts';
 import { getInvitedGroupId } from '../art/flag-pattern.ts';
 import { Sheet } from '../chat/sheet.tsx';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 
 export interface JoinSheetProps {
   readonly auth: Auth;

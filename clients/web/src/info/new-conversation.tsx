@@ -9,8 +9,8 @@ import { FooterButton, Sheet } from '../chat/sheet.tsx';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { useEncryptChoice } from '../encryption/encrypt-switch.tsx';
 import { describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/words.ts';
-import { UserPicker } from './people-picker.tsx';
+import { strings } from '../words/strings.ts';
+import { UserPicker } from './user-picker.tsx';
 
 export interface NewConversationProps {
   readonly close: () => void;

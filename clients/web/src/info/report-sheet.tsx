@@ -1,10 +1,10 @@
 /** Reports a user or message to the server's operators. */
 import { type SubmitEvent, type ReactNode, useId, useState } from 'react';
 import { Sheet } from '../chat/sheet.tsx';
-import { useToast } from '../status/notices.tsx';
+import { useToast } from '../status/toasts.tsx';
 import { readField } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 
 export interface ReportSheetProps {
   readonly report: (text: string) => Promise<void>;

@@ -2,12 +2,12 @@
 import type { Conversation, Webhook } from '@parley/sdk';
 import { type SubmitEvent, type ReactNode, useCallback, useEffect, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { InlineConfirm } from '../chat/ask-here.tsx';
+import { InlineConfirm } from '../chat/inline-confirm.tsx';
 import { Sheet } from '../chat/sheet.tsx';
-import { useCopy } from '../status/notices.tsx';
+import { useCopy } from '../status/toasts.tsx';
 import { readField } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 
 interface WebhookSheetProps {
   readonly conversation: Conversation;

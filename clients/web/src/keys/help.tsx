@@ -1,7 +1,7 @@
 /** The keyboard shortcut help (Ctrl+/). */
 import type { ReactNode } from 'react';
 import { Sheet } from '../chat/sheet.tsx';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 
 export function ShortcutHelp({ close }: { close: () => void }): ReactNode {
   return (

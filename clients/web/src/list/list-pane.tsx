@@ -5,12 +5,12 @@ import { type KeyboardEvent, type ReactNode, useEffect, useRef, useState } from 
 import { flushSync } from 'react-dom';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
-import { FindResults } from '../chat/rare-screens.tsx';
-import { LinkPrompt } from '../encryption/ask-link.tsx';
-import { RecoveryPrompt } from '../encryption/ask-recovery.tsx';
-import { NotificationPrompt } from '../status/ask-notifications.tsx';
+import { FindResults } from '../chat/lazy-screens.tsx';
+import { LinkPrompt } from '../encryption/link-prompt.tsx';
+import { RecoveryPrompt } from '../encryption/recovery-prompt.tsx';
+import { NotificationPrompt } from '../status/notification-prompt.tsx';
 import { getDisplayName } from '../text/names.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 import { ConversationList } from './conversation-list.tsx';
 
 interface ListPaneProps {

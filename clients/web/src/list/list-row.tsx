@@ -9,9 +9,9 @@ import { getAvailability, useUserPresence } from '../chat/use-presence.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import { ErrorBoundary } from '../status/error-boundary.tsx';
 import { getFirstName, getHandle, getDisplayName, findDuplicateNames } from '../text/names.ts';
-import { InlineText } from '../timeline/in-line-text.tsx';
+import { InlineText } from '../timeline/inline-text.tsx';
 import { describeFile } from '../media/file-kind.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 
 interface ListRowProps {
   readonly row: ConversationRow;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { serializeElement, type CaptureMode } from './draw.ts';
-import { stripText } from './keep-snapshot.ts';
+import { serializeElement, type CaptureMode } from './serialize-element.ts';
+import { stripText } from './save-snapshot.ts';
 import { parseMatchingSnapshot } from './snapshot.ts';
 
 const ANA = { userId: 'usr_ana', form: 'index-1.js en' };

@@ -3,8 +3,8 @@ import type { Client } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type RefObject, useEffect } from 'react';
 import { useIsReadOnly } from '../chat/use-title.ts';
-import { serializeElement, type CaptureMode } from './draw.ts';
-import { clearSnapshotText, saveSnapshot } from './keep-snapshot.ts';
+import { serializeElement, type CaptureMode } from './serialize-element.ts';
+import { clearSnapshotText, saveSnapshot } from './save-snapshot.ts';
 import type { SerializedNode } from './snapshot.ts';
 
 /** This is also the maximum time that deleted or expired text can remain in the snapshot. */

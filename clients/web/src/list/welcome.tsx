@@ -5,13 +5,13 @@
 import type { User } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
-import { fetchSignupPolicy, type SignupPolicy } from '../account/signup-terms.ts';
+import { fetchSignupPolicy, type SignupPolicy } from '../account/signup-policy.ts';
 import { FlagAvatar } from '../art/flag.tsx';
-import { useCopy } from '../status/notices.tsx';
+import { useCopy } from '../status/toasts.tsx';
 import { getDisplayName } from '../text/names.ts';
-import { strings } from '../words/words.ts';
-import { UserLabel } from './person-lines.tsx';
-import { useConversationSearch, useSuggestedUsers } from './people-search.ts';
+import { strings } from '../words/strings.ts';
+import { UserLabel } from './user-label.tsx';
+import { useConversationSearch, useSuggestedUsers } from './user-search.ts';
 
 interface WelcomeProps {
   readonly onNewChat: () => void;

@@ -11,9 +11,9 @@ import {
   useState,
 } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { useToast } from '../status/notices.tsx';
-import { strings } from '../words/words.ts';
-import { type StagedFiles, getStagedFiles } from './staged.ts';
+import { useToast } from '../status/toasts.tsx';
+import { strings } from '../words/strings.ts';
+import { type StagedFiles, getStagedFiles } from './staged-files.ts';
 
 const CameraSheet = lazy(async () => ({ default: (await import('./camera.tsx')).CameraSheet }));
 const VoiceBar = lazy(async () => ({ default: (await import('./voice.tsx')).VoiceBar }));

@@ -11,13 +11,13 @@ import {
   useState,
 } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { useToast } from '../status/notices.tsx';
+import { useToast } from '../status/toasts.tsx';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 import { getFileKind, formatDuration, formatSize } from './file-kind.ts';
 import { type FileRef, useFiles, useOpenedFile, useConversationScope } from './files.tsx';
 import { saveBlob } from './save.ts';
-import { AudioPlayer } from './sound.tsx';
+import { AudioPlayer } from './audio-player.tsx';
 import { usePoster } from './use-poster.ts';
 
 interface AttachmentsProps {

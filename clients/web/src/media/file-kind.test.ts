@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'mocha';
 import { getFileKind, formatDuration, describeFiles, formatSize } from './file-kind.ts';
-import { loadChatStrings } from '../words/words.ts';
+import { loadChatStrings } from '../words/strings.ts';
 
 describe('file descriptions', () => {
   before(loadChatStrings);

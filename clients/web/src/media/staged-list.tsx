@@ -2,9 +2,9 @@
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useId, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 import { getCameraKind, getFileKind, formatSize } from './file-kind.ts';
-import type { StagedFile, StagedFiles } from './staged.ts';
+import type { StagedFile, StagedFiles } from './staged-files.ts';
 
 export function StagedList({ staged }: { staged: StagedFiles }): ReactNode {
   const files = useStore(staged);

@@ -2,7 +2,7 @@
 import type { OutgoingFile } from '@parley/sdk';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 import { formatDuration } from './file-kind.ts';
 
 interface VoiceProps {

@@ -4,8 +4,8 @@ import { type SubmitEvent, type ReactNode, useRef, useState } from 'react';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { readField } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/words.ts';
-import { DataExport } from './own-data.tsx';
+import { strings } from '../words/strings.ts';
+import { DataExport } from './data-export.tsx';
 
 interface DeleteAccountProps {
   readonly auth: Auth;

@@ -2,10 +2,10 @@
 import type { Auth } from '@parley/sdk/auth';
 import { type SubmitEvent, type ReactNode, useRef, useState } from 'react';
 import { useEncryption } from '../encryption/use-encryption.ts';
-import { useKeyRotation } from '../encryption/use-key-change.tsx';
+import { useKeyRotation } from '../encryption/use-key-rotation.tsx';
 import { readField } from '../text/form-text.ts';
 import { describePasswordError, getReason } from '../text/reason-text.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 
 interface PasswordProps {
   readonly auth: Auth;

@@ -5,9 +5,9 @@ import { type ReactNode, useState } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { useName } from '../chat/use-title.ts';
-import { setLinkPreviews, areLinkPreviewsOn } from '../media/card-choice.ts';
+import { setLinkPreviews, areLinkPreviewsOn } from '../media/link-preview-setting.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 
 const AUDIENCES = ['all', 'contacts', 'none'] as const;
 

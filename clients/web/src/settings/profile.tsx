@@ -2,11 +2,11 @@
 import { useClient, useMe } from '@parley/sdk/react';
 import { type SubmitEvent, type ReactNode, useState } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
-import { PhotoButton } from '../media/picture-button.tsx';
+import { PhotoButton } from '../media/photo-button.tsx';
 import { readField } from '../text/form-text.ts';
 import { getDisplayName } from '../text/names.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 
 const NAME_MAX = 100;
 const ABOUT_MAX = 140;

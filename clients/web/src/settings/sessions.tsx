@@ -2,13 +2,13 @@
 import type { Devices, EndToEnd, Session } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useContext, useEffect, useState } from 'react';
-import { InlineConfirm } from '../chat/ask-here.tsx';
+import { InlineConfirm } from '../chat/inline-confirm.tsx';
 import { useTimes } from '../chat/use-times.tsx';
 import { EncryptionContext, useEncryption } from '../encryption/use-encryption.ts';
-import { useKeyRotation } from '../encryption/use-key-change.tsx';
+import { useKeyRotation } from '../encryption/use-key-rotation.tsx';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/words.ts';
-import { revokeSessions, removeDevices, withKeyHolders } from './end-sessions.ts';
+import { strings } from '../words/strings.ts';
+import { revokeSessions, removeDevices, withKeyHolders } from './revoke-sessions.ts';
 
 export function Sessions(): ReactNode {
   const client = useClient();

@@ -1,10 +1,10 @@
 /** Signs out of this device, with a warning if that may delete the only copy of the encryption keys. */
 import { type ReactNode, useState } from 'react';
-import { InlineConfirm } from '../chat/ask-here.tsx';
+import { InlineConfirm } from '../chat/inline-confirm.tsx';
 import { useEncryption, useHasEncryptedChats } from '../encryption/use-encryption.ts';
 import { useEncryptionSheet } from '../encryption/use-encryption-sheet.ts';
 import { useHasOtherLinkedDevice } from '../encryption/use-linked-device.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 
 export function SignOut(props: { isGuest: boolean; signOut: () => void }): ReactNode {
   const [isConfirming, setConfirming] = useState(false);

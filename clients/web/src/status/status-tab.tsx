@@ -2,8 +2,8 @@
 import type { Client } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useMemo, useState } from 'react';
-import { strings } from '../words/words.ts';
-import { useNetworkProbe } from './live-line.ts';
+import { strings } from '../words/strings.ts';
+import { useNetworkProbe } from './network-probe.ts';
 import {
   isOffline,
   STATUS_AFTER_MS,

@@ -1,4 +1,4 @@
-// Copied from core/texts.ts by `npm run generate`; do not edit.
+// Copied from core/text-cleanup.ts by `npm run generate`; do not edit.
 /**
  * Cleans up typed or pasted text before it is stored. Only line endings and whitespace in names are changed. The caller
  * must reject malformed text.

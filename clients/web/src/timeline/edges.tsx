@@ -8,10 +8,10 @@ import { type ReactNode, useEffect, useState } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
 import { useName } from '../chat/use-title.ts';
-import { wouldStartPlaintext } from '../encryption/in-the-clear.ts';
+import { wouldStartPlaintext } from '../encryption/plaintext-status.ts';
 import { describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/words.ts';
-import { hasOlder } from './use-reading.ts';
+import { strings } from '../words/strings.ts';
+import { hasOlder } from './use-viewport.ts';
 
 interface EdgeProps {
   readonly state: TimelineState;

@@ -2,9 +2,9 @@
 import type { Text } from '@parley/sdk';
 import { Fragment, type ReactNode, useMemo } from 'react';
 import { type Block, toBlocks, type Segment } from '../markup/blocks.ts';
-import { useCopy } from '../status/notices.tsx';
-import { strings } from '../words/words.ts';
-import { MentionName } from './in-line-text.tsx';
+import { useCopy } from '../status/toasts.tsx';
+import { strings } from '../words/strings.ts';
+import { MentionName } from './inline-text.tsx';
 
 interface FormattedTextProps {
   readonly text: Text;

@@ -2,13 +2,13 @@
 import type { Conversation } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type KeyboardEvent, type ReactNode, useState } from 'react';
-import { InlineConfirm } from '../chat/ask-here.tsx';
+import { InlineConfirm } from '../chat/inline-confirm.tsx';
 import { Sheet } from '../chat/sheet.tsx';
-import { isKnownPlaintext } from '../encryption/in-the-clear.ts';
+import { isKnownPlaintext } from '../encryption/plaintext-status.ts';
 import { useEncryption } from '../encryption/use-encryption.ts';
-import { SearchResults } from '../list/find.tsx';
-import { useToast } from '../status/notices.tsx';
-import { strings } from '../words/words.ts';
+import { SearchResults } from '../list/search-results.tsx';
+import { useToast } from '../status/toasts.tsx';
+import { strings } from '../words/strings.ts';
 
 export interface ForwardSheetProps {
   readonly conversation: Conversation;

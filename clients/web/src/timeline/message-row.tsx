@@ -5,24 +5,24 @@
 import type { MessageRow, Quote, SendState } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type CSSProperties, memo, type MouseEvent, type ReactNode, useState } from 'react';
-import { BotBadge } from '../art/bot-mark.tsx';
+import { BotBadge } from '../art/bot-badge.tsx';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon, Tick } from '../art/icons.tsx';
 import type { MenuAnchor } from '../chat/menu.ts';
-import { useDistinctName } from '../chat/namesakes.tsx';
+import { useDistinctName } from '../chat/duplicate-names.tsx';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly, useName } from '../chat/use-title.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import { deriveFlag } from '../art/flag-pattern.ts';
 import { Attachments } from '../media/attachments.tsx';
-import { LinkPreview } from '../media/link-card.tsx';
+import { LinkPreview } from '../media/link-preview.tsx';
 import { isOnlyEmoji } from '../text/emoji.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 import { Buttons } from './buttons.tsx';
 import { type Failure, getFailure } from './failure.ts';
 import { FormattedText } from './formatted-text.tsx';
 import type { RunPosition } from './items.ts';
-import { QuoteText } from './in-line-text.tsx';
+import { QuoteText } from './inline-text.tsx';
 import { getRowText, useSpokenText } from './row-text.ts';
 
 export interface FeedItemProps {

@@ -3,8 +3,8 @@ import type { Conversation } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { strings } from '../words/words.ts';
-import { QuoteText } from './in-line-text.tsx';
+import { strings } from '../words/strings.ts';
+import { QuoteText } from './inline-text.tsx';
 
 interface PinsProps {
   readonly conversation: Conversation;

@@ -7,12 +7,12 @@ import { type ReactNode, type Ref, useImperativeHandle, useRef, useState } from 
 import { flushSync } from 'react-dom';
 import { Icon } from '../art/icons.tsx';
 import { handleMenuKey, type MenuAnchor, openMenuAt } from '../chat/menu.ts';
-import { ForwardSheet, ReportSheet } from '../chat/rare-screens.tsx';
+import { ForwardSheet, ReportSheet } from '../chat/lazy-screens.tsx';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { EmojiPopover, type EmojiPopoverHandle } from '../composer/emoji-popover.tsx';
-import { useCopy } from '../status/notices.tsx';
-import { strings } from '../words/words.ts';
+import { useCopy } from '../status/toasts.tsx';
+import { strings } from '../words/strings.ts';
 import { DeleteSheet } from './delete-sheet.tsx';
 import { getFailure } from './failure.ts';
 import { hasReacted, QuickReactions, ReactionSheet } from './reactions.tsx';

@@ -1,10 +1,10 @@
 /** A message's plain text, for displaying, copying or announcing it without formatting. */
 import type { Client, MessageRow } from '@parley/sdk';
 import { useEffect, useState } from 'react';
-import { toInlineSegments, toPlainLine } from '../markup/in-line.ts';
+import { toInlineSegments, toPlainLine } from '../markup/inline.ts';
 import { describeFiles } from '../media/file-kind.ts';
 import { getDisplayName } from '../text/names.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 
 /** Returns the text as it was written. */
 export function getRowText(row: MessageRow): string {

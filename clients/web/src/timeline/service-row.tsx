@@ -3,10 +3,10 @@ import type { ServiceRow } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { memo, type ReactNode } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { useDistinctName } from '../chat/namesakes.tsx';
+import { useDistinctName } from '../chat/duplicate-names.tsx';
 import { ReaderNames } from '../encryption/reader-names.tsx';
 import { useEncryptionSheet } from '../encryption/use-encryption-sheet.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 import type { FeedItemProps } from './message-row.tsx';
 import { NAMES_MAX as NAMED_MAX, formatServiceRow, getNamedUsers } from './service-text.ts';
 

@@ -13,7 +13,7 @@ import {
   useRef,
   useState,
 } from 'react';
-import { DuplicateNamesProvider } from '../chat/namesakes.tsx';
+import { DuplicateNamesProvider } from '../chat/duplicate-names.tsx';
 import type { MenuAnchor } from '../chat/menu.ts';
 import { useLinkedMessage } from '../chat/route.ts';
 import { useLongPress } from '../chat/use-long-press.ts';
@@ -23,20 +23,20 @@ import { useTimes } from '../chat/use-times.tsx';
 import { getKeyName } from '../keys/keys.ts';
 import { ErrorBoundary } from '../status/error-boundary.tsx';
 import { getDayKey } from '../text/times.ts';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 import { BrokenRow } from './broken-row.tsx';
 import { JumpButton, OlderEdge, TypingIndicator } from './edges.tsx';
 import { type Item, buildItems } from './items.ts';
-import { DayDivider, HolePlaceholder, UnreadDivider, UnsentDivider } from './marks.tsx';
+import { DayDivider, HolePlaceholder, UnreadDivider, UnsentDivider } from './dividers.tsx';
 import { MessageArticle, type RowActions } from './message-row.tsx';
 import { Pins } from './pins.tsx';
 import { withoutRedundantReaders } from './reader-notices.ts';
 import { RowMenu, type RowMenuHandle } from './row-menu.tsx';
 import { ServiceArticle } from './service-row.tsx';
-import { SenderHues } from './speaker-hues.ts';
-import { type Viewport, useViewport } from './use-reading.ts';
-import { useReadMarkers } from './use-read-marks.ts';
-import { useUnsentIndicator } from './use-unsent-mark.ts';
+import { SenderHues } from './sender-hues.ts';
+import { type Viewport, useViewport } from './use-viewport.ts';
+import { useReadMarkers } from './use-read-markers.ts';
+import { useUnsentIndicator } from './use-unsent-indicator.ts';
 import { WaitingArticle } from './waiting-row.tsx';
 
 interface TimelineViewProps {

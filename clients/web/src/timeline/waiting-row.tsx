@@ -1,9 +1,9 @@
 /** A placeholder for a message that cannot be decrypted yet. It appears in the message's position, on its sender's side. */
 import type { WaitingRow } from '@parley/sdk';
 import { memo, type ReactNode } from 'react';
-import { useDistinctName } from '../chat/namesakes.tsx';
+import { useDistinctName } from '../chat/duplicate-names.tsx';
 import { useTimes } from '../chat/use-times.tsx';
-import { strings } from '../words/words.ts';
+import { strings } from '../words/strings.ts';
 import type { FeedItemProps } from './message-row.tsx';
 
 interface WaitingProps extends FeedItemProps {

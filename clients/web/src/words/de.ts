@@ -1,10 +1,10 @@
 /** All German UI strings. */
 import { deAccount } from './de-account.ts';
 import { deEncryption } from './de-encryption.ts';
-import { deUsers } from './de-people.ts';
+import { deUsers } from './de-users.ts';
 import { dePrivacy } from './de-privacy.ts';
 import { deSettings } from './de-settings.ts';
-import type { Strings } from './words.ts';
+import type { Strings } from './strings.ts';
 
 const pluralize = (count: number, one: string, more: string): string =>
   `${count} ${count === 1 ? one : more}`;

@@ -1,7 +1,7 @@
 /** English strings for rarely opened screens. */
 import { enAccount } from './en-account.ts';
 import { enEncryption } from './en-encryption.ts';
-import { enUsers } from './en-people.ts';
+import { enUsers } from './en-users.ts';
 import { enPrivacy } from './en-privacy.ts';
 import { enSettings } from './en-settings.ts';
 

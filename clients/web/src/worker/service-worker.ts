@@ -2,7 +2,7 @@
  * Caches the client's own files so that it can open offline. Messages are stored in the SDK's store. Pages are fetched
  * from the network when it is available. The build injects the file names.
  */
-import { findLocalName } from './name-here.ts';
+import { findLocalName } from './local-name.ts';
 
 interface ExtendableEvent {
   waitUntil(work: Promise<unknown>): void;

@@ -1,0 +1,59 @@
+/**
+ * Deduplicates group changes. A gateway resends unacknowledged commands after its Link disconnects. If applied twice, a
+ * change with an etag would conflict with itself, and a member who was removed between the two attempts would be added
+ * again. Changes are recorded the same way as sends that have no outbox: in the same ring and in the shard's recent
+ * IDs.
+ */
+import { findChangeKeyOffset } from '../../core/change-key.ts';
+import { COMMAND_OFFSET } from '../../core/command.ts';
+import type { ApplyContext } from './apply-context.ts';
+import type { CommandResult, ApplyResult } from './contract.ts';
+import { toRecentId } from './recent-ids.ts';
+import { lookupKey, recordKey, type KeyQuery } from './send-window.ts';
+
+/** Returns the earlier result of the change with this name, or undefined if the name is new or the caller was never a member. */
+export function findEarlierChange(
+  applying: ApplyContext,
+  bytes: Uint8Array,
+): ApplyResult | undefined {
+  const { live, conversation, nowMs, recentIds, settings } = applying;
+  const question = buildKeyQuery(bytes);
+  if (question === undefined || !seekCaller(applying, bytes)) return undefined;
+  if (live.sender.ref === 0) return undefined;
+  const earlier =
+    lookupKey(live.sender, question, nowMs) ??
+    recentIds?.find(toRecentId(settings.hashKey, question));
+  if (earlier?.is !== 'hit') return undefined;
+  const { sequence, timeMs } = earlier;
+  return { conversation, answer: { is: 'commit', sequence, timeMs, replayed: true } };
+}
+
+/** Records only successful changes. A rejected change had no effect and can safely be rejected again. */
+export function recordChange(
+  applying: ApplyContext,
+  bytes: Uint8Array,
+  answer: CommandResult,
+): void {
+  const { live, recentIds, settings } = applying;
+  const question = buildKeyQuery(bytes);
+  if (question === undefined || answer.is === 'refused' || !seekCaller(applying, bytes)) return;
+  if (live.sender.ref === 0) live.createSender(live.member.slot, live.member.user.slice());
+  recordKey(live, question, answer);
+  live.markSenderDirty();
+  // A full table must not prevent a member from being removed. If the table is full, the gateway's retries are
+  // deduplicated by the ring alone.
+  if (recentIds?.isFull === false) recentIds.add(toRecentId(settings.hashKey, question), answer);
+}
+
+/** Each name identifies a single change, so it also serves as the content hash. */
+function buildKeyQuery(bytes: Uint8Array): KeyQuery | undefined {
+  const idAt = findChangeKeyOffset(bytes);
+  return idAt < 0 ? undefined : { command: bytes, idAt, hashAt: idAt };
+}
+
+/** Returns false if the caller was never a member. */
+function seekCaller({ live }: ApplyContext, bytes: Uint8Array): boolean {
+  if (!live.isCreated || !live.seekUser(bytes, COMMAND_OFFSET.caller)) return false;
+  live.openSender(live.member.slot);
+  return true;
+}

@@ -1,0 +1,67 @@
+/**
+ * Rules for appending to end-to-end encrypted conversations. The log cannot read the content, but it tracks which row
+ * last changed the keys and which row last changed the membership. Every encrypted send must reference the latest such
+ * row. As a result, a message is never encrypted for a member who has left and never excludes a member who has joined,
+ * and only one of two concurrent commits succeeds.
+ */
+import { SEND_FLAG, type SendView } from '../../core/command.ts';
+import { BODY_KIND } from '../../core/row.ts';
+import { createRejection, type ApplyContext, type Rejection } from './apply-context.ts';
+import { FEATURE_LEVEL } from './features.ts';
+import type { ShardSettings } from './shard-settings.ts';
+
+const SEALED_MEMBERS_MAX = 350;
+
+/** Returns an error if a send to an existing conversation violates the encryption rules, or undefined if the send is allowed. */
+export function checkEncryption(applying: ApplyContext, send: SendView): Rejection | undefined {
+  const { header } = applying.live;
+  const isSealed = send.bodyKind === BODY_KIND.sealed;
+  if (isSealed && !supportsEncryption(applying)) return featureDisabledError();
+  if (!header.isSealed) return isSealed ? encryptionMismatchError() : undefined;
+  if (!isSealed) return send.bodyKind === BODY_KIND.delete ? undefined : encryptionMismatchError();
+  const { mlsEpoch, mlsCommit } = header;
+  if (send.has(SEND_FLAG.mlsCommit))
+    return send.target === mlsEpoch
+      ? undefined
+      : createRejection('MLS_EPOCH_CONFLICT', 'the keys or members have changed', { mlsEpoch });
+  return send.target === mlsCommit && mlsCommit === mlsEpoch
+    ? undefined
+    : createRejection(
+        'STALE_MLS_EPOCH',
+        'the keys or members have changed since the message was encrypted',
+        {
+          mlsEpoch,
+          mlsCommit,
+        },
+      );
+}
+
+/**
+ * The equivalent check for the first row of a direct conversation. A commit creates the conversation, which then stays
+ * encrypted permanently.
+ */
+export function checkFirstEncrypted(applying: ApplyContext, send: SendView): Rejection | undefined {
+  if (!supportsEncryption(applying)) return featureDisabledError();
+  return send.has(SEND_FLAG.mlsCommit) && send.target === 0 ? undefined : encryptionMismatchError();
+}
+
+/** Replicas running older versions reject encrypted sends as an unknown kind. */
+function supportsEncryption({ settings }: ApplyContext): boolean {
+  return settings.featureLevel >= FEATURE_LEVEL.sealed;
+}
+
+export function encryptionMismatchError(): Rejection {
+  return createRejection(
+    'ENCRYPTION_MISMATCH',
+    'this content does not match the encryption mode of the conversation',
+  );
+}
+
+export function featureDisabledError(): Rejection {
+  return createRejection('FEATURE_DISABLED', 'this type of content is disabled on this server');
+}
+
+/** Returns the maximum group size. A commit contains data for every member, so the maximum row size limits the size of encrypted groups. */
+export function getMembersMax({ membersMax }: ShardSettings, isSealed: boolean): number {
+  return isSealed ? Math.min(SEALED_MEMBERS_MAX, membersMax) : membersMax;
+}

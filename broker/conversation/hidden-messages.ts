@@ -1,0 +1,76 @@
+/**
+ * Messages that are hidden for a single member. They are stored in a per-member list (mentions.ts) rather than as rows,
+ * so other members cannot see what is hidden. A hidden message no longer counts as unread.
+ */
+import type { HideMessageCommand } from '../../core/command.ts';
+import { isMessage, ROW_FLAG, RowView } from '../../core/row.ts';
+import {
+  createRejection,
+  reject,
+  registerResult,
+  type ApplyContext,
+  type Rejection,
+} from './apply-context.ts';
+import type { ApplyResult } from './contract.ts';
+import { checkMembership } from './group.ts';
+import { decodeOverlay } from './overlay.ts';
+
+/** LIMIT: to hide more messages, a user can clear the history up to a given message, which hides any number of messages at once. */
+export const HIDDEN_MAX = 1000;
+
+export function applyHide(
+  applying: ApplyContext,
+  { caller, sequence }: HideMessageCommand,
+): ApplyResult {
+  const { live, conversation, index } = applying;
+  const row = checkMembership(applying, caller) ?? resolveMessage(applying, sequence);
+  if ('is' in row) return reject(applying, row);
+  const { member, mentions } = live;
+  const { slot } = member;
+  const user = member.user.slice();
+  const hidden = mentions.listHidden(slot);
+  if (sequence > member.clearedThrough && !hidden.some((each) => each.sequence === sequence)) {
+    if (hidden.length >= HIDDEN_MAX)
+      return reject(
+        applying,
+        createRejection(
+          'QUOTA_EXCEEDED',
+          'the limit of hidden messages has been reached: clear the history instead',
+          {
+            hiddenMax: HIDDEN_MAX,
+          },
+        ),
+      );
+    mentions.dropOne(slot, sequence);
+    mentions.hide(slot, sequence, getRowCounts(applying, row));
+    live.seekMember(slot);
+  }
+  live.member.ownChangeIndex = index;
+  live.markMemberDirty(slot);
+  return {
+    conversation,
+    answer: registerResult(applying),
+    registers: [{ user, what: 'settings' }],
+  };
+}
+
+function resolveMessage({ live, targets }: ApplyContext, sequence: number): RowView | Rejection {
+  const isReadable = sequence >= live.firstReadable && sequence <= live.header.head;
+  const target = isReadable ? targets.get(live.resident, sequence) : undefined;
+  const row = target && new RowView(target.row);
+  return row !== undefined && isMessage(row)
+    ? row
+    : createRejection('MESSAGE_UNKNOWN', 'message not found');
+}
+
+/** Returns the row's contribution to the member's counts, excluding anything that the deleted-message list already subtracts. */
+function getRowCounts(
+  { live, targets }: ApplyContext,
+  row: RowView,
+): { readonly message: boolean; readonly mentionAll: boolean } {
+  const target = targets.get(live.resident, row.sequence);
+  const isDeleted = target !== undefined && decodeOverlay(target.overlay).deleted;
+  const message =
+    row.has(ROW_FLAG.countable) && !isDeleted && live.findSlot(row.sender, 0) !== live.member.slot;
+  return { message, mentionAll: message && row.has(ROW_FLAG.mentionAll) };
+}

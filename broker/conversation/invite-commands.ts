@@ -1,0 +1,232 @@
+/**
+ * Group invitations are created, revoked and accepted through the group's log. If two users race for the last use or
+ * the last member slot, only one of them joins.
+ */
+import type {
+  AcceptInviteCommand,
+  CreateInviteCommand,
+  RevokeInviteCommand,
+} from '../../core/command.ts';
+import { isZero, sameBytes } from '../../core/bytes.ts';
+import { ROLE } from '../../core/facts.ts';
+import {
+  appendFacts,
+  commitResult,
+  createRejection,
+  reject,
+  registerResult,
+  noopResult,
+  type ApplyContext,
+  type Rejection,
+} from './apply-context.ts';
+import type { ApplyResult, MembershipChange } from './contract.ts';
+import { FEATURE_LEVEL } from './features.ts';
+import { checkMembership, groupFullError } from './group.ts';
+import { SETTINGS_BIT } from './header.ts';
+import {
+  addInvitation,
+  recordUse,
+  dropInvitation,
+  exhaustInvitation,
+  groupGuestsByInvitation,
+  INVITATIONS_MAX,
+  readInvitations,
+  isExpiredOrUsedUp,
+  type Invitation,
+} from './invitations.ts';
+import { MEMBER_FLAG } from './member.ts';
+import { getMembersMax, encryptionMismatchError } from './encrypted-rows.ts';
+
+/** Any member who may add members may also invite them. */
+export function applyCreateInvite(
+  applying: ApplyContext,
+  command: CreateInviteCommand,
+): ApplyResult {
+  const { live, conversation, nowMs } = applying;
+  const forbidden = checkMembership(applying, command.caller) ?? authorizeInvite(applying);
+  if (forbidden !== undefined) return reject(applying, forbidden);
+  const { invite: id, secret, target, usesMax, expireTimeMs } = command;
+  const makerSlot = live.member.slot;
+  if (readInvitations(live.header).some((known) => sameBytes(known.id, id)))
+    return noopResult(applying);
+  if (live.header.invitationCount >= INVITATIONS_MAX && !evictStaleInvitation(applying))
+    return reject(
+      applying,
+      createRejection(
+        'QUOTA_EXCEEDED',
+        'the group has reached the limit of invitations: revoke one first',
+        {
+          invitationsMax: INVITATIONS_MAX,
+        },
+      ),
+    );
+  const limits = { usesMax, uses: 0, expireTimeMs, createTimeMs: nowMs };
+  addInvitation(live, { id, secret, target, makerSlot, ...limits });
+  return { conversation, answer: registerResult(applying) };
+}
+
+/** Revoking an invitation also removes its guests. Revoking an already revoked or unknown invitation succeeds. */
+export function applyRevokeInvite(
+  applying: ApplyContext,
+  command: RevokeInviteCommand,
+): ApplyResult {
+  const { live, conversation } = applying;
+  const stranger = checkMembership(applying, command.caller);
+  if (stranger !== undefined) return reject(applying, stranger);
+  const { slot, role } = live.member;
+  const all = readInvitations(live.header);
+  const i = all.findIndex(({ id }) => sameBytes(id, command.invite));
+  const invitation = all[i];
+  if (invitation === undefined) return noopResult(applying);
+  if (role !== ROLE.owner && role !== ROLE.admin && invitation.makerSlot !== slot)
+    return reject(
+      applying,
+      createRejection(
+        'ROLE_REQUIRED',
+        'only its creator, owners and admins can revoke an invitation',
+      ),
+    );
+  const guests = groupGuestsByInvitation(live).get(invitation.number) ?? [];
+  dropInvitation(live, i);
+  if (guests.length === 0) return { conversation, answer: registerResult(applying) };
+  const users = guests.map((guest) => {
+    live.seekMember(guest);
+    return live.member.user.slice();
+  });
+  const { caller: by } = command;
+  const facts = { is: 'member', change: 'removed', role: ROLE.guest, by, users } as const;
+  const { row, sequence } = appendFacts(applying, by, facts);
+  const members = guests.map((guest, at): MembershipChange => {
+    live.seekMember(guest);
+    live.leave(sequence);
+    return { user: users[at] ?? new Uint8Array(0), joined: false, sequence };
+  });
+  return { conversation, answer: commitResult(applying, sequence), row, members };
+}
+
+/**
+ * If the caller is already a member, accepting succeeds regardless of the invitation's state, because the first
+ * response may have been lost.
+ */
+export function applyAcceptInvite(
+  applying: ApplyContext,
+  command: AcceptInviteCommand,
+): ApplyResult {
+  const { live, conversation, nowMs } = applying;
+  const { caller, secret, isGuest } = command;
+  if (!live.isCreated || live.header.isDirect) return reject(applying, unknownInviteError());
+  const wasHere = live.seekUser(caller);
+  if (wasHere && live.member.isPresent) return noopResult(applying);
+  const all = readInvitations(live.header);
+  const i = all.findIndex((known) => sameBytes(known.secret, secret));
+  const invitation = all[i];
+  const forbidden = authorizeAccept(applying, caller, invitation, wasHere);
+  if (forbidden !== undefined || invitation === undefined)
+    return reject(applying, forbidden ?? unknownInviteError());
+  // A guest has no account and therefore no keys.
+  if (isGuest && live.header.isSealed) return reject(applying, encryptionMismatchError());
+  const role = isGuest ? ROLE.guest : ROLE.member;
+  const facts = { is: 'member', change: 'joined', role, by: caller, users: [caller] } as const;
+  const { row, sequence } = appendFacts(applying, caller, facts);
+  const known = live.findSlot(caller, 0);
+  live.join(known < 0 ? live.addSlot(caller) : known, {
+    sequence,
+    timeMs: nowMs,
+    role,
+    inviterSlot: invitation.makerSlot,
+    historyFrom: (live.header.settings & SETTINGS_BIT.historyAll) === 0 ? sequence : 1,
+    invitation: invitation.number,
+  });
+  recordUse(live, i);
+  const members = [{ user: caller.slice(), joined: true, sequence }];
+  return { conversation, answer: commitResult(applying, sequence), row, members };
+}
+
+/**
+ * Call this after a user leaves, is removed or changes role. It invalidates the user's invitations if the user is no
+ * longer allowed to invite, as well as invitations addressed to a former member. Moves the member cursor.
+ */
+export function endUserInvitations({ live, settings }: ApplyContext, user: Uint8Array): void {
+  if (settings.featureLevel < FEATURE_LEVEL.hardening || live.header.invitationCount === 0) return;
+  live.seekUser(user);
+  const { slot, isPresent } = live.member;
+  if (isPresent && canInvite(live)) return;
+  const guests = groupGuestsByInvitation(live);
+  const newestFirst = [...readInvitations(live.header).entries()].reverse();
+  for (const [i, { makerSlot, target, number }] of newestFirst) {
+    if (makerSlot !== slot && (isPresent || !sameBytes(target, user))) continue;
+    // The invitation's guests stay in the group, and an admin can still remove them all by revoking it.
+    if (guests.has(number)) exhaustInvitation(live, i);
+    else dropInvitation(live, i);
+  }
+}
+
+/** Checks the role of the member that the cursor points to. */
+export function canRoleInvite(role: number, membersMayAdd: boolean): boolean {
+  return role === ROLE.owner || role === ROLE.admin || (role === ROLE.member && membersMayAdd);
+}
+
+function canInvite({ header, member }: ApplyContext['live']): boolean {
+  return canRoleInvite(member.role, (header.settings & SETTINGS_BIT.addMembersToo) !== 0);
+}
+
+function authorizeInvite({ live }: ApplyContext): Rejection | undefined {
+  if (live.header.isDirect || !canInvite(live))
+    return createRejection(
+      'ROLE_REQUIRED',
+      'you are not allowed to invite users to this conversation',
+    );
+  return live.header.isClosed ? closedError() : undefined;
+}
+
+function authorizeAccept(
+  { live, clockMs, settings }: ApplyContext,
+  caller: Uint8Array,
+  invitation: Invitation | undefined,
+  wasHere: boolean,
+): Rejection | undefined {
+  const isOpen = invitation !== undefined && isZero(invitation.target);
+  if (invitation === undefined || (!isOpen && !sameBytes(invitation.target, caller)))
+    return unknownInviteError();
+  if (isExpiredOrUsedUp(invitation, clockMs))
+    return createRejection(
+      'INVITE_EXPIRED',
+      'the invitation has expired or reached its usage limit',
+    );
+  if (live.header.isClosed) return closedError();
+  // Below this feature level, ending a membership did not invalidate the related invitations, so check them here.
+  const isStrict = settings.featureLevel >= FEATURE_LEVEL.hardening;
+  const wasRemoved = wasHere && live.member.has(MEMBER_FLAG.removed);
+  if (wasRemoved && (isOpen || (isStrict && invitation.uses > 0)))
+    return createRejection(
+      'NOT_A_MEMBER',
+      'you were removed from this group: a member must add or invite you',
+    );
+  live.seekMember(invitation.makerSlot);
+  if (isStrict && !(live.member.isPresent && canInvite(live)))
+    return createRejection(
+      'INVITE_EXPIRED',
+      'the creator of this invitation can no longer invite users: request a new invitation',
+    );
+  const membersMax = getMembersMax(settings, live.header.isSealed);
+  return live.header.memberCount >= membersMax ? groupFullError(membersMax) : undefined;
+}
+
+/** Frees space by dropping the oldest expired or exhausted invitation that does not have any guests. */
+function evictStaleInvitation(applying: ApplyContext): boolean {
+  const { live, clockMs } = applying;
+  const guests = groupGuestsByInvitation(live);
+  const i = readInvitations(live.header).findIndex(
+    (each) => isExpiredOrUsedUp(each, clockMs) && !guests.has(each.number),
+  );
+  if (i >= 0) dropInvitation(live, i);
+  return i >= 0;
+}
+
+function unknownInviteError(): Rejection {
+  return createRejection('INVITE_UNKNOWN', 'invitation not found');
+}
+
+function closedError(): Rejection {
+  return createRejection('CONVERSATION_CLOSED', 'the conversation is closed');
+}

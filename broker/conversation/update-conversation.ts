@@ -1,0 +1,141 @@
+/**
+ * Updates the group properties that all members see: name, avatar, description, settings and message retention.
+ * Retention is set by owners or by the operator. Owners cannot override the operator's setting. The operator can also
+ * set retention for direct conversations.
+ */
+import { isZero, sameBytes, utf8 } from '../../core/bytes.ts';
+import type { UpdateConversationCommand } from '../../core/command.ts';
+import {
+  appendFacts,
+  commitResult,
+  createRejection,
+  reject,
+  noopResult,
+  unknownConversationError,
+  type ApplyContext,
+  type Rejection,
+} from './apply-context.ts';
+import type { ApplyResult } from './contract.ts';
+import { applyEnableEncryption } from './enable-encryption.ts';
+import { badTextError, authorizeChange, NAME_BYTES_MAX, checkVersion } from './group.ts';
+import { SETTINGS_BIT, encodeSettingsByte } from './header.ts';
+import { encryptionMismatchError } from './encrypted-rows.ts';
+
+const PICTURE_BYTES_MAX = 64;
+/** Enough for 500 code points. */
+const DESCRIPTION_BYTES_MAX = 2000;
+
+export function applyUpdate(
+  applying: ApplyContext,
+  command: UpdateConversationCommand,
+): ApplyResult {
+  if (command.encrypt === true) return applyEnableEncryption(applying, command);
+  const { live, conversation } = applying;
+  const forbidden = authorizeUpdate(applying, command);
+  if (forbidden !== undefined) return reject(applying, forbidden);
+  const { header } = live;
+  const stale = checkVersion(applying, command);
+  if (stale !== undefined) return reject(applying, stale);
+  // In an encrypted group, the name and description are shared only between members. The avatar is served by the
+  // server, so it does not have to be hidden from the server.
+  const isDescribed = command.name !== undefined || command.description !== undefined;
+  if (header.isSealed && isDescribed) return reject(applying, encryptionMismatchError());
+  const name = command.name === undefined ? undefined : utf8(command.name);
+  if (name !== undefined && name.length > NAME_BYTES_MAX)
+    return reject(applying, badTextError('name'));
+  const picture = command.pictureMediaId === undefined ? undefined : utf8(command.pictureMediaId);
+  if (picture !== undefined && picture.length > PICTURE_BYTES_MAX)
+    return reject(
+      applying,
+      createRejection('BAD_ID', 'the picture ID is too long', { field: 'pictureMediaId' }),
+    );
+  const description = command.description === undefined ? undefined : utf8(command.description);
+  if (description !== undefined && description.length > DESCRIPTION_BYTES_MAX)
+    return reject(applying, badTextError('description'));
+  const fields: string[] = [];
+  if (name !== undefined && !sameBytes(name, readName(applying))) {
+    live.setName(name);
+    fields.push('name');
+  }
+  if (picture !== undefined && !sameBytes(picture, readImage(applying))) {
+    live.setImage(picture);
+    fields.push('pictureMediaId');
+  }
+  if (description !== undefined && !sameBytes(description, readDescription(applying))) {
+    live.setDescription(description);
+    fields.push('description');
+  }
+  if (command.settings !== undefined && setSettings(applying, command.settings))
+    fields.push('settings');
+  const keeps = command.keepMs !== undefined && setRetention(applying, command);
+  if (keeps) fields.push('keepMs');
+  if (fields.length === 0) return noopResult(applying);
+  header.etag += 1;
+  const facts = { is: 'update', fields, name: command.name ?? '', closed: false } as const;
+  const { row, sequence } = appendFacts(applying, command.caller, facts);
+  return {
+    conversation,
+    answer: commitResult(applying, sequence),
+    row,
+    resourceChanged: true,
+    ...(keeps ? { keeps: header.keepMs > 0 } : {}),
+  };
+}
+
+/** Moves the member cursor to the caller. If the operator makes the change, there is no caller. */
+function authorizeUpdate(
+  applying: ApplyContext,
+  { caller, keepMs }: UpdateConversationCommand,
+): Rejection | undefined {
+  const { live } = applying;
+  if (isZero(caller)) return live.isCreated ? undefined : unknownConversationError();
+  const forbidden = authorizeChange(applying, caller, keepMs !== undefined);
+  if (forbidden !== undefined || keepMs === undefined || !live.header.isKeptByOperator)
+    return forbidden;
+  return createRejection('ROLE_REQUIRED', 'the retention period is set by the server operator');
+}
+
+/** Returns whether anything changed. */
+function setRetention(
+  { live }: ApplyContext,
+  { caller, keepMs = 0 }: UpdateConversationCommand,
+): boolean {
+  const byOperator = isZero(caller) && keepMs > 0;
+  const { header } = live;
+  if (keepMs === header.keepMs && byOperator === header.isKeptByOperator) return false;
+  live.extendRetention();
+  header.keepMs = keepMs;
+  header.isKeptByOperator = byOperator;
+  return true;
+}
+
+function setSettings(
+  applying: ApplyContext,
+  settings: NonNullable<UpdateConversationCommand['settings']>,
+): boolean {
+  const { header } = applying.live;
+  const layoutBits = SETTINGS_BIT.sealed | SETTINGS_BIT.kept | SETTINGS_BIT.encryptedLater;
+  const bits = encodeSettingsByte(settings) | (header.settings & layoutBits);
+  if (bits === header.settings && settings.slowModeMs === header.slowModeMs) return false;
+  header.settings = bits;
+  header.slowModeMs = settings.slowModeMs;
+  return true;
+}
+
+function readName(applying: ApplyContext): Uint8Array {
+  const { header } = applying.live;
+  const at = header.at + header.nameOffset;
+  return header.bytes.subarray(at, at + header.nameBytes);
+}
+
+function readImage(applying: ApplyContext): Uint8Array {
+  const { header } = applying.live;
+  const at = header.at + header.pictureOffset;
+  return header.bytes.subarray(at, at + header.pictureBytes);
+}
+
+function readDescription(applying: ApplyContext): Uint8Array {
+  const { header } = applying.live;
+  const at = header.at + header.descriptionOffset;
+  return header.bytes.subarray(at, at + header.descriptionBytes);
+}

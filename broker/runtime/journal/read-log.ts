@@ -1,0 +1,44 @@
+/** Reads the entries that a shard appended after a given index, first from the stored journal and then from unflushed changes. */
+import type { StateStore } from '../../../storage-engine/contract.ts';
+import { journalRange } from '../../../storage-engine/keys.ts';
+import { decodeJournal } from './journal.ts';
+import { findValueStart } from './journal-scan.ts';
+import { LogPage, StoredPart, type JournalPart, type LogFilter } from './log-page.ts';
+
+/** Valid only during the current event loop iteration, because the last part keeps growing. */
+export interface UnflushedLog {
+  readonly applied: number;
+  /** Everything at or below this index is in the stored journal. */
+  readonly flushedIndex: number;
+  readonly parts: readonly JournalPart[];
+}
+
+const VALUES_AT_ONCE = 4;
+/** After this many values, the page is returned even if it has few results, and the reader requests the next page. */
+const VALUES_MAX = 256;
+
+export async function readLogAfter(
+  state: StateStore,
+  shard: number,
+  { after, ...wish }: LogFilter & { readonly after: number },
+  log: { readonly unflushedLog: UnflushedLog },
+): Promise<LogPage> {
+  const page = new LogPage(Math.min(after, log.unflushedLog.applied), wish);
+  for (let read = 0; read < VALUES_MAX && !page.isFull; read += VALUES_AT_ONCE) {
+    const { applied, flushedIndex, parts } = log.unflushedLog;
+    if (page.through >= flushedIndex) {
+      for (const part of parts) page.addPart(part);
+      if (!page.isFull) page.through = applied;
+      return page;
+    }
+    const first = await findValueStart(state, shard, page.through + 1);
+    const range = { ...journalRange(shard, first), limit: VALUES_AT_ONCE };
+    const values = await state.range(range);
+    for (const { value } of values) page.addPart(new StoredPart(decodeJournal(value)));
+    // Any entries after the last value are internal to the log.
+    if (values.length < VALUES_AT_ONCE && !page.isFull)
+      page.through = Math.max(page.through, flushedIndex);
+  }
+  page.isFull = true;
+  return page;
+}

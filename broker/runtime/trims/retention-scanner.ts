@@ -1,0 +1,156 @@
+/**
+ * Finds messages that are past their retention period, either because they are older than the operator's settings or
+ * the conversation allows, or because they have been undelivered for too long. It scans the conversations that have
+ * sufficiently old rows, which costs one header load per conversation per day. Conversations with their own retention
+ * period are indexed (expiry-index.ts).
+ */
+import { isMessage, ROW_FLAG, RowView } from '../../../core/row.ts';
+import type { StateStore } from '../../../storage-engine/contract.ts';
+import { getBucket } from '../../../storage-engine/keys.ts';
+import type { ConversationView } from '../../conversation/contract.ts';
+import { decodeOverlay } from '../../conversation/overlay.ts';
+import type { CurrentRow, StoreReads } from '../contract.ts';
+import { scanConversations } from '../peers/shard-content.ts';
+import type { ShardUnit } from '../shard/shard-unit.ts';
+import type { StoreLimits } from '../store-options.ts';
+
+/** The number of rows scanned or trimmed at a time. */
+const ROWS_AT_ONCE = 256;
+
+const EVERYWHERE = { keepMs: 0, byOperator: false };
+
+/** A trim to propose to the log. See TrimCommand. */
+export interface Trim {
+  readonly conversation: Uint8Array;
+  readonly deletes: boolean;
+  readonly from: number;
+  readonly through: number;
+  readonly dueMs: number;
+}
+
+interface RetentionScannerOptions {
+  readonly state: StateStore;
+  readonly reads: StoreReads;
+  /** The retention periods may change while the store is running. */
+  readonly limits: Pick<StoreLimits, 'shards' | 'historyMs' | 'undeliveredMs'>;
+}
+
+export class RetentionScanner {
+  readonly #options: RetentionScannerOptions;
+
+  constructor(options: RetentionScannerOptions) {
+    this.#options = options;
+  }
+
+  /** Yields the trims for one conversation that has, or had, its own retention period. */
+  scanConversation(raw: Uint8Array, nowMs: number): AsyncGenerator<readonly Trim[]> {
+    return this.#scanHistory(raw, nowMs);
+  }
+
+  get isAsked(): boolean {
+    const { historyMs, undeliveredMs } = this.#options.limits;
+    return historyMs > 0 || undeliveredMs > 0;
+  }
+
+  /** Yields the trims for a shard that this node leads, in the order in which they must be proposed. */
+  async *scanShard({ shard }: ShardUnit, nowMs: number): AsyncGenerator<readonly Trim[]> {
+    const { state, limits } = this.#options;
+    const { shards, historyMs, undeliveredMs } = limits;
+    const ages = [historyMs, undeliveredMs].filter((ms) => ms > 0);
+    const newestMs = nowMs - Math.min(...ages);
+    if (newestMs < 0 || !shard.isServing) return;
+    const place = { shard: shard.shard, shards };
+    for await (const raw of scanConversations(state, place, getBucket(newestMs))) {
+      if (!shard.isServing) return;
+      if (historyMs > 0) yield* this.#scanHistory(raw, nowMs);
+      if (undeliveredMs > 0) yield* this.#scanUndelivered(raw, nowMs - undeliveredMs);
+    }
+  }
+
+  /** Rows that all members have read are trimmed in bulk. The rest are deleted one message at a time. */
+  async *#scanHistory(raw: Uint8Array, nowMs: number): AsyncGenerator<readonly Trim[]> {
+    const { reads } = this.#options;
+    const keptMs = this.#getRetentionMs((await reads.loadConversation(raw))?.keeping);
+    if (keptMs === 0 || keptMs > nowMs) return;
+    const last = await reads.findSequenceAt(raw, nowMs - keptMs);
+    const view = await reads.loadConversation(raw);
+    if (view === undefined) return;
+    const readByAll = Math.min(last, ...listMarkers(view).map(({ read }) => read));
+    const { firstKept } = view;
+    for (let from = firstKept; from <= readByAll; from += ROWS_AT_ONCE) {
+      const through = Math.min(readByAll, from + ROWS_AT_ONCE - 1);
+      yield [{ conversation: raw, deletes: false, from, through, dueMs: 0 }];
+    }
+    yield* this.#scanRows(raw, Math.max(firstKept, readByAll + 1), last, () => true);
+  }
+
+  /** The operator's setting for the conversation takes precedence. Owners can only shorten the global retention period. */
+  #getRetentionMs({ keepMs, byOperator }: ConversationView['keeping'] = EVERYWHERE): number {
+    const { historyMs } = this.#options.limits;
+    if (keepMs === 0 || (historyMs > 0 && historyMs < keepMs && !byOperator)) return historyMs;
+    return keepMs;
+  }
+
+  async *#scanUndelivered(raw: Uint8Array, beforeMs: number): AsyncGenerator<readonly Trim[]> {
+    const { reads } = this.#options;
+    const last = await reads.findSequenceAt(raw, beforeMs);
+    const view = await reads.loadConversation(raw);
+    if (view === undefined) return;
+    // If two members have received a message, at least one of them is not its sender.
+    const [, second = 0] = listMarkers(view)
+      .map(({ delivered }) => delivered)
+      .sort((a, b) => b - a);
+    const from = Math.max(view.firstKept, second + 1);
+    yield* this.#scanRows(raw, from, last, ({ sequence, row }, now) => {
+      const { sender } = new RowView(row);
+      const counter = now.computeReceipts({ from: sequence, through: sequence });
+      const { of, delivered } = counter.counts(sequence, sender, sender);
+      return of > 0 && delivered === 0;
+    });
+  }
+
+  async *#scanRows(
+    raw: Uint8Array,
+    first: number,
+    last: number,
+    isOver: (row: CurrentRow, view: ConversationView) => boolean,
+  ): AsyncGenerator<readonly Trim[]> {
+    const { reads } = this.#options;
+    for (let from = first; from <= last; from += ROWS_AT_ONCE) {
+      const through = Math.min(last, from + ROWS_AT_ONCE - 1);
+      const rows = await reads.readRows(raw, { from, through, limit: ROWS_AT_ONCE, newest: false });
+      const view = await reads.loadConversation(raw);
+      if (view === undefined) return;
+      const over = rows.filter((row) => isLiveMessage(row) && isOver(row, view));
+      yield over.map(({ sequence, row }) => ({
+        conversation: raw,
+        deletes: true,
+        from: sequence,
+        through: sequence,
+        dueMs: new RowView(row).dueMs,
+      }));
+    }
+  }
+}
+
+function listMarkers(
+  view: ConversationView,
+): { readonly read: number; readonly delivered: number }[] {
+  const users: Uint8Array[] = [];
+  view.forEachMember((user) => {
+    users.push(user.slice());
+    return undefined;
+  });
+  return users.map((user) => {
+    const { readThrough: read = 0, deliveredThrough: delivered = 0 } = view.me(user) ?? {};
+    return { read, delivered };
+  });
+}
+
+/** Whether the row is a message that still has content. */
+function isLiveMessage({ row, overlay }: CurrentRow): boolean {
+  const read = new RowView(row);
+  const isGone =
+    read.has(ROW_FLAG.redacted) || (overlay.length > 0 && decodeOverlay(overlay).deleted);
+  return isMessage(read) && !isGone;
+}

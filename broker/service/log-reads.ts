@@ -1,0 +1,155 @@
+/**
+ * Reads a shard's appended entries for the topics that other services consume (services/events). Returns full rows and
+ * current markers.
+ */
+import { IdMap } from '../../core/id-map.ts';
+import { BODY_KIND, redactRow, RowView } from '../../core/row.ts';
+import type { Plain, Sparse } from '../../proto/codec.ts';
+import type {
+  LoggedAnswer,
+  LoggedConversation,
+  LoggedMark as TellMark,
+  LoggedQuery,
+} from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { ConversationView } from '../conversation/contract.ts';
+import type { CurrentRow, StoreReads } from '../runtime/contract.ts';
+import type { MarkerRef, RowRef } from '../runtime/journal/log-page.ts';
+import type { ReadContext, ReadResult } from './read-context.ts';
+import { listMemberIds } from './conversation-reads.ts';
+import { PAGE_BYTES_MAX, readRow } from './message-reads.ts';
+import { isErased } from './render.ts';
+import { requireServerCaller } from './mirror-reads.ts';
+
+const ROWS_AT_ONCE = 128;
+
+export async function readLog(
+  context: ReadContext,
+  { shard, ...range }: Plain<LoggedQuery>,
+): Promise<ReadResult<LoggedAnswer>> {
+  requireServerCaller(context);
+  const { reads } = context;
+  const page = await reads.readLog(shard, range);
+  const builder = new LogResponseBuilder(reads, range.kinds);
+  const cutAt = await builder.addRows(page.rows);
+  const through = cutAt === undefined ? page.through : cutAt - 1;
+  await builder.addMarkers(page.marks.filter(({ index }) => index <= through));
+  const hasMore = page.isFull || cutAt !== undefined;
+  return { response: builder.build({ through, epoch: reads.epoch, hasMore }), index: through };
+}
+
+class LogResponseBuilder {
+  readonly #reads: StoreReads;
+  readonly #kinds: number;
+  readonly #positions = new IdMap<number>();
+  readonly #conversations: Sparse<LoggedConversation>[] = [];
+  readonly #rows: Uint8Array[] = [];
+  readonly #rowPositions: number[] = [];
+  readonly #markers: Sparse<TellMark>[] = [];
+  #bytes = 0;
+
+  constructor(reads: StoreReads, kinds: number) {
+    this.#reads = reads;
+    this.#kinds = kinds;
+  }
+
+  /** Returns the index of the first row that did not fit, or undefined if all rows fit. */
+  async addRows(rows: readonly RowRef[]): Promise<number | undefined> {
+    let last = 0;
+    for (let at = 0; at < rows.length; at += ROWS_AT_ONCE) {
+      const some = rows.slice(at, at + ROWS_AT_ONCE);
+      const found = await this.#read(some);
+      for (const { index, conversation, sequence } of some) {
+        if (this.#bytes >= PAGE_BYTES_MAX && index !== last) return index;
+        last = index;
+        const row = found.get(conversation)?.get(sequence);
+        if (row === undefined || (this.#kinds & (1 << new RowView(row).bodyKind)) === 0) continue;
+        this.#rows.push(row);
+        this.#rowPositions.push(await this.#getPosition(conversation));
+        this.#bytes += row.length;
+      }
+    }
+    return undefined;
+  }
+
+  async addMarkers(marks: readonly MarkerRef[]): Promise<void> {
+    for (const { conversation, user, head } of marks) {
+      const place = await this.#getPosition(conversation);
+      const member = (await this.#reads.loadConversation(conversation))?.member(user, NO_VIEWER);
+      if (member === undefined) continue;
+      const { deliveredThrough, deliveredTimeMs, readThrough, readTimeMs } = member;
+      this.#markers.push({
+        place,
+        user,
+        deliveredThrough: Math.min(deliveredThrough, head),
+        deliveredTimeMs,
+        readThrough: Math.min(readThrough, head),
+        readTimeMs,
+      });
+    }
+  }
+
+  build(end: Pick<Plain<LoggedAnswer>, 'through' | 'epoch' | 'hasMore'>): Sparse<LoggedAnswer> {
+    const rows = new Uint8Array(this.#bytes);
+    let at = 0;
+    for (const row of this.#rows) {
+      rows.set(row, at);
+      at += row.length;
+    }
+    const [conversations, places, marks] = [this.#conversations, this.#rowPositions, this.#markers];
+    return { conversations, rows, places, marks, ...end };
+  }
+
+  /** Reads each conversation's rows in one batch, because they are stored together. */
+  async #read(rows: readonly RowRef[]): Promise<IdMap<Map<number, Uint8Array>>> {
+    const spans = new IdMap<{ readonly raw: Uint8Array; readonly from: number; through: number }>();
+    const all = [];
+    for (const { conversation: raw, sequence } of rows) {
+      const known = spans.get(raw);
+      if (known !== undefined) known.through = sequence;
+      else {
+        const span = { raw, from: sequence, through: sequence };
+        spans.set(raw, span);
+        all.push(span);
+      }
+    }
+    const found = new IdMap<Map<number, Uint8Array>>();
+    for (const { raw, from, through } of all) {
+      const range = { from, through, limit: through - from + 1, newest: false };
+      const bySequence = new Map<number, Uint8Array>();
+      for (const standing of await this.#reads.readRows(raw, range))
+        bySequence.set(standing.sequence, await this.#getVisibleRow(raw, standing));
+      found.set(raw, bySequence);
+    }
+    return found;
+  }
+
+  /** If a message is deleted, the text of its edits is also removed. */
+  async #getVisibleRow(raw: Uint8Array, standing: CurrentRow): Promise<Uint8Array> {
+    const row = new RowView(standing.row);
+    const target =
+      row.bodyKind === BODY_KIND.edit ? await readRow(this.#reads, raw, row.target) : undefined;
+    const isGone = isErased(standing) || (target !== undefined && isErased(target));
+    return isGone ? redactRow(standing.row) : standing.row;
+  }
+
+  async #getPosition(raw: Uint8Array): Promise<number> {
+    const known = this.#positions.get(raw);
+    if (known !== undefined) return known;
+    const view = await this.#reads.loadConversation(raw);
+    const place = this.#conversations.length;
+    this.#positions.set(raw, place);
+    this.#conversations.push(toLoggedConversation(raw, view));
+    return place;
+  }
+}
+
+/** A placeholder viewer who is not a member. It sees the same markers as a user who does not hide their own. */
+const NO_VIEWER = new Uint8Array(16);
+
+function toLoggedConversation(
+  raw: Uint8Array,
+  view: ConversationView | undefined,
+): Sparse<LoggedConversation> {
+  if (view?.kind !== 'direct') return { conversation: raw, group: true };
+  return { conversation: raw, peers: Buffer.concat(listMemberIds(view)) };
+}

@@ -1,0 +1,144 @@
+/**
+ * Tracks presence, as reported by gateways, for the users whose shards this store leads. All state is in memory. A
+ * gateway resends its state every 30 s, and immediately if a different process responds, so the state recovers
+ * automatically after a crash on either side.
+ *
+ * Invariants: a user is online if a gateway has reported them as online within the last 60 s. Among the reported
+ * statuses, the one with the highest account version wins. No change is published when an invisible or hidden user goes
+ * offline.
+ */
+import { hex } from '../../core/bytes.ts';
+import type { Clock } from '../../core/clock.ts';
+import type { Fields, Plain } from '../../proto/codec.ts';
+import type {
+  PresenceAnswer,
+  PresenceQuery,
+  PresenceReport,
+  PresenceState,
+} from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { ReadContext, ReadResult } from './read-context.ts';
+
+export const PRESENCE_TTL_MS = 60_000;
+const PRESENT_MAX = 500_000;
+const CHANGES_MAX = 20_000;
+const CHANGES_PER_ANSWER_MAX = 5_000;
+const ID_BYTES = 16;
+
+type State = Fields<PresenceState> & { readonly user: Uint8Array; readonly status: string };
+
+interface PresenceEntry {
+  state: State;
+  readonly servers: Set<string>;
+}
+
+interface Heartbeat {
+  readonly key: string;
+  readonly server: string;
+  readonly atMs: number;
+  readonly timeMs: number;
+}
+
+export class PresenceTracker {
+  readonly #clock: Clock;
+  readonly #entries = new Map<string, PresenceEntry>();
+  /** The latest report from each gateway for each user, oldest first. */
+  readonly #heartbeats = new Map<string, Heartbeat>();
+  #changes: State[] = [];
+  /** The number of the last change. A new process starts with a higher number. */
+  #lastChange: number;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#lastChange = clock.nowMs() * 1000;
+  }
+
+  readonly exchange = (
+    _: ReadContext,
+    query: Plain<PresenceQuery>,
+  ): Promise<ReadResult<PresenceAnswer>> =>
+    Promise.resolve({ response: this.respond(query), index: 0 });
+
+  respond(query: Plain<PresenceQuery>): Fields<PresenceAnswer> {
+    const { server, reports, users, known } = query;
+    this.#expire();
+    for (const report of reports) this.#applyReport(server, report);
+    const since = known ? this.#lastChange - this.#changes.length : query.since;
+    const isKept = since >= this.#lastChange - this.#changes.length && since <= this.#lastChange;
+    if (since !== 0 && !isKept) return { anew: true, through: this.#lastChange };
+    const states = new Map<string, State>();
+    const begin =
+      since === 0 ? this.#changes.length : this.#changes.length - (this.#lastChange - since);
+    const changes = this.#changes.slice(begin, begin + CHANGES_PER_ANSWER_MAX);
+    for (const state of changes) states.set(hex(state.user), state);
+    for (let at = 0; at + ID_BYTES <= users.length; at += ID_BYTES) {
+      const key = hex(users.subarray(at, at + ID_BYTES));
+      const present = this.#entries.get(key);
+      // The current state may be newer than the changes in this response, in which case it is reported twice.
+      if (present !== undefined) states.set(key, present.state);
+    }
+    return {
+      states: [...states.values()],
+      through: since === 0 ? this.#lastChange : since + changes.length,
+    };
+  }
+
+  #applyReport(server: string, report: Plain<PresenceReport>): void {
+    const { here, timeMs, version } = report;
+    const key = hex(report.user);
+    const beat = `${server} ${key}`;
+    let present = this.#entries.get(key);
+    if (present === undefined) {
+      if (!here || this.#entries.size >= PRESENT_MAX) return;
+      const user = report.user.slice();
+      present = { state: { user, status: 'offline', version: 0 }, servers: new Set() };
+      this.#entries.set(key, present);
+    }
+    const { state, servers } = present;
+    if (here) {
+      servers.add(server);
+      this.#heartbeats.delete(beat);
+      this.#heartbeats.set(beat, { key, server, atMs: this.#clock.monotonicMs(), timeMs });
+    }
+    if (version > (state.version ?? 0) || state.status === 'offline')
+      this.#updateState(present, { ...state, status: report.status, version, server });
+    if (!here && this.#heartbeats.delete(beat)) this.#removeServer(key, server, timeMs);
+  }
+
+  #expire(): void {
+    const endMs = this.#clock.monotonicMs() - PRESENCE_TTL_MS;
+    for (const [name, { key, server, atMs, timeMs }] of this.#heartbeats) {
+      if (atMs > endMs) return;
+      this.#heartbeats.delete(name);
+      this.#removeServer(key, server, timeMs);
+    }
+  }
+
+  #removeServer(key: string, server: string, timeMs: number): void {
+    const present = this.#entries.get(key);
+    if (present === undefined) return;
+    present.servers.delete(server);
+    const [other] = present.servers;
+    if (other !== undefined) {
+      present.state = { ...present.state, server: other };
+      return;
+    }
+    this.#entries.delete(key);
+    const { status } = present.state;
+    if (status === 'invisible' || status === 'hidden') return;
+    this.#recordChange({ ...present.state, status: 'offline', server: '', timeMs });
+  }
+
+  #updateState(present: PresenceEntry, state: State): void {
+    present.state =
+      state.status === present.state.status
+        ? { ...state, timeMs: present.state.timeMs ?? 0 }
+        : { ...state, timeMs: this.#clock.nowMs() };
+    this.#recordChange(present.state);
+  }
+
+  #recordChange(state: State): void {
+    this.#changes.push(state);
+    this.#lastChange++;
+    if (this.#changes.length >= 2 * CHANGES_MAX) this.#changes = this.#changes.slice(-CHANGES_MAX);
+  }
+}

@@ -1,0 +1,148 @@
+/** The human-readable output of `parley capacity`: the result, the bottleneck, and all the assumptions. */
+import type { Costs } from './capacity/costs.ts';
+import { SIZES, UTILIZATION_MAX, type UsageProfile } from './capacity/usage-profile.ts';
+import { NODES_MAX, type Limit, type Plan, type PlanRequest } from './capacity/plan.ts';
+import type { MachineCapacity, MachineLimit, StepResult } from './capacity/measure-machine.ts';
+import { HEARTBEAT_MS, PARTS, UNITS } from './capacity/work.ts';
+import { formatApproximate, formatExact, formatPercent, formatSize } from './amounts.ts';
+import { pluralize, formatTable } from './output.ts';
+
+const LIMITS: Readonly<Record<MachineLimit, string>> = {
+  gateway: 'the gateway thread (one per node)',
+  store: 'the store thread (one per node)',
+  nodes: 'the thread that handles Links to other nodes',
+  main: 'the main thread, which builds the search index',
+  cores: 'the CPU',
+  connections: 'connections per node (PARLEY_CONNECTIONS_MAX)',
+  memory: 'memory',
+  routes: 'routes (each store tracks every online user)',
+  disk: 'disk space',
+  files: 'open files (ulimit -n)',
+  delay: 'message latency (a slow disk, or other load on this machine)',
+  trial: 'the highest rate tested',
+};
+const NOT_COUNTED =
+  'Not included: files, push notifications, sign-ins, reconnects, history reads, presence, typing, client TLS.';
+
+export function formatTrial(tried: StepResult): string {
+  const { messagesPerSecond, p99Ms, cores, used, limit } = tried;
+  const verdict = used <= 1 ? 'sustained' : `limited by ${LIMITS[limit]}`;
+  return `${formatExact(messagesPerSecond)} messages per second, ${formatApproximate(cores)} cores, P99 ${formatApproximate(p99Ms)} ms: ${verdict}`;
+}
+
+export function formatCapacity(fitting: MachineCapacity, habits: UsageProfile): string {
+  const { users, limit, limits, carried, machine } = fitting;
+  return [
+    users > 0
+      ? `About ${formatApproximate(users)} users fit on this machine. The limit is ${LIMITS[limit]}.`
+      : `Cannot estimate how many users fit on this machine. The cause is ${LIMITS[limit]}.`,
+    carried === null
+      ? 'It did not sustain any tested rate with enough headroom.'
+      : `It sustained ${formatExact(carried.messagesPerSecond)} messages per second with a P99 delivery latency of ${formatApproximate(carried.p99Ms)} ms.`,
+    '',
+    formatTable(
+      ['USERS', 'LIMITED BY'],
+      limits.map((one) => [formatApproximate(one.users), LIMITS[one.limit]]),
+      Infinity,
+    ),
+    '',
+    `Machine: ${machine.name}, ${formatSize(machine.memoryBytes)} of memory, ${formatSize(machine.diskFreeBytes)} of free disk space.`,
+    ...formatAssumptions(habits),
+  ].join('\n');
+}
+
+export function formatPlan(
+  plan: Plan,
+  { users, habits, machine, costs, nodes }: PlanRequest,
+): string {
+  const used = (Object.entries(plan.used) as [Limit, number][])
+    .filter(([, share]) => share > 0)
+    .toSorted((a, b) => b[1] - a[1]);
+  const given =
+    machine.diskBytes === undefined ? '' : `; --disk specifies ${formatSize(machine.diskBytes)}`;
+  const rows = [
+    ['nodes', `${formatExact(plan.nodes)}, with ${pluralize(plan.shards, 'shard')} and ${pluralize(plan.replicas, 'replica')} of each`],
+    ['disks', `${formatExact(plan.nodes)} of ${formatSize(plan.diskBytes)} required, one per node${given}`],
+    ['memory', `${formatSize(plan.memoryBytes)} required per node`],
+    ['P99', plan.p99Ms === null ? 'unbounded: messages arrive faster than they are processed' : `${formatApproximate(plan.p99Ms)} ms from sender to receiver`],
+    ['PostgreSQL', `${formatApproximate(plan.databaseCores)} cores, on one server shared by all nodes`],
+    ['peak load', `${formatApproximate(plan.messagesPerSecond)} messages per second, ${formatApproximate(plan.connections)} connections`],
+    ['capacity', `${formatApproximate(plan.usersMax)} users; the limit is ${LIMITS[plan.limit]}`],
+  ] as const; // biome-ignore format: a row a line
+  return [
+    ...formatVerdict(plan, users, nodes === undefined),
+    '',
+    formatTable(rows[0], rows.slice(1), Infinity),
+    '',
+    formatTable(
+      ['USED', 'RESOURCE (SHARE OF ITS LIMIT ON THE BUSIEST NODE)'],
+      used.map(([limit, share]) => [formatPercent(share), LIMITS[limit]]),
+      Infinity,
+    ),
+    '',
+    `Nodes: ${formatExact(machine.cores)} cores, ${formatSize(machine.memoryBytes)} of memory, up to ${formatExact(machine.connectionsMax)} connections, ${formatExact(machine.roundTripMs)} ms round trip between nodes; every node has all roles.`,
+    ...formatAssumptions(habits),
+    ...formatCosts(costs),
+  ].join('\n');
+}
+
+function formatVerdict(plan: Plan, users: number, isFound: boolean): readonly string[] {
+  const nodes = `${formatExact(plan.nodes)} node${plan.nodes === 1 ? '' : 's'}`;
+  const lines: string[] = [];
+  if (!plan.canBeBuilt)
+    lines.push(`${nodes} cannot form one cluster: the highest node ID is ${NODES_MAX}.`);
+  else if (plan.fits) lines.push(`${formatExact(users)} users fit on ${nodes}.`);
+  else if (!isFound) lines.push(`${formatExact(users)} users do not fit on ${nodes}.`);
+  else
+    lines.push(
+      `${formatExact(users)} users do not fit into one cluster of any size. Of the sizes tested, ${nodes} support the most users: ${formatApproximate(plan.usersMax)}.`,
+      'Separate clusters cannot communicate with each other. The figures below assume that all users are on that cluster:',
+    );
+  if (plan.fits && plan.nodes === 1)
+    lines.push('To survive the loss of a machine, use three nodes.');
+  if (plan.leadingNothing > 0)
+    lines.push(
+      `${formatExact(plan.leadingNothing)} of the nodes lead no shard, because there are too few shards.`,
+    );
+  if (plan.nodes > 3)
+    lines.push(
+      'Costs were measured on up to three nodes, so estimates for larger clusters are less reliable.',
+    );
+  return lines;
+}
+
+function formatAssumptions(habits: UsageProfile): readonly string[] {
+  const { messagesEach, peak, onlineShare, groupShare, groupMembers, marks } = habits;
+  return [
+    'Assumptions (see --help for the workload options):',
+    `- Each user sends ${formatApproximate(messagesEach)} messages per day. Peak load is ${formatExact(peak)} times the average, with ${formatPercent(onlineShare)} of users online.`,
+    `- ${formatPercent(groupShare)} of messages go to groups of ${formatExact(groupMembers)}. Every recipient receives each message immediately and sends ${formatExact(marks)} receipts for it.`,
+    `- Each message is ${formatExact(habits.messageBytes)} bytes plus ${SIZES.rowBytes} bytes of storage overhead, and is kept for ${pluralize(habits.days, 'day')}. Search is ${habits.hasSearch ? 'on' : 'off'}.`,
+    `- Memory use is ${formatSize(SIZES.nodeBytes)} per node, ${formatSize(SIZES.connectionBytes)} per connection, and ${formatSize(SIZES.routeBytes)} on every node per online user.`,
+    `- Threads, CPU, memory and disk may be used up to ${formatPercent(UTILIZATION_MAX)}. A cluster reserves capacity for the connections of one failed node.`,
+    NOT_COUNTED,
+  ];
+}
+
+function formatCosts(costs: Costs): string[] {
+  const { machine, unitUs, searchUs, gatherMs, fullGatherMs, furtherNodeMs, p99Ms } = costs;
+  const titles = UNITS.map((unit) => unit.replace(/[A-Z]/, ' $&').toUpperCase());
+  const cell = (us: number | undefined): string => (us === undefined ? '-' : formatApproximate(us));
+  const rows = PARTS.map((part) => [
+    part,
+    ...UNITS.map((unit) => cell(unitUs[part][unit])),
+    cell(searchUs[part].seconds),
+    cell(searchUs[part].messages),
+  ]);
+  return [
+    '',
+    `Costs in µs of CPU time per unit, measured on ${machine.replace(/\p{C}/gu, '')}:`,
+    formatTable(['PART', ...titles, 'SEARCH: SHARD', 'MESSAGE'], rows, Infinity),
+    'PART: a thread of a node; "rest" is its other threads, and "database" is its share of PostgreSQL.',
+    'SECONDS: one idle second. TURNS: one wakeup. SLABS: one batch of records between threads or nodes.',
+    'DELIVERIES: one message to one connection. MARKS: one delivery or read receipt. COPIES: one message or receipt sent to another replica.',
+    'SEARCH: indexing cost per shard per second, and per message.',
+    `The batching window is ${gatherMs} ms. On a saturated node it is ${fullGatherMs} ms, plus ${furtherNodeMs} ms per additional node, up to ${HEARTBEAT_MS} ms.`,
+    `P99 on one node: ${formatApproximate(p99Ms.calm)} ms under light load, ${formatApproximate(p99Ms.busy)} ms with no headroom, ${formatApproximate(p99Ms.full)} ms when saturated. Double these values for a cluster.`,
+  ];
+}

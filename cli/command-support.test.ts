@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { listAll, type ListRequest } from './command-support.ts';
+
+/** A fake server that returns at most three items per page. */
+function letters(asked: ListRequest[]) {
+  return (request: ListRequest): Promise<{ items: string[]; hasMore: boolean }> => {
+    asked.push(request);
+    const rest = 'abcdefgh'.split('').filter((letter) => letter > request.after);
+    const count = Math.min(3, request.limit || 3);
+    return Promise.resolve({ items: rest.slice(0, count), hasMore: rest.length > count });
+  };
+}
+
+describe('lists in operator commands', () => {
+  const list = async (options: object): Promise<string> =>
+    (await listAll(options, letters([]), (letter) => letter)).join('');
+
+  it('read all pages if there is no limit', async () => {
+    assert.equal(await list({}), 'abcdefgh');
+    assert.equal(await list({ after: 'h' }), '');
+  });
+
+  it('request only as many items as the limit shows', async () => {
+    const asked: ListRequest[] = [];
+    const found = await listAll({ limit: 4, after: 'b' }, letters(asked), (letter) => letter);
+    assert.equal(found.join(''), 'cdef');
+    assert.deepEqual(asked, [
+      { after: 'b', limit: 4 },
+      { after: 'e', limit: 1 },
+    ]);
+  });
+});

@@ -1,0 +1,16 @@
+/** Repeat one seed with `npm run worlds -- --dishonest --worlds 1 --first SEED --steps 8 --trace`. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { runDishonestSimulations } from '../../test/dishonest-simulation.ts';
+
+const SEEDS = 1_000;
+const STEPS = 8;
+
+describe('simulated conversations on a dishonest server', () => {
+  it(`leak no plaintext and gain no unseen reader in ${SEEDS} seeds`, async () => {
+    const { faults, ...counts } = await runDishonestSimulations(SEEDS, STEPS);
+    assert.deepEqual(faults, []);
+    for (const [name, count] of Object.entries(counts))
+      assert.ok(count > 0, `no message was ${name}`);
+  });
+});

@@ -1,0 +1,107 @@
+/**
+ * Handles the server's response to a send. Depending on the response, the send is accepted, retried, compared with the
+ * server's rows, or marked as failed. The client learns that a send was accepted either from a commit or by finding its
+ * row in the conversation.
+ */
+import type { Key } from '../message-interface.ts';
+import type { WireError } from '../protocol/contract.ts';
+import type { EventContext } from '../host.ts';
+import { shouldRetryLater, toKnownReason } from '../protocol/errors.ts';
+import type { OutboxState } from './outbox-state.ts';
+import {
+  toFailure,
+  type Place,
+  toPosition,
+  toPut,
+  resolveRefs,
+  type SendNumber,
+  withoutNumber,
+  getDependencies,
+} from './outbox-entry.ts';
+import type { ServerEvent } from './outbox-events.ts';
+import { computeBackoffMs, type OutboxLane } from './outbox-lane.ts';
+import type { PendingSend } from './pending-send.ts';
+
+export class ResponseHandler {
+  readonly #contents: OutboxState;
+
+  constructor(contents: OutboxState) {
+    this.#contents = contents;
+  }
+
+  take(event: ServerEvent, moment: EventContext): void {
+    const send = this.#contents.sends.get(event.key);
+    if (send === undefined) return;
+    const { number } = send.entry;
+    switch (event.is) {
+      case 'committed':
+        // The server had not seen this number, so it has not seen any higher number either.
+        if (event.commit.replayed !== true && number !== undefined)
+          this.#contents.getLane(send.entry.conversationId).confirm(number);
+        return this.#onAccepted(send, toPosition(event.commit, moment), number);
+      case 'appeared': {
+        const { sequence, timeMs, outboxId, clientSeq } = event;
+        const ofRow = outboxId && clientSeq ? { outboxId, clientSeq } : number;
+        return this.#onAccepted(send, { sequence, timeMs, queued: 0 }, ofRow);
+      }
+      case 'refused':
+        if (send.step === 'in-flight') this.#onRejected(send, event, moment);
+    }
+  }
+
+  #onAccepted(
+    send: PendingSend,
+    at: Place,
+    number: Pick<SendNumber, 'outboxId' | 'clientSeq'> | undefined,
+  ): void {
+    const { key } = send.entry;
+    const lane = this.#contents.remove(send);
+    if (number !== undefined) lane.accepted(number);
+    this.#resolve(lane, key, at);
+    this.#contents.effects.push({ is: 'settled', settled: { entry: send.entry, ...at } });
+  }
+
+  /** Replaces references to the accepted send's key with its sequence, which unblocks the sends that depend on it. */
+  #resolve(lane: OutboxLane, key: Key, { sequence }: Place): void {
+    const waiting = lane.sends.filter(({ entry }) => getDependencies(entry).includes(key));
+    for (const each of waiting) each.entry = resolveRefs(each.entry, key, sequence);
+    // Store these entries now rather than when the message is cached. By then they may have been assigned numbers,
+    // which would be lost.
+    if (waiting.length > 0) this.#contents.store(waiting.map(({ entry }) => toPut(entry)));
+  }
+
+  #onRejected(
+    send: PendingSend,
+    { error, isVoid }: Extract<ServerEvent, { is: 'refused' }>,
+    moment: EventContext,
+  ): void {
+    const lane = this.#contents.getLane(send.entry.conversationId);
+    this.#contents.ready.add(lane);
+    const reason = toKnownReason(error.reason);
+    if (reason === 'OUT_OF_ORDER') this.#onOutOfOrder(send, lane, error);
+    else if (reason === 'IDEMPOTENCY_CONFLICT' || reason === 'TOO_OLD') {
+      // The comparison assigns a new number. If the new number is also rejected, back off to avoid a tight loop.
+      if (send.tries > 0) lane.waitUntil(moment.monotonicMs + computeBackoffMs(send.tries, moment));
+      send.tries += 1;
+      send.doubt = 'number-used';
+    } else if (isVoid === true) lane.reencrypt(send, error, moment);
+    else if (shouldRetryLater(reason)) lane.delay(send, error, moment);
+    else return this.#contents.fail(send, toFailure(error));
+    this.#contents.setStep(send, 'queued');
+  }
+
+  /** Either the preceding send was rejected, or this send's number is lower than an accepted number. */
+  #onOutOfOrder(send: PendingSend, lane: OutboxLane, error: WireError): void {
+    lane.isSettling = true;
+    const { number } = send.entry;
+    const lastAccepted = Number(error.metadata?.['lastAccepted'] ?? Number.NaN);
+    if (number === undefined || !Number.isSafeInteger(lastAccepted)) return;
+    lane.setLastAccepted(number.outboxId, lastAccepted);
+    if (lastAccepted < number.clientSeq) return;
+    // A message that was never compared may be on the server under a later number.
+    if (send.doubt === 'unreadable') send.doubt = 'number-used';
+    // An unused number that is lower than an accepted number can never be accepted, so it is safe to assign a new
+    // number.
+    else send.entry = withoutNumber(send.entry);
+  }
+}

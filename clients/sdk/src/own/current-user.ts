@@ -1,0 +1,36 @@
+/** The current user's profile, including both the private view that only the user can see and the public view. */
+import type { User } from '../protocol/contract.ts';
+import type { UserStore } from '../views/users.ts';
+import type { ServerCalls } from '../connection/connection.ts';
+import type { Cell } from '../store.ts';
+
+export class CurrentUser {
+  readonly #user: Cell<User>;
+  readonly #users: UserStore;
+  readonly #server: ServerCalls;
+
+  constructor(user: Cell<User>, people: UserStore, server: ServerCalls) {
+    this.#user = user;
+    this.#users = people;
+    this.#server = server;
+  }
+
+  setUser(user: User): void {
+    this.#user.set(user);
+    this.#users.upsert([user]);
+  }
+
+  read(): void {
+    this.#server
+      .call<User>('Users.Get', { userId: 'me' })
+      .then((user) => this.setUser(user))
+      // On failure, keep the cached user.
+      .catch(() => undefined);
+  }
+
+  /** Called when this user's public profile changes. If another device made the change, private fields may have changed too. */
+  changed(): void {
+    const user = this.#user.get();
+    if (this.#users.getCached(user.userId) !== user && this.#server.isReady()) this.read();
+  }
+}

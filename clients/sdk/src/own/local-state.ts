@@ -1,0 +1,147 @@
+/**
+ * Device-local state other than the outbox: the account that the device belongs to, drafts, groups created offline, and
+ * read markers and settings that the server has not confirmed. All of it is stored in the `own` database.
+ */
+import type { Draft } from '../conversation-interface.ts';
+import type { ConversationId, DeviceId, Sequence, UserId } from '../protocol/contract.ts';
+import type { SettingsPatch } from '../views/view-context.ts';
+import type { LocalGroup } from '../views/info.ts';
+import type { ResilientStore } from '../storage/resilient-store.ts';
+import { type OwnTable, type StorePut, under } from '../storage/store-port.ts';
+
+export interface Identity {
+  readonly userId: UserId;
+  readonly deviceId: DeviceId;
+}
+
+/** A direct conversation that was opened on this device and does not exist on the server yet. */
+export interface LocalDirect {
+  readonly peer: UserId;
+  /** Based on the device's clock. The oldest are dropped first when there are too many. */
+  readonly openTimeMs: number;
+}
+
+export class LocalState {
+  identity: Identity | undefined;
+  readonly drafts: Map<ConversationId, Draft> = new Map();
+  readonly groups: Map<ConversationId, LocalGroup> = new Map();
+  /** In the order in which they were opened. */
+  readonly directs: Map<ConversationId, LocalDirect> = new Map();
+  readonly reads: Map<ConversationId, Sequence> = new Map();
+  readonly patches: Map<ConversationId, SettingsPatch> = new Map();
+  readonly #store: ResilientStore;
+  readonly #writes = new Set<Promise<void>>();
+
+  constructor(store: ResilientStore) {
+    this.#store = store;
+  }
+
+  async loadIdentity(): Promise<void> {
+    const [pair] = await this.#store.readOwn('meta', under('me'));
+    this.identity = pair?.value as Identity | undefined;
+  }
+
+  async load(): Promise<void> {
+    for (const map of [this.drafts, this.groups, this.reads, this.patches]) map.clear();
+    const id = (key: readonly (string | number)[]): ConversationId => String(key[0]);
+    const [drafts, groups, marks, intents] = await Promise.all([
+      this.#store.readOwn('drafts', under()),
+      this.#store.readOwn('groups', under()),
+      this.#store.readOwn('marks', under()),
+      this.#store.readOwn('intents', under()),
+      this.#loadDirects(),
+    ]);
+    for (const { key, value } of drafts) this.drafts.set(id(key), value as Draft);
+    for (const { key, value } of groups) this.groups.set(id(key), value as LocalGroup);
+    for (const { key, value } of marks) this.reads.set(id(key), (value as { read: Sequence }).read);
+    for (const { key, value } of intents) this.patches.set(id(key), value as SettingsPatch);
+  }
+
+  /** Direct conversations that were opened while the tab was passive could not be saved. Keep them and save them now. */
+  async #loadDirects(): Promise<void> {
+    const opened = [...this.directs];
+    this.directs.clear();
+    const pairs = await this.#store.readOwn('meta', under('direct'));
+    const stored = pairs.map(({ key, value }) => [String(key[1]), value as LocalDirect] as const);
+    stored.sort(([, a], [, b]) => a.openTimeMs - b.openTimeMs);
+    for (const [id, direct] of stored) this.directs.set(id, direct);
+    for (const [id, direct] of opened) if (!this.directs.has(id)) this.setDirect(id, direct);
+  }
+
+  /** Called when all data has been removed from this device. */
+  clear(): void {
+    this.identity = undefined;
+    this.directs.clear();
+  }
+
+  setIdentity(identity: Identity): void {
+    this.identity = identity;
+    this.write([{ table: 'meta', key: ['me'], value: identity }]);
+  }
+
+  setGroup(group: LocalGroup): void {
+    this.groups.set(group.conversationId, group);
+    this.write([{ table: 'groups', key: [group.conversationId], value: group }]);
+  }
+
+  dropGroup(id: ConversationId): void {
+    if (this.groups.delete(id)) this.write([{ table: 'groups', key: [id] }]);
+  }
+
+  setDirect(id: ConversationId, direct: LocalDirect): void {
+    this.directs.set(id, direct);
+    this.write([{ table: 'meta', key: ['direct', id], value: direct }]);
+  }
+
+  dropDirect(id: ConversationId): void {
+    if (this.directs.delete(id)) this.write([{ table: 'meta', key: ['direct', id] }]);
+  }
+
+  setRead(id: ConversationId, sequence: Sequence): void {
+    this.reads.set(id, sequence);
+    this.write([{ table: 'marks', key: [id], value: { read: sequence } }]);
+  }
+
+  /** Called when the server has confirmed this read marker. */
+  confirmRead(id: ConversationId, through: Sequence): void {
+    const read = this.reads.get(id);
+    if (read === undefined || read > through) return;
+    this.reads.delete(id);
+    this.write([{ table: 'marks', key: [id] }]);
+  }
+
+  addPatch(id: ConversationId, patch: SettingsPatch): void {
+    const held = this.patches.get(id);
+    const hide = [...new Set([...(held?.hide ?? []), ...(patch.hide ?? [])])];
+    const whole = { ...held, ...patch, ...(hide.length === 0 ? {} : { hide }) };
+    this.patches.set(id, whole);
+    this.write([{ table: 'intents', key: [id], value: whole }]);
+  }
+
+  confirmPatch(id: ConversationId, patch: SettingsPatch): void {
+    // If the setting was changed again in the meantime, the newer value is sent next.
+    if (this.patches.get(id) !== patch) return;
+    this.patches.delete(id);
+    this.write([{ table: 'intents', key: [id] }]);
+  }
+
+  setDraft(id: ConversationId, draft: Draft): void {
+    if (draft.text === '' && draft.replyTo === undefined && draft.editOf === undefined)
+      this.drafts.delete(id);
+    else this.drafts.set(id, draft);
+  }
+
+  write(puts: readonly StorePut<OwnTable>[]): void {
+    const write: Promise<void> = this.#store
+      .writeOwn(puts)
+      // FENCED: the new owner's writes now take precedence.
+      .catch(() => undefined)
+      .finally(() => this.#writes.delete(write));
+    this.#writes.add(write);
+  }
+
+  /** Resolves once all writes have either been persisted or failed. */
+  async waitForWrites(): Promise<void> {
+    await Promise.all(this.#writes);
+  }
+}

@@ -1,0 +1,160 @@
+/**
+ * The encryption layer's view of the client: the server's methods, conversations with their latest key state, and
+ * storage for its own data.
+ */
+import type { E2eeClient } from '../e2ee/e2ee-interface.ts';
+import type { HostPort } from '../host.ts';
+import type {
+  ConversationId,
+  ConversationResource,
+  ListMessagesAnswer,
+  Message,
+  Sequence,
+  UserId,
+} from '../protocol/contract.ts';
+import { ClientError, getReason } from '../protocol/errors.ts';
+import { type OwnTable, type StoredPair, type StorePut, under } from '../storage/store-port.ts';
+import { isEncryptionOptional } from './plaintext-reasons.ts';
+import type { EncryptionContext } from './encryption-interface.ts';
+import type { SealedRecords } from './sealed-records.ts';
+
+type EncryptionClientHooks = Pick<E2eeClient, 'onKeysReady' | 'onEncryptionChange'>;
+
+export class EncryptionClient implements E2eeClient {
+  readonly url: string;
+  readonly host: HostPort;
+  readonly #context: EncryptionContext;
+  readonly #records: SealedRecords;
+  readonly #hooks: EncryptionClientHooks;
+  /** Server responses that the sync has not processed yet. */
+  readonly #responses = new Map<ConversationId, ConversationResource>();
+  readonly #waiting = new Set<(error: ClientError | undefined) => void>();
+  #isStopped = false;
+
+  constructor(context: EncryptionContext, records: SealedRecords, hooks: EncryptionClientHooks) {
+    this.#context = context;
+    this.#records = records;
+    this.#hooks = hooks;
+    this.url = context.client.url;
+    this.host = context.client.host;
+  }
+
+  onOnline(): void {
+    for (const goOn of [...this.#waiting]) goOn(undefined);
+  }
+
+  /** Fails all calls that are waiting for the connection. */
+  stop(): void {
+    this.#isStopped = true;
+    for (const goOn of [...this.#waiting]) goOn(stoppedError());
+  }
+
+  me(): UserId {
+    return this.#context.client.me();
+  }
+
+  deviceId(): string {
+    return this.#context.client.account.deviceId;
+  }
+
+  isReady(): boolean {
+    return this.#context.client.isReady();
+  }
+
+  isSupported(): boolean | undefined {
+    const features = this.#context.client.account.features.get();
+    return features && (features.has('encryption') || features.has('optionalEncryption'));
+  }
+
+  isOptional(): boolean {
+    return isEncryptionOptional(this.#context.client.account.features.get());
+  }
+
+  async call<T>(method: string, request: unknown): Promise<T> {
+    while (!this.isReady()) await this.#waitForConnection();
+    return this.#context.client.call<T>(method, request);
+  }
+
+  conversation(id: ConversationId): ConversationResource | undefined {
+    const known = this.#context.client.getLog(id)?.resource;
+    const answered = this.#responses.get(id);
+    const isNewer = answered !== undefined && (answered.head ?? 0) >= (known?.head ?? 0);
+    if (!isNewer) this.#responses.delete(id);
+    const resource = isNewer ? answered : known;
+    if (resource === undefined || (resource.head ?? 0) + (resource.createTimeMs ?? 0) === 0)
+      return undefined;
+    const { mlsEpoch = 0, mlsCommit = 0, encryptedFrom = 0, epoch } = this.#records.peek(id) ?? {};
+    // The user has seen the notice that encryption is on, regardless of what the resource reports.
+    const wasEnabled = encryptedFrom > 0 && epoch === resource.epoch;
+    return {
+      ...resource,
+      // Use the kind that the user sees, not the kind in the server's latest response.
+      ...(known?.kind === undefined ? {} : { kind: known.kind }),
+      ...(wasEnabled ? { encryption: 'mls' } : {}),
+      mlsEpoch: Math.max(mlsEpoch, resource.mlsEpoch ?? 0),
+      mlsCommit: Math.max(mlsCommit, resource.mlsCommit ?? 0),
+    };
+  }
+
+  async refresh(id: ConversationId): Promise<ConversationResource | undefined> {
+    try {
+      const resource = await this.call<ConversationResource>('Conversations.Get', {
+        conversationId: id,
+      });
+      this.#responses.set(id, resource);
+      this.#context.getSync().push({ is: 'resource', resource: { ...resource } });
+      return this.conversation(id);
+    } catch (error) {
+      if (getReason(error) === 'CONVERSATION_UNKNOWN') return undefined;
+      throw error;
+    }
+  }
+
+  getPeer(id: ConversationId): UserId | undefined {
+    return this.#context.client.getLog(id)?.resource.peerUserId;
+  }
+
+  async row(id: ConversationId, sequence: Sequence): Promise<Message | undefined> {
+    const range = { from: [id, sequence], through: [id, sequence] };
+    const [held] = await this.#context.store.readCache('messages', range);
+    const message = held?.value as Message | undefined;
+    if (message?.content?.sealed?.ciphertext !== undefined) return message;
+    const answer = await this.call<ListMessagesAnswer>('Messages.List', {
+      conversationId: id,
+      sequence,
+    });
+    return answer.messages?.find((each) => each.sequence === sequence);
+  }
+
+  onKeysReady(id: ConversationId): void {
+    this.#hooks.onKeysReady(id);
+  }
+
+  onEncryptionChange(id: ConversationId): void {
+    this.#hooks.onEncryptionChange(id);
+  }
+
+  read(key: readonly (string | number)[]): Promise<readonly StoredPair[]> {
+    return this.#context.store.readOwn('meta', under(...key));
+  }
+
+  write(puts: readonly StorePut<OwnTable>[]): Promise<void> {
+    return this.#context.store.writeOwn(puts);
+  }
+
+  #waitForConnection(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      if (this.#isStopped) return reject(stoppedError());
+      const goOn = (error: ClientError | undefined): void => {
+        this.#waiting.delete(goOn);
+        if (error === undefined) resolve();
+        else reject(error);
+      };
+      this.#waiting.add(goOn);
+    });
+  }
+}
+
+function stoppedError(): ClientError {
+  return new ClientError('CANCELED', 'the client was stopped');
+}

@@ -1,0 +1,77 @@
+/**
+ * Sends a group's name and description to new members. The server does not know these values, and new members cannot
+ * read earlier messages. The member who added the new members sends the update. If that member's device is unavailable,
+ * another member's device sends it instead.
+ */
+import type { ConversationId, Sequence } from '../protocol/contract.ts';
+import { sendUpdate } from './group-info.ts';
+import type { EncryptionContext } from './encryption-interface.ts';
+import type { SealedRecords } from './sealed-records.ts';
+
+const SOON_MS = 200;
+/** Other members wait longer, each for a different time, so that only one of them sends the update. */
+const LATER_MS = 3_000;
+const SPREAD_MS = 1_000;
+const SPREAD_MAX = 30;
+
+export class GroupInfoSender {
+  readonly #context: EncryptionContext;
+  readonly #records: SealedRecords;
+  readonly #waiting = new Map<ConversationId, () => void>();
+  /** For each conversation, the latest member-addition row for which this device has sent the update. */
+  readonly #sentThrough = new Map<ConversationId, Sequence>();
+
+  constructor(context: EncryptionContext, records: SealedRecords) {
+    this.#context = context;
+    this.#records = records;
+  }
+
+  /** Checks whether the conversation has new members. */
+  check(id: ConversationId): void {
+    if (this.#waiting.has(id) || !this.#shouldSend(id)) return;
+    const { client } = this.#context;
+    const isOwn = this.#records.peek(id)?.came?.by === client.me();
+    const others = Math.min(client.getLog(id)?.resource.memberCount ?? 0, SPREAD_MAX);
+    const ms = isOwn ? SOON_MS : LATER_MS + client.host.random() * SPREAD_MS * others;
+    const cancel = client.host.after(ms, () => {
+      this.#waiting.delete(id);
+      if (this.#shouldSend(id)) this.#send(id);
+    });
+    this.#waiting.set(id, cancel);
+  }
+
+  stop(): void {
+    for (const cancel of this.#waiting.values()) cancel();
+    this.#waiting.clear();
+    this.#sentThrough.clear();
+  }
+
+  #shouldSend(id: ConversationId): boolean {
+    const { client } = this.#context;
+    const { name, description, came } = this.#records.peek(id) ?? {};
+    const { closed, me, settings } = client.getLog(id)?.resource ?? {};
+    const role = me === undefined ? '' : (me.role ?? 'member');
+    const leads = role === 'owner' || role === 'admin';
+    const canSend = leads || (role === 'member' && settings?.send !== 'admins');
+    if (came === undefined || closed === true || !canSend) return false;
+    if (!client.isReady() || !client.canWrite() || this.#sentThrough.get(id) === came.row)
+      return false;
+    return [name, description].some(
+      (sentThrough) => sentThrough !== undefined && sentThrough.row < came.row,
+    );
+  }
+
+  #send(id: ConversationId): void {
+    const { client } = this.#context;
+    const { name, description, came } = this.#records.peek(id) ?? {};
+    this.#sentThrough.set(id, came?.row ?? 0);
+    const update = {
+      fields: [],
+      ...(name === undefined ? {} : { name: name.text }),
+      ...(description === undefined ? {} : { description: description.text }),
+    };
+    const ref = sendUpdate(client, id, update);
+    // On failure, the update is sent by another member, or by this device after it restarts.
+    ref.accepted.catch(() => ref.cancel());
+  }
+}

@@ -1,0 +1,107 @@
+/**
+ * Handles an encrypted group's name and description, which are sent to members like messages. Also finds the users who
+ * cannot be in an encrypted group because they have no keys.
+ */
+import type { ServerCalls } from '../connection/connection.ts';
+import type { Conversation } from '../conversation-interface.ts';
+import type { HostPort } from '../host.ts';
+import type { MessageRef } from '../message-interface.ts';
+import type { Body, ConversationId, UserId } from '../protocol/contract.ts';
+import { ClientError, getReason } from '../protocol/errors.ts';
+import { newUuid } from '../protocol/uuid.ts';
+import { isBlank, toSingleLine, normalizeLineEnds } from '../protocol/texts.ts';
+import type { EncryptionContext } from './encryption-interface.ts';
+
+export interface UpdateRequest {
+  readonly conversationId: ConversationId;
+  readonly conversation: Parameters<Conversation['update']>[0];
+}
+
+/** The maximum number of IDs per Keys.Get request. */
+const IDS_MAX = 200;
+/** A new account creates its first keys shortly after its first connection. */
+const TRIES_MAX = 8;
+const PAUSE_MS = 1_000;
+
+/** Sends the update to the members. */
+export function sendUpdate(
+  client: EncryptionContext['client'],
+  id: ConversationId,
+  update: NonNullable<Body['update']>,
+): MessageRef {
+  const log = client.getLog(id);
+  const entry = {
+    key: newUuid(client.host),
+    ...{ conversationId: id, to: id },
+    action: { is: 'update', target: { sequence: 0 }, update } as const,
+    ...(log === undefined ? {} : { above: { epoch: log.epoch, sequence: log.head } }),
+  };
+  return client.outbox.add(entry, () => []);
+}
+
+/** Implements `Conversations.Update` for an encrypted group. Only the remaining fields are sent to the server. */
+export async function updateGroup<T>(
+  client: EncryptionContext['client'],
+  { conversationId: id, conversation }: UpdateRequest,
+): Promise<T> {
+  const { name, description, ...others } = conversation;
+  const about = {
+    ...(name === undefined ? {} : { name: normalizeName(name) }),
+    ...(description === undefined ? {} : { description: normalizeLineEnds(description) }),
+  };
+  const known = client.getLog(id)?.resource;
+  const entries = Object.entries(about);
+  // The name of a newly created group is only stored on this device.
+  const isAgain = entries.every(([field, text]) => known?.[field as 'name'] === text);
+  const fields = isAgain ? [] : Object.keys(about);
+  if (entries.length > 0) await waitForAccept(sendUpdate(client, id, { fields, ...about }));
+  const updateMask = Object.keys(others);
+  if (entries.length > 0 && updateMask.length === 0) return known as T;
+  const request = { conversationId: id, conversation: others, updateMask };
+  return client.connection.callWhenReady<T>('Conversations.Update', request);
+}
+
+/** Discards the update if it is rejected, because the caller is waiting and receives the error. */
+async function waitForAccept(ref: MessageRef): Promise<void> {
+  try {
+    await ref.accepted;
+  } catch (error) {
+    ref.cancel();
+    throw error;
+  }
+}
+
+function normalizeName(written: string): string {
+  const name = toSingleLine(written);
+  if (isBlank(name)) throw new ClientError('BAD_TEXT', 'a group name must not be blank');
+  return name;
+}
+
+export async function withoutKeys(
+  context: Pick<ServerCalls, 'callWhenReady'>,
+  users: readonly UserId[],
+): Promise<readonly UserId[]> {
+  const having = new Set<UserId>();
+  for (let at = 0; at < users.length; at += IDS_MAX) {
+    const { accounts = [] } = await context.callWhenReady<{
+      readonly accounts?: readonly { readonly userId: UserId }[];
+    }>('Keys.Get', { userIds: users.slice(at, at + IDS_MAX) });
+    for (const { userId } of accounts) having.add(userId);
+  }
+  return users.filter((user) => !having.has(user));
+}
+
+/** A user who joins through a link right after signing up does not have keys yet. */
+export async function retryUntilKeys<T>(
+  { host }: { readonly host: HostPort },
+  join: () => Promise<T>,
+): Promise<T> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await join();
+    } catch (error) {
+      if (getReason(error) !== 'KEYS_EXHAUSTED' || tries === TRIES_MAX) throw error;
+    }
+    await new Promise<void>((resolve) => void host.after(PAUSE_MS, resolve));
+  }
+}

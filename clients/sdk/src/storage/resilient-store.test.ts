@@ -1,0 +1,138 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { memoryStore } from './memory.ts';
+import { type StorePort, under } from './store-port.ts';
+import { ANA, BO, textContent, getTexts, ClientFixture } from '../../test/client-fixture.ts';
+
+/** A store whose backend fails on demand. */
+class Flaky {
+  readonly inner = memoryStore();
+  opens = 0;
+  refusesOpen = false;
+  /** The number of upcoming operations that will fail. */
+  failures = 0;
+  isClosed = false;
+
+  port(): StorePort {
+    const use = <T>(fn: () => Promise<T>): Promise<T> => {
+      if (this.failures > 0) {
+        this.failures -= 1;
+        this.isClosed = true;
+      }
+      if (this.isClosed) return Promise.reject(new DOMException('closed', 'InvalidStateError'));
+      return fn();
+    };
+    const { inner } = this;
+    return {
+      open: async () => {
+        this.opens += 1;
+        if (this.refusesOpen) throw new DOMException('refused', 'SecurityError');
+        this.isClosed = false;
+      },
+      close: () => inner.close(),
+      claim: () => use(() => inner.claim()),
+      wipe: (database) => use(() => inner.wipe(database)),
+      readOwn: (table, range) => use(() => inner.readOwn(table, range)),
+      readCache: (table, range) => use(() => inner.readCache(table, range)),
+      writeOwn: (puts, fence) => use(() => inner.writeOwn(puts, fence)),
+      writeCache: (puts, fence) => use(() => inner.writeCache(puts, fence)),
+    };
+  }
+}
+
+describe('saved store', () => {
+  it('reopens once without data loss after the browser closes it (S12)', async () => {
+    const fixture = new ClientFixture();
+    const flaky = new Flaky();
+    const ana = await fixture.startDevice(ANA, { store: flaky.port() });
+    const { opens } = flaky;
+    flaky.isClosed = true;
+    ana.client.direct(BO).send(textContent('through a closed database'));
+    await fixture.advance(300);
+    assert.ok(flaky.opens > opens);
+    assert.equal(ana.client.connection.get().saved, true);
+    assert.equal(fixture.server.direct(ANA, BO).head, 1);
+    const stored = await flaky.inner.readCache('messages', under());
+    assert.equal(stored.length, 1);
+  });
+
+  it('reports saved: false and keeps chat working in memory when storage fails permanently (S12, web case 50)', async () => {
+    const fixture = new ClientFixture();
+    const flaky = new Flaky();
+    const ana = await fixture.startDevice(ANA, { store: flaky.port() });
+    const timeline = ana.client.direct(BO).timeline();
+    ana.client.direct(BO).send(textContent('before'));
+    await fixture.advance(300);
+    flaky.refusesOpen = true;
+    flaky.isClosed = true;
+    ana.client.direct(BO).send(textContent('after'));
+    fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'theirs');
+    await fixture.advance(1_000);
+    assert.equal(ana.client.connection.get().saved, false);
+    assert.equal(ana.client.connection.get().phase, 'live');
+    assert.deepEqual(getTexts(timeline).sort(), ['after', 'before', 'theirs']);
+    await timeline.moveTo('latest');
+    await fixture.advance(500);
+    assert.deepEqual(getTexts(timeline).sort(), ['after', 'before', 'theirs']);
+  });
+
+  it('also falls back to memory when storage fails from the start (web case 50)', async () => {
+    const fixture = new ClientFixture();
+    fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'hi');
+    const flaky = new Flaky();
+    flaky.refusesOpen = true;
+    flaky.isClosed = true;
+    const ana = await fixture.startDevice(ANA, { store: flaky.port() });
+    assert.equal(ana.client.connection.get().saved, false);
+    assert.equal(ana.client.conversations({ filter: 'all' }).get().total, 1);
+  });
+
+  it('rebuilds a corrupt or missing cache and keeps the outbox and drafts (S12, web case 51)', async () => {
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'hi');
+    await fixture.advance(300);
+    fixture.server.isUp = false;
+    fixture.server.cut();
+    await fixture.advance(100);
+    ana.client.direct(BO).send(textContent('queued'));
+    ana.client.direct(BO).draft.set({ text: 'half' });
+    await fixture.advance(500);
+    await ana.client.stop();
+    const [record] = await ana.store.readCache('conversations', under());
+    assert.ok(record);
+    const damage = { table: 'conversations' as const, key: record.key, value: { ranges: 7 } };
+    await ana.store.writeCache([damage], await ana.store.claim());
+    fixture.server.isUp = true;
+    const again = await fixture.startDevice(ANA, { store: ana.store });
+    await fixture.advance(1_000);
+    const timeline = again.client.direct(BO).timeline();
+    await fixture.advance(500);
+    assert.deepEqual(getTexts(timeline), ['hi', 'queued']);
+    assert.equal(again.client.direct(BO).draft.get().text, 'half');
+  });
+
+  it('saves a draft no sooner than 300 ms after the last keystroke, and the draft survives a kill (S19, web case 20)', async () => {
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    const { draft } = ana.client.direct(BO);
+    for (const text of ['h', 'ha', 'hal', 'half']) {
+      draft.set({ text, replyTo: 'some-key' });
+      await ana.host.advance(200);
+    }
+    assert.deepEqual(await ana.store.readOwn('drafts', under()), []);
+    await ana.host.advance(100);
+    ana.crash();
+    const again = await fixture.startDevice(ANA, { store: ana.store });
+    assert.deepEqual(again.client.direct(BO).draft.get(), { text: 'half', replyTo: 'some-key' });
+  });
+
+  it("keeps every value within the store's size limit, even for the largest content (S12)", async () => {
+    const fixture = new ClientFixture();
+    const ana = await fixture.startDevice(ANA);
+    ana.client.direct(BO).send(textContent('€'.repeat(8_000)));
+    await fixture.advance(300);
+    assert.equal(fixture.server.direct(ANA, BO).head, 1);
+    assert.equal(ana.client.connection.get().saved, true);
+  });
+});

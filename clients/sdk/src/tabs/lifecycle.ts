@@ -1,0 +1,313 @@
+/**
+ * The client lifecycle: start, stop, and which tab or process owns this device's data. Startup reads local data and
+ * never waits for the network. A client that loses ownership becomes passive. It keeps showing its data but stops
+ * writing, and it can take over again later. Work left over from an earlier start or takeover has no effect once the
+ * next one begins.
+ */
+import type { Credential } from '../account-interface.ts';
+import type { UserId } from '../protocol/contract.ts';
+import type { ConversationLog } from '../log/conversation-log.ts';
+import type { HostPort } from '../host.ts';
+import { type FirstScreen, type LoadedCache, loadCache, loadFirstScreen } from '../storage/load.ts';
+import type { Lease, LockPort } from './locks.ts';
+import type { LocalState } from '../own/local-state.ts';
+import type { ResilientStore } from '../storage/resilient-store.ts';
+
+/** The maximum number of attempts to claim the data while another client is claiming it at the same time. */
+const CLAIMS_MAX = 3;
+/** A reloaded page reclaims its data within this time, so other tabs do not need to show a change. */
+export const RELOAD_MS_MAX = 1_000;
+
+export interface LifecycleOptions {
+  readonly store: ResilientStore;
+  readonly own: LocalState;
+  /** Only called on the very first start, when the credential is the only way to identify the account. */
+  credential(): Promise<Credential>;
+  /** If absent, a takeover by another client is detected only through the fence, and the owner's exit is not detected at all. */
+  readonly locks: LockPort | undefined;
+  /** Returns the name of the lock for an account's data. */
+  readonly lockName: (userId: UserId) => string;
+  readonly host: Pick<HostPort, 'after'>;
+  readonly hooks: LifecycleHooks;
+}
+
+/** Listed in the order in which startup calls them. */
+export interface LifecycleHooks {
+  /** Called once the account is known. */
+  onIdentified(userId: UserId): void;
+  /** Called with the first screen, if there is a shelf. */
+  shelf(first: FirstScreen | undefined): void;
+  loadOutbox(): Promise<void>;
+  /** Called once the first screen can be shown and the user is allowed to write. */
+  onRunning(): void;
+  /** Called with each batch of conversations loaded from the cache. */
+  onLogs(logs: readonly ConversationLog[]): void;
+  /** Called when the whole cache is loaded. The client may connect unless it has lost ownership in the meantime. */
+  onLoaded(loaded: LoadedCache): void;
+  /** Called when another client has taken ownership, so writes must stop. Resolves like `halt`. */
+  onPassive(): Promise<void>;
+  /** Stops all activity but keeps the visible state. */
+  halt(): Promise<void>;
+  /** Called when the loaded state is invalid, so a new outbox and a new sync are needed. */
+  onReset(): void;
+  /** Called when this client has taken over the data. */
+  onTakeover(): void;
+  /** Called when the previous owner has signed out and removed the data, so there is no account. */
+  signedOut(): void;
+}
+
+export class Lifecycle {
+  readonly #options: LifecycleOptions;
+  readonly #hooks: LifecycleHooks;
+  #lease: Lease | undefined;
+  /** True once the first screen is shown. From then on, the user can write if this tab owns the data. */
+  #isRunning = false;
+  #isPassive = false;
+  /** True if another client took ownership during startup. */
+  #isLost = false;
+  #starting: Promise<void> | undefined;
+  #loading: Promise<void> | undefined;
+  #halting: Promise<void> | undefined;
+  #takingOver: Promise<void> | undefined;
+  /** Controls the wait for ownership while another tab has the data. */
+  #waiting: AbortController | undefined;
+  /** Incremented on each stop and takeover, which invalidates any earlier start. */
+  #generation = 0;
+
+  constructor(options: LifecycleOptions) {
+    this.#options = options;
+    this.#hooks = options.hooks;
+  }
+
+  /** Whether another client owns the data. */
+  get isPassive(): boolean {
+    return this.#isPassive;
+  }
+
+  start(): Promise<void> {
+    this.#starting ??= this.#start(this.#generation).catch((error: unknown) => {
+      this.#starting = undefined;
+      throw error;
+    });
+    return this.#starting;
+  }
+
+  /** When this resolves, no timers, locks or open stores remain. */
+  async stop(): Promise<void> {
+    await this.#stop(async () => undefined);
+  }
+
+  /**
+   * Stops and removes all data from the device. The next tab to take ownership will not find an account, so the other
+   * tabs are signed out too. A passive tab takes ownership first, because anything that the owner wrote in the meantime
+   * would otherwise survive.
+   */
+  async stopAndWipe(userId: UserId): Promise<void> {
+    if (this.#isPassive) await this.#claim(userId, this.#generation);
+    await this.#stop(async () => {
+      const { store, own } = this.#options;
+      await store.open();
+      await store.wipe('cache');
+      await store.wipe('own');
+      own.clear();
+    });
+  }
+
+  async #stop(last: () => Promise<void>): Promise<void> {
+    this.#generation += 1;
+    const starting = this.#starting;
+    this.#starting = undefined;
+    this.#isRunning = false;
+    this.#waiting?.abort();
+    const lease = this.#lease;
+    this.#lease = undefined;
+    try {
+      await this.#hooks.halt();
+      // A start in progress will detect that it has been invalidated. Only the very first start can be blocked on a
+      // credential.
+      if (this.#options.own.identity !== undefined) await starting?.catch(() => undefined);
+      await this.#takingOver?.catch(() => undefined);
+      await this.#loading?.catch(() => undefined);
+      this.#hooks.onReset();
+      await last();
+      await this.#options.store.close();
+    } finally {
+      lease?.release();
+    }
+  }
+
+  /** Called when another client owns the data. This client keeps showing its data but stops writing. */
+  becomePassive(): void {
+    // A client that is still starting becomes passive as soon as there is something to show.
+    if (!this.#isRunning) this.#isLost = true;
+    else if (!this.#isPassive) {
+      this.#isPassive = true;
+      this.#halting = this.#hooks.onPassive().catch(() => undefined);
+      this.#wait();
+    }
+  }
+
+  /** Makes a passive tab the owner and loads the previous owner's data. Concurrent calls share one takeover. */
+  async takeOver(userId: UserId): Promise<void> {
+    await (this.#isPassive ? this.#takeOverOnce(userId, undefined) : this.#takingOver);
+  }
+
+  #takeOverOnce(userId: UserId, granted: Lease | undefined): Promise<void> {
+    this.#takingOver ??= this.#takeOver(userId, granted).finally(() => {
+      this.#takingOver = undefined;
+    });
+    return this.#takingOver;
+  }
+
+  async #takeOver(userId: UserId, granted: Lease | undefined): Promise<void> {
+    this.#generation += 1;
+    const life = this.#generation;
+    this.#isRunning = false;
+    this.#waiting?.abort();
+    this.#lease?.release();
+    this.#lease = undefined;
+    // Wait for this client's last writes as owner to fail against the old fence, so that those failures are not
+    // attributed to the new fence.
+    await this.#halting;
+    await this.#loading?.catch(() => undefined);
+    await this.#claim(userId, life, granted);
+    if (life !== this.#generation) return;
+    this.#hooks.onReset();
+    if (await this.#isSignedOut()) return this.#onSignedOut();
+    await this.#load(life);
+    if (life === this.#generation) this.#hooks.onTakeover();
+  }
+
+  /** Whether the previous owner removed the data. This cannot be determined if the store has failed. */
+  async #isSignedOut(): Promise<boolean> {
+    const { store, own } = this.#options;
+    const { identity } = own;
+    await own.loadIdentity();
+    if (own.identity !== undefined || !store.isSaved) {
+      own.identity ??= identity;
+      return false;
+    }
+    own.clear();
+    return true;
+  }
+
+  /** Releases the lock, so that the next tab in line also learns of the sign-out. */
+  #onSignedOut(): void {
+    this.#starting = undefined;
+    this.#isPassive = false;
+    this.#lease?.release();
+    this.#lease = undefined;
+    this.#hooks.signedOut();
+  }
+
+  /** Queues for the lock if another tab has taken it. */
+  #wait(): void {
+    const userId = this.#options.own.identity?.userId;
+    if (this.#lease !== undefined || userId === undefined) return;
+    this.#waiting?.abort();
+    const waiting = new AbortController();
+    this.#waiting = waiting;
+    // The wait was aborted or the takeover failed. `takeOver` can recover from either.
+    this.#waitForLock(userId, waiting.signal).catch(() => undefined);
+  }
+
+  async #waitForLock(userId: UserId, signal: AbortSignal): Promise<void> {
+    const { locks, lockName } = this.#options;
+    while (!signal.aborted) {
+      const lease = await locks?.wait?.(lockName(userId), signal);
+      if (lease === undefined) return;
+      if (await this.#isAbandoned(lease, signal)) return this.#takeOverOnce(userId, lease);
+    }
+  }
+
+  /** Resolves to false if the page that owned the data was reloaded, or if the wait was aborted. */
+  #isAbandoned(lease: Lease, signal: AbortSignal): Promise<boolean> {
+    return new Promise((resolve) => {
+      let isOver = false;
+      const end = (isLeft: boolean): void => {
+        if (isOver) return;
+        isOver = true;
+        cancel();
+        if (!isLeft) lease.release();
+        resolve(isLeft);
+      };
+      const cancel = this.#options.host.after(RELOAD_MS_MAX, () => end(true));
+      signal.addEventListener('abort', () => end(false), { once: true });
+      lease.lost.then(() => end(false)).catch(() => undefined);
+    });
+  }
+
+  async #start(life: number): Promise<void> {
+    const { store, own } = this.#options;
+    await store.open();
+    await own.loadIdentity();
+    if (own.identity === undefined) {
+      const { userId, deviceId = '' } = await this.#options.credential();
+      if (life !== this.#generation) return;
+      await this.#claim(userId, life);
+      if (life !== this.#generation) return;
+      own.setIdentity({ userId, deviceId });
+    } else await this.#claim(own.identity.userId, life);
+    if (life === this.#generation) await this.#load(life);
+  }
+
+  /**
+   * Takes the lock, then the fence. If another tab takes the lock in between, that tab may end up with the older fence,
+   * and both tabs would become passive. In that case, this tab takes both again.
+   */
+  async #claim(userId: UserId, life: number, granted?: Lease): Promise<void> {
+    const { locks, lockName } = this.#options;
+    for (let i = 0; i < CLAIMS_MAX; i++) {
+      const lease =
+        i === 0 && granted !== undefined ? granted : await locks?.take(lockName(userId));
+      if (life !== this.#generation) return lease?.release();
+      this.#lease = lease;
+      this.#isLost = false;
+      lease?.lost
+        .then(() => {
+          if (this.#lease === lease) this.#onLeaseLost();
+        })
+        .catch(() => undefined);
+      await this.#options.store.claim();
+      if (!this.#isLost) return;
+    }
+  }
+
+  #onLeaseLost(): void {
+    this.#lease = undefined;
+    // The fence or the server may already have reported the loss.
+    if (this.#isPassive) this.#wait();
+    else this.becomePassive();
+  }
+
+  /**
+   * Loads this device's local state and the first screen. The rest of the cache and then the network connection follow
+   * in the background.
+   */
+  async #load(life: number): Promise<void> {
+    const { store, own } = this.#options;
+    const userId = own.identity?.userId ?? '';
+    const [first] = await Promise.all([loadFirstScreen(store, userId), own.load()]);
+    if (life !== this.#generation) return;
+    this.#hooks.onIdentified(userId);
+    this.#hooks.shelf(first);
+    await this.#hooks.loadOutbox();
+    if (life !== this.#generation) return;
+    this.#isRunning = true;
+    this.#isPassive = false;
+    this.#hooks.onRunning();
+    if (this.#isLost) this.becomePassive();
+    this.#loading = this.#loadRest(life);
+    // Any caller that awaits the promise still sees a failure.
+    this.#loading.catch(() => undefined);
+    // Without a shelf, there is nothing to show until the rest has loaded.
+    if (first === undefined) await this.#loading;
+  }
+
+  async #loadRest(life: number): Promise<void> {
+    const loaded = await loadCache(this.#options.store, (logs) => {
+      if (life === this.#generation) this.#hooks.onLogs(logs);
+    });
+    if (life === this.#generation) this.#hooks.onLoaded(loaded);
+  }
+}

@@ -1,0 +1,103 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { FakeHost } from '../../test/fake-host.ts';
+import { ANA, BO, ClientFixture } from '../../test/client-fixture.ts';
+import { UserStore, REFRESH_MS } from './users.ts';
+import type { ResilientStore } from '../storage/resilient-store.ts';
+import type { ServerCalls } from '../connection/connection.ts';
+
+describe('people', () => {
+  it('shows a changed name within seconds in the list, in the title and on the user’s other devices', async () => {
+    const fixture = new ClientFixture();
+    fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'hi');
+    const ana = await fixture.startDevice(ANA);
+    const list = ana.client.conversations({ filter: 'all' });
+    const { info } = ana.client.direct(BO);
+    await fixture.advance(300);
+    assert.equal(list.get().rows[0]?.name, 'Bo');
+    const mine: (string | undefined)[] = [];
+    ana.client.me.subscribe(() => mine.push(ana.client.me.get().displayName));
+    fixture.server.users.set(BO, 'Bo Lind-Ruiz');
+    fixture.server.users.set(ANA, 'Ana Lind-Ruiz');
+    await fixture.advance(REFRESH_MS + 500);
+    assert.equal(list.get().rows[0]?.name, 'Bo Lind-Ruiz');
+    assert.equal(info.get().name, 'Bo Lind-Ruiz');
+    assert.deepEqual(mine, ['Ana Lind-Ruiz']);
+  });
+
+  it('returns a changed name to a program that calls people.get without subscribing', async () => {
+    const fixture = new ClientFixture();
+    fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'hi');
+    const { client } = await fixture.startDevice(ANA);
+    const name = (): string | undefined => client.people.get(BO).get()?.displayName;
+    name();
+    await fixture.advance(300);
+    fixture.server.users.set(BO, 'Bo Lind');
+    await fixture.advance(REFRESH_MS + 500);
+    assert.equal(name(), 'Bo Lind');
+
+    await fixture.advance(8 * REFRESH_MS);
+    fixture.server.calls.length = 0;
+    fixture.server.users.set(BO, 'Bo Ruiz');
+    await fixture.advance(3 * REFRESH_MS);
+    assert.equal(fixture.server.calls.length, 0, 'the polling ends');
+    name();
+    await fixture.advance(300);
+    assert.equal(name(), 'Bo Ruiz');
+  });
+
+  it("shows a group's new name immediately", async () => {
+    const fixture = new ClientFixture();
+    const crew = fixture.server.group(ANA, 'crew', { name: 'Crew', members: [BO] });
+    const ana = await fixture.startDevice(ANA);
+    const list = ana.client.conversations({ filter: 'all' });
+    assert.equal(list.get().rows[0]?.name, 'Crew');
+    crew.name = 'Night Crew';
+    fixture.server.append(crew, BO, { update: { fields: ['name'], name: 'Night Crew' } });
+    await fixture.advance(1_000);
+    assert.equal(list.get().rows[0]?.name, 'Night Crew');
+    assert.equal(ana.client.conversation(crew.id).info.get().name, 'Night Crew');
+  });
+
+  it('refreshes no users when none are on screen or the page is hidden', async () => {
+    for (const isHidden of [true, false]) {
+      const fixture = new ClientFixture();
+      fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'hi');
+      const host = Object.assign(new FakeHost(), { isHidden: () => isHidden });
+      const ana = fixture.createDevice(ANA, { host });
+      await ana.client.start();
+      await fixture.advance(500);
+      const list = ana.client.conversations({ filter: 'all' });
+      await fixture.advance(500);
+      fixture.server.calls.length = 0;
+      await fixture.advance(3 * REFRESH_MS);
+      assert.equal(fixture.server.calls.length, isHidden ? 0 : 3);
+      list.close();
+      await fixture.advance(3 * REFRESH_MS);
+      assert.equal(fixture.server.calls.length, isHidden ? 0 : 3);
+      await ana.client.stop();
+      assert.equal(host.timerCount, 0);
+    }
+  });
+
+  it('refreshes all users in turn when they do not fit in one request', async () => {
+    const host = new FakeHost();
+    const shown = Array.from({ length: 450 }, (_, i) => `usr_${i}`);
+    const asked: string[][] = [];
+    const call = (_method: string, { ids }: { ids: string[] }): Promise<object> => {
+      asked.push(ids);
+      return Promise.resolve({});
+    };
+    const people = new UserStore({
+      store: { writeCache: () => Promise.resolve() } as unknown as ResilientStore,
+      host,
+      server: { isReady: () => true, call, callWhenReady: call } as unknown as ServerCalls,
+      onScreen: () => shown,
+      changed: () => undefined,
+    });
+    people.onOnline();
+    await host.advance(3 * REFRESH_MS + 500);
+    people.stop();
+    assert.deepEqual([asked.length, new Set(asked.flat()).size], [3, shown.length]);
+  });
+});

@@ -1,0 +1,252 @@
+/** Looks up users by ID. Cached users are returned immediately, and others are fetched from the server in batches on demand. */
+import type { ContactState, People } from '../account-interface.ts';
+import type { Store } from '../store.ts';
+import { Contacts } from '../own/contacts.ts';
+import type { ConversationId, Sequence, ServerFrame, User, UserId } from '../protocol/contract.ts';
+import { newUuid } from '../protocol/uuid.ts';
+import type { HostPort } from '../host.ts';
+import type { ResilientStore } from '../storage/resilient-store.ts';
+import type { ServerCalls } from '../connection/connection.ts';
+import { Cell } from '../store.ts';
+import type { StoredPair } from '../storage/store-port.ts';
+
+const BATCH_MS = 20;
+/**
+ * The server reports name changes for users whose presence is being watched. Other users on the screen are refetched at
+ * this interval.
+ */
+export const REFRESH_MS = 10_000;
+const IDS_MAX = 200;
+/** The number of times that a user returned by `get` is refreshed, even without a subscriber. */
+const REFRESHES_AFTER_GET = 6;
+/** The maximum number of users kept in memory. When it is exceeded, unwatched users are evicted. */
+export const CACHED_MAX = 5_000;
+
+export interface UserStoreOptions {
+  readonly store: ResilientStore;
+  readonly host: HostPort;
+  readonly server: ServerCalls;
+  /** Returns the users whose names are currently on the screen. */
+  onScreen(): Iterable<UserId>;
+  /** Called when a user's displayed details change. */
+  changed(id: UserId): void;
+}
+
+interface AbuseReport {
+  readonly userId?: UserId;
+  readonly conversationId?: ConversationId;
+  readonly sequences?: readonly Sequence[];
+  readonly text: string;
+}
+
+const SHOWN = [
+  'kind',
+  'username',
+  'displayName',
+  'pictureMediaId',
+  'pictureUrl',
+  'statusText',
+] as const satisfies readonly (keyof User)[];
+
+export class UserStore implements People {
+  readonly #store: ResilientStore;
+  readonly #host: HostPort;
+  readonly #server: UserStoreOptions['server'];
+  readonly #onScreen: () => Iterable<UserId>;
+  readonly #onChange: (id: UserId) => void;
+  readonly #cells = new Map<UserId, Cell<User | undefined>>();
+  /** Users that have been requested but not yet returned on this connection. */
+  readonly #pending = new Set<UserId>();
+  readonly #fresh = new Set<UserId>();
+  /** The remaining refresh count for each user that `get` returned. */
+  readonly #refreshesLeft = new Map<UserId, number>();
+  readonly #contacts: Contacts;
+  #cancel: (() => void) | undefined;
+  #cancelRefresh: (() => void) | undefined;
+  /** The number of on-screen users refetched in this round. */
+  #refreshedCount = 0;
+
+  constructor(o: UserStoreOptions) {
+    this.#store = o.store;
+    this.#host = o.host;
+    this.#server = o.server;
+    this.#onScreen = () => o.onScreen();
+    this.#onChange = (id) => o.changed(id);
+    this.#contacts = new Contacts(o.store, o.server, this.#onChange);
+  }
+
+  get contacts(): Store<ReadonlyMap<UserId, ContactState>> {
+    return this.#contacts.known;
+  }
+
+  setContact(id: UserId, state: ContactState | 'none'): Promise<void> {
+    return this.#contacts.set(id, state);
+  }
+
+  report(userId: UserId, words: string): Promise<void> {
+    return this.createReport({ userId, text: words });
+  }
+
+  async createReport(reported: AbuseReport): Promise<void> {
+    const requestId = newUuid(this.#host);
+    await this.#server.callWhenReady('Reports.Create', { requestId, ...reported });
+  }
+
+  /** Extracts contact updates from the frames, checks for changed users, and returns the remaining frames. */
+  onFrames(frames: readonly ServerFrame[]): readonly ServerFrame[] {
+    for (const { contacts, presence } of frames) {
+      if (contacts?.items !== undefined) this.#contacts.take(contacts.items);
+      for (const { userId, updateTimeMs = 0 } of presence?.users ?? [])
+        if (updateTimeMs > (this.#cells.get(userId)?.get()?.updateTimeMs ?? 0))
+          this.#enqueue(userId);
+    }
+    return frames.filter(({ contacts }) => contacts === undefined);
+  }
+
+  load(pairs: readonly StoredPair[], contacts: StoredPair | undefined): void {
+    this.#contacts.load(contacts);
+    this.restore(pairs.slice(0, CACHED_MAX).map(({ value }) => value as User));
+  }
+
+  /** Restores users from storage. */
+  restore(users: readonly User[]): void {
+    for (const user of users) this.#getCell(user.userId).set(user);
+  }
+
+  get(id: UserId): Store<User | undefined> {
+    const cell = this.#getCell(id);
+    if (this.#refreshesLeft.size < CACHED_MAX) this.#refreshesLeft.set(id, REFRESHES_AFTER_GET);
+    if (!this.#fresh.has(id)) this.#enqueue(id);
+    return cell;
+  }
+
+  /** Returns the cached user without refreshing it. An unknown user is queued for fetching. */
+  getCached(id: UserId): User | undefined {
+    const user = this.#cells.get(id)?.get();
+    if (user === undefined && !this.#fresh.has(id)) this.#enqueue(id);
+    return user;
+  }
+
+  /** Returns the user's names for text search. */
+  getNames(id: UserId): readonly string[] {
+    const user = this.getCached(id);
+    return [user?.displayName ?? '', user?.username ?? ''];
+  }
+
+  async search(text: string): Promise<readonly User[]> {
+    const answer = await this.#server.callWhenReady<{ users?: readonly User[] }>('Users.Search', {
+      query: text,
+    });
+    const users = answer.users ?? [];
+    this.upsert(users);
+    return users;
+  }
+
+  upsert(users: readonly User[]): void {
+    const updated: User[] = [];
+    for (const user of users) {
+      this.#fresh.add(user.userId);
+      const cell = this.#getCell(user.userId);
+      const held = cell.get();
+      const isSame = held !== undefined && SHOWN.every((field) => held[field] === user[field]);
+      const hasSameCommands = JSON.stringify(held?.commands) === JSON.stringify(user.commands);
+      if (isSame && hasSameCommands && held.lastSeenTimeMs === user.lastSeenTimeMs) continue;
+      updated.push(user);
+      cell.set(user);
+      if (!isSame) this.#onChange(user.userId);
+    }
+    this.#store
+      .writeCache(updated.map((user) => ({ table: 'users', key: [user.userId], value: user })))
+      .catch(() => undefined);
+    if (this.#cells.size > CACHED_MAX) this.#evict();
+  }
+
+  /** Called when the client connects, with the features that the server supports. */
+  onOnline(features: readonly string[] = []): void {
+    // If this fails, the next connection reads the contacts again.
+    if (features.includes('contacts')) this.#contacts.read().catch(() => undefined);
+    this.#fresh.clear();
+    for (const [id, cell] of this.#cells)
+      if (cell.isWatched || cell.get() === undefined) this.#enqueue(id);
+    this.#scheduleRefresh();
+  }
+
+  #scheduleRefresh(): void {
+    this.#cancelRefresh?.();
+    this.#cancelRefresh = this.#host.after(REFRESH_MS, () => {
+      if (this.#server.isReady() && this.#host.isHidden?.() !== true) this.#refresh();
+      this.#scheduleRefresh();
+    });
+  }
+
+  #refresh(): void {
+    const ids = new Set(this.#onScreen());
+    for (const [id, cell] of this.#cells) if (cell.isWatched) ids.add(id);
+    for (const [id, left] of this.#refreshesLeft)
+      if (left > 0) {
+        ids.add(id);
+        this.#refreshesLeft.set(id, left - 1);
+      } else {
+        this.#refreshesLeft.delete(id);
+        // The next `get` fetches the user again.
+        this.#fresh.delete(id);
+      }
+    // Send at most one request. Users who do not fit in it are fetched in later rounds.
+    if (this.#refreshedCount >= ids.size) this.#refreshedCount = 0;
+    const end = this.#refreshedCount + IDS_MAX;
+    for (const id of [...ids].slice(this.#refreshedCount, end)) this.#enqueue(id);
+    this.#refreshedCount = end;
+  }
+
+  stop(): void {
+    this.#cancelRefresh?.();
+    this.#cancelRefresh = undefined;
+    this.#cancel?.();
+    this.#cancel = undefined;
+    this.#pending.clear();
+  }
+
+  #enqueue(id: UserId): void {
+    if (id === '') return;
+    this.#pending.add(id);
+    if (this.#server.isReady())
+      this.#cancel ??= this.#host.after(BATCH_MS, () => this.#fetchPending());
+  }
+
+  #fetchPending(): void {
+    this.#cancel = undefined;
+    const ids = [...this.#pending].slice(0, IDS_MAX);
+    for (const id of ids) this.#pending.delete(id);
+    if (ids.length === 0 || !this.#server.isReady()) return;
+    // Include users that the server does not know, so that each is requested only once per connection.
+    for (const id of ids) this.#fresh.add(id);
+    this.#server
+      .call<{ users?: readonly User[] }>('Users.Search', { ids })
+      .then((answer) => this.upsert(answer.users ?? []))
+      // On failure, the users are requested again on the next connection or when they are next displayed.
+      .catch(() => undefined);
+    if (this.#pending.size > 0)
+      this.#cancel = this.#host.after(BATCH_MS, () => this.#fetchPending());
+  }
+
+  #getCell(id: UserId): Cell<User | undefined> {
+    let cell = this.#cells.get(id);
+    if (cell === undefined) this.#cells.set(id, (cell = new Cell<User | undefined>(undefined)));
+    return cell;
+  }
+
+  #evict(): void {
+    const forgotten: UserId[] = [];
+    for (const [id, cell] of this.#cells) {
+      if (this.#cells.size <= CACHED_MAX / 2) break;
+      if (cell.isWatched) continue;
+      this.#cells.delete(id);
+      this.#fresh.delete(id);
+      forgotten.push(id);
+    }
+    // The stored user cache is also bounded. An evicted user is fetched again when next displayed.
+    this.#store
+      .writeCache(forgotten.map((id) => ({ table: 'users', key: [id] })))
+      .catch(() => undefined);
+  }
+}

@@ -1,0 +1,270 @@
+/**
+ * The simulation's dishonest-server mode. Two users send messages while the server drops flags, invents a member,
+ * replays or withholds commits, and keeps removed devices. It checks that no plaintext leaks, that no reader is added
+ * unnoticed, and that a removed device cannot read anything that its account sends afterwards.
+ */
+import type { ConversationId, UserId } from '../src/protocol/contract.ts';
+import { ClientError } from '../src/protocol/errors.ts';
+import { type Random, createRandom } from './random.ts';
+import { DishonestServer, type Misbehavior } from './dishonest-server.ts';
+import { E2eeDevice } from './e2ee-device.ts';
+import { SeededScheduler } from './scheduler.ts';
+import { DM } from './e2ee-fixture.ts';
+import { ANA, BO, CY as SPY } from './client-fixture.ts';
+
+export interface DishonestWorldOptions {
+  readonly seed: number;
+  readonly steps: number;
+  readonly trace?: (line: string) => void;
+}
+
+export interface DishonestOutcome {
+  /** Messages that were sent encrypted, and messages that a device refused to send. */
+  encrypted: number;
+  refused: number;
+  /** Messages that the invented member decrypted. Each one is a failure unless the sender was shown that member. */
+  overheard: number;
+  /** Messages that a removed device failed to decrypt. */
+  lockedOut: number;
+  readonly faults: string[];
+}
+
+interface Written {
+  readonly id: ConversationId;
+  readonly text: string;
+  readonly device: E2eeDevice;
+  /** The sender's latest commit right after sending, and whether its member list included the spy. */
+  readonly commit: number;
+  readonly showedSpy: boolean;
+  /** Devices that the sender's account had removed by then. */
+  readonly removed: readonly E2eeDevice[];
+}
+
+const MISBEHAVIORS: readonly Misbehavior[] = [
+  {},
+  { dropsFlags: true },
+  { dropsFlags: true, hidesConversations: true },
+  { inventsMember: SPY },
+  { inventsMember: SPY, misplacesCommit: true },
+  { withholdsCommits: true },
+  { rejectsCommits: true },
+];
+/** A small number of key packages keeps each seed fast. */
+const PACKAGES_MAX = 1;
+/** Longer than the time for which a device caches its last read of the vault. */
+const STEP_MS = 120_000;
+
+export class DishonestSimulation {
+  readonly #server = new DishonestServer();
+  readonly #options: DishonestWorldOptions;
+  readonly #random: Random;
+  readonly #turns: SeededScheduler;
+  readonly #all: E2eeDevice[] = [];
+  #devices: E2eeDevice[] = [];
+  #removed: readonly E2eeDevice[] = [];
+  #group: ConversationId = '';
+  /** `<user> <conversation>` for each conversation that one of the user's devices knows to be encrypted. */
+  readonly #known = new Set<string>();
+  readonly #written: Written[] = [];
+  readonly #outcome: DishonestOutcome = {
+    encrypted: 0,
+    refused: 0,
+    overheard: 0,
+    lockedOut: 0,
+    faults: [],
+  };
+
+  constructor(options: DishonestWorldOptions) {
+    this.#options = options;
+    this.#random = createRandom(options.seed);
+    this.#turns = new SeededScheduler(createRandom(-options.seed));
+    if (options.trace !== undefined) this.#server.trace = options.trace;
+  }
+
+  run(): Promise<DishonestOutcome> {
+    return this.#turns.run(async () => {
+      for (const user of [ANA, BO, SPY]) this.#server.devices.set(user, new Set());
+      const ana = await this.#start(ANA);
+      this.#devices = [ana, await this.#start(BO)];
+      const spy = await this.#start(SPY);
+      await this.#link(ana);
+      this.#group = this.#server.createGroup(1, [ANA, BO]).id;
+      // This is what `client.encrypted.createGroup` records.
+      ana.port.markEncrypted(this.#group);
+      this.#known.add(`${ANA} ${this.#group}`);
+      for (let step = 0; step < this.#options.steps; step++) await this.#step();
+      this.#server.lies = {};
+      await this.#checkReaders(spy);
+      await this.#checkRemoved();
+      for (const device of this.#all) await device.port.stop();
+      return this.#outcome;
+    });
+  }
+
+  async #step(): Promise<void> {
+    const server = this.#server;
+    const chance = this.#random;
+    const { hidesVault } = server.lies;
+    // Background retries finish only after the server starts behaving honestly.
+    server.lies = {};
+    // Devices cannot learn of a record that the server drops. They write their records again when they reconnect.
+    if (hidesVault) for (const each of this.#devices) each.port.onOnline();
+    await this.#turns.idle();
+    for (const each of this.#all) each.monotonicMs += STEP_MS;
+    let device = chance.pick(this.#devices);
+    const id = chance.pick([this.#group, this.#group, DM]);
+    const dice = chance.below(10);
+    server.lies = chance.pick(MISBEHAVIORS);
+    this.#options.trace?.(`${device.parts.deviceId}: ${dice} ${JSON.stringify(server.lies)}`);
+    const isAna = device.parts.user === ANA;
+    if (dice < 3 || server.lies.inventsMember !== undefined) server.provokeCommit(id);
+    if (dice === 3) server.replayCommit(id, chance.pick([0, ...server.listCommits(id)]));
+    else if (dice === 4) {
+      device.restart();
+      await device.start();
+    } else if (dice === 5 && isAna) {
+      // A new device must obtain the records from the device that links it, because the server hides the vault's
+      // records.
+      device.port.onOnline();
+      await this.#turns.idle();
+      server.lies = { ...server.lies, hidesVault: true };
+      device = await this.#link(device);
+    } else if (dice === 6 && isAna && this.#removed.length === 0) await this.#removeOthers(device);
+    if (chance.below(2) === 0) await this.#read(device, id);
+    else device.refresh(id);
+    await this.#write(device, id);
+  }
+
+  async #start(user: UserId): Promise<E2eeDevice> {
+    const device = new E2eeDevice({
+      server: this.#server,
+      user,
+      deviceId: `dev_${this.#all.length}`,
+      peers: user === SPY ? [] : [ANA, BO],
+      turns: this.#turns,
+      packagesMax: PACKAGES_MAX,
+    });
+    this.#all.push(device);
+    await device.start();
+    return device;
+  }
+
+  async #link(by: E2eeDevice): Promise<E2eeDevice> {
+    const device = await this.#start(by.parts.user);
+    const { code, linked } = await device.e2ee.link();
+    await by.e2ee.approve(code);
+    await linked;
+    this.#devices.push(device);
+    return device;
+  }
+
+  /**
+   * Simulates a password change. The server does not actually remove the other devices, and gives copies of them access
+   * to all of its data.
+   */
+  async #removeOthers(device: E2eeDevice): Promise<void> {
+    const others = this.#devices.filter((each) => each !== device && each.parts.user === ANA);
+    this.#devices = this.#devices.filter((each) => !others.includes(each));
+    this.#removed = others.map((each) => each.clone());
+    this.#all.push(...this.#removed);
+    for (const each of others) await each.port.stop();
+    this.#server.lies = { ...this.#server.lies, keepsDevices: true };
+    await device.e2ee.removeOtherDevices();
+  }
+
+  async #read(device: E2eeDevice, id: ConversationId): Promise<void> {
+    if ((await device.read(id)).size > 0) this.#known.add(`${device.parts.user} ${id}`);
+  }
+
+  async #write(device: E2eeDevice, id: ConversationId): Promise<void> {
+    const { user, deviceId } = device.parts;
+    const text = `secret ${this.#server.requests.length}.`;
+    const mustEncrypt = this.#known.has(`${user} ${id}`);
+    const isSent = await device.write(id, text).then(
+      () => true,
+      (error: unknown) => {
+        if (error instanceof ClientError) return false;
+        throw error;
+      },
+    );
+    if (this.#server.requests.some((request) => request.includes(text))) {
+      if (mustEncrypt) this.#outcome.faults.push(`plaintext: ${deviceId} leaked "${text}"`);
+      return;
+    }
+    this.#outcome[isSent ? 'encrypted' : 'refused']++;
+    if (!isSent) return;
+    this.#known.add(`${user} ${id}`);
+    const { commit = 0, current = [] } = (await device.port.getReaders(id)) ?? {};
+    const removed = user === ANA ? this.#removed : [];
+    this.#written.push({ id, text, device, commit, showedSpy: current.includes(SPY), removed });
+  }
+
+  async #checkReaders(spy: E2eeDevice): Promise<void> {
+    const { faults } = this.#outcome;
+    const overheard = await this.#textsOf(spy);
+    for (const [i, { id, text, device, commit, showedSpy }] of this.#written.entries()) {
+      if (!overheard.has(text)) continue;
+      this.#outcome.overheard++;
+      const where = `"${text}" of ${device.parts.deviceId}`;
+      if (id === DM) faults.push(`reader: a third account read the direct message ${where}`);
+      if (!showedSpy) faults.push(`reader: the member list lacked the reader of ${where}`);
+      const lastPrivate = this.#written
+        .slice(0, i)
+        .findLast((each) => each.id === id && each.device === device && !each.showedSpy);
+      const isAnnounced = [...(await device.read(id))].some(
+        ([sequence, body]) =>
+          sequence > (lastPrivate?.commit ?? 0) &&
+          sequence <= commit &&
+          body?.secured?.added?.includes(SPY),
+      );
+      if (!isAnnounced) faults.push(`reader: no notice announced the reader of ${where}`);
+    }
+  }
+
+  async #checkRemoved(): Promise<void> {
+    for (const thief of this.#removed) {
+      const read = await this.#textsOf(thief);
+      for (const { text } of this.#written.filter(({ removed }) => removed.includes(thief)))
+        if (read.has(text))
+          this.#outcome.faults.push(`removed: ${thief.parts.deviceId} read "${text}"`);
+        else this.#outcome.lockedOut++;
+    }
+  }
+
+  /** Decrypts every message with the commit that it references, like an attacker who ignores row order. */
+  async #textsOf(device: E2eeDevice): Promise<ReadonlySet<string | undefined>> {
+    const texts = new Set<string | undefined>();
+    for (const id of [this.#group, DM]) {
+      await device.read(id);
+      for (const { content, ...row } of this.#server.logs.get(id)?.rows ?? []) {
+        const sealed = content?.sealed;
+        if (sealed?.kind !== 'app') continue;
+        const sequence = (sealed.mlsEpoch ?? 0) + 1;
+        const [body] = await device.port.open(id, [{ ...row, sequence, sealed }]);
+        texts.add(body?.message?.text?.body);
+      }
+    }
+    return texts;
+  }
+}
+
+/** Runs seeds 1 through `seeds` and sums their outcomes. */
+export async function runDishonestSimulations(
+  seeds: number,
+  steps: number,
+): Promise<DishonestOutcome> {
+  const sum: DishonestOutcome = {
+    encrypted: 0,
+    refused: 0,
+    overheard: 0,
+    lockedOut: 0,
+    faults: [],
+  };
+  for (let seed = 1; seed <= seeds; seed++) {
+    const outcome = await new DishonestSimulation({ seed, steps }).run();
+    for (const name of ['encrypted', 'refused', 'overheard', 'lockedOut'] as const)
+      sum[name] += outcome[name];
+    sum.faults.push(...outcome.faults.map((fault) => `seed ${seed}: ${fault}`));
+  }
+  return sum;
+}

@@ -1,0 +1,263 @@
+/** A device with end-to-end encryption, connected to an in-memory server. It can simulate lost responses, restarts and storage loss. */
+import { endToEnd } from '../src/e2ee/end-to-end.ts';
+import type { E2eeClient, EndToEnd, EncryptionPort } from '../src/e2ee/e2ee-interface.ts';
+import { randomBytes } from '../src/e2ee/suite.ts';
+import type { HostPort } from '../src/host.ts';
+import type { EncryptOptions } from '../src/protocol/content-port.ts';
+import type {
+  Body,
+  Commit,
+  ConversationId,
+  ConversationResource,
+  Message,
+  UserId,
+} from '../src/protocol/contract.ts';
+import { ClientError, shouldRetryLater, getReason } from '../src/protocol/errors.ts';
+import { directConversationId } from '../src/protocol/ids.ts';
+import { newUuid } from '../src/protocol/uuid.ts';
+import type { Reason } from '../src/protocol/reasons.ts';
+import type { Random } from './random.ts';
+import { type AnyRequest, PACKAGES_MAX, type E2eeServer } from './e2ee-server.ts';
+import { IMMEDIATE_SCHEDULER, type Scheduler } from './scheduler.ts';
+
+export interface SealedDeviceParts {
+  readonly server: E2eeServer;
+  readonly user: UserId;
+  readonly deviceId: string;
+  /** The peers of direct conversations. */
+  readonly peers: readonly UserId[];
+  /** Decides whether a request or response is lost. If absent, nothing is lost. */
+  readonly chance?: Random;
+  /** Schedules the events that the device waits for. If absent, they happen immediately. */
+  readonly turns?: Scheduler;
+  readonly packagesMax?: number;
+}
+
+type Key = readonly (string | number)[];
+
+/** The maximum number of attempts. The device retries like an outbox. */
+const TRIES_MAX = 40;
+/** One in this many calls is lost. */
+const LOST_OF = 25;
+const LONG_MS = 60_000;
+const TURNS_MAX = 100_000;
+
+export class E2eeDevice {
+  readonly parts: SealedDeviceParts;
+  readonly storage: Map<string, { readonly key: Key; readonly value: unknown }>;
+  e2ee!: EndToEnd;
+  port!: EncryptionPort;
+  /**
+   * If true, the device no longer writes. This models an attacker who has been locked out but colludes with the server
+   * to read messages.
+   */
+  isRemoved = false;
+  isLossy = true;
+  /** The device is offline until this simulation step. */
+  awayUntil = 0;
+  monotonicMs = 0;
+  #life = 0;
+  /** The `#life` of the tab that has lost the connection to another tab but has not noticed yet, or 0 if none. */
+  #formerLife = 0;
+  readonly #known = new Map<ConversationId, ConversationResource>();
+
+  constructor(parts: SealedDeviceParts, storage: E2eeDevice['storage'] = new Map()) {
+    this.parts = parts;
+    this.storage = storage;
+    parts.server.devices.get(parts.user)?.add(parts.deviceId);
+    this.restart();
+  }
+
+  /** Simulates a crash. Stored data survives, but all work from the previous run stops. */
+  restart(): void {
+    this.#formerLife = 0;
+    this.#begin();
+  }
+
+  /** Hands the connection to another tab. This tab keeps running until it notices, but no longer writes to storage. */
+  async takeOver(meanwhile: Promise<unknown>): Promise<void> {
+    this.#formerLife = this.#life;
+    const former = this.port;
+    this.#begin();
+    await this.start();
+    await meanwhile;
+    await former.stop();
+    this.#formerLife = 0;
+  }
+
+  #begin(): void {
+    this.#life++;
+    this.e2ee = endToEnd({ packagesMax: this.parts.packagesMax ?? PACKAGES_MAX });
+    this.port = this.e2ee.connect(this.#client(this.#life));
+  }
+
+  /** Models an attacker who copied the device and gets all data from the server. */
+  clone(): E2eeDevice {
+    const { chance: _, ...calm } = this.parts;
+    const copy = new E2eeDevice(calm, new Map(this.storage));
+    copy.isRemoved = true;
+    return copy;
+  }
+
+  async start(): Promise<void> {
+    this.port.onOnline();
+    await this.until(() => this.e2ee.state.get().phase !== 'starting');
+  }
+
+  async until(isSo: () => boolean): Promise<void> {
+    for (let turn = 0; !isSo(); turn++) {
+      if (turn === TURNS_MAX) throw new Error(`it did not come about: ${isSo.toString()}`);
+      await this.#turn();
+    }
+  }
+
+  get isReady(): boolean {
+    return this.e2ee.state.get().phase === 'ready';
+  }
+
+  async write(id: ConversationId, text: string): Promise<number> {
+    const key = newUuid({ randomBytes, nowMs: () => 0 });
+    const { user, peers } = this.parts;
+    const peer = peers.find((each) => directConversationId(user, each) === id);
+    const to = peer === undefined ? id : `direct:${peer}`;
+    let rejection: Reason | undefined;
+    let body: Body | undefined;
+    const content = { message: { text: { body: text } } };
+    for (let tries = 0; tries < TRIES_MAX; tries++) {
+      body ??= await this.#sealed(id, content, { key, ...(rejection && { refusal: rejection }) });
+      try {
+        const request = { to, clientMessageId: key, body };
+        const { sequence } = await this.#call<Commit>('Messages.Send', request);
+        // A device's view may be stale.
+        if ((this.parts.chance?.below(2) ?? 0) === 0) this.refresh(id);
+        return sequence;
+      } catch (error) {
+        const reason = getReason(error);
+        // The outcome is unknown, so retry the same request.
+        if (shouldRetryLater(reason)) continue;
+        if (!['STALE_MLS_EPOCH', 'ENCRYPTION_MISMATCH'].includes(reason)) throw error;
+        rejection = reason as Reason;
+        body = undefined;
+      }
+    }
+    throw new Error(`not sent: ${rejection}`);
+  }
+
+  async #sealed(id: ConversationId, content: Body, sealing: EncryptOptions): Promise<Body> {
+    const { port } = this;
+    try {
+      return await this.retry(async () => port.seal(id, content, sealing));
+    } catch (error) {
+      // The tab that now owns the storage continues with the pending work.
+      if (port === this.port) throw error;
+      return this.#sealed(id, content, sealing);
+    }
+  }
+
+  /** All rows of a conversation as this device shows them. */
+  async read(id: ConversationId): Promise<Map<number, Body | undefined>> {
+    this.refresh(id);
+    const rows = (this.parts.server.logs.get(id)?.rows ?? []).flatMap(({ content, ...row }) =>
+      content?.sealed === undefined ? [] : [{ ...row, sealed: content.sealed }],
+    );
+    const bodies = await this.port.open(id, rows);
+    return new Map(rows.map(({ sequence }, i) => [sequence, bodies[i]]));
+  }
+
+  /** Fetches the server's current description of the conversation. */
+  refresh(id: ConversationId): void {
+    const now = this.parts.server.getResource(id, this.parts.user);
+    if (now !== undefined) this.#known.set(id, now);
+  }
+
+  /** Retries the operation as a user would. */
+  async retry<T>(what: () => Promise<T>): Promise<T> {
+    for (let tries = 1; ; tries++) {
+      try {
+        return await what();
+      } catch (error) {
+        const mayPass =
+          shouldRetryLater(getReason(error)) || getReason(error) === 'VERSION_CONFLICT';
+        if (!(error instanceof ClientError) || !mayPass || tries === TRIES_MAX) throw error;
+      }
+    }
+  }
+
+  async #call<T>(method: string, request: unknown): Promise<T> {
+    const { server, user, deviceId, chance } = this.parts;
+    await this.#turn();
+    if (this.isRemoved && !['Keys.GetVault', 'Keys.Get', 'Sync.ListConversations'].includes(method))
+      throw new ClientError('SESSION_REVOKED', 'removed');
+    const lost = this.isLossy && chance !== undefined ? chance.below(2 * LOST_OF) : 2;
+    if (lost === 0) throw new ClientError('BACKEND_UNAVAILABLE', 'the request was lost');
+    const answer: unknown = server.call(user, deviceId, method, request as AnyRequest);
+    if (lost === 1) throw new ClientError('COMMIT_UNKNOWN', 'the answer was lost');
+    return structuredClone(answer) as T;
+  }
+
+  #client(life: number): E2eeClient {
+    const { server, user, deviceId, peers } = this.parts;
+    const isAlive = (): boolean => [this.#life, this.#formerLife].includes(life);
+    const whileAlive = async <T>(what: () => T | Promise<T>): Promise<T> => {
+      if (!isAlive()) return new Promise<never>(() => undefined);
+      const done = await what();
+      return isAlive() ? done : new Promise<never>(() => undefined);
+    };
+    return {
+      url: 'http://fake',
+      host: this.#host(),
+      me: () => user,
+      deviceId: () => deviceId,
+      isReady: () => true,
+      isSupported: () => true,
+      isOptional: () => this.parts.server.isOptional,
+      call: (method, request) => whileAlive(() => this.#call(method, request)),
+      conversation: (id) => this.#known.get(id),
+      refresh: (id) =>
+        whileAlive(() => {
+          this.refresh(id);
+          return this.#known.get(id);
+        }),
+      getPeer: (id) => peers.find((peer) => directConversationId(user, peer) === id),
+      row: (id, sequence): Promise<Message | undefined> =>
+        whileAlive(() => server.logs.get(id)?.rows[sequence - 1]),
+      onKeysReady: () => undefined,
+      onEncryptionChange: () => undefined,
+      read: (prefix) =>
+        whileAlive(() =>
+          [...this.storage.values()].filter(({ key }) =>
+            prefix.every((part, i) => key[i] === part),
+          ),
+        ),
+      write: (puts) =>
+        whileAlive(() => {
+          if (life !== this.#life) throw new ClientError('CANCELED', 'another tab has the storage');
+          for (const { key, value } of puts)
+            if (value === undefined) this.storage.delete(key.join('/'));
+            else this.storage.set(key.join('/'), { key, value: structuredClone(value) });
+        }),
+    };
+  }
+
+  /** Timing does not matter here, except that timers far in the future never fire. */
+  #host(): HostPort {
+    return {
+      nowMs: () => this.parts.server.nowMs,
+      monotonicMs: () => this.monotonicMs,
+      after: (ms, fn) => {
+        let isWanted = ms < LONG_MS;
+        if (isWanted) void this.#turn().then(() => (isWanted ? fn() : undefined));
+        return () => {
+          isWanted = false;
+        };
+      },
+      random: () => 0.5,
+      randomBytes,
+      onSignal: () => () => undefined,
+    };
+  }
+
+  #turn(): Promise<unknown> {
+    return (this.parts.turns ?? IMMEDIATE_SCHEDULER).next();
+  }
+}

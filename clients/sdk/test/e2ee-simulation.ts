@@ -1,0 +1,338 @@
+/**
+ * Simulates users with several devices who concurrently send messages, join and leave, lose storage and remove devices,
+ * while responses are lost. The simulation tracks what each device is allowed to read, and at the end compares that
+ * with what it can read.
+ */
+import type { ConversationId, UserId } from '../src/protocol/contract.ts';
+import { getReason } from '../src/protocol/errors.ts';
+import { directConversationId, encodeId } from '../src/protocol/ids.ts';
+import { type Random, createRandom } from './random.ts';
+import { E2eeDevice } from './e2ee-device.ts';
+import { type Log, E2eeServer } from './e2ee-server.ts';
+import { SeededScheduler } from './scheduler.ts';
+
+interface Person {
+  readonly user: UserId;
+  readonly devices: E2eeDevice[];
+  recovery?: string;
+  /** Earlier rows are unreadable because the account was reset. */
+  readonly readsFrom: Map<ConversationId, number>;
+}
+
+/** A range of rows that must not be decryptable. */
+interface Closed {
+  readonly id: ConversationId;
+  readonly from: number;
+  /** A removed member may be added again. */
+  end: number;
+  readonly isMembers: boolean;
+}
+
+/** A locked-out attacker who has everything that was on the device. */
+interface Intruder {
+  readonly device: E2eeDevice;
+  readonly closed: readonly Closed[];
+}
+
+export interface SealedWorldSize {
+  readonly seed: number;
+  readonly devices: number;
+  readonly steps: number;
+  /** Receives a log of events. */
+  readonly trace?: (line: string) => void;
+}
+
+/** The results of a run. */
+export interface SimulationResult {
+  /** Messages that an authorized device decrypted, counted once per device. */
+  opened: number;
+  /** Messages that an unauthorized device failed to decrypt, counted the same way. */
+  closed: number;
+  /** Devices that were linked by another device, restored with the recovery code, reset, and removed. */
+  added: number;
+  restored: number;
+  reset: number;
+  removed: number;
+  /** Messages that should have been readable but were not, and messages that were read but should not have been. */
+  readonly faults: string[];
+}
+
+type Act = readonly [
+  /** The exclusive upper bound of this action's range for a random number from 0 to 99. The range starts at the previous action's bound. */
+  end: number,
+  what: string,
+  act: (person: Person, device: E2eeDevice) => unknown,
+];
+
+const GROUPS = 2;
+const PER_PERSON = 2.5;
+const OFFLINE_STEPS_MAX = 25;
+const OFFLINE_MS_MAX: number = 120 * 86_400_000;
+
+export class E2eeSimulation {
+  readonly #server = new E2eeServer();
+  readonly #size: SealedWorldSize;
+  readonly #random: Random;
+  readonly #turns: SeededScheduler;
+  readonly #people: Person[] = [];
+  readonly #groups: Log[] = [];
+  readonly #intruders: Intruder[] = [];
+  readonly #texts = new Map<string, string>();
+  readonly #outcome: SimulationResult = {
+    opened: 0,
+    closed: 0,
+    added: 0,
+    restored: 0,
+    reset: 0,
+    removed: 0,
+    faults: [],
+  };
+  readonly #acts: readonly Act[] = [
+    [35, 'writes', (person, device) => this.#write(person, device)],
+    [48, 'three write at once', () => this.#writeAtOnce()],
+    [60, 'reads', (person, device) => device.read(this.#random.pick(this.#placesOf(person)))],
+    [74, 'members change', () => this.#changeMembers()],
+    [80, 'starts again', (_, device) => restarted(device)],
+    [83, 'is taken over', (person, device) => device.takeOver(this.#write(person, device))],
+    [87, 'loses its storage', (person, device) => this.#loseStorage(person, device)],
+    [91, 'is removed', (person, device) => this.#removeDevice(person, device)],
+    [94, 'makes a recovery code', (person, device) => this.#newRecovery(person, device)],
+    [97, 'is away, and weeks pass', (_, device) => this.#leave(device)],
+    [100, 'repeats a commit', (person) => this.#repeatCommit(person)],
+  ];
+  #steps = 0;
+  #count = 0;
+
+  constructor(size: SealedWorldSize) {
+    this.#size = size;
+    this.#random = createRandom(size.seed);
+    this.#turns = new SeededScheduler(createRandom(-size.seed));
+    if (size.trace !== undefined) this.#server.trace = size.trace;
+  }
+
+  run(): Promise<SimulationResult> {
+    return this.#turns.run(() => this.#live());
+  }
+
+  async #live(): Promise<SimulationResult> {
+    const count = Math.max(2, Math.round(this.#size.devices / PER_PERSON));
+    const users = Array.from({ length: count }, (_, i) => userOf(i + 1));
+    for (const user of users) {
+      this.#server.devices.set(user, new Set());
+      this.#people.push({ user, devices: [], readsFrom: new Map() });
+    }
+    for (const person of this.#people) await this.#firstDevice(person);
+    for (let i = count; i < this.#size.devices; i++) await this.#newDevice(this.#anybody());
+    for (let i = 0; i < GROUPS; i++) this.#groups.push(this.#server.createGroup(i + 1, users));
+    while (this.#steps++ < this.#size.steps) await this.#step();
+    return this.#verify();
+  }
+
+  async #step(): Promise<void> {
+    const person = this.#anybody();
+    const device = this.#deviceOf(person);
+    const dice = this.#random.below(100);
+    const [, what, act] = this.#acts.find(([end]) => dice < end) as Act;
+    this.#size.trace?.(`${device.parts.deviceId}: ${what}`);
+    await act(person, device);
+  }
+
+  async #write(person: Person, device: E2eeDevice): Promise<void> {
+    const id = this.#random.pick(this.#placesOf(person));
+    const text = `${++this.#count}`;
+    try {
+      const sequence = await device.write(id, text);
+      this.#texts.set(`${id} ${sequence}`, text);
+    } catch (error) {
+      // Another user concurrently removed this member from the group.
+      if (getReason(error) !== 'NOT_A_MEMBER') throw error;
+    }
+  }
+
+  async #writeAtOnce(): Promise<void> {
+    const writers = Array.from({ length: 3 }, () => this.#anybody());
+    const writing = writers.map((one) => this.#write(one, this.#deviceOf(one)));
+    if (this.#random.below(3) === 0) this.#changeMembers();
+    await Promise.all(writing);
+  }
+
+  #changeMembers(): void {
+    const log = this.#random.pick(this.#groups);
+    const { user, devices } = this.#anybody();
+    if (!log.members.has(user)) {
+      this.#server.changeMembers(log, user, 'added');
+      for (const { device, closed } of this.#intruders)
+        for (const rows of closed)
+          if (device.parts.user === user && rows.id === log.id && rows.isMembers)
+            rows.end = Math.min(rows.end, log.rows.length);
+      return;
+    }
+    if (log.members.size < 2) return;
+    this.#server.changeMembers(log, user, 'removed');
+    const device = this.#random.pick(devices).clone();
+    const rows = { id: log.id, from: log.rows.length, end: Infinity, isMembers: true };
+    this.#intruders.push({ device, closed: [rows] });
+  }
+
+  async #firstDevice(person: Person): Promise<void> {
+    const device = this.#device(person);
+    await device.start();
+    await device.until(() => device.isReady);
+  }
+
+  async #newDevice(person: Person): Promise<void> {
+    const device = this.#device(person);
+    await device.start();
+    await this.#letIn(person, device);
+  }
+
+  async #letIn(person: Person, device: E2eeDevice): Promise<void> {
+    const other = person.devices.find((each) => each !== device && each.isReady);
+    const { recovery } = person;
+    if (other !== undefined) {
+      const { code, linked } = await device.retry(() => device.e2ee.link());
+      await other.retry(() => other.e2ee.approve(code));
+      await linked;
+      this.#outcome.added++;
+    } else if (recovery !== undefined) {
+      await device.retry(() => device.e2ee.recover(recovery));
+      this.#outcome.restored++;
+    } else {
+      await device.retry(() => device.e2ee.beginAnew());
+      this.#outcome.reset++;
+      for (const { id, rows } of this.#server.logs.values())
+        person.readsFrom.set(id, rows.length + 1);
+    }
+    await device.until(() => device.isReady);
+  }
+
+  async #newRecovery(person: Person, device: E2eeDevice): Promise<void> {
+    person.recovery = await device.retry(() => device.e2ee.newRecoveryCode());
+  }
+
+  #leave(device: E2eeDevice): void {
+    device.awayUntil = this.#steps + this.#random.below(OFFLINE_STEPS_MAX);
+    this.#server.nowMs += this.#random.below(OFFLINE_MS_MAX);
+  }
+
+  /** A member replays an earlier commit from this or another conversation. With the server's help, a removed member could do the same. */
+  #repeatCommit({ user }: Person): void {
+    const logs = [...this.#server.logs.values()];
+    const log = this.#random.pick(logs.filter(({ members }) => members.has(user)));
+    const commits = logs.flatMap(({ rows }) =>
+      rows.flatMap(({ content }) => (content?.sealed?.kind === 'commit' ? [content.sealed] : [])),
+    );
+    if (commits.length === 0 || log === undefined || log.encryption === 'none') return;
+    const sealed = this.#random.pick(commits);
+    const previous = this.#random.pick([0, sealed.previous ?? 0, log.mlsCommit]);
+    const body = { sealed: { ...sealed, previous, mlsEpoch: log.mlsEpoch } };
+    const peer = [...log.members.keys()].find((each) => each !== user) ?? user;
+    const to = log.kind === 'group' ? log.id : `direct:${peer}`;
+    const clientMessageId = `repeated ${++this.#count}`;
+    this.#server.call(user, '', 'Messages.Send', { to, clientMessageId, body });
+  }
+
+  async #loseStorage(person: Person, device: E2eeDevice): Promise<void> {
+    device.storage.clear();
+    await restarted(device);
+    if (!device.isReady) await this.#letIn(person, device);
+  }
+
+  async #removeDevice(person: Person, device: E2eeDevice): Promise<void> {
+    const other = person.devices.find((each) => each !== device);
+    if (other === undefined) return this.#newDevice(person);
+    person.devices.splice(person.devices.indexOf(device), 1);
+    this.#outcome.removed++;
+    const stolen = device.clone();
+    device.isRemoved = true;
+    this.#server.removeDevice(person.user, device.parts.deviceId);
+    await device.port.stop();
+    await other.retry(() => other.e2ee.changeKeys());
+    delete person.recovery;
+    const closed = [...this.#server.logs.values()].map(({ id, rows }) => {
+      return { id, from: rows.length + 1, end: Infinity, isMembers: false };
+    });
+    this.#intruders.push({ device: stolen, closed });
+    // Other users learn about the new keys within an hour.
+    for (const each of person.devices) each.port.onOnline();
+  }
+
+  async #verify(): Promise<SimulationResult> {
+    const { faults } = this.#outcome;
+    for (const { devices } of this.#people)
+      for (const device of devices) {
+        device.isLossy = false;
+        device.port.onOnline();
+      }
+    for (const person of this.#people)
+      for (const device of person.devices)
+        for (const log of this.#server.logs.values())
+          if (log.members.has(person.user)) await this.#verifyReader(person, device, log);
+    for (const { device, closed } of this.#intruders)
+      for (const { id, from, end } of closed)
+        for (const [sequence, body] of await device.read(id)) {
+          const isTold = sequence >= from && sequence < end && this.#texts.has(`${id} ${sequence}`);
+          if (!isTold) continue;
+          if (body === undefined) this.#outcome.closed++;
+          else faults.push(`${device.parts.deviceId}, removed, opens ${id} ${sequence}`);
+        }
+    for (const { device } of this.#intruders) await device.port.stop();
+    for (const { devices } of this.#people) for (const device of devices) await device.port.stop();
+    return this.#outcome;
+  }
+
+  async #verifyReader(person: Person, device: E2eeDevice, log: Log): Promise<void> {
+    const from = Math.max(log.members.get(person.user) ?? 0, person.readsFrom.get(log.id) ?? 0);
+    for (const [sequence, body] of await device.read(log.id)) {
+      const text = this.#texts.get(`${log.id} ${sequence}`);
+      if (text === undefined || sequence < from) continue;
+      const where = `${device.parts.deviceId} of ${log.id} ${sequence} of ${log.rows.length}`;
+      if (body?.message?.text?.body === text) this.#outcome.opened++;
+      else this.#outcome.faults.push(`${where} is closed`);
+    }
+  }
+
+  #device(person: Person): E2eeDevice {
+    const { user, devices } = person;
+    const peers = this.#people.map((each) => each.user);
+    const deviceId = `dev_${user.slice(-1)}_${++this.#count}`;
+    const parts = {
+      server: this.#server,
+      user,
+      deviceId,
+      peers,
+      chance: this.#random,
+      turns: this.#turns,
+    };
+    const device = new E2eeDevice(parts);
+    devices.push(device);
+    return device;
+  }
+
+  /** Picks a connected device if there is one. */
+  #deviceOf({ devices }: Person): E2eeDevice {
+    const present = devices.filter(({ awayUntil }) => awayUntil <= this.#steps);
+    return this.#random.pick(present.length > 0 ? present : devices);
+  }
+
+  #anybody(): Person {
+    return this.#random.pick(this.#people);
+  }
+
+  #placesOf({ user }: Person): ConversationId[] {
+    const groups = this.#groups.filter(({ members }) => members.has(user)).map(({ id }) => id);
+    return [...groups, ...this.#people.map((each) => directConversationId(user, each.user))];
+  }
+}
+
+async function restarted(device: E2eeDevice): Promise<void> {
+  device.restart();
+  await device.start();
+}
+
+function userOf(number: number): UserId {
+  return encodeId(
+    'usr',
+    Uint8Array.from({ length: 16 }, (_, i) => (i === 15 ? number : 1)),
+  );
+}

@@ -1,0 +1,162 @@
+/** Fake encryption that only base64-encodes the content. It follows the log's rules, so the client around it can be tested. */
+import type {
+  E2eeClient,
+  E2eePort,
+  SealedRow,
+  EncryptionPort,
+} from '../src/e2ee/e2ee-interface.ts';
+import type { EncryptOptions } from '../src/protocol/content-port.ts';
+import type {
+  Body,
+  ConversationId,
+  SendRequest,
+  ServerFrame,
+  UserId,
+} from '../src/protocol/contract.ts';
+import { newUuid } from '../src/protocol/uuid.ts';
+import { NO_ROW } from '../src/sealed/sanitize-content.ts';
+import { createEncryptedConversations } from '../src/sealed/encrypted-conversations.ts';
+import { FakeConversation } from './fake-conversation.ts';
+import type { FakeConnection, FakeServer } from './fake-server.ts';
+
+export function encryptBody(body: Body, mlsEpoch: number): Body {
+  const ciphertext = Buffer.from(JSON.stringify(body)).toString('base64');
+  const countable = body.message !== undefined && body.message.silent !== true;
+  const sealed = { scheme: 'parley.mls', version: 1, kind: 'app' as const, mlsEpoch, ciphertext };
+  return { sealed: { ...sealed, countable } };
+}
+
+export function decryptBody({ sealed }: Body): Body {
+  if (sealed?.kind === 'commit') return { secured: { began: true } };
+  return JSON.parse(Buffer.from(sealed?.ciphertext ?? '', 'base64').toString()) as Body;
+}
+
+/** Returns the conversation as a server would store it if it could decrypt the rows. */
+export function createPlaintextCopy(sealed: FakeConversation): FakeConversation {
+  const twin = new FakeConversation(sealed.id, sealed.kind);
+  for (const row of sealed.written) {
+    const body = row.body?.sealed === undefined ? row.body : decryptBody(row.body);
+    const { reaction } = body ?? {};
+    const reactors = twin.listReactors(reaction?.target.sequence ?? 0);
+    const isRepeated = reactors.some(
+      ({ userId, emojis }) => userId === row.senderUserId && emojis[0] === reaction?.emoji,
+    );
+    // Each user's emoji is counted only once, even though a server that cannot decrypt the rows accepts a duplicate.
+    if (isRepeated) twin.add({ ...row, body: NO_ROW });
+    else twin.add(body === undefined ? row : { ...row, body });
+  }
+  return twin;
+}
+
+export function createCommit(mlsEpoch: number): Body {
+  return {
+    sealed: { scheme: 'parley.mls', version: 1, kind: 'commit', mlsEpoch, ciphertext: 'AA==' },
+  };
+}
+
+/** Handles encryption-related requests. Use it as a server's `onRequest`. */
+export class FakeKeys {
+  /** Accounts whose devices can all read encrypted conversations. */
+  readonly ready: Set<UserId> = new Set();
+  readonly #server: FakeServer;
+
+  constructor(server: FakeServer) {
+    this.#server = server;
+  }
+
+  readonly handleRequest: FakeServer['onRequest'] = ({ call }, connection) => {
+    if (call?.method === 'Messages.Send')
+      return this.#send(call.request as SendRequest, connection);
+    if (call?.method !== 'Keys.Get') return undefined;
+    const { userIds } = call.request as { readonly userIds: readonly UserId[] };
+    const accounts = userIds.map((userId) => ({ userId, ready: this.ready.has(userId) }));
+    return { result: { accounts } };
+  };
+
+  /** Sends the way the REST API does, without an outbox. */
+  #send({ to, clientMessageId, body }: SendRequest, connection: FakeConnection): ServerFrame {
+    const server = this.#server;
+    const { userId, deviceId } = connection;
+    const conversation =
+      server.conversations.get(to) ?? server.direct(userId, to.slice('direct:'.length));
+    const mismatch = conversation.checkEncryption(body);
+    if (mismatch !== undefined) return mismatch;
+    const row = conversation.add({
+      sequence: conversation.head + 1,
+      timeMs: server.tick(),
+      senderUserId: userId,
+      senderDeviceId: deviceId,
+      clientMessageId,
+      body,
+    });
+    server.touch(conversation);
+    server.fanOut(conversation, row, connection);
+    return { result: { conversationId: conversation.id, sequence: row.sequence } };
+  }
+}
+
+export class FakeEncryption implements E2eePort {
+  readonly conversations: E2eePort['conversations'] = createEncryptedConversations;
+  /** Nothing can be decrypted without keys. */
+  hasKeys = true;
+  /** Decryption waits for this promise. */
+  delay: Promise<void> | undefined;
+  client: E2eeClient | undefined;
+  /** The reasons why previously encrypted messages were rejected. */
+  readonly refusals: string[] = [];
+  readonly commits: Map<ConversationId, number> = new Map();
+  readonly marked: Set<ConversationId> = new Set();
+  /** Serializes encryption, so that only one of two first messages creates the commit. */
+  #sealing: Promise<unknown> = Promise.resolve();
+
+  connect(client: E2eeClient): EncryptionPort {
+    this.client = client;
+    // Requests from a crashed client never complete.
+    this.#sealing = Promise.resolve();
+    return {
+      seal: (id, body, sealing) => {
+        const sealed = this.#sealing.then(() => this.#seal(client, id, { body, sealing }));
+        this.#sealing = sealed.catch(() => undefined);
+        return sealed;
+      },
+      open: (_id, rows) => this.#open(rows),
+      wasEncrypted: (id) => this.commits.has(id) || this.marked.has(id),
+      markEncrypted: (id) => void this.marked.add(id),
+      isEncrypted: async (id) => this.commits.has(id) || this.marked.has(id),
+      getReaders: async () => undefined,
+      onOnline: () => undefined,
+      stop: async () => undefined,
+    };
+  }
+
+  async #seal(
+    client: E2eeClient,
+    id: ConversationId,
+    { body, sealing }: { readonly body: Body; readonly sealing: EncryptOptions },
+  ): Promise<Body> {
+    if (sealing.refusal !== undefined) this.refusals.push(sealing.refusal);
+    const isOld = sealing.refusal !== undefined || client.conversation(id) === undefined;
+    const conversation = isOld ? await client.refresh(id) : client.conversation(id);
+    if (conversation !== undefined && conversation.encryption !== 'mls') return body;
+    if (conversation === undefined && client.isSupported() !== true) return body;
+    const { mlsEpoch = 0, mlsCommit = 0 } = conversation ?? {};
+    const newest = Math.max(mlsCommit, this.commits.get(id) ?? 0);
+    if (newest > 0 && newest >= mlsEpoch) return encryptBody(body, newest);
+    const { sequence } = await client.call<{ sequence: number }>('Messages.Send', {
+      to: conversation?.kind === 'group' ? id : `direct:${client.getPeer(id) ?? ''}`,
+      clientMessageId: newUuid(client.host),
+      body: createCommit(mlsEpoch),
+    });
+    this.commits.set(id, sequence);
+    return encryptBody(body, sequence);
+  }
+
+  async #open(rows: readonly SealedRow[]): Promise<readonly (Body | undefined)[]> {
+    await this.delay;
+    return rows.map(({ sealed }) => {
+      if (!this.hasKeys) return undefined;
+      if (sealed.kind === 'commit' && sealed.mlsEpoch !== 0) return {};
+      return decryptBody({ sealed });
+    });
+  }
+}

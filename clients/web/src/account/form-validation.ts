@@ -1,0 +1,75 @@
+/** Validates the sign-in form's values before they are sent, and maps server errors to form errors. */
+import { countCodePoints } from '../text/form-text.ts';
+import {
+  getInvalidField,
+  formatOperatorHint,
+  getSuggestedFix,
+  describePasswordError,
+  getReason,
+  describeReason,
+} from '../text/reason-text.ts';
+import { strings } from '../words/strings.ts';
+
+export interface SignInValues {
+  readonly mode: 'sign-in' | 'sign-up';
+  readonly username: string;
+  readonly password: string;
+  readonly displayName: string;
+  /** Undefined if the form does not have this field. */
+  readonly inviteCode?: string | undefined;
+  readonly email?: string | undefined;
+}
+
+export interface FormError {
+  readonly field?: 'username' | 'password' | 'inviteCode' | 'email';
+  readonly text: string;
+}
+
+const USERNAME = /^[a-z0-9._-]{3,50}$/;
+/** This only catches typos. The server does the real validation. */
+const EMAIL = /^[^\s@]+@[^\s@]+$/;
+const PASSWORD_MIN = 8;
+const PASSWORD_MAX = 128;
+
+export function validateForm({
+  mode,
+  username,
+  password,
+  inviteCode,
+  email,
+}: SignInValues): FormError | undefined {
+  if (mode === 'sign-up' && inviteCode === '')
+    return { field: 'inviteCode', text: strings.typeCode };
+  if (mode === 'sign-up' && email !== undefined && !EMAIL.test(email))
+    return { field: 'email', text: strings.badEmail };
+  if (!USERNAME.test(username)) return { field: 'username', text: strings.badUsername };
+  const count = countCodePoints(password);
+  if (mode === 'sign-in' && count === 0) return { field: 'password', text: strings.typePassword };
+  if (mode === 'sign-up' && (count < PASSWORD_MIN || count > PASSWORD_MAX))
+    return { field: 'password', text: describeReason('WEAK_PASSWORD') };
+  return undefined;
+}
+
+/** Returns the error to show for a rejected form. */
+export function toFormError(error: unknown, entry: SignInValues): FormError {
+  const reason = getReason(error);
+  const fix = getSuggestedFix(error);
+  if (reason === 'ORIGIN_DENIED' && fix !== undefined)
+    return { text: `${strings.originDenied} ${formatOperatorHint(fix)}` };
+  const text = describeReason(reason ?? 'BACKEND_UNAVAILABLE');
+  if (reason === 'USERNAME_TAKEN') return { field: 'username', text };
+  if (getInvalidField(error) === 'email')
+    return {
+      field: 'email',
+      text: reason === 'NOT_ADMITTED' ? strings.wrongDomain : strings.badEmail,
+    };
+  if (reason === 'WEAK_PASSWORD') return { field: 'password', text: describePasswordError(error) };
+  if (reason === 'SIGNUP_CLOSED' && getInvalidField(error) === 'inviteCode') {
+    const isMissing = (entry.inviteCode ?? '') === '';
+    return {
+      field: 'inviteCode',
+      text: isMissing ? strings.codeMissing : strings.codeUnknown,
+    };
+  }
+  return { text };
+}

@@ -1,0 +1,49 @@
+/** Ways to sign in without the password: a passkey or a password reset. */
+import type { User } from '@parley/sdk';
+import type { Auth } from '@parley/sdk/auth';
+import type { ReactNode } from 'react';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/strings.ts';
+import type { FormError } from './form-validation.ts';
+import { requestPasskey, hasPasskeys } from './passkey.ts';
+import type { SignupPolicy } from './signup-policy.ts';
+
+interface SignInAlternativesProps {
+  readonly auth: Auth;
+  readonly terms: SignupPolicy;
+  readonly onSignedIn: (user: User) => void;
+  readonly forgotten: () => void;
+  /** Called with undefined when a new attempt starts. */
+  readonly onError: (formError: FormError | undefined) => void;
+}
+
+export function SignInAlternatives(props: SignInAlternativesProps): ReactNode {
+  const { auth, terms, onSignedIn, forgotten, onError } = props;
+  const enter = async (): Promise<void> => {
+    onError(undefined);
+    try {
+      const { ticket, options } = await auth.beginPasskey();
+      const passkey = await requestPasskey(options);
+      // No error is needed if the user dismissed the browser's prompt.
+      if (passkey !== undefined) onSignedIn(await auth.continueSignIn({ ticket, passkey }));
+    } catch (error) {
+      const reason = getReason(error);
+      const text = reason === 'CODE_WRONG' ? strings.unknownPasskey : describeReason(reason);
+      onError({ text: reason === 'STEP_UP_REQUIRED' ? strings.passkeyNeedsPassword : text });
+    }
+  };
+  return (
+    <p className="gate-other">
+      {hasPasskeys() && (
+        <button type="button" className="link-button" onClick={() => void enter()}>
+          {strings.usePasskey}
+        </button>
+      )}
+      {terms.emails && (
+        <button type="button" className="link-button" onClick={forgotten}>
+          {strings.forgotten}
+        </button>
+      )}
+    </p>
+  );
+}

@@ -1,0 +1,221 @@
+/** Calls admin.v1 with the current access token. If a call requires a fresh sign-in, it prompts the user and then continues. */
+import type { Auth } from '@parley/sdk/auth';
+import { createContext, useCallback, useContext, useEffect, useRef, useState } from 'react';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { adminStrings } from './admin-strings.ts';
+
+const SERVICE = '/parley.admin.v1.AdminService/';
+const DEADLINE_MS = 30_000;
+/** This polling rate is well below an account's rate limit. The audit log records identical reads only once every ten minutes. */
+const WATCH_MS = 4000;
+
+/** A server rejection with the server's own message, which states the cause and what to do. */
+export class AdminError extends Error {
+  readonly reason: string;
+
+  constructor(reason: string, message: string) {
+    super(message);
+    this.reason = reason;
+  }
+}
+
+export class AdminClient {
+  readonly #auth: Pick<Auth, 'credential'>;
+  readonly #reauthenticate: () => Promise<void>;
+
+  /** `signInAgain` rejects if the user declines. */
+  constructor(auth: Pick<Auth, 'credential'>, signInAgain: () => Promise<void>) {
+    this.#auth = auth;
+    this.#reauthenticate = signInAgain;
+  }
+
+  async call<T>(method: string, request: object = {}): Promise<T> {
+    try {
+      return await this.#call<T>(method, request, 'start');
+    } catch (error) {
+      const reason = getReason(error);
+      if (reason === 'TOKEN_EXPIRED' || reason === 'TOKEN_INVALID')
+        return this.#call<T>(method, request, 'refused');
+      if (reason !== 'STEP_UP_REQUIRED') throw error;
+      await this.#reauthenticate();
+      return this.#call<T>(method, request, 'start');
+    }
+  }
+
+  async #call<T>(method: string, request: object, why: 'start' | 'refused'): Promise<T> {
+    const { token } = await this.#auth.credential(why);
+    const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
+    const body = JSON.stringify(request);
+    const signal = AbortSignal.timeout(DEADLINE_MS);
+    const response = await fetch(SERVICE + method, { method: 'POST', headers, body, signal }).catch(
+      () => undefined,
+    );
+    const answer: unknown = await response?.json().catch(() => undefined);
+    if (response?.ok === true && isObject(answer)) return answer as T;
+    throw parseError(answer);
+  }
+}
+
+function parseError(answer: unknown): AdminError {
+  const body = isObject(answer) ? answer : {};
+  const { reason, message } = body;
+  return new AdminError(
+    typeof reason === 'string' ? reason : 'BACKEND_UNAVAILABLE',
+    typeof message === 'string' ? message.replace(/^[A-Z][A-Z_]+: /, '') : '',
+  );
+}
+
+function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+const AdminContext = createContext<AdminClient | undefined>(undefined);
+export const AdminProvider = AdminContext.Provider;
+
+export function useAdmin(): AdminClient {
+  const operator = useContext(AdminContext);
+  if (operator === undefined)
+    throw new TypeError('this component must be inside the admin console');
+  return operator;
+}
+
+/** For an operator, the server's own message is more informative than the generic one. */
+export function getErrorText(error: unknown): string {
+  if (getReason(error) === 'ROLE_REQUIRED')
+    return `${adminStrings.noAdmin} ${adminStrings.noAdminMore}`;
+  if (error instanceof AdminError && error.message !== '') return error.message;
+  return describeReason(getReason(error) ?? 'BACKEND_UNAVAILABLE');
+}
+
+export interface QueryResult<T> {
+  readonly answer: T | undefined;
+  readonly trouble: string | undefined;
+  readonly refetch: () => void;
+}
+
+export const ALWAYS = (): boolean => true;
+
+/**
+ * Runs a query whose response is shown on the page. If `mayChange` is
+ * given, the query is repeated every few seconds while the page is visible, as long as the last attempt failed or
+ * `mayChange` returned true for the last response.
+ */
+export function useQuery<T>(
+  method: string,
+  request: object | undefined = {},
+  mayChange?: (answer: T) => boolean,
+): QueryResult<T> {
+  const operator = useAdmin();
+  const requestKey = request === undefined ? undefined : JSON.stringify(request);
+  const [body, setResult] = useState<{ asked?: string; answer?: T; trouble?: string }>({});
+  const [turn, setTurn] = useState(0);
+  useEffect(() => {
+    if (requestKey === undefined) return undefined;
+    let isGone = false;
+    operator.call<T>(method, JSON.parse(requestKey) as object).then(
+      (answer) => !isGone && setResult({ asked: requestKey, answer }),
+      (error: unknown) => !isGone && setResult({ asked: requestKey, trouble: getErrorText(error) }),
+    );
+    return () => {
+      isGone = true;
+    };
+  }, [operator, method, requestKey, turn]);
+  const refetch = useCallback(() => setTurn((now) => now + 1), []);
+  const isOfThis = body.asked === requestKey && requestKey !== undefined;
+  const isWatched =
+    isOfThis && mayChange !== undefined && (body.answer === undefined || mayChange(body.answer));
+  // The timer starts when a response arrives, so that requests do not pile up on a slow server.
+  useEffect(
+    () => (isWatched ? scheduleWhenVisible(refetch) : undefined),
+    [isWatched, body, refetch],
+  );
+  return {
+    answer: isOfThis ? body.answer : undefined,
+    trouble: isOfThis ? body.trouble : undefined,
+    refetch,
+  };
+}
+
+/** Calls `act` once, after a few seconds or when a hidden page becomes visible again. Returns a cancel function. */
+function scheduleWhenVisible(act: () => void): () => void {
+  const check = (): void => {
+    if (document.hidden) return;
+    end();
+    act();
+  };
+  const timer = setTimeout(check, WATCH_MS);
+  const end = (): void => {
+    clearTimeout(timer);
+    document.removeEventListener('visibilitychange', check);
+  };
+  document.addEventListener('visibilitychange', check);
+  return end;
+}
+
+export interface ListResult<T> {
+  /** Undefined until the first page has loaded. */
+  readonly items: readonly T[] | undefined;
+  readonly trouble: string | undefined;
+  /** Undefined if there are no more pages. */
+  readonly loadMore: (() => void) | undefined;
+  readonly refetch: () => void;
+}
+
+const PAGE = 50;
+
+interface ListRequest<T> {
+  /** The response field that holds the items. */
+  readonly field: string;
+  /** Returns the key for requesting the page that follows an item. */
+  readonly getKey: (item: T) => string;
+  readonly request?: Readonly<Record<string, unknown>>;
+}
+
+interface ListState<T> {
+  readonly asked: string;
+  readonly items: readonly T[];
+  readonly hasMore: boolean;
+  readonly trouble?: string;
+}
+
+/** Fetches a paginated list. */
+export function useList<T>(
+  method: string,
+  { field, getKey, request = {} }: ListRequest<T>,
+): ListResult<T> {
+  const operator = useAdmin();
+  const requestKey = JSON.stringify(request);
+  const newest = useRef(requestKey);
+  const [known, setKnown] = useState<ListState<T> | undefined>(undefined);
+  const load = async (items: readonly T[]): Promise<void> => {
+    newest.current = requestKey;
+    const last = items.at(-1);
+    const after = last === undefined ? {} : { after: getKey(last) };
+    const page = { ...request, limit: PAGE, ...after };
+    const next = await operator.call<Readonly<Record<string, unknown>>>(method, page).then(
+      (answer): ListState<T> => ({
+        asked: requestKey,
+        items: [...items, ...((answer[field] ?? []) as readonly T[])],
+        hasMore: answer['hasMore'] === true,
+      }),
+      (error: unknown): ListState<T> => ({
+        asked: requestKey,
+        items,
+        hasMore: false,
+        trouble: getErrorText(error),
+      }),
+    );
+    // A different query may have been sent in the meantime.
+    if (newest.current === requestKey) setKnown(next);
+  };
+  const loadFirst = useRef(load);
+  loadFirst.current = load;
+  useEffect(() => void loadFirst.current([]), [operator, method, requestKey]);
+  const shown = known?.asked === requestKey ? known : undefined;
+  return {
+    items: shown?.items,
+    trouble: shown?.trouble,
+    loadMore: shown?.hasMore === true ? () => void load(shown.items) : undefined,
+    refetch: () => void load([]),
+  };
+}

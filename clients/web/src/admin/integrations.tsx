@@ -1,0 +1,241 @@
+/** The integrations page: bots, URLs that receive events, and service tokens. */
+import { type ReactNode, useState } from 'react';
+import { useTimes } from '../chat/use-times.tsx';
+import type { ManagedBot, ServiceToken, Webhook } from './contract.ts';
+import { useQuery, useList, useAdmin } from './admin-client.ts';
+import { ActionButton, TextField, OneTimeSecret, Section, Rows, ErrorMessage } from './components.tsx';
+import { getDisplayName } from './user-row.tsx';
+import { adminStrings } from './admin-strings.ts';
+
+export function Integrations(): ReactNode {
+  return (
+    <>
+      <Bots />
+      <Webhooks />
+      <Tokens />
+    </>
+  );
+}
+
+function Bots(): ReactNode {
+  const operator = useAdmin();
+  const [name, setName] = useState('');
+  const [token, setToken] = useState('');
+  const list = useList<ManagedBot>('ListBots', {
+    field: 'bots',
+    getKey: ({ user }) => user.userId,
+  });
+  const after = async (method: string, request: object): Promise<void> => {
+    await operator.call(method, request);
+    list.refetch();
+  };
+  return (
+    <Section title={adminStrings.bots}>
+      {token !== '' && <OneTimeSecret title={adminStrings.tokenOnce} text={token} />}
+      <Rows list={list} empty={adminStrings.noBots}>
+        {({ user, tokens = 0, commands = [] }) => (
+          <li key={user.userId} className="admin-row">
+            <span className="stack grow">
+              <span className="name clip" dir="auto">
+                {getDisplayName(user)}
+              </span>
+              <span className="under clip">
+                {[adminStrings.tokensOf(tokens), ...commands.map((command) => `/${command}`)].join(
+                  ' · ',
+                )}
+              </span>
+            </span>
+            <ActionButton
+              label={adminStrings.newToken}
+              act={async () => {
+                const request = { bot: user.userId, name: 'console', scope: 'chat' };
+                const made = await operator.call<{ text?: string }>('CreateBotToken', request);
+                setToken(made.text ?? '');
+                list.refetch();
+              }}
+            />
+            <ActionButton
+              label={adminStrings.removeBot}
+              isGrave
+              ask={[adminStrings.askRemoveBot(getDisplayName(user)), adminStrings.askRemoveBotMore]}
+              act={() => after('RemoveBot', { bot: user.userId })}
+            />
+          </li>
+        )}
+      </Rows>
+      <div className="admin-form">
+        <TextField label={adminStrings.botName} value={name} onChange={setName} />
+        <ActionButton
+          label={adminStrings.addBot}
+          isMain
+          act={async () => {
+            await after('AddBot', { userName: name.trim().toLowerCase() });
+            setName('');
+          }}
+        />
+      </div>
+    </Section>
+  );
+}
+
+const TOPICS = [
+  'message-events',
+  'user-status-updates',
+  'group-events',
+  'group-member-events',
+  'media-events',
+  'conversation-events',
+  'notification-events',
+];
+
+function Webhooks(): ReactNode {
+  const operator = useAdmin();
+  const [url, setUrl] = useState('');
+  const [topic, setTopic] = useState(TOPICS[0] ?? '');
+  const [secret, setSecret] = useState('');
+  const { answer, trouble: error, refetch } = useQuery<{ webhooks?: Webhook[] }>('ListWebhooks');
+  const { webhooks = [] } = answer ?? {};
+  return (
+    <Section title={adminStrings.webhooks}>
+      {secret !== '' && <OneTimeSecret title={adminStrings.secretOnce} text={secret} />}
+      <ErrorMessage text={error} onRetry={refetch} />
+      {answer !== undefined && webhooks.length === 0 && (
+        <p className="muted">{adminStrings.noWebhooks}</p>
+      )}
+      <ul className="admin-rows">
+        {webhooks.map((webhook) => (
+          <WebhookRow key={webhook.webhookId} webhook={webhook} onChange={refetch} />
+        ))}
+      </ul>
+      <div className="admin-form">
+        <TextField
+          label={adminStrings.webhookUrl}
+          value={url}
+          onChange={setUrl}
+          type="url"
+          hint="https://…"
+        />
+        <label className="field">
+          <span className="field-name">{adminStrings.topics}</span>
+          <select className="input" value={topic} onChange={(e) => setTopic(e.target.value)}>
+            {TOPICS.map((each) => (
+              <option key={each}>{each}</option>
+            ))}
+          </select>
+        </label>
+        <ActionButton
+          label={adminStrings.addWebhook}
+          isMain
+          act={async () => {
+            const request = { url: url.trim(), topics: [topic] };
+            const made = await operator.call<{ secret?: string }>('AddWebhook', request);
+            setSecret(made.secret ?? '');
+            setUrl('');
+            refetch();
+          }}
+        />
+      </div>
+    </Section>
+  );
+}
+
+interface WebhookTestResult {
+  readonly taken?: boolean;
+  readonly answer?: string;
+  readonly tookMs?: number;
+}
+
+function WebhookRow({ webhook, onChange }: { webhook: Webhook; onChange: () => void }): ReactNode {
+  const operator = useAdmin();
+  const times = useTimes();
+  const [tried, setTried] = useState<WebhookTestResult | undefined>(undefined);
+  const {
+    webhookId,
+    url = '',
+    topics = [],
+    failingTimeMs,
+    pauseTimeMs,
+    pauseReason = '',
+  } = webhook;
+  const state =
+    pauseTimeMs !== undefined
+      ? adminStrings.paused(pauseReason)
+      : failingTimeMs !== undefined
+        ? adminStrings.failingSince(times.formatShort(failingTimeMs))
+        : adminStrings.works;
+  const after = async (method: string): Promise<void> => {
+    await operator.call(method, { webhookId });
+    onChange();
+  };
+  return (
+    <li className="admin-row">
+      <span className="stack grow">
+        <span className="name clip">{url}</span>
+        <span className="under">
+          {topics.join(', ')} · {state}
+        </span>
+        {tried !== undefined && (
+          <span className="under" role="status">
+            {tried.taken === true
+              ? adminStrings.testTaken(tried.tookMs ?? 0)
+              : adminStrings.testNot(tried.answer ?? '')}
+          </span>
+        )}
+      </span>
+      <ActionButton
+        label={adminStrings.test}
+        act={async () =>
+          setTried(await operator.call<WebhookTestResult>('TestWebhook', { webhookId }))
+        }
+      />
+      {pauseTimeMs !== undefined && (
+        <ActionButton label={adminStrings.resume} act={() => after('ResumeWebhook')} />
+      )}
+      <ActionButton
+        label={adminStrings.remove}
+        isGrave
+        ask={[adminStrings.askRemoveWebhook, adminStrings.askRemoveWebhookMore]}
+        act={() => after('RemoveWebhook')}
+      />
+    </li>
+  );
+}
+
+function Tokens(): ReactNode {
+  const operator = useAdmin();
+  const times = useTimes();
+  const list = useList<ServiceToken>('ListTokens', {
+    field: 'tokens',
+    getKey: ({ tokenId }) => tokenId,
+  });
+  return (
+    <Section title={adminStrings.serviceTokens}>
+      <Rows list={list} empty={adminStrings.noTokens}>
+        {({ tokenId, name = '', scopes = [], createTimeMs = 0, revokeTimeMs }) => (
+          <li key={tokenId} className="admin-row">
+            <span className="stack grow">
+              <span className="name clip" dir="auto">
+                {name}
+              </span>
+              <span className="under">
+                {scopes.join(', ')} · {times.formatShort(createTimeMs)}
+              </span>
+            </span>
+            {revokeTimeMs !== undefined ? (
+              <span className="role">{adminStrings.revoked}</span>
+            ) : (
+              <ActionButton
+                label={adminStrings.revoke}
+                isGrave
+                act={async () => {
+                  await operator.call('RevokeToken', { tokenId });
+                  list.refetch();
+                }}
+              />
+            )}
+          </li>
+        )}
+      </Rows>
+    </Section>
+  );
+}

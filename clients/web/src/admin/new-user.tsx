@@ -1,0 +1,43 @@
+/** Creates an account for another user, with a password to give to them. */
+import { type ReactNode, useState } from 'react';
+import type { CreatedUser } from './contract.ts';
+import { useAdmin } from './admin-client.ts';
+import { ActionButton, TextField, OneTimeSecret, Section } from './components.tsx';
+import { adminStrings } from './admin-strings.ts';
+
+export function NewUser({ onChange }: { onChange: () => void }): ReactNode {
+  const operator = useAdmin();
+  const [isOpen, setIsOpen] = useState(false);
+  const [username, setUsername] = useState('');
+  const [displayName, setDisplayName] = useState('');
+  const [made, setMade] = useState<CreatedUser | undefined>(undefined);
+  const make = async (): Promise<void> => {
+    setMade(await operator.call<CreatedUser>('CreateUser', { username, displayName }));
+    setUsername('');
+    setDisplayName('');
+    onChange();
+  };
+  if (!isOpen)
+    return (
+      <div className="admin-acts">
+        <button type="button" className="button small" onClick={() => setIsOpen(true)}>
+          {adminStrings.newAccount}
+        </button>
+      </div>
+    );
+  return (
+    <Section title={adminStrings.newAccount}>
+      <div className="admin-form">
+        <TextField label={adminStrings.newUsername} value={username} onChange={setUsername} />
+        <TextField label={adminStrings.newName} value={displayName} onChange={setDisplayName} />
+        <ActionButton label={adminStrings.makeAccount} isMain act={make} />
+      </div>
+      {made !== undefined &&
+        (made.password === undefined ? (
+          <p role="status">{adminStrings.signsInThere(made.username)}</p>
+        ) : (
+          <OneTimeSecret title={adminStrings.passwordOf(made.username)} text={made.password} />
+        ))}
+    </Section>
+  );
+}

@@ -1,0 +1,100 @@
+/** Re-authenticates the user inline before an action that grants access or cannot be undone. */
+import { type Auth, type SecondFactorStep, wantedStep } from '@parley/sdk/auth';
+import { type ReactNode, useEffect, useId, useState } from 'react';
+import { readUsername } from '../account/session-store.ts';
+import { requestPasskey } from '../account/passkey.ts';
+import { ProviderButton } from '../account/provider-button.tsx';
+import { fetchSignupPolicy, type SignupPolicy } from '../account/signup-policy.ts';
+import { Sheet } from '../chat/sheet.tsx';
+import { readField } from '../text/form-text.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/strings.ts';
+import { adminStrings } from './admin-strings.ts';
+
+interface ReauthenticateProps {
+  readonly auth: Auth;
+  readonly onDone: () => void;
+  readonly onClose: () => void;
+}
+
+export function Reauthenticate({ auth, onDone, onClose }: ReauthenticateProps): ReactNode {
+  const id = useId();
+  const [problem, setError] = useState('');
+  const [step, setStep] = useState<SecondFactorStep | undefined>(undefined);
+  const username = readUsername();
+  const submit = async (form: HTMLFormElement): Promise<void> => {
+    try {
+      if (step === undefined)
+        await auth.logIn({ username: username ?? '', password: readField(form, 'proof') });
+      else
+        await auth.continueSignIn({
+          ticket: step.ticket,
+          ...(await getTwoFactorResponse(step, form)),
+        });
+      onDone();
+    } catch (error) {
+      const next = wantedStep(error);
+      form.reset();
+      if (next?.wants === 'second-factor') setStep(next);
+      else setError(describeReason(getReason(error) ?? 'BACKEND_UNAVAILABLE'));
+    }
+  };
+  return (
+    <Sheet title={adminStrings.confirmTitle} close={onClose}>
+      <form
+        className="sheet-body"
+        onSubmit={(e) => {
+          e.preventDefault();
+          setError('');
+          void submit(e.currentTarget);
+        }}
+      >
+        <p>{username === undefined ? adminStrings.confirmElse : adminStrings.confirmWhy}</p>
+        {username !== undefined && (
+          <>
+            <input type="hidden" name="username" autoComplete="username" value={username} />
+            <div className="field">
+              <label htmlFor={id}>{step === undefined ? strings.password : strings.appCode}</label>
+              <input
+                id={id}
+                className="input"
+                name="proof"
+                type={step === undefined ? 'password' : 'text'}
+                autoComplete={step === undefined ? 'current-password' : 'one-time-code'}
+                data-focus
+              />
+              {step !== undefined && <p className="note">{strings.orRecoveryCode}</p>}
+            </div>
+            {problem !== '' && (
+              <p className="error" role="alert">
+                {problem}
+              </p>
+            )}
+            <button type="submit" className="button primary">
+              {adminStrings.confirm}
+            </button>
+          </>
+        )}
+        <SsoReauth auth={auth} />
+      </form>
+    </Sheet>
+  );
+}
+
+/** If the field is empty, use the passkey if one is available. */
+async function getTwoFactorResponse(
+  { passkey }: SecondFactorStep,
+  form: HTMLFormElement,
+): Promise<{ code: string } | { passkey: string }> {
+  const code = readField(form, 'proof');
+  const answer = code === '' && passkey !== undefined ? await requestPasskey(passkey) : undefined;
+  return answer === undefined ? { code } : { passkey: answer };
+}
+
+/** For SSO accounts, which have no password on this server. */
+function SsoReauth({ auth }: { auth: Auth }): ReactNode {
+  const [terms, setTerms] = useState<SignupPolicy | undefined>(undefined);
+  useEffect(() => void fetchSignupPolicy().then(setTerms), []);
+  if (terms?.provider === undefined) return null;
+  return <ProviderButton auth={auth} name={terms.provider} invite={undefined} isAlone={false} />;
+}

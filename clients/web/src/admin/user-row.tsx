@@ -1,0 +1,33 @@
+/** An account row in a list, which links to the account's page. */
+import type { ReactNode } from 'react';
+import { Icon } from '../art/icons.tsx';
+import { Flag } from '../art/flag.tsx';
+import type { ManagedUser } from './contract.ts';
+import { buildLink } from './route.ts';
+import { adminStrings } from './admin-strings.ts';
+
+export function getDisplayName(user: ManagedUser | undefined): string {
+  return user?.displayName || user?.username || user?.userId || '';
+}
+
+export function UserRow({ user }: { user: ManagedUser }): ReactNode {
+  const marks = [
+    user.role === 'admin' ? adminStrings.isAdmin : '',
+    user.disableTimeMs === undefined ? '' : adminStrings.disabled,
+  ].filter((mark) => mark !== '');
+  return (
+    <li>
+      <a className="person pick" href={buildLink('people', user.userId)}>
+        <Flag id={user.userId} name={getDisplayName(user)} />
+        <span className="stack grow">
+          <span className="name clip" dir="auto">
+            {getDisplayName(user)}
+          </span>
+          <span className="under clip">@{user.username}</span>
+        </span>
+        <span className="role">{marks.join(', ')}</span>
+        <Icon name="next" size={18} />
+      </a>
+    </li>
+  );
+}

@@ -1,0 +1,199 @@
+/** The users page: searches accounts by name, and shows one account with the available operator actions. */
+import { type ReactNode, useState } from 'react';
+import { Flag } from '../art/flag.tsx';
+import { useTimes } from '../chat/use-times.tsx';
+import { strings } from '../words/strings.ts';
+import type { ManagedSession, ManagedUser } from './contract.ts';
+import { NewUser } from './new-user.tsx';
+import { useQuery, useList, useAdmin } from './admin-client.ts';
+import {
+  ActionButton,
+  DetailList,
+  OneTimeSecret,
+  Section,
+  Rows,
+  Switch,
+  ErrorMessage,
+} from './components.tsx';
+import { getDisplayName, UserRow } from './user-row.tsx';
+import { buildLink, replaceRoute, useAdminRoute } from './route.ts';
+import { SearchField } from './search-field.tsx';
+import { UserQuota } from './quota.tsx';
+import { adminStrings } from './admin-strings.ts';
+
+export function Users(): ReactNode {
+  const { id } = useAdminRoute();
+  return id === '' ? <UserList /> : <UserDetails key={id} named={id} />;
+}
+
+function UserList(): ReactNode {
+  const { query } = useAdminRoute();
+  const { search = '', disabled = '' } = query;
+  const list = useList<ManagedUser>('ListUsers', {
+    field: 'users',
+    getKey: ({ userId }) => userId,
+    request: { search, disabledOnly: disabled !== '' },
+  });
+  return (
+    <>
+      <NewUser onChange={list.refetch} />
+      <SearchField page="people" name="search" label={adminStrings.findPerson} />
+      <Switch
+        label={adminStrings.onlyDisabled}
+        isOn={disabled !== ''}
+        onToggle={(isOn) =>
+          replaceRoute(buildLink('people', '', { search, disabled: isOn ? 'only' : '' }))
+        }
+      />
+      <Rows list={list} empty={adminStrings.nobody}>
+        {(user) => <UserRow key={user.userId} user={user} />}
+      </Rows>
+    </>
+  );
+}
+
+function UserDetails({ named }: { named: string }): ReactNode {
+  const times = useTimes();
+  const {
+    answer: user,
+    trouble: error,
+    refetch,
+  } = useQuery<ManagedUser>('GetUser', { user: named });
+  if (user === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
+  const seen = user.lastSeenTimeMs;
+  return (
+    <>
+      <div className="admin-who">
+        <Flag id={user.userId} name={getDisplayName(user)} size="large" />
+        <span className="stack">
+          <span className="part-title clip" dir="auto">
+            {getDisplayName(user)}
+          </span>
+          <span className="muted clip">@{user.username}</span>
+        </span>
+      </div>
+      <DetailList
+        of={[
+          [
+            adminStrings.joined,
+            user.createTimeMs === undefined ? '' : times.formatDay(user.createTimeMs),
+          ],
+          [
+            adminStrings.lastHere,
+            seen === undefined ? adminStrings.never : times.formatDateTime(seen),
+          ],
+          [adminStrings.userId, <code key="id">{user.userId}</code>],
+          [
+            adminStrings.whatWasDone,
+            <a key="audit" href={buildLink('audit', '', { about: user.userId })}>
+              {adminStrings.pages.audit}
+            </a>,
+          ],
+        ]}
+      />
+      <UserActions user={user} onChange={refetch} />
+      <Sessions user={user} />
+      <UserQuota user={user} />
+    </>
+  );
+}
+
+function UserActions({ user, onChange }: { user: ManagedUser; onChange: () => void }): ReactNode {
+  const operator = useAdmin();
+  const [password, setPassword] = useState('');
+  const named = { user: user.userId };
+  const isDisabled = user.disableTimeMs !== undefined;
+  const isAdmin = user.role === 'admin';
+  const after = async (method: string, request: object): Promise<void> => {
+    await operator.call(method, request);
+    onChange();
+  };
+  return (
+    <>
+      {password !== '' && <OneTimeSecret title={adminStrings.newPassword} text={password} />}
+      <div className="admin-acts">
+        <ActionButton
+          label={adminStrings.resetPassword}
+          ask={[adminStrings.askResetPassword, adminStrings.askResetPasswordMore]}
+          act={async () => {
+            const answer = await operator.call<{ password?: string }>('ResetPassword', named);
+            setPassword(answer.password ?? '');
+          }}
+        />
+        {isAdmin ? (
+          <ActionButton
+            label={adminStrings.dropAdmin}
+            act={() => after('SetUserRole', { ...named, role: 'none' })}
+          />
+        ) : (
+          <ActionButton
+            label={adminStrings.makeAdmin}
+            ask={[adminStrings.askMakeAdmin, adminStrings.askMakeAdminMore]}
+            act={() => after('SetUserRole', { ...named, role: 'admin' })}
+          />
+        )}
+        {isDisabled ? (
+          <ActionButton label={adminStrings.enable} act={() => after('EnableUser', named)} />
+        ) : (
+          <ActionButton
+            label={adminStrings.disable}
+            isGrave
+            ask={[adminStrings.askDisable, adminStrings.askDisableMore]}
+            act={() => after('DisableUser', named)}
+          />
+        )}
+      </div>
+    </>
+  );
+}
+
+function Sessions({ user }: { user: ManagedUser }): ReactNode {
+  const operator = useAdmin();
+  const times = useTimes();
+  const list = useList<ManagedSession>('ListSessions', {
+    field: 'sessions',
+    getKey: ({ sessionId }) => sessionId,
+    request: { user: user.userId },
+  });
+  const end = async (request: object): Promise<void> => {
+    await operator.call('EndSessions', request);
+    list.refetch();
+  };
+  return (
+    <Section title={adminStrings.sessions}>
+      <Rows list={list} empty={adminStrings.noSessions}>
+        {({ sessionId, deviceName, platform, lastSeenTimeMs }) => {
+          const name = deviceName || platform || strings.aDevice;
+          return (
+            <li key={sessionId} className="admin-row">
+              <span className="stack grow">
+                <span className="name clip" dir="auto">
+                  {name}
+                </span>
+                <span className="under">
+                  {lastSeenTimeMs === undefined
+                    ? ''
+                    : strings.lastSeen(times.formatShort(lastSeenTimeMs))}
+                </span>
+              </span>
+              <ActionButton
+                label={strings.signOut}
+                name={adminStrings.endSession(name)}
+                act={() => end({ sessionId })}
+              />
+            </li>
+          );
+        }}
+      </Rows>
+      {(list.items?.length ?? 0) > 1 && (
+        <div className="admin-acts">
+          <ActionButton
+            label={adminStrings.endSessions}
+            isGrave
+            act={() => end({ user: user.userId })}
+          />
+        </div>
+      )}
+    </Section>
+  );
+}

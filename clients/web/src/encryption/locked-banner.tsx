@@ -1,0 +1,33 @@
+/** The banner above an encrypted conversation that this device cannot read yet. */
+import type { Conversation } from '@parley/sdk';
+import { useInfo } from '@parley/sdk/react';
+import { type ReactNode, useContext } from 'react';
+import { Icon } from '../art/icons.tsx';
+import { strings } from '../words/strings.ts';
+import { EncryptionContext, useEncryption } from './use-encryption.ts';
+import { useEncryptionSheet } from './use-encryption-sheet.ts';
+
+export function LockedBanner({ conversation }: { conversation: Conversation }): ReactNode {
+  const { encrypted } = useInfo(conversation);
+  const { phase } = useEncryption();
+  const show = useEncryptionSheet();
+  const isOffered = useContext(EncryptionContext) !== undefined;
+  if (!encrypted) return null;
+  if (phase === 'off' && isOffered && !isSecureContext)
+    return (
+      <div className="locked-here">
+        <Icon name="lock" size={18} />
+        <span className="grow">{strings.browserCannotEncrypt}</span>
+      </div>
+    );
+  if (phase !== 'locked') return null;
+  return (
+    <div className="locked-here">
+      <Icon name="lock" size={18} />
+      <span className="grow">{strings.lockedHere}</span>
+      <button type="button" className="button pill" onClick={() => show('unlock')}>
+        {strings.unlock}
+      </button>
+    </div>
+  );
+}

@@ -1,0 +1,48 @@
+/**
+ * Suggests creating a recovery code once the user has encrypted messages that could be lost. Otherwise renders its
+ * children, which contain the other prompts.
+ */
+import { useClient } from '@parley/sdk/react';
+import { type ReactNode, useState } from 'react';
+import { useConversationSearch } from '../list/user-search.ts';
+import { strings } from '../words/strings.ts';
+import { isPromptDismissed, dismissPrompt } from './dismissed-prompts.ts';
+import { useEncryption } from './use-encryption.ts';
+import { useEncryptionSheet } from './use-encryption-sheet.ts';
+
+export function RecoveryPrompt({ children }: { children: ReactNode }): ReactNode {
+  const { phase, hasRecovery } = useEncryption();
+  const [isOff, setOff] = useState(() => isPromptDismissed('recovery'));
+  if (phase !== 'ready' || hasRecovery || isOff) return children;
+  const never = (): void => {
+    dismissPrompt('recovery');
+    setOff(true);
+  };
+  return <RecoveryBanner onDismiss={never}>{children}</RecoveryBanner>;
+}
+
+function RecoveryBanner({
+  onDismiss,
+  children,
+}: {
+  onDismiss: () => void;
+  children: ReactNode;
+}): ReactNode {
+  const client = useClient();
+  const show = useEncryptionSheet();
+  const hasSecrets = useConversationSearch('').some(
+    ({ id, last }) => last !== undefined && client.conversation(id).info.get().encrypted,
+  );
+  if (!hasSecrets) return children;
+  return (
+    <div className="ask" role="group" aria-label={strings.recoveryCode}>
+      <p>{strings.askRecovery}</p>
+      <button type="button" className="link-button" onClick={onDismiss}>
+        {strings.noThanks}
+      </button>
+      <button type="button" className="button pill" onClick={() => show('recovery')}>
+        {strings.makeCode}
+      </button>
+    </div>
+  );
+}

@@ -1,0 +1,107 @@
+/** Actions on an entire group and all of its messages. Irreversible actions ask for confirmation. */
+import type { Conversation } from '@parley/sdk';
+import { useInfo } from '@parley/sdk/react';
+import { type ReactNode, useState } from 'react';
+import { InlineConfirm } from '../chat/inline-confirm.tsx';
+import { useHasFeature } from '../chat/use-feature.ts';
+import { useIsReadOnly } from '../chat/use-title.ts';
+import { useToast } from '../status/toasts.tsx';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/strings.ts';
+import { ActionRow } from './action-row.tsx';
+import { GroupSettings } from './group-settings.tsx';
+import { InviteSheet } from './invite-sheet.tsx';
+import { WebhookSheet } from './webhook-sheet.tsx';
+
+interface GroupProps {
+  readonly conversation: Conversation;
+}
+
+export function GroupActions({ conversation }: GroupProps): ReactNode {
+  const { role, canAdd, onServer, closed, encrypted } = useInfo(conversation);
+  const offers = useHasFeature();
+  const [open, setOpen] = useState<'invite' | 'settings' | 'webhooks' | undefined>(undefined);
+  const canInvite = canAdd && offers('invites');
+  const canManage = role === 'owner' || role === 'admin';
+  if (!onServer || closed || !(canInvite || canManage)) return null;
+  const close = (): void => setOpen(undefined);
+  return (
+    <div className="card-list">
+      {canInvite && (
+        <ActionRow icon="link" label={strings.inviteByLink} onClick={() => setOpen('invite')} />
+      )}
+      {canManage && (
+        <ActionRow
+          icon="settings"
+          label={strings.groupSettings}
+          onClick={() => setOpen('settings')}
+        />
+      )}
+      {canManage && offers('bots') && !encrypted && (
+        <ActionRow icon="bot" label={strings.webhooks} onClick={() => setOpen('webhooks')} />
+      )}
+      {open === 'webhooks' && <WebhookSheet conversation={conversation} onClose={close} />}
+      {open === 'invite' && <InviteSheet conversation={conversation} onClose={close} />}
+      {open === 'settings' && <GroupSettings conversation={conversation} onClose={close} />}
+    </div>
+  );
+}
+
+export function ClearHistory({ conversation }: GroupProps): ReactNode {
+  const { head, first } = useInfo(conversation);
+  const isOffered = useHasFeature()('hide');
+  const isReadOnly = useIsReadOnly();
+  const [isConfirming, setConfirming] = useState(false);
+  if (!isOffered || head < first) return null;
+  if (!isConfirming) {
+    return (
+      <ActionRow
+        icon="trash"
+        label={strings.clearHistory}
+        disabled={isReadOnly}
+        isGrave
+        onClick={() => setConfirming(true)}
+      />
+    );
+  }
+  return (
+    <InlineConfirm
+      question={strings.askClearHistory}
+      follows={strings.askClearHistoryMore}
+      yes={strings.delete}
+      onCancel={() => setConfirming(false)}
+      onConfirm={() => {
+        setConfirming(false);
+        conversation.clear();
+      }}
+    />
+  );
+}
+
+export function LeaveGroup({ conversation }: GroupProps): ReactNode {
+  const notify = useToast();
+  const [isConfirming, setConfirming] = useState(false);
+  if (!isConfirming) {
+    return (
+      <button type="button" className="button danger" onClick={() => setConfirming(true)}>
+        {strings.leaveGroup}
+      </button>
+    );
+  }
+  const leave = (): void => {
+    setConfirming(false);
+    conversation.members
+      .leave()
+      .catch((error: unknown) => notify(describeReason(getReason(error))));
+  };
+  return (
+    <InlineConfirm
+      question={strings.askLeave}
+      follows={strings.askLeaveMore}
+      yes={strings.leave}
+      no={strings.stay}
+      onCancel={() => setConfirming(false)}
+      onConfirm={leave}
+    />
+  );
+}

@@ -1,0 +1,69 @@
+/** A conversation's message retention period. Owners can change it. Other members see it only if it is set. */
+import type { Conversation } from '@parley/sdk';
+import { useStore } from '@parley/sdk/react';
+import { type ReactNode, useId, useState } from 'react';
+import { useHasFeature } from '../chat/use-feature.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/strings.ts';
+
+const DAY_MS = 24 * 3_600_000;
+
+export function RetentionField({ conversation }: { conversation: Conversation }): ReactNode {
+  const id = useId();
+  const info = useStore(conversation.info);
+  const isOffered = useHasFeature()('keeping');
+  // A choice is shown optimistically and reverted if the server rejects it.
+  const [chosen, setChosen] = useState<number | undefined>(undefined);
+  const [problem, setProblem] = useState('');
+  const keepMs = chosen ?? info.keepMs;
+  const isOwners = info.kind === 'group' && info.role === 'owner' && !info.keptByOperator;
+  if (!(isOwners && isOffered && info.onServer && !info.closed))
+    return info.keepMs === 0 ? null : (
+      <p className="note">
+        {strings.keeping}: {formatRetention(info.keepMs)}. {strings.keepingNote}
+      </p>
+    );
+  const choose = (ms: number): void => {
+    setProblem('');
+    setChosen(ms);
+    conversation.update({ keepMs: ms }).then(
+      () => setChosen(undefined),
+      (error: unknown) => {
+        setChosen(undefined);
+        setProblem(describeReason(getReason(error)));
+      },
+    );
+  };
+  return (
+    <div className="field">
+      <label htmlFor={id}>{strings.keeping}</label>
+      <select
+        id={id}
+        className="input"
+        value={String(keepMs)}
+        aria-describedby={`${id}-note`}
+        onChange={(e) => choose(Number(e.target.value))}
+      >
+        {getRetentionOptions(keepMs).map(([ms, text]) => (
+          <option key={ms} value={ms}>
+            {text}
+          </option>
+        ))}
+      </select>
+      <p className={problem === '' ? 'note' : 'error'} id={`${id}-note`} role="status">
+        {problem || (keepMs > 0 && strings.keepingNote)}
+      </p>
+    </div>
+  );
+}
+
+/** Another client may have set a period that is not offered here. */
+function getRetentionOptions(keepMs: number): readonly (readonly [string, string])[] {
+  const offered = Object.entries(strings.keepingTimes).sort(([a], [b]) => Number(a) - Number(b));
+  const isOffered = offered.some(([ms]) => Number(ms) === keepMs);
+  return isOffered ? offered : [...offered, [String(keepMs), formatRetention(keepMs)]];
+}
+
+function formatRetention(keepMs: number): string {
+  return strings.keepingTimes[String(keepMs)] ?? strings.keepingOther(Math.round(keepMs / DAY_MS));
+}

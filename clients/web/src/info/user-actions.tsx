@@ -1,0 +1,63 @@
+/** Actions on a user: add or remove as a contact, block or unblock, and report. Only blocking asks for confirmation. */
+import { useClient, useStore } from '@parley/sdk/react';
+import { type ReactNode, useState } from 'react';
+import { InlineConfirm } from '../chat/inline-confirm.tsx';
+import { useIsReadOnly } from '../chat/use-title.ts';
+import { useToast } from '../status/toasts.tsx';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/strings.ts';
+import { ActionRow } from './action-row.tsx';
+import { ReportSheet } from './report-sheet.tsx';
+
+export function UserActions({ userId, name }: { userId: string; name: string }): ReactNode {
+  const { people } = useClient();
+  const state = useStore(people.contacts).get(userId) ?? 'none';
+  const notify = useToast();
+  const isReadOnly = useIsReadOnly();
+  const [dialog, setDialog] = useState<'block' | 'report' | undefined>(undefined);
+  const set = (next: 'friend' | 'blocked' | 'none'): void => {
+    setDialog(undefined);
+    people
+      .setContact(userId, next)
+      .catch((error: unknown) => notify(describeReason(getReason(error))));
+  };
+  if (dialog === 'block') {
+    return (
+      <InlineConfirm
+        question={strings.askBlock(name)}
+        follows={strings.askBlockMore}
+        yes={strings.block}
+        onCancel={() => setDialog(undefined)}
+        onConfirm={() => set('blocked')}
+      />
+    );
+  }
+  const isBlocked = state === 'blocked';
+  const isFriend = state === 'friend';
+  return (
+    <div className="card-list">
+      {!isBlocked && (
+        <ActionRow
+          icon={isFriend ? 'check' : 'person'}
+          label={isFriend ? strings.dropContact : strings.addContact}
+          disabled={isReadOnly}
+          onClick={() => set(isFriend ? 'none' : 'friend')}
+        />
+      )}
+      <ActionRow icon="report" label={strings.report} onClick={() => setDialog('report')} />
+      <ActionRow
+        icon="block"
+        label={isBlocked ? strings.unblock : strings.block}
+        disabled={isReadOnly}
+        isGrave={!isBlocked}
+        onClick={() => (isBlocked ? set('none') : setDialog('block'))}
+      />
+      {dialog === 'report' && (
+        <ReportSheet
+          report={(text) => people.report(userId, text)}
+          onClose={() => setDialog(undefined)}
+        />
+      )}
+    </div>
+  );
+}

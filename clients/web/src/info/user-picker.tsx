@@ -1,0 +1,191 @@
+/**
+ * Searches users by name and selects several. After each selection, the field is ready for the next name, and Enter
+ * selects the only match.
+ */
+import type { User } from '@parley/sdk';
+import { useClient } from '@parley/sdk/react';
+import { type KeyboardEvent, type ReactNode, useEffect, useId, useRef, useState } from 'react';
+import { FlagAvatar } from '../art/flag.tsx';
+import { Icon } from '../art/icons.tsx';
+import { UserLabel } from '../list/user-label.tsx';
+import {
+  matchesQuery,
+  type UserSearchResult,
+  useSuggestedUsers,
+  useUserSearch,
+} from '../list/user-search.ts';
+import { getHandle, getDisplayName, findNamesakes } from '../text/names.ts';
+import { strings } from '../words/strings.ts';
+import { findUniqueMatch } from './unique-match.ts';
+
+interface UserPickerProps {
+  readonly picked: readonly User[];
+  readonly onChange: (users: readonly User[]) => void;
+  /** Users who are already in the group and cannot be selected. */
+  readonly without: ReadonlySet<string>;
+  /** Called when Enter is pressed in an empty field, which completes the selection. */
+  readonly onDone: () => void;
+}
+
+export function UserPicker(props: UserPickerProps): ReactNode {
+  const id = useId();
+  const me = useClient().me.get().userId;
+  const field = useRef<HTMLInputElement>(null);
+  const [text, setText] = useState('');
+  const found = useCandidates(text);
+  const users = found.users.filter((user) => user.userId !== me && !props.without.has(user.userId));
+  const isPicked = (user: User): boolean => props.picked.some((p) => p.userId === user.userId);
+  const toggle = (user: User): void => {
+    props.onChange(
+      isPicked(user)
+        ? props.picked.filter((p) => p.userId !== user.userId)
+        : [...props.picked, user],
+    );
+    // If nothing was typed, do not bring up a phone's keyboard.
+    if (text !== '' || !matchMedia('(pointer: coarse)').matches) field.current?.focus();
+    setText('');
+  };
+  const take = useDeferredEnter(text, found.state, () => {
+    const only = findUniqueMatch(
+      users.filter((user) => !isPicked(user)),
+      text,
+    );
+    if (only !== undefined) toggle(only);
+  });
+  const onKeyDown = (e: KeyboardEvent): void => {
+    if (e.key !== 'Enter' || e.nativeEvent.isComposing) return;
+    // The next focused control must not also receive this key press.
+    e.preventDefault();
+    if (text.trim() === '') props.onDone();
+    else take();
+  };
+  return (
+    <>
+      <div className="field">
+        <label htmlFor={id}>{strings.peopleTitle}</label>
+        <input
+          ref={field}
+          id={id}
+          className="input"
+          type="search"
+          placeholder={strings.nameOrUsername}
+          dir="auto"
+          data-focus
+          value={text}
+          onChange={(e) => setText(e.target.value)}
+          onKeyDown={onKeyDown}
+        />
+      </div>
+      {props.picked.length > 0 && <SelectedUsers users={props.picked} onRemove={toggle} />}
+      <CandidateList users={users} isSelected={isPicked} onToggle={toggle} />
+      {users.length === 0 && (
+        <p className="note" role="status">
+          {getEmptyText(found)}
+        </p>
+      )}
+    </>
+  );
+}
+
+function getEmptyText({ users, state }: UserSearchResult): string {
+  switch (state) {
+    case 'failed':
+      return strings.cannotLookUp;
+    case 'asking':
+      return strings.looking;
+    case 'found':
+      return strings.nobodyElseFound;
+    case 'idle':
+      // There are no users left to select. Note that the list includes the current user.
+      if (users.length > 1) return strings.everybodyIn;
+      return users.length === 1 ? strings.nobodyElse : '';
+  }
+}
+
+/** Suggests locally cached users until the user starts typing. */
+function useCandidates(text: string): UserSearchResult {
+  const found = useUserSearch(text);
+  const atHand = useSuggestedUsers();
+  if (text.trim() === '') return { users: atHand, state: 'idle' };
+  // Show matching users from the local cache until the server responds.
+  const isWaiting = found.state === 'asking' && found.users.length === 0;
+  return isWaiting ? { ...found, users: atHand.filter((user) => matchesQuery(user, text)) } : found;
+}
+
+/** If Enter is pressed before the search results arrive, it takes effect when they do. */
+function useDeferredEnter(
+  text: string,
+  state: UserSearchResult['state'],
+  run: () => void,
+): () => void {
+  const waitsFor = useRef<string | undefined>(undefined);
+  useEffect(() => {
+    if (waitsFor.current === text && state === 'asking') return;
+    const isDue = waitsFor.current === text;
+    waitsFor.current = undefined;
+    if (isDue) run();
+  });
+  return () => {
+    if (state === 'asking') waitsFor.current = text;
+    else run();
+  };
+}
+
+interface CandidateListProps {
+  readonly users: readonly User[];
+  readonly isSelected: (user: User) => boolean;
+  readonly onToggle: (user: User) => void;
+}
+
+function CandidateList({ users, isSelected, onToggle }: CandidateListProps): ReactNode {
+  if (users.length === 0) return null;
+  return (
+    <ul className="card-list people-scroll">
+      {users.map((user) => (
+        <li key={user.userId}>
+          <button
+            type="button"
+            className="person pick"
+            data-user={user.userId}
+            aria-pressed={isSelected(user)}
+            onClick={() => onToggle(user)}
+          >
+            <FlagAvatar id={user.userId} name={getDisplayName(user)} size="small" />
+            <UserLabel user={user} />
+            <span className="check">
+              <Icon name="check" size={16} />
+            </span>
+          </button>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+interface SelectedUsersProps {
+  readonly users: readonly User[];
+  readonly onRemove: (user: User) => void;
+}
+
+function SelectedUsers({ users, onRemove }: SelectedUsersProps): ReactNode {
+  const namesakes = findNamesakes(users);
+  const labelOf = (user: User): string =>
+    namesakes.has(user.userId)
+      ? `${getDisplayName(user)} ${getHandle(user)}`
+      : getDisplayName(user);
+  return (
+    <div className="picked" role="group" aria-label={strings.picked}>
+      {users.map((user) => (
+        <button
+          type="button"
+          key={user.userId}
+          aria-label={strings.leaveOut(labelOf(user))}
+          onClick={() => onRemove(user)}
+        >
+          <bdi className="clip">{labelOf(user)}</bdi>
+          <Icon name="close" size={14} />
+        </button>
+      ))}
+    </div>
+  );
+}

@@ -1,0 +1,82 @@
+/** A voice message or other audio file, with its waveform and playback progress. */
+import type { Attachment } from '@parley/sdk';
+import { type ReactNode, useMemo, useRef, useState } from 'react';
+import { Icon } from '../art/icons.tsx';
+import { strings } from '../words/strings.ts';
+import { formatDuration } from './file-kind.ts';
+import { type FileRef, useOpenedFile } from './files.tsx';
+
+interface AudioPlayerProps extends FileRef {
+  readonly file: Attachment;
+  readonly tabIndex: number;
+  readonly onUndecodable: () => void;
+}
+
+const BARS = 40;
+const BAR_STEP = 4;
+const HEIGHT = 28;
+
+export function AudioPlayer(props: AudioPlayerProps): ReactNode {
+  const { file, tabIndex } = props;
+  const [isWanted, setWanted] = useState(false);
+  const { url } = useOpenedFile(props, isWanted);
+  const [isPlaying, setPlaying] = useState(false);
+  const [progress, setProgress] = useState(0);
+  const player = useRef<HTMLAudioElement>(null);
+  const bars = useMemo(() => buildWaveformBars(file.waveform), [file.waveform]);
+  const lengthMs = file.durationMs ?? 0;
+  const toggle = (): void => {
+    setWanted(true);
+    if (isPlaying) player.current?.pause();
+    else void player.current?.play().catch(() => undefined);
+  };
+  return (
+    <div className="sound">
+      <button
+        type="button"
+        className="icon-button"
+        tabIndex={tabIndex}
+        aria-label={isPlaying ? strings.pause : `${strings.play} ${strings.voiceMessage}`}
+        onClick={toggle}
+      >
+        <Icon name={isPlaying ? 'pause' : 'play'} />
+      </button>
+      <svg
+        className="wave"
+        width={BARS * BAR_STEP}
+        height={HEIGHT}
+        viewBox={`0 0 ${BARS * BAR_STEP} ${HEIGHT}`}
+        aria-hidden="true"
+      >
+        <path d={bars.slice(0, Math.round(progress * BARS)).join('')} className="heard" />
+        <path d={bars.slice(Math.round(progress * BARS)).join('')} />
+      </svg>
+      <span className="length">
+        {formatDuration(progress > 0 ? progress * lengthMs : lengthMs)}
+      </span>
+      {/* oxlint-disable-next-line jsx-a11y/media-has-caption -- what people say has none */}
+      <audio
+        ref={player}
+        src={url}
+        autoPlay
+        onError={props.onUndecodable}
+        onPlay={() => setPlaying(true)}
+        onPause={() => setPlaying(false)}
+        onEnded={() => setProgress(0)}
+        onTimeUpdate={({ currentTarget }) =>
+          setProgress(lengthMs > 0 ? Math.min(1, (currentTarget.currentTime * 1000) / lengthMs) : 0)
+        }
+      />
+    </div>
+  );
+}
+
+/** Each bar is a vertical line centered on the midline. */
+function buildWaveformBars(waveform: string | undefined): readonly string[] {
+  const values = waveform === undefined ? '' : atob(waveform);
+  return Array.from({ length: BARS }, (_, i) => {
+    const value = values === '' ? 0 : values.charCodeAt(Math.floor((i * values.length) / BARS));
+    const size = 3 + (value / 255) * (HEIGHT - 3);
+    return `M${i * BAR_STEP + 1.5} ${((HEIGHT - size) / 2).toFixed(1)}v${size.toFixed(1)}`;
+  });
+}

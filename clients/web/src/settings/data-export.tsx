@@ -1,0 +1,73 @@
+/** Exports all the data that the user can read, as a personal copy or for migration to another server. */
+import type { Auth } from '@parley/sdk/auth';
+import { useClient } from '@parley/sdk/react';
+import { type ReactNode, useState } from 'react';
+import { useEncryption } from '../encryption/use-encryption.ts';
+import { saveUrl, saveBlob } from '../media/save.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/strings.ts';
+
+export function DataExport({ auth }: { auth: Auth }): ReactNode {
+  const [errorText, setErrorText] = useState('');
+  const take = (): void => {
+    setErrorText('');
+    fetchExportUrl(auth).then(
+      (url) => saveUrl(url, 'parley.zip'),
+      (error: unknown) => setErrorText(describeReason(getReason(error) ?? 'BACKEND_UNAVAILABLE')),
+    );
+  };
+  return (
+    <section className="section" aria-labelledby="own-data-title">
+      <h3 id="own-data-title">{strings.ownData}</h3>
+      <p className="note">{strings.ownDataNote}</p>
+      <button type="button" className="button" onClick={take}>
+        {strings.exportData}
+      </button>
+      <p className="error" role="alert">
+        {errorText}
+      </p>
+      <EncryptedExport />
+    </section>
+  );
+}
+
+/** The server's export omits encrypted conversations, so this device exports the ones that it can read. */
+function EncryptedExport(): ReactNode {
+  const client = useClient();
+  const { phase } = useEncryption();
+  const [statusText, setStatusText] = useState('');
+  if (phase === 'locked') return <p className="note">{strings.lockedData}</p>;
+  if (phase !== 'ready') return null;
+  const take = async (): Promise<void> => {
+    setStatusText(strings.oneMoment);
+    try {
+      const lines: string[] = [];
+      for await (const line of client.encrypted?.history() ?? []) lines.push(line);
+      saveBlob(new Blob(lines, { type: 'application/jsonl' }), 'parley-encrypted.jsonl');
+      setStatusText('');
+    } catch (error) {
+      setStatusText(describeReason(getReason(error) ?? 'BACKEND_UNAVAILABLE'));
+    }
+  };
+  return (
+    <>
+      <p className="note">{strings.encryptedDataNote}</p>
+      <button type="button" className="button" onClick={() => void take()}>
+        {strings.exportEncrypted}
+      </button>
+      <p className="note" role="status">
+        {statusText}
+      </p>
+    </>
+  );
+}
+
+/** Returns a download URL, so that the browser can stream an export of any size to disk. */
+async function fetchExportUrl(auth: Auth): Promise<string> {
+  const { token } = await auth.credential('start');
+  const headers = { authorization: `Bearer ${token}` };
+  const response = await fetch('/v1/export', { method: 'POST', headers });
+  const answer = (await response.json()) as { readonly url?: string };
+  if (answer.url !== undefined) return answer.url;
+  throw Object.assign(new Error('export failed'), answer);
+}

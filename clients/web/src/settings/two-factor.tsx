@@ -1,0 +1,197 @@
+/** The account's 2FA settings: an authenticator app, passkeys, and recovery codes. */
+import { type Auth, type Factor, type NewFactor, signInWays } from '@parley/sdk/auth';
+import { type ReactNode, type RefObject, useRef, useState } from 'react';
+import { TotpSecret } from '../account/totp-secret.tsx';
+import { Field } from '../account/field.tsx';
+import { hasPasskeys, createPasskey } from '../account/passkey.ts';
+import { RecoveryCodes } from '../account/recovery-codes.tsx';
+import { useTimes } from '../chat/use-times.tsx';
+import { readField } from '../text/form-text.ts';
+import { getReason, describeReason } from '../text/reason-text.ts';
+import { strings } from '../words/strings.ts';
+import type { AccountSignIn } from './use-sign-in-methods.ts';
+
+interface TwoFactorProps {
+  readonly auth: Auth;
+  readonly own: AccountSignIn;
+  readonly onChange: () => void;
+}
+
+export function TwoFactorPage({ auth, own, onChange }: TwoFactorProps): ReactNode {
+  const form = useRef<HTMLFormElement>(null);
+  const acts = useFactorActions(auth, form, onChange);
+  const { app, codes, trouble: errorText } = acts;
+  if (codes.length > 0) return <RecoveryCodes codes={codes} />;
+  return (
+    <form
+      ref={form}
+      className="section"
+      noValidate
+      onSubmit={(e) => {
+        e.preventDefault();
+        void (app === undefined ? acts.addApp() : acts.confirmApp());
+      }}
+    >
+      {app === undefined ? (
+        <>
+          <p>{strings.factorsMore}</p>
+          <FactorList factors={own.factors ?? []} remove={acts.remove} />
+          <Field
+            label={strings.oldPassword}
+            name="password"
+            type="password"
+            autoComplete="current-password"
+            note={strings.passwordForChanges}
+            error={errorText}
+          />
+          <button type="submit" className="button primary">
+            {strings.addApp}
+          </button>
+          <MoreActions own={own} addPasskey={acts.addPasskey} newCodes={acts.newCodes} />
+        </>
+      ) : (
+        <>
+          <p>{strings.scanWithApp}</p>
+          <TotpSecret uri={app.uri ?? ''} secret={app.secret ?? ''} />
+          <Field
+            key="code"
+            label={strings.appCode}
+            name="code"
+            autoComplete="one-time-code"
+            error={errorText}
+            isCode
+            isFirst
+          />
+          <button type="submit" className="button primary">
+            {strings.confirm}
+          </button>
+        </>
+      )}
+    </form>
+  );
+}
+
+interface FactorActions {
+  /** An authenticator app that has not been verified yet. */
+  readonly app: NewFactor | undefined;
+  /** Shown only once. */
+  readonly codes: readonly string[];
+  readonly trouble: string | undefined;
+  readonly addApp: () => Promise<void>;
+  readonly confirmApp: () => Promise<void>;
+  readonly addPasskey: () => Promise<void>;
+  readonly newCodes: () => Promise<void>;
+  readonly remove: (factor: Factor) => Promise<void>;
+}
+
+/** Every action requires the password, which the user enters once. */
+function useFactorActions(
+  auth: Auth,
+  form: RefObject<HTMLFormElement | null>,
+  changed: () => void,
+): FactorActions {
+  const ways = signInWays(auth);
+  const [app, setApp] = useState<NewFactor | undefined>(undefined);
+  const [codes, setCodes] = useState<readonly string[]>([]);
+  const [errorText, setErrorText] = useState<string | undefined>(undefined);
+  const typed = (name: string): string =>
+    form.current === null ? '' : readField(form.current, name);
+  const act = async (work: (password: string) => Promise<readonly string[]>): Promise<void> => {
+    setErrorText(undefined);
+    try {
+      setCodes(await work(typed('password')));
+      changed();
+    } catch (error) {
+      const reason = getReason(error);
+      setErrorText(reason === 'LOGIN_FAILED' ? strings.wrongPassword : describeReason(reason));
+    }
+  };
+  return {
+    app,
+    codes,
+    trouble: errorText,
+    addApp: () =>
+      act(async (password) => {
+        setApp(await ways.beginFactor({ kind: 'totp', password }));
+        return [];
+      }),
+    confirmApp: () =>
+      act(async () => {
+        const made = await ways.addFactor({ ticket: app?.ticket ?? '', code: typed('code') });
+        setApp(undefined);
+        return made;
+      }),
+    addPasskey: () =>
+      act(async (password) => {
+        const { ticket, options = '' } = await ways.beginFactor({ kind: 'passkey', password });
+        const passkey = await createPasskey(options);
+        // No error is needed if the user dismissed the browser's prompt.
+        return passkey === undefined ? [] : ways.addFactor({ ticket, passkey });
+      }),
+    newCodes: () => act((password) => ways.newRecoveryCodes({ password })),
+    remove: ({ factorId }) =>
+      act(async (password) => {
+        await ways.removeFactor({ factorId, password });
+        return [];
+      }),
+  };
+}
+
+interface MoreActionsProps extends Pick<FactorActions, 'addPasskey' | 'newCodes'> {
+  readonly own: AccountSignIn;
+}
+
+function MoreActions({ own, addPasskey, newCodes }: MoreActionsProps): ReactNode {
+  const { factors = [], recoveryCodesLeft = 0 } = own;
+  return (
+    <>
+      {hasPasskeys() && (
+        <button type="button" className="button outline" onClick={() => void addPasskey()}>
+          {strings.addPasskey}
+        </button>
+      )}
+      {factors.length > 0 && (
+        <button type="button" className="button outline" onClick={() => void newCodes()}>
+          {strings.newRecoveryCodes(recoveryCodesLeft)}
+        </button>
+      )}
+    </>
+  );
+}
+
+interface FactorListProps {
+  readonly factors: readonly Factor[];
+  readonly remove: (factor: Factor) => Promise<void>;
+}
+
+function FactorList({ factors, remove }: FactorListProps): ReactNode {
+  const times = useTimes();
+  if (factors.length === 0) return null;
+  return (
+    <ul className="card-list">
+      {factors.map((factor) => {
+        const name = factor.name || strings.factorKinds[factor.kind];
+        return (
+          <li key={factor.factorId} className="person">
+            <span className="stack">
+              <span className="name clip" dir="auto">
+                {name}
+              </span>
+              <span className="under">
+                {strings.addedOn(times.formatShort(factor.createTimeMs))}
+              </span>
+            </span>
+            <button
+              type="button"
+              className="button small danger"
+              aria-label={strings.removeFactor(name)}
+              onClick={() => void remove(factor)}
+            >
+              {strings.remove}
+            </button>
+          </li>
+        );
+      })}
+    </ul>
+  );
+}

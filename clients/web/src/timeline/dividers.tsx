@@ -1,0 +1,61 @@
+/** Dividers between the rows of a timeline. */
+import type { HoleRow, Timeline } from '@parley/sdk';
+import { type ReactNode, useEffect, useState } from 'react';
+import { useTimes } from '../chat/use-times.tsx';
+import { strings } from '../words/strings.ts';
+import type { FeedItemProps } from './message-row.tsx';
+
+export function DayDivider({ timeMs }: { timeMs: number }): ReactNode {
+  return (
+    <div className="mark mark-day">
+      <span>{useTimes().formatDay(timeMs)}</span>
+    </div>
+  );
+}
+
+/** Like the divider's position, the count is fixed when the conversation is opened. */
+export function UnreadDivider({ count }: { count: number }): ReactNode {
+  return (
+    <div className="mark mark-new">
+      <span>{strings.newMessages(count)}</span>
+    </div>
+  );
+}
+
+export function UnsentDivider({ count }: { count: number }): ReactNode {
+  return (
+    <div className="mark mark-unsent" data-unsent={count}>
+      <span>{strings.notSentYet(count)}</span>
+    </div>
+  );
+}
+
+interface HoleProps extends FeedItemProps {
+  readonly row: HoleRow;
+  readonly timeline: Timeline;
+}
+
+/** A placeholder for rows that are not on this device. Sequences are contiguous, so their count is known. */
+export function HolePlaceholder({ row, timeline, isActive, setSize }: HoleProps): ReactNode {
+  const [isLoading, setLoading] = useState(false);
+  const count = row.before - row.after - 1;
+  useEffect(() => setLoading(false), [row]);
+  const load = (): void => {
+    setLoading(true);
+    void timeline.moveTo({ sequence: row.before - 1 }).finally(() => setLoading(false));
+  };
+  return (
+    <article
+      className="mark hole"
+      data-key={row.key}
+      tabIndex={isActive ? 0 : -1}
+      aria-label={strings.notLoaded(count)}
+      aria-posinset={row.after + 1}
+      aria-setsize={setSize}
+    >
+      <button type="button" tabIndex={-1} onClick={load}>
+        {isLoading ? strings.loading : strings.showEarlier(count)}
+      </button>
+    </article>
+  );
+}

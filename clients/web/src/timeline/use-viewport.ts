@@ -1,0 +1,222 @@
+/**
+ * Tracks the user's position in a timeline and decides which rows to render. Within 50 px of the end, the view follows
+ * new messages. Otherwise, new messages are held back and counted. The rendered range grows at the edges.
+ */
+import type { Row, Timeline, TimelineState } from '@parley/sdk';
+import { type RefObject, useCallback, useEffect, useLayoutEffect, useRef, useState } from 'react';
+import { startsUnread } from './items.ts';
+import { Scroller } from './scroller.ts';
+import {
+  AT_END,
+  centerOn,
+  followEnd,
+  growNewer,
+  growOlder,
+  pinEnd,
+  type RenderRange,
+  toSlice,
+} from './render-range.ts';
+
+export interface Viewport {
+  readonly from: number;
+  readonly to: number;
+  readonly isFollowing: boolean;
+  readonly scrollToEnd: () => void;
+  readonly scrollToRow: (row: HTMLElement) => void;
+  /** Jumps to the message with this sequence, wherever it is, and briefly highlights it. */
+  readonly jumpToSequence: (sequence: number) => void;
+  readonly grow: (edge: 'older' | 'newer') => void;
+}
+
+/**
+ * Where to position the unread divider when the timeline opens, and where to position a jump target. Both are measured
+ * from the top of the box.
+ */
+const NEW_LINE_AT = 0.2;
+const JUMP_TARGET_AT = 0.35;
+/** How long the jump target stays highlighted. */
+const HIGHLIGHT_MS = 1_600;
+
+export function useViewport(
+  timeline: Timeline,
+  state: TimelineState,
+  box: RefObject<HTMLElement | null>,
+): Viewport {
+  const [shown, setShown] = useState<RenderRange>(AT_END);
+  const scroller = useRef<Scroller | undefined>(undefined);
+  const now = useRef<ViewportState>({
+    state,
+    shown,
+    isPlaced: false,
+    wantsEnd: false,
+    asked: undefined,
+  });
+  now.current.state = state;
+  now.current.shown = shown;
+
+  const grow = useCallback(
+    (edge: 'older' | 'newer') => {
+      const { state, shown } = now.current;
+      const { from, to } = toSlice(state.rows, shown);
+      // Loaded rows are rendered immediately. A failed load waits for Retry.
+      const mayLoad = state.failed === undefined && state.loading === undefined;
+      if (edge === 'older') {
+        if (from > 0) setShown(growOlder(state.rows, shown));
+        else if (mayLoad && hasOlder(state)) void timeline.more('older');
+      } else if (to < state.rows.length) setShown(growNewer(state.rows, shown));
+      else if (mayLoad && !state.atEnd) void timeline.more('newer');
+    },
+    [timeline],
+  );
+
+  const moved = useCallback(() => {
+    const pane = scroller.current;
+    if (pane === undefined || !now.current.isPlaced) return;
+    const { state, shown } = now.current;
+    const { to } = toSlice(state.rows, shown);
+    const isWhole = to === state.rows.length && state.atEnd;
+    if (!pane.isFollowing && shown.to === undefined) setShown(pinEnd(state.rows, shown));
+    // At the end of a window that stops short of the latest row, load the next rows.
+    else if (pane.isFollowing && shown.to === undefined && !state.atEnd) grow('newer');
+    else if (pane.isFollowing && shown.to !== undefined) {
+      if (isWhole) setShown(followEnd(state.rows, shown));
+      else grow('newer');
+    }
+    if (pane.fromStart < (box.current?.clientHeight ?? 0)) grow('older');
+  }, [box, grow]);
+
+  useScroller(box, scroller, moved);
+
+  const { from, to } = toSlice(state.rows, shown);
+  useLayoutEffect(() => {
+    const pane = scroller.current;
+    if (pane === undefined || state.rows.length === 0) return;
+    // While the initial position is still loading, the rendered rows belong to a different part of the timeline.
+    if (!now.current.isPlaced && state.loading === 'jump') return;
+    if (!now.current.isPlaced) return setInitialPosition(pane, now.current, setShown);
+    if (now.current.asked !== undefined) return showJumpTarget(pane, now.current, setShown);
+    if (now.current.wantsEnd) {
+      now.current.wantsEnd = to < state.rows.length || !state.atEnd;
+      pane.scrollToEnd();
+    } else if (shown.to !== undefined) pane.restoreAnchor();
+  });
+  const isPinned = shown.to !== undefined;
+  useEffect(() => timeline.follow(!isPinned), [timeline, isPinned]);
+  // An edge can come into view without a scroll event, either when the rows change or when a failed load becomes
+  // retryable.
+  useEffect(moved, [moved, from, to, state.rows.length, state.failed]);
+
+  const scrollToEnd = useCallback(() => {
+    const { state, shown } = now.current;
+    now.current.wantsEnd = true;
+    timeline.follow(true);
+    setShown(state.atEnd ? followEnd(state.rows, shown) : AT_END);
+    scroller.current?.scrollToEnd();
+  }, [timeline]);
+  const scrollToRow = useCallback((row: HTMLElement) => scroller.current?.reveal(row), []);
+
+  const jumpToSequence = useJumpToSequence(timeline, now, setShown);
+
+  const isFollowing = shown.to === undefined && state.atEnd;
+  return { from, to, isFollowing, scrollToEnd, scrollToRow, jumpToSequence, grow };
+}
+
+function useJumpToSequence(
+  timeline: Timeline,
+  now: RefObject<ViewportState>,
+  setShown: (change: (shown: RenderRange) => RenderRange) => void,
+): (sequence: number) => void {
+  return useCallback(
+    (sequence) => {
+      now.current.asked = sequence;
+      const { rows } = now.current.state;
+      if (findRow(rows, sequence) === undefined) void timeline.moveTo({ sequence });
+      // Force a render, because the positioning effect looks for the target after each render.
+      else setShown((shown) => ({ ...shown }));
+    },
+    [timeline, now, setShown],
+  );
+}
+
+interface ViewportState {
+  state: TimelineState;
+  shown: RenderRange;
+  isPlaced: boolean;
+  wantsEnd: boolean;
+  /** The sequence of the message to jump to. */
+  asked: number | undefined;
+}
+
+function findRow(rows: readonly Row[], sequence: number): Row | undefined {
+  return rows.find((row) => row.is !== 'hole' && row.sequence === sequence);
+}
+
+/** Runs until the rows around the target are loaded and rendered. */
+function showJumpTarget(
+  pane: Scroller,
+  now: ViewportState,
+  setShown: (shown: RenderRange) => void,
+): void {
+  const { rows, loading } = now.state;
+  if (loading === 'jump') return;
+  const row = findRow(rows, now.asked ?? 0);
+  const node = row === undefined ? undefined : pane.findRow(row.key);
+  if (row !== undefined && node === undefined) return setShown(centerOn(rows, row.key));
+  now.asked = undefined;
+  if (row === undefined || node === undefined) return;
+  pane.scrollToRow(row.key, JUMP_TARGET_AT);
+  if (!pane.isFollowing) setShown(pinEnd(rows, now.shown));
+  node.focus({ preventScroll: true });
+  node.animate({ backgroundColor: ['var(--selected)', 'transparent'] }, HIGHLIGHT_MS);
+}
+
+function useScroller(
+  box: RefObject<HTMLElement | null>,
+  scroller: RefObject<Scroller | undefined>,
+  moved: () => void,
+): void {
+  useLayoutEffect(() => {
+    if (box.current === null) return;
+    const pane = new Scroller(box.current, moved);
+    scroller.current = pane;
+    pane.start();
+    return () => pane.stop();
+  }, [box, scroller, moved]);
+}
+
+export function hasOlder(state: TimelineState): boolean {
+  const top = state.rows[0];
+  if (top === undefined) return state.first <= state.head && state.head > 0;
+  if (top.is === 'hole') return true;
+  return top.sequence !== undefined && top.sequence > Math.max(1, state.first);
+}
+
+interface PlacementState {
+  readonly state: TimelineState;
+  isPlaced: boolean;
+}
+
+/**
+ * Opens the timeline at the unread divider if the divider is above the viewport, and otherwise at the end. Runs until
+ * the rows are available.
+ */
+function setInitialPosition(
+  pane: Scroller,
+  now: PlacementState,
+  setShown: (shown: RenderRange) => void,
+): void {
+  const { rows, newFrom, atEnd } = now.state;
+  const line = rows.find(
+    (row) => newFrom !== undefined && row.is !== 'hole' && startsUnread(row, newFrom),
+  );
+  now.isPlaced = true;
+  if (line === undefined) return;
+  const shown = centerOn(rows, line.key);
+  const isInPage = pane.findRow(line.key) !== undefined;
+  if (!isInPage) {
+    now.isPlaced = false;
+    return setShown(shown);
+  }
+  pane.scrollToRow(line.key, NEW_LINE_AT);
+  if (!pane.isFollowing || !atEnd) setShown(pinEnd(rows, shown));
+}

@@ -1,0 +1,127 @@
+/** German strings for users and groups. */
+import type { enUsers } from './en-users.ts';
+
+export const deUsers: typeof enUsers = {
+  peopleTitle: 'Personen',
+  messagesTitle: 'Nachrichten',
+  moreMessages: 'Weitere Nachrichten',
+  nameOrUsername: 'Name oder Benutzername',
+  picked: 'Ausgewählt',
+  nobodyElseFound: 'Keine weiteren Treffer.',
+  everybodyIn: 'Alle aufgeführten Personen wurden bereits hinzugefügt.',
+  nobodyElse: 'Es gibt noch keine anderen Konten.',
+  groupName: 'Gruppenname',
+  groupNameOptional: 'Gruppenname (optional)',
+  makeTheGroup: (count) => `Gruppe erstellen (${count})`,
+  writeToThem: 'Chat starten',
+  chooseSomebody: 'Wähle eine Person aus oder mehrere für eine Gruppe.',
+  needsName: 'Gib einen Gruppennamen ein.',
+  add: 'Hinzufügen',
+  addPeople: 'Personen hinzufügen',
+  choosePeopleFirst: 'Wähle mindestens eine Person aus.',
+  rename: 'Umbenennen',
+  restNotLoaded: 'Einige Mitglieder werden nicht angezeigt.',
+  roles: { owner: 'Inhaber', admin: 'Admin', member: 'Mitglied', guest: 'Gast' },
+  makeRole: {
+    owner: 'Zum Mitinhaber machen',
+    admin: 'Zum Admin machen',
+    member: 'Zum Mitglied machen',
+    guest: 'Zum Gast machen',
+  },
+  thisMember: 'dieses Mitglied',
+  memberActions: (name) => `Aktionen für ${name}`,
+  removeMember: 'Aus der Gruppe entfernen',
+  askRemove: 'Aus der Gruppe entfernen?',
+  askRemoveMore: 'erhält dann keine Nachrichten mehr aus dieser Gruppe.',
+  leaveGroup: 'Gruppe verlassen',
+  askLeave: 'Gruppe verlassen?',
+  askLeaveMore:
+    'Du erhältst keine Nachrichten mehr, und die Gruppe wird aus deiner Liste entfernt. Den bisherigen Verlauf findest du weiterhin über die Suche.',
+  leave: 'Verlassen',
+  stay: 'Abbrechen',
+
+  addContact: 'Zu Kontakten hinzufügen',
+  dropContact: 'Aus Kontakten entfernen',
+  block: 'Blockieren',
+  unblockPerson: (name) => `${name} nicht mehr blockieren`,
+  askBlock: (name) => `${name} blockieren?`,
+  askBlockMore:
+    'Ihr könnt euch nicht mehr schreiben und seht den Online-Status des anderen nicht. Die Person wird nicht benachrichtigt.',
+  report: 'Melden',
+  whatIsWrong: 'Grund der Meldung',
+  reportNote: 'Dein Admin sieht deine Meldung und den gemeldeten Inhalt.',
+  reported: 'Meldung an deinen Admin gesendet.',
+
+  inviteByLink: 'Per Link einladen',
+  joinTitle: 'Gruppe beitreten',
+  join: 'Beitreten',
+  invitedTo: (count) =>
+    `Du wurdest in diese Gruppe eingeladen. Sie hat ${count} ${count === 1 ? 'Mitglied' : 'Mitglieder'}.`,
+  joinWithAccount: 'Mit Konto beitreten',
+  joinAsGuest: 'Als Gast beitreten',
+  guestNote: 'Als Gast kannst du nur in dieser Gruppe und nur auf diesem Gerät chatten.',
+  linkOrCode: 'Link oder Code',
+  pasteLink: 'Füge deinen Einladungslink ein.',
+  haveInvitation: 'Per Link beitreten',
+  notIn: 'Weiter zu Parley',
+  linkFor: 'Maximale Nutzungen',
+  linkUntil: 'Gültigkeit',
+  linkUses: {
+    any: 'Unbegrenzt',
+    one: '1 Person',
+    ten: '10 Personen',
+    hundred: '100 Personen',
+  },
+  linkTimes: { never: 'Unbegrenzt', day: '1 Tag', week: '1 Woche', month: '30 Tage' },
+  makeLink: 'Link erstellen',
+  links: 'Links',
+  linkFacts: (uses, usesMax) =>
+    usesMax > 0 ? `${uses} von ${usesMax} beigetreten` : `${uses} beigetreten`,
+  linkEnds: (when) => `gültig bis ${when}`,
+  endLink: 'Link widerrufen',
+  askEndLink: 'Diesen Link widerrufen?',
+  askEndLinkMore: (guests) =>
+    guests === 0
+      ? 'Der Link wird ungültig. Wer bereits beigetreten ist, bleibt in der Gruppe.'
+      : `Der Link wird ungültig, und ${guests === 1 ? 'der darüber beigetretene Gast wird' : `die ${guests} darüber beigetretenen Gäste werden`} entfernt.`,
+
+  webhooks: 'Webhooks',
+  webhookNote:
+    'Andere Apps können über eine Slack-kompatible Webhook-URL in diese Gruppe schreiben.',
+  webhookName: 'Webhook-Name',
+  makeWebhook: 'Webhook erstellen',
+  webhookOnce: 'Kopiere die URL jetzt. Sie wird nicht erneut angezeigt.',
+  webhookCreatorGone:
+    'Gestoppt: Der Ersteller ist kein Gruppenadmin mehr. Erstelle einen neuen Webhook.',
+  webhookRemoved: 'Gestoppt: Er wurde aus der Gruppe entfernt. Erstelle einen neuen Webhook.',
+  endWebhook: 'Webhook widerrufen',
+  askEndWebhook: (name) => `Webhook „${name}“ widerrufen?`,
+  askEndWebhookMore: 'Die URL wird ungültig. Bisherige Nachrichten bleiben erhalten.',
+
+  groupSettings: 'Gruppeneinstellungen',
+  description: 'Beschreibung',
+  whoWrites: 'Wer Nachrichten senden darf',
+  whoAdds: 'Wer Personen hinzufügen darf',
+  everybodyOrAdmins: { all: 'Alle', admins: 'Admins' },
+  newMembersSee: 'Verlauf für neue Mitglieder',
+  histories: { from_join: 'Verborgen', all: 'Sichtbar' },
+  slowMode: 'Langsamer Modus',
+  slowModes: {
+    '0': 'Aus',
+    '10000': '10 Sekunden',
+    '60000': '1 Minute',
+    '600000': '10 Minuten',
+  },
+  handOver: 'Gruppe übertragen',
+  askHandOver: (name) => `Gruppe an ${name} übertragen?`,
+  askHandOverMore:
+    'Die Person wird Inhaber und du wirst Admin. Nur sie kann das rückgängig machen.',
+  closeGroup: 'Gruppe schließen',
+  askCloseGroup: 'Gruppe endgültig schließen?',
+  askCloseGroupMore:
+    'Mitglieder können den Verlauf weiterhin lesen, aber keine Nachrichten mehr senden.',
+  clearHistory: 'Verlauf für mich löschen',
+  askClearHistory: 'Alle Nachrichten für dich löschen?',
+  askClearHistoryMore:
+    'Sie werden endgültig von all deinen Geräten gelöscht. Andere sehen sie weiterhin.',
+};

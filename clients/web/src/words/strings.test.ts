@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { describe, it } from 'mocha';
+import { de } from './de.ts';
+import { enAdmin } from './en-admin.ts';
+import { en as base } from './en.ts';
+import { enChat } from './en-chat.ts';
+import { enRare } from './en-rare.ts';
+import { resolveLanguage, resolveLocale } from './strings.ts';
+
+const en = { ...base, ...enChat, ...enRare };
+const SOURCES = fileURLToPath(new URL('..', import.meta.url));
+
+describe('languages', () => {
+  it('use the chosen language, then the reader’s first supported language, then English', () => {
+    assert.equal(resolveLanguage(undefined, ['fr-FR', 'de-AT', 'en-GB']), 'de');
+    assert.equal(resolveLanguage(undefined, ['fr-FR']), 'en');
+    assert.equal(resolveLanguage('en', ['de-DE']), 'en');
+  });
+
+  it('format times for the reader’s region, or for the chosen language if the reader does not list it', () => {
+    assert.equal(resolveLocale(undefined, ['en-GB']), undefined);
+    assert.equal(resolveLocale('en', ['de-DE', 'en-GB']), 'en-GB');
+    assert.equal(resolveLocale('de', ['en-US']), 'de');
+  });
+
+  it('have no unused strings', () => {
+    const code = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' })
+      .filter((file) => /\.tsx?$/.test(file) && !file.startsWith('words'))
+      .map((file) => readFileSync(join(SOURCES, file), 'utf8'))
+      .join('\n');
+    const unused = Object.keys(en).filter((name) => !new RegExp(`words\\.${name}\\b`).test(code));
+    assert.deepEqual(unused, []);
+    const unsaid = Object.keys(enAdmin).filter(
+      (name) => !new RegExp(`say\\.${name}\\b`).test(code),
+    );
+    assert.deepEqual(unsaid, []);
+  });
+
+  it('address the current user with correct grammar in German', () => {
+    assert.equal(de.added('Ana', ['du', 'Bo']), 'Ana hat dich und Bo hinzugefügt');
+    assert.equal(de.added('du', ['Bo']), 'du hast Bo hinzugefügt');
+    assert.equal(de.left(['du']), 'du hast die Gruppe verlassen');
+  });
+});

@@ -1,0 +1,97 @@
+/** The fixtures for a test case: users on the transport under test, and the server as its operator configured it. */
+import type { Carrier, Json } from './carriers/transport.ts';
+import { fetchJson, type HttpReply, type HttpRequest } from './carriers/http-json.ts';
+import {
+  PrerequisiteError,
+  FeatureDisabledError,
+  UnsupportedTransportError,
+} from './skip-errors.ts';
+import type { Account, AccountPool } from './account-pool.ts';
+import { TestClient } from './test-client.ts';
+
+export interface Server {
+  readonly url: string;
+  /** The response to `GET /v1/meta`. */
+  readonly meta: Json;
+  readonly people: AccountPool;
+  readonly carriers: readonly Carrier[];
+  /** The same transports, connected to another node. */
+  readonly elsewhere: readonly Carrier[];
+}
+
+export class CaseFixture {
+  readonly carrier: Carrier;
+  readonly server: Server;
+  readonly #borrowed: Account[] = [];
+  readonly #clients: TestClient[] = [];
+
+  constructor(server: Server, transport: Carrier) {
+    this.server = server;
+    this.carrier = transport;
+  }
+
+  /** Returns existing users. They may already have history with each other, so use a new group. */
+  async getUsers(count: number): Promise<TestClient[]> {
+    const accounts = await this.server.people.acquire(count);
+    this.#borrowed.push(...accounts);
+    return accounts.map((account) => this.createClient(this.carrier, account));
+  }
+
+  /** Returns new users, for cases that test first messages or modify accounts. */
+  async createUsers(count: number): Promise<TestClient[]> {
+    if (this.server.people.areNamed)
+      throw new PrerequisiteError('new accounts instead of those from --account');
+    const accounts = await this.server.people.create(count);
+    return accounts.map((account) => this.createClient(this.carrier, account));
+  }
+
+  /** Returns another device of the same user. */
+  async addDevice({ account }: TestClient, transport: Carrier = this.carrier): Promise<TestClient> {
+    return this.createClient(transport, await this.server.people.addDevice(account));
+  }
+
+  createClient(transport: Carrier, account: Account): TestClient {
+    const client = new TestClient(account, transport);
+    this.#clients.push(client);
+    return client;
+  }
+
+  /** Call this first in cases that need a live connection. */
+  requireLive(): void {
+    if (this.carrier.open === undefined)
+      throw new UnsupportedTransportError('this transport has no live connection');
+  }
+
+  /** Whether `features` in GET /v1/meta lists the feature. */
+  hasFeature(feature: string): boolean {
+    const { features } = this.server.meta;
+    return Array.isArray(features) && features.includes(feature);
+  }
+
+  /** Call this first in cases that need features that an operator can disable. */
+  requireFeatures(...features: readonly string[]): void {
+    const lacking = features.find((feature) => !this.hasFeature(feature));
+    if (lacking !== undefined) throw new FeatureDisabledError(lacking);
+  }
+
+  /** Call this first in HTTP-only cases. */
+  requireHttp(what: string): void {
+    if (this.carrier.name !== 'REST') throw new UnsupportedTransportError(what);
+  }
+
+  /** Returns this transport, connected to another node. */
+  getRemoteTransport(): Carrier {
+    const there = this.server.elsewhere.find(({ name }) => name === this.carrier.name);
+    if (there === undefined) throw new PrerequisiteError('a second node in the cluster');
+    return there;
+  }
+
+  http(request: HttpRequest): Promise<HttpReply> {
+    return fetchJson(this.server.url, request);
+  }
+
+  close(): void {
+    for (const speaker of this.#clients) speaker.disconnect();
+    this.server.people.release(this.#borrowed);
+  }
+}

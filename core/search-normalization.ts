@@ -1,0 +1,277 @@
+/**
+ * Normalizes message text for search. The index, the gateway and the SDK's search of encrypted conversations share
+ * these rules, so that they agree on what a word is. Queries are parsed and matched in message-query.ts.
+ */
+import { foldText } from './name-search.ts';
+import { findGraphemeStart } from './text-cleanup.ts';
+
+/** The searchable fields of a message. */
+export interface SearchableMessage {
+  readonly senderUserId: string;
+  readonly content?:
+    | {
+        readonly message?:
+          | {
+              readonly text?:
+                | {
+                    readonly body: string;
+                    readonly entities?: readonly { readonly url?: string }[];
+                  }
+                | undefined;
+              readonly attachments: readonly { readonly name: string }[];
+              readonly fallback: string;
+            }
+          | undefined;
+      }
+    | undefined;
+}
+
+/** A `file` message has attachments. A `link` message has a URL in its text or in a link entity. */
+export const SEARCH_KINDS = ['file', 'link'] as const;
+export type SearchKind = (typeof SEARCH_KINDS)[number];
+
+/** A range of a text, in UTF-16 units. */
+export interface Place {
+  readonly offset: number;
+  readonly length: number;
+}
+
+/** An excerpt of a text, and the matches in it. */
+export interface Snippet {
+  readonly snippet: string;
+  readonly highlights: Place[];
+}
+
+/** A cluster's folded form in each of the two spellings. */
+type Folds = readonly [string, string];
+
+interface Cluster {
+  readonly start: number;
+  readonly end: number;
+  readonly folds: Folds;
+}
+
+/** A placeholder in normalized text for a hyphen, apostrophe or zero-width separator that users may or may not type. */
+export const JOINER = '\u00ad';
+/** Punctuation that is not part of the following word. */
+const OPENING = `"'([{¿¡“”„«»「『${JOINER}`;
+/** Punctuation that is not part of the preceding word. */
+const CLOSING = `"')]}.,;:!?“”„«»」』،؛؟।${JOINER}`;
+/** A character class for the separators allowed between the words of a phrase. */
+export const GAP: string = `[\\s${(OPENING + CLOSING).replace(/[[\]]/g, '\\$&')}-]`;
+
+/** Scripts in which a word can start at any character. Korean has spaces, but attaches particles and joins nouns. */
+const UNSPACED =
+  '\\p{sc=Han}\\p{sc=Hira}\\p{sc=Kana}\\p{sc=Hang}\\p{sc=Thai}\\p{sc=Lao}\\p{sc=Khmr}\\p{sc=Mymr}ー々';
+const EMOJI = '\\p{Extended_Pictographic}';
+/** A letter, mark or digit in a script that uses spaces between words. */
+const LETTER = `(?:(?![${UNSPACED}${EMOJI}])[\\p{L}\\p{M}\\p{N}])`;
+
+const PIECE = new RegExp(
+  `[${UNSPACED}][${UNSPACED}${JOINER}]*|${EMOJI}|[^\\s${UNSPACED}${EMOJI}]+`,
+  'gu',
+);
+const IS_UNSPACED = new RegExp(`^[${UNSPACED}]`, 'u');
+const LETTER_AT = new RegExp(LETTER, 'uy');
+const ONLY_GAP = new RegExp(`^${GAP}*$`, 'u');
+/** Arabic and Hebrew attach articles, conjunctions and prepositions to the next word. */
+const PROCLITICS = /^(?:[وف]?(?:[بكل]?(?:ال)?|لل)|ו?(?:[כמ]?ש)?[בכלמ]?ה?)$/;
+/** The maximum number of units to examine before a match. This is longer than any proclitic and any required lead. */
+const LEAD_UNITS_MAX = 6;
+const NOT_ASCII = /[^\0-\x7f]/;
+/** Characters that are folded together: decomposed Hangul, a letter with its marks, or one non-ASCII character. */
+const CLUSTER = /[\u1100-\u11ff]+|\S[\p{M}ﾞﾟ]+|[^\0-\x7f]/gu;
+/** A hyphen between digits is significant: `3-1` does not match `31`. */
+const JOINING = /[-'](?:(?<=[\p{L}\p{M}].)(?=[\p{L}\p{N}])|(?<=\p{N}.)(?=\p{L}))/gu;
+/** Letters that users type as two letters when they are not available on the keyboard. */
+const DIGRAPHS: Readonly<Record<string, string>> = { ä: 'ae', ö: 'oe', ü: 'ue', ø: 'oe', å: 'aa' };
+const DIGRAPH_LETTERS = /[äöüøå]/g;
+const LINK = /https?:\/\/|\bwww\./i;
+const SNIPPET_UNITS = 160;
+/** The context that a snippet shows before the first match. */
+const LEAD_UNITS = 40;
+const CLUSTERS_CACHED_MAX = 20_000;
+
+/** A cache of folded clusters. Folding is slow, and each language has only a few distinct clusters. */
+const foldedClusters = new Map<string, Folds>();
+/** How folding treats each UTF-16 unit, or 0 until the unit is first seen. */
+const unitKinds = new Uint8Array(0x10000);
+const [UNCHANGED, FOLDED, COMBINING] = [1, 2, 3];
+
+/** Returns the message's text and file names, or its fallback text if it has neither. */
+export function getSearchText({ content }: SearchableMessage): string {
+  const { text, attachments = [], fallback = '' } = content?.message ?? {};
+  const names = attachments.map(({ name }) => name).filter(Boolean);
+  return [text?.body ?? '', ...names].filter(Boolean).join('\n') || fallback;
+}
+
+/** The URLs of the message's link entities. */
+export function getLinkTargets({ content }: SearchableMessage): readonly string[] {
+  return content?.message?.text?.entities?.flatMap(({ url }) => url || []) ?? [];
+}
+
+export function isOfKind(message: SearchableMessage, kind: SearchKind): boolean {
+  return kind === 'file'
+    ? (message.content?.message?.attachments ?? []).length > 0
+    : getLinkTargets(message).length > 0 || LINK.test(getSearchText(message));
+}
+
+/** The index stores a message's kinds and sender as labels. Labels start with a space, which text tokens never do. */
+export function kindLabel(kind: SearchKind): string {
+  return ` ${kind}`;
+}
+
+export function senderLabel(userId: string): string {
+  return ` ${userId}`;
+}
+
+export function expandDigraphs(written: string): string {
+  return written.replace(DIGRAPH_LETTERS, (letter) => DIGRAPHS[letter] ?? letter);
+}
+
+/**
+ * Returns the text with case, accents, width and digit script normalized. If the text contains letters such as `ü`,
+ * also returns a second spelling in which each is written as two letters.
+ */
+export function getSpellings(text: string): readonly string[] {
+  if (!NOT_ASCII.test(text)) return [text.toLowerCase().replace(JOINING, JOINER)];
+  const clusters = findClusters(text);
+  const spell = (spelling: 0 | 1): string => {
+    let result = '';
+    let copied = 0;
+    for (const { start, end, folds } of clusters) {
+      result += text.slice(copied, start) + folds[spelling];
+      copied = end;
+    }
+    return (result + text.slice(copied)).toLowerCase().replace(JOINING, JOINER);
+  };
+  return clusters.some(({ folds }) => folds[0] !== folds[1]) ? [spell(0), spell(1)] : [spell(0)];
+}
+
+/** Maps each UTF-16 offset in a spelling, including the end offset, to the corresponding offset in the original text. */
+export function mapOriginalOffsets(text: string, spelling: number): readonly number[] {
+  const offsets: number[] = [];
+  let next = 0;
+  for (const { start, end, folds } of findClusters(text)) {
+    while (next < start) offsets.push(next++);
+    for (let n = folds[spelling]?.length ?? 0; n > 0; n--) offsets.push(start);
+    next = end;
+  }
+  while (next <= text.length) offsets.push(next++);
+  return offsets;
+}
+
+/** Returns the clusters that folding may change. This is the hot path in search, so the regex is used only as a fallback. */
+function findClusters(text: string): readonly Cluster[] {
+  const clusters: Cluster[] = [];
+  for (let at = 0; at < text.length; at++) {
+    const unit = text.charCodeAt(at);
+    if (unit < 0x80) continue;
+    const kind = (unitKinds[unit] ||= classifyUnit(text.charAt(at)));
+    if (kind === COMBINING)
+      return Array.from(text.matchAll(CLUSTER), (match) => createCluster(match.index, match[0]));
+    if (kind === FOLDED) clusters.push(createCluster(at, text.charAt(at)));
+  }
+  return clusters;
+}
+
+function createCluster(start: number, written: string): Cluster {
+  return { start, end: start + written.length, folds: foldCluster(written) };
+}
+
+function classifyUnit(char: string): number {
+  if (/[\u1100-\u11ff\p{M}ﾞﾟ\p{Cs}]/u.test(char)) return COMBINING;
+  return foldCluster(char).every((each) => each === char) ? UNCHANGED : FOLDED;
+}
+
+function foldCluster(cluster: string): Folds {
+  let both = foldedClusters.get(cluster);
+  if (both === undefined) {
+    const written = cluster.normalize('NFC').toLowerCase();
+    const [plain, other] = [fold(cluster), expandDigraphs(written)];
+    both = [plain, other === written ? plain : fold(other)];
+    if (foldedClusters.size >= CLUSTERS_CACHED_MAX) foldedClusters.clear();
+    if (cluster.length <= 4) foldedClusters.set(cluster, both);
+  }
+  return both;
+}
+
+function fold(cluster: string): string {
+  if (cluster === '\u200b' || cluster === '\u200c') return JOINER;
+  return foldText(cluster)
+    .replace(/\p{Emoji_Modifier}/gu, '')
+    .replace(/[\p{Pd}−]/gu, '-')
+    .replace(/[、。]/g, ' ')
+    .replace(/\p{Nd}/gu, digitValue)
+    .replace(/[ァ-ヶ]/g, (katakana) => String.fromCharCode(katakana.charCodeAt(0) - 0x60))
+    .replace(/[ךםןףץ]/g, (final) => String.fromCharCode(final.charCodeAt(0) + 1));
+}
+
+/** Unicode encodes every set of decimal digits as a contiguous run from 0 to 9. */
+function digitValue(digit: string): string {
+  const code = digit.codePointAt(0) ?? 0;
+  let before = 0;
+  while (/\p{Nd}/u.test(String.fromCodePoint(code - before - 1))) before++;
+  return String(before % 10);
+}
+
+/** Splits a spelling at spaces, at emoji and at transitions to or from an unspaced script, and strips surrounding punctuation. */
+export function splitPieces(spelling: string): string[] {
+  return (spelling.match(PIECE) ?? []).flatMap((piece) => {
+    if (ONLY_GAP.test(piece)) return [];
+    let [start, end] = [0, piece.length];
+    while (OPENING.includes(piece[start] ?? ' ')) start++;
+    while (CLOSING.includes(piece[end - 1] ?? ' ')) end--;
+    return piece.slice(start, end);
+  });
+}
+
+export function isUnspaced(piece: string): boolean {
+  return IS_UNSPACED.test(piece);
+}
+
+export function isLetterAt(spelling: string, at: number): boolean {
+  const unit = spelling.charCodeAt(at);
+  if (!(unit >= 0x80)) return (unit >= 97 && unit <= 122) || isDigitAt(spelling, at);
+  LETTER_AT.lastIndex = isLowSurrogateAt(spelling, at) ? at - 1 : at;
+  return LETTER_AT.test(spelling);
+}
+
+export function isDigitAt(spelling: string, at: number): boolean {
+  const unit = spelling.charCodeAt(at);
+  return unit >= 48 && unit <= 57;
+}
+
+/** Returns the last few letters that precede this offset within the same word. */
+export function getLead(spelling: string, at: number): string {
+  let start = at;
+  while (at - start < LEAD_UNITS_MAX && isLetterAt(spelling, start - 1)) start--;
+  return spelling.slice(start, at);
+}
+
+/** True at a symbol, at the first letter of a word, after a proclitic, and at a number that follows letters. */
+export function isWordStart(spelling: string, at: number): boolean {
+  if (!isLetterAt(spelling, at) || !isLetterAt(spelling, at - 1)) return true;
+  if (isDigitAt(spelling, at)) return !isDigitAt(spelling, at - 1);
+  return spelling.charCodeAt(at) >= 0x5d0 && PROCLITICS.test(getLead(spelling, at));
+}
+
+/** Returns the text around the first match, cut between letters and, if possible, at a nearby word boundary. */
+export function buildSnippet(text: string, places: readonly Place[]): Snippet {
+  const found = places[0]?.offset ?? 0;
+  let start = 0;
+  if (text.length > SNIPPET_UNITS && found > LEAD_UNITS) {
+    const near = text.indexOf(' ', found - LEAD_UNITS);
+    start = findGraphemeStart(text, near < 0 || near >= found ? found : near + 1);
+  }
+  const end = start + findGraphemeStart(text.slice(start), SNIPPET_UNITS);
+  const highlights = places
+    .filter(({ offset, length }) => offset >= start && offset + length <= end)
+    .map(({ offset, length }) => ({ offset: offset - start, length }));
+  return { snippet: text.slice(start, end), highlights };
+}
+
+function isLowSurrogateAt(text: string, at: number): boolean {
+  const unit = text.charCodeAt(at);
+  return unit >= 0xdc00 && unit <= 0xdfff;
+}

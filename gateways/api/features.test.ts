@@ -1,0 +1,80 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { getCodec } from '../../proto/codec.ts';
+import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
+import { METHODS } from './method-names.ts';
+import { FEATURES, checkTypingEnabled, assertFeatureEnabled, findContentVeto } from './features.ts';
+
+const contents = getCodec(ContentSchema);
+const without = (...off: string[]): { features: readonly string[] } => ({
+  features: FEATURES.filter((name) => !off.includes(name)),
+});
+
+describe('features that the operator disabled', () => {
+  it('block their own content and nothing else', () => {
+    const text = { text: { body: 'hello' } };
+    const cases: [string, object][] = [
+      ['edit', { edit: { target: { sequence: 1 }, message: text } }],
+      ['delete', { delete: { target: { sequence: 1 } } }],
+      ['reactions', { reaction: { target: { sequence: 1 }, emoji: '👍' } }],
+      ['pins', { pin: { target: { sequence: 1 } } }],
+      [
+        'media',
+        { message: { ...text, card: { url: 'https://a.example', title: 'A', picture: {} } } },
+      ],
+      ['expiry', { message: { ...text, expireAfterMs: 60_000 } }],
+    ];
+    for (const [feature, json] of cases) {
+      const content = contents.fromJson(json);
+      assert.equal(findContentVeto(content, without(feature)), 'FEATURE_DISABLED', feature);
+      const others = FEATURES.filter((name) => name !== feature);
+      assert.equal(findContentVeto(content, without(...others)), undefined, feature);
+    }
+    assert.equal(
+      findContentVeto(contents.fromJson({ message: text }), without(...FEATURES)),
+      undefined,
+    );
+  });
+
+  it('prevent new encrypted conversations when encryption is off, while existing ones continue', () => {
+    const sealed = { scheme: 'parley.mls', kind: 'commit' };
+    const [first, next] = [0, 3].map((mlsEpoch) =>
+      findContentVeto(
+        contents.fromJson({ sealed: { ...sealed, mlsEpoch } }),
+        without('encryption', 'optionalEncryption'),
+      ),
+    );
+    assert.deepEqual([first, next], ['ENCRYPTION_MISMATCH', undefined]);
+  });
+
+  it('still let users choose what others see of them when profiles are off', () => {
+    const update = (user: object, updateMask: string[] = []): void =>
+      assertFeatureEnabled('Users.UpdateMe', { user, updateMask }, without('profiles'));
+    assert.throws(() => update({ displayName: 'Ann' }), { reason: 'FEATURE_DISABLED' });
+    assert.throws(() => update({}, ['pictureMediaId']), { reason: 'FEATURE_DISABLED' });
+    assert.doesNotThrow(() => update({ privacy: { reads: 'none' } }, ['privacy.reads']));
+    // These are the values that a request without a mask decodes to.
+    const unset = { displayName: '', createTimeMs: 0, disabled: false, commands: [] };
+    assert.doesNotThrow(() => update({ ...unset, privacy: { reads: 'none' } }));
+  });
+
+  it('provide no keys when encryption is off', () => {
+    const ofKeys = METHODS.filter((method) => method.startsWith('Keys.'));
+    assert.equal(ofKeys.length, 5);
+    for (const method of ofKeys) {
+      assert.throws(
+        () => assertFeatureEnabled(method, {}, without('encryption', 'optionalEncryption')),
+        {
+          reason: 'FEATURE_DISABLED',
+        },
+      );
+      assert.doesNotThrow(() => assertFeatureEnabled(method, {}, without()));
+    }
+  });
+
+  it('drop typing indicators silently unless the client requests a response', () => {
+    assert.equal(checkTypingEnabled(without(), 0), true);
+    assert.equal(checkTypingEnabled(without('typing'), 0), false);
+    assert.throws(() => checkTypingEnabled(without('typing'), 7), { reason: 'FEATURE_DISABLED' });
+  });
+});

@@ -1,0 +1,116 @@
+/**
+ * Determines who may see a user's presence: the other user in a direct conversation, and fellow members of a
+ * conversation that the requester has in focus.
+ */
+import { hex } from '../../core/bytes.ts';
+import { ParleyError } from '../../core/errors.ts';
+import { decodeId, directConversationRaw, encodeId, parseId, getSlot } from '../../core/ids.ts';
+import type { Plain } from '../../proto/codec.ts';
+import type { ChangedAnswer, MembersAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { Caller } from './caller.ts';
+import { splitIds, joinIds } from './changes.ts';
+import type { GatewayContext } from './contract.ts';
+import { FOCUS_USERS_MAX } from './limits.ts';
+import { badField } from './field-errors.ts';
+import { query, type Routine } from './routine.ts';
+
+interface PresenceScope {
+  readonly users: readonly Uint8Array[];
+  /** Conversation IDs. */
+  readonly conversations: readonly string[];
+}
+
+/** Parses and deduplicates user IDs. Throws BAD_ID or BAD_FIELD. */
+export function parseUsers(ids: readonly string[], field: string): readonly Uint8Array[] {
+  if (ids.length > FOCUS_USERS_MAX) throw badField(field, `has more than ${FOCUS_USERS_MAX} items`);
+  const users = new Map<string, Uint8Array>();
+  for (const [i, id] of ids.entries()) users.set(id, parseId('usr', id, `${field}[${i}]`));
+  return [...users.values()];
+}
+
+/** Returns the given users whose presence the caller may see. */
+export function* findVisibleUsers(
+  { users, conversations }: PresenceScope,
+  caller: Caller,
+  context: GatewayContext,
+): Routine<readonly Uint8Array[]> {
+  if (users.length === 0) return [];
+  const known = yield* findDirectPeers(users, caller, context.shardCount);
+  for (const friend of yield* findFriends(users, known, caller)) known.add(friend);
+  for (const conversationId of conversations) {
+    const strangers = users.filter((user) => !known.has(hex(user)));
+    if (strangers.length === 0) break;
+    for (const member of yield* findMembers(strangers, conversationId, caller)) known.add(member);
+  }
+  return users.filter((user) => known.has(hex(user)));
+}
+
+/** Returns the users, other than those in `known`, who list the caller as a friend. */
+function* findFriends(
+  users: readonly Uint8Array[],
+  known: ReadonlySet<string>,
+  caller: Caller,
+): Routine<readonly string[]> {
+  const strangers = users.filter((user) => !known.has(hex(user)));
+  if (strangers.length === 0) return [];
+  const [friends] = yield [{ ask: 'friends', users: strangers, caller }];
+  return (friends as readonly Uint8Array[]).map(hex);
+}
+
+/** Returns the caller and the users with whom the caller has a direct conversation. */
+function* findDirectPeers(
+  users: readonly Uint8Array[],
+  caller: Caller,
+  shardCount: number,
+): Routine<Set<string>> {
+  const directs = new Map<string, string>();
+  const byShard = new Map<number, Uint8Array[]>();
+  for (const user of users) {
+    const direct = directConversationRaw(caller.user, user);
+    directs.set(hex(direct), hex(user));
+    const shard = getSlot(direct) % shardCount;
+    byShard.set(shard, [...(byShard.get(shard) ?? []), direct]);
+  }
+  const shards = [...byShard].map(([shard, ids]) => ({
+    shard,
+    sinceIndex: 0,
+    conversations: joinIds(ids),
+  }));
+  const [first] = byShard.values();
+  const answer = yield* query<Plain<ChangedAnswer>>({
+    method: 'Link.Changed',
+    key: first?.[0] ?? caller.user,
+    caller,
+    request: { shards },
+  });
+  const known = new Set([hex(caller.user)]);
+  // A conversation that does not exist has no change time.
+  for (const { changed, changeTimeMs } of answer.shards)
+    for (const [i, direct] of splitIds(changed).entries())
+      if ((changeTimeMs[i] ?? 0) > 0) known.add(directs.get(hex(direct)) ?? '');
+  return known;
+}
+
+function* findMembers(
+  users: readonly Uint8Array[],
+  conversationId: string,
+  caller: Caller,
+): Routine<readonly string[]> {
+  const userIds = users.map((user) => encodeId('usr', user));
+  const key = parseId('cnv', conversationId, 'conversationId');
+  try {
+    const { members } = yield* query<Plain<MembersAnswer>>({
+      method: 'Link.Members',
+      key,
+      caller,
+      request: { conversationId, userIds },
+    });
+    return members.map(({ userId }) => hex(decodeId('usr', userId) ?? new Uint8Array()));
+  } catch (error) {
+    // The caller is not a member, or the conversation does not exist.
+    if (error instanceof ParleyError && HIDDEN.has(error.reason)) return [];
+    throw error;
+  }
+}
+
+const HIDDEN: ReadonlySet<string> = new Set(['NOT_A_MEMBER', 'CONVERSATION_UNKNOWN']);

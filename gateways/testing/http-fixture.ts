@@ -1,0 +1,146 @@
+/** Test helper: the HTTP edge on top of a running gateway, with requests that do not need a port. */
+import { NOOP_LOGGER } from '../../core/observe.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
+import { ConnectService } from '../connect/connect-service.ts';
+import { Admission } from '../http/admission.ts';
+import type { HttpResponse } from '../http/exchange.ts';
+import { HttpEdge } from '../http/http-edge.ts';
+import { LongPoll } from '../long-poll/long-poll.ts';
+import type { ConnectionLimits } from '../api/limits.ts';
+import { JsonCalls } from '../rest/calls.ts';
+import { IncomingHooks } from '../rest/hooks/incoming-hooks.ts';
+import { FailedUpgradeHandler } from '../rest/failed-upgrades.ts';
+import { RestService } from '../rest/rest.ts';
+import { Sessions } from '../sessions/sessions.ts';
+import { StaticFiles } from '../rest/static-files.ts';
+import { buildRequest, type RequestOptions } from './http-request.ts';
+import { runGateway, type RunningGateway } from './running-gateway.ts';
+import type { TestUser } from './fake-identity.ts';
+
+export interface Reply {
+  readonly status: number;
+  readonly headers: Headers;
+  readonly json: Record<string, unknown>;
+  readonly text: string;
+}
+
+export class HttpFixture {
+  running!: RunningGateway;
+  edge!: HttpEdge;
+  url: string = 'http://parley';
+  readonly warnings: string[] = [];
+  /** Increase this to move the gateway's monotonic clock forward. */
+  aheadMs = 0;
+  /** Accepts every token, unless a test replaces it. */
+  verifyServiceToken: (token: string) => Promise<void> = () => Promise.resolve();
+
+  open(limits: Partial<ConnectionLimits> = {}, dir?: string): Promise<void> {
+    this.warnings.length = 0;
+    const log = { ...NOOP_LOGGER, warn: (message: string) => void this.warnings.push(message) };
+    this.aheadMs = 0;
+    const clock = {
+      nowMs: () => REAL_CLOCK.nowMs(),
+      monotonicMs: () => REAL_CLOCK.monotonicMs() + this.aheadMs,
+    };
+    this.running = runGateway(limits, clock, log);
+    const { gateway, identity, origins, addresses } = this.running;
+    const admission = new Admission({
+      verifier: identity,
+      verifyServiceToken: (token) => this.verifyServiceToken(token),
+      tokens: gateway.rates.tokens,
+      clock: REAL_CLOCK,
+      rate: gateway.rates.requests,
+      onCaller: () => undefined,
+    });
+    const rest = new RestService({
+      runner: gateway.runner,
+      surroundings: gateway.surroundings,
+      admission,
+      identity,
+      media: gateway.media,
+      webSocketUrl: () => 'ws://127.0.0.1:9001/v1/ws',
+      getUrl: (host) => `http://${host}`,
+      listGateways: (host) => [
+        { url: `http://${host}`, region: 'local', load: 0, draining: false },
+        { url: 'https://far.example', region: 'far', load: 0, draining: false },
+      ],
+    });
+    const { runner, surroundings } = gateway;
+    const sessions = new Sessions({ gateway, verifier: identity, timers: REAL_TIMERS });
+    const connect = new ConnectService({
+      ...{ runner, surroundings, admission, sessions, log },
+      operators: {
+        handleOperatorCall: () => Promise.reject(new TypeError('nobody operates this')),
+      },
+    });
+    const hooks = new IncomingHooks({
+      ...{ calls: new JsonCalls(runner, surroundings), verifier: identity, admission },
+      tokens: gateway.rates.tokens,
+      isEnabled: () => true,
+    });
+    this.edge = new HttpEdge({
+      services: [
+        new FailedUpgradeHandler(REAL_CLOCK, log),
+        new LongPoll(sessions),
+        hooks,
+        rest,
+        connect,
+      ],
+      pages:
+        dir === undefined
+          ? undefined
+          : new StaticFiles({ dir, connectSources: () => ['ws://127.0.0.1:9001'] }),
+      origins,
+      addresses,
+      clock: REAL_CLOCK,
+      log,
+    });
+    return Promise.resolve();
+  }
+
+  /** Starts a fresh edge and creates users with accounts on it. */
+  async createUsers(count: number): Promise<TestUser[]> {
+    await this.open();
+    return Array.from({ length: count }, (_, i) => this.running.identity.person(`user${i}`));
+  }
+
+  /** Sends a direct message from one user to another. Returns the conversation ID. */
+  async sendDirect(from: TestUser, to: TestUser, body: string): Promise<string> {
+    const { json } = await this.request(`POST /v1/conversations/direct:${to.userId}/messages`, {
+      token: from.token,
+      body: { body: { message: { text: { body } } } },
+    });
+    return String(json['conversationId']);
+  }
+
+  /** Returns the conversation's latest sequence number, or 0 if nothing has been written to it. */
+  async getHeadSeq(conversationId: string, user: TestUser): Promise<number> {
+    const { json } = await this.request(`GET /v1/conversations/${conversationId}`, user);
+    return Number(json['head'] ?? 0);
+  }
+
+  /** `line`: method and target, such as `GET /v1/meta`. */
+  async request(line: string, options: RequestOptions = {}): Promise<Reply> {
+    const response = await this.edge.handle(buildRequest(line, options));
+    return replyOf(response, await textOf(response, line.startsWith('HEAD ')));
+  }
+
+  async end(): Promise<void> {
+    await this.running.gateway.stop();
+  }
+}
+
+function replyOf({ status, headers }: HttpResponse, text: string): Reply {
+  const isJson = (headers?.['content-type'] ?? '').includes('json');
+  const json = isJson && text !== '' ? (JSON.parse(text) as Record<string, unknown>) : {};
+  return { status, headers: new Headers(headers), json, text };
+}
+
+async function textOf({ body }: HttpResponse, isHead: boolean): Promise<string> {
+  if (body === undefined || isHead) return '';
+  if (typeof body === 'string') return body;
+  if (body instanceof Uint8Array) return Buffer.from(body).toString();
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of body) chunks.push(chunk);
+  return Buffer.concat(chunks).toString();
+}

@@ -1,0 +1,147 @@
+/**
+ * Lets a node start while its accounts database is unavailable. If the node has used the database at
+ * PARLEY_POSTGRES_URL before, it starts without waiting for the database. Signed-in users can keep chatting, and only
+ * requests that need accounts are rejected until the database is back. A first start waits for the database, as does a
+ * start with the built-in PostgreSQL.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ParleyError, toParleyError } from '../../core/errors.ts';
+import type { MetricSample } from '../../core/observe.ts';
+import type { IdentityService, VerificationKeys } from '../../services/identity/contract.ts';
+import { Identity } from '../../services/identity/identity.ts';
+import type { SignInService } from '../../services/identity/sign-in/contract.ts';
+import { SignIn } from '../../services/identity/sign-in/sign-in.ts';
+import { startAccounts, type Accounts, type AccountsOptions } from './accounts.ts';
+import { ActiveUsers } from '../monitoring/active-users.ts';
+import { writeCachedKeys, readCachedKeys, type KeyCacheOptions } from './key-cache.ts';
+
+/** The maximum time that an unresponsive host can delay startup. */
+const FIRST_MS_MAX = 5000;
+const AGAIN_MS = 2000;
+
+export class DeferredAccounts {
+  readonly #options: AccountsOptions;
+  readonly #isEmbedded: boolean;
+  readonly #knownKeys: KeyCacheOptions;
+  readonly #activeUsers: ActiveUsers;
+  /** The latest attempt to open the accounts. */
+  #opening: Promise<unknown> = Promise.resolve();
+  #isStopped = false;
+  /** Set while the accounts are open. */
+  opened: Accounts | undefined;
+  /** Delegates to the accounts once they are open. Until then, all calls fail with BACKEND_UNAVAILABLE. */
+  readonly identity: IdentityService = createDeferredProxy(Identity, () => this.opened?.identity);
+  readonly signIn: SignInService = createDeferredProxy(SignIn, () => this.opened?.identity.signIn);
+
+  constructor(options: AccountsOptions) {
+    const { config, keyWrap } = options;
+    this.#options = options;
+    this.#activeUsers = new ActiveUsers(options.clock);
+    this.#isEmbedded = config.postgresUrl.isEmpty();
+    const url = config.postgresUrl.reveal();
+    this.#knownKeys = { dataDir: config.dataDir, wrap: keyWrap, url };
+  }
+
+  /** Resolves to the keys that verify access tokens, once the accounts are open or known to be unavailable. */
+  async start(): Promise<VerificationKeys> {
+    const known = this.#isEmbedded ? undefined : readCachedKeys(this.#knownKeys);
+    const first = this.#open();
+    if (known === undefined) await first;
+    else {
+      const late = sleep(FIRST_MS_MAX, 'no response', { ref: false });
+      const unavailable = await Promise.race([
+        first.then(() => undefined, getTransientMessage),
+        late,
+      ]);
+      if (unavailable !== undefined) {
+        this.#options.log.warn(
+          'the accounts database is unavailable: messaging continues, but sign-ins must wait',
+          {
+            cause: unavailable,
+          },
+        );
+        void this.#retryOpen(first);
+        return known;
+      }
+    }
+    return this.identity.getVerificationKeys();
+  }
+
+  requireOpen(): Accounts {
+    if (this.opened !== undefined) return this.opened;
+    throw new ParleyError(
+      'BACKEND_UNAVAILABLE',
+      'the accounts database is not ready: try again in a moment',
+    );
+  }
+
+  async metrics(): Promise<readonly MetricSample[]> {
+    return this.opened === undefined ? [] : this.#activeUsers.metrics(this.opened.administration);
+  }
+
+  /** Stops everything. PostgreSQL is stopped last, within the deadline. Idempotent. */
+  async stop(postgresDeadlineMs?: number): Promise<void> {
+    this.#isStopped = true;
+    await this.opened?.stop(postgresDeadlineMs);
+    // An in-flight attempt closes anything that it opens.
+    await Promise.race([this.#opening, sleep(postgresDeadlineMs ?? 0, undefined, { ref: false })]);
+  }
+
+  async #open(): Promise<void> {
+    const opened = await startAccounts(this.#options);
+    if (this.#isStopped) return opened.stop();
+    if (!this.#isEmbedded)
+      writeCachedKeys(this.#knownKeys, await opened.identity.getVerificationKeys());
+    this.opened = opened;
+  }
+
+  async #retryOpen(first: Promise<void>): Promise<void> {
+    for (let attempt = first; !this.#isStopped; attempt = this.#open()) {
+      const settled = attempt.then(
+        () => true,
+        () => false,
+      );
+      this.#opening = settled;
+      const isOpen = await settled;
+      if (isOpen) {
+        this.#options.log.info('the accounts database is available again');
+        return;
+      }
+      await sleep(AGAIN_MS, undefined, { ref: false });
+    }
+  }
+}
+
+/** Returns the message of a transient error. Rethrows permanent errors. */
+function getTransientMessage(thrown: unknown): string {
+  const error = toParleyError(thrown);
+  if ((error.retryAfterMs ?? 0) === 0) throw thrown;
+  return error.message;
+}
+
+function createDeferredProxy<T extends object>(
+  part: { readonly prototype: T },
+  current: () => T | undefined,
+): T {
+  const called =
+    (name: string) =>
+    async (...args: unknown[]): Promise<unknown> => {
+      const opened = current();
+      if (opened === undefined)
+        throw new ParleyError(
+          'BACKEND_UNAVAILABLE',
+          'the accounts database is unavailable',
+          {},
+          { retryAfterMs: 1000 },
+        );
+      // serveCalls has already checked that the method exists.
+      // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+      return Reflect.apply(Reflect.get(opened, name) as () => unknown, opened, args);
+    };
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  return new Proxy({} as T, {
+    has: (_, name) => name in part.prototype,
+    // The proxy must not look like a promise, or awaiting it would call `then`.
+    get: (_, name) => (typeof name === 'symbol' || name === 'then' ? undefined : called(name)),
+  });
+}

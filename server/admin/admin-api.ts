@@ -1,0 +1,122 @@
+/**
+ * Operators reach a node through the socket in its data directory, or over the HTTP port of nodes that serve clients.
+ * Both paths lead to the same handler.
+ */
+import type { Logger } from '../../core/observe.ts';
+import { ParleyError } from '../../core/errors.ts';
+import type { OperatorCall, OperatorPort } from '../../gateways/ports.ts';
+import type { AuditLog } from '../../services/audit/contract.ts';
+import type { Accounts } from '../accounts/accounts.ts';
+import { hasRole } from '../config/config.ts';
+import type { Config } from '../config/config-table.ts';
+import type { DeferredAccounts } from '../accounts/deferred-accounts.ts';
+import type { NodeSettings } from '../live/node-settings.ts';
+import { REAL_CLOCK } from '../../services/system/real-time.ts';
+import { AdminDispatcher } from './admin-dispatcher.ts';
+import { AdminServer } from './admin-server.ts';
+import { createAdminHandlers, type AdminServiceOptions } from './admin-service.ts';
+import type { ClusterService } from './cluster-service.ts';
+import { formatSystemUser } from './operator-name.ts';
+import { OperatorAuthorizer } from './operator-authorizer.ts';
+import { getRunningStatus, type NodeState } from './server-status.ts';
+
+interface AdminApiOptions extends Pick<AdminServiceOptions, 'members' | 'workers' | 'backups'> {
+  readonly config: Config;
+  readonly log: Logger;
+  readonly audit: AuditLog;
+  readonly cluster: ClusterService;
+  readonly state: () => Promise<NodeState>;
+  /** Returns undefined before the accounts are opened, and on nodes without accounts. */
+  readonly accounts: () => DeferredAccounts | undefined;
+  readonly settings: NodeSettings;
+  readonly isStopping: () => boolean;
+}
+
+export class AdminApi implements OperatorPort {
+  readonly #options: AdminApiOptions;
+  readonly #dispatcher: AdminDispatcher;
+  readonly #server: AdminServer;
+  readonly #operators: OperatorAuthorizer;
+
+  constructor(options: AdminApiOptions) {
+    const { config, cluster, members, workers, backups, log } = options;
+    this.#options = options;
+    const hasAccounts = hasRole(config, 'gateway') || hasRole(config, 'worker');
+    const administration = (): Accounts['administration'] => this.#requireAccounts().administration;
+    this.#dispatcher = new AdminDispatcher({
+      handlers: createAdminHandlers({
+        administration: async () => administration(),
+        audit: async () => this.#requireAccounts().audit,
+        settings: {
+          live: options.settings.live,
+          store: async () => this.#requireAccounts().settings,
+          reload: () => options.settings.reload(),
+          clock: REAL_CLOCK,
+        },
+        status: async () => getRunningStatus(config, await options.state(), cluster),
+        cluster,
+        members,
+        workers,
+        backups,
+        webhookPrivate: config.webhookPrivate,
+      }),
+      audit: hasAccounts ? options.audit : createLoggerAudit(log),
+      administration: async () => administration(),
+      clock: REAL_CLOCK,
+    });
+    const from = `node ${config.nodeId}`;
+    this.#server = new AdminServer(config.dataDir, (method, request, name) =>
+      this.#dispatcher.handle(method, request, { by: formatSystemUser(name), from, name }),
+    );
+    this.#operators = new OperatorAuthorizer({
+      desk: this.#dispatcher,
+      identity: () => this.#requireAccounts().identity,
+      administration,
+      clock: REAL_CLOCK,
+    });
+  }
+
+  /** A failure is only logged, because operator commands can then open the accounts themselves. */
+  async start(): Promise<void> {
+    await this.#server.start().catch((error: unknown) => {
+      const cause = String(error);
+      this.#options.log.warn('cannot open the admin socket', { cause });
+    });
+  }
+
+  handleOperatorCall(call: OperatorCall): Promise<Uint8Array> {
+    return this.#operators.handleOperatorCall(call);
+  }
+
+  /** Closes the socket. Idempotent. */
+  stop(): Promise<void> {
+    return this.#server.stop();
+  }
+
+  #requireAccounts(): Accounts {
+    const { config, accounts, isStopping } = this.#options;
+    if (!hasRole(config, 'gateway'))
+      throw new ParleyError(
+        'BAD_FIELD',
+        'this node has no access to accounts: use a gateway node (parley node list)',
+      );
+    const known = accounts();
+    if (known !== undefined && !isStopping()) return known.requireOpen();
+    const what = isStopping() ? 'stopping' : 'starting';
+    throw new ParleyError('BACKEND_UNAVAILABLE', `the server is ${what}: try again in a moment`);
+  }
+}
+
+/** A broker-only node cannot reach the audit log, so it records operator actions in its own log. */
+function createLoggerAudit(log: Logger): AuditLog {
+  const enqueue: AuditLog['enqueue'] = ({ act, by, about, outcome }) => {
+    log.info('admin action', { act, by, about, outcome });
+  };
+  return {
+    enqueue,
+    record: (act) => {
+      enqueue(act);
+      return Promise.resolve('');
+    },
+  };
+}

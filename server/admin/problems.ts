@@ -1,0 +1,125 @@
+/** The problems that a node detects locally for `parley doctor`, in addition to those in the cluster view. */
+import { X509Certificate } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
+import type { MetricSample } from '../../core/observe.ts';
+import type { SlowOperation } from '../../core/slow-log.ts';
+import type { ProviderFailure } from '../../services/identity/sign-in/provider.ts';
+import type { Config } from '../config/config-table.ts';
+
+export interface Problem {
+  readonly what: string;
+  readonly advice: string;
+}
+
+/** How far back to look for slow disk syncs. */
+export const SLOW_WITHIN_MS = 600_000;
+/** A single slow sync is not a problem, unless users had to wait a long time. */
+const SLOW_TIMES_MIN = 3;
+const VERY_SLOW_MS = 1000;
+const CERTIFICATE_MS = 7 * 86_400_000;
+const SEARCH_LAG_S_MAX = 600;
+/** The provider is contacted only when a user signs in, so an older failure says little about its current state. */
+const PROVIDER_MS = 3_600_000;
+
+/** Problems that are reported when a metric exceeds its threshold. */
+const BOUNDS: readonly (Problem & { readonly metric: string; readonly above: number })[] = [
+  {
+    metric: 'parley_push_places_away',
+    above: 0,
+    what: 'cannot deliver notifications: a push service is rejecting them or not responding',
+    advice:
+      'check its response with parley push trace <message>; expired platform credentials are the usual cause. Notifications are queued for up to a day',
+  },
+  {
+    metric: 'parley_webhooks_paused',
+    above: 0,
+    what: 'has paused a webhook whose deliveries failed for a day',
+    advice:
+      'find the webhook and the cause with parley webhook list, then run parley webhook resume <webhook>',
+  },
+  {
+    metric: 'parley_send_hook_paused',
+    above: 0,
+    what: 'cannot reach the service at PARLEY_SEND_HOOK_URL',
+    advice: 'start that service, or correct its address',
+  },
+  {
+    metric: 'parley_search_lag_seconds',
+    above: SEARCH_LAG_S_MAX,
+    what: 'cannot search new messages: the index is more than ten minutes behind',
+    advice:
+      'unless the node is under heavy send load, check the accounts database and its disk; the index catches up automatically',
+  },
+];
+
+export function findProblems(
+  samples: readonly MetricSample[],
+  slow: readonly SlowOperation[],
+): readonly Problem[] {
+  const found = BOUNDS.filter(({ metric, above }) =>
+    samples.some(({ name, value }) => name === metric && value > above),
+  ).map(({ what, advice }) => ({ what, advice }));
+  const syncs = slow.filter(({ what }) => what === 'disk').map(({ tookMs }) => tookMs);
+  const longestMs = Math.max(0, ...syncs);
+  if (syncs.length >= SLOW_TIMES_MIN || longestMs >= VERY_SLOW_MS)
+    found.push({
+      what: `has a slow disk: ${syncs.length} syncs in the last ten minutes took more than 0.2 s, the longest ${(longestMs / 1000).toFixed(1)} s`,
+      advice: 'check what else writes to the disk, and check the kernel log for disk errors',
+    });
+  return found;
+}
+
+/** `level` is the highest level that the node participates in, or undefined if the node does not know its cluster yet. */
+export function findUpgradeProblems(level: number | undefined): readonly Problem[] {
+  if (level === undefined || level === FEATURE_LEVEL_MAX) return [];
+  return [
+    {
+      what: 'has an upgrade on hold: features that the previous version does not support are rejected',
+      advice: 'when you no longer need rollback, restart it with PARLEY_UPGRADE=finish',
+    },
+  ];
+}
+
+export function findProviderProblems(
+  failure: ProviderFailure | undefined,
+  nowMs: number,
+): readonly Problem[] {
+  if (failure === undefined || nowMs - failure.timeMs > PROVIDER_MS) return [];
+  const time = new Date(failure.timeMs).toISOString().slice(11, 19);
+  return [
+    {
+      what: `could not use the identity provider at ${time} UTC: ${failure.cause}`,
+      advice:
+        'check that the provider is running and that PARLEY_OIDC_ISSUER and the client ID and secret are correct, then sign in with SSO once',
+    },
+  ];
+}
+
+/** Reports certificate files that have expired or will expire soon. */
+export async function findCertificateProblems(
+  { tlsCertFile, nodeTlsCertFile }: Pick<Config, 'tlsCertFile' | 'nodeTlsCertFile'>,
+  nowMs: number,
+): Promise<readonly Problem[]> {
+  const files = [tlsCertFile, nodeTlsCertFile].filter((file) => file !== '');
+  const found = await Promise.all(files.map((file) => checkCertificate(file, nowMs)));
+  return found.flatMap((problem) => problem ?? []);
+}
+
+async function checkCertificate(file: string, nowMs: number): Promise<Problem | undefined> {
+  const advice = 'replace the certificate and key files in place; both are reloaded within seconds';
+  try {
+    const endMs = new X509Certificate(await readFile(file)).validToDate.getTime();
+    if (endMs - nowMs > CERTIFICATE_MS) return undefined;
+    const day = new Date(endMs).toISOString().slice(0, 10);
+    return {
+      what: `has a certificate that ${endMs < nowMs ? 'expired' : 'expires'} on ${day}: ${file}`,
+      advice,
+    };
+  } catch {
+    return {
+      what: `can no longer read its certificate ${file}, and is using the previous one`,
+      advice,
+    };
+  }
+}

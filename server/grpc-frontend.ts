@@ -1,0 +1,89 @@
+/** Runs broker.v1 on the main thread, with its own Link to the store. */
+import { fileURLToPath } from 'node:url';
+import { setLogger } from '@grpc/grpc-js';
+import type { MetricSample } from '../core/observe.ts';
+import { BrokerServer } from '../gateways/grpc/broker-server.ts';
+import { DisabledSenders } from '../gateways/grpc/disabled-senders.ts';
+import { Subscriptions } from '../gateways/grpc/subscribe.ts';
+import { KnownUsers } from '../gateways/known-users.ts';
+import type { MediaPort } from '../gateways/ports.ts';
+import { RateLimiter } from '../gateways/request-rate.ts';
+import type { Stores } from '../gateways/stores.ts';
+import { TokenAttempts } from '../gateways/token-attempts.ts';
+import type { IdentityService } from '../services/identity/contract.ts';
+import { BrokerReader } from './broker-client/broker-reader.ts';
+import type { Config } from './config/config-table.ts';
+import { IdentityGateway, toRawIds, toUserIds } from './accounts/identity-port.ts';
+import { MainStores, type MainStoresOptions } from './broker-client/main-stores.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../services/system/real-time.ts';
+import { createSendContext } from './broker-client/send-context.ts';
+import { startTelemetry } from './monitoring/telemetry.ts';
+
+interface GrpcFrontendOptions extends MainStoresOptions {
+  readonly config: Config;
+  readonly identity: IdentityService;
+  readonly media: Pick<MediaPort, 'nameMedia'> | undefined;
+}
+
+export interface GrpcFrontend {
+  readonly port: number;
+  /** Also used by the main thread to append rows. */
+  readonly stores: Stores;
+  metrics(): readonly MetricSample[];
+  stop(): Promise<void>;
+}
+
+const GRPC_KEEPALIVE_MS = 30_000;
+const PROTO_DIR = fileURLToPath(new URL('../proto', import.meta.url));
+
+export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<GrpcFrontend> {
+  const { config, log, cluster, identity } = options;
+  const stores = new MainStores(options, {
+    onRow: (conversation, head) => subscriptions.onPush(conversation, head),
+    onResync: () => subscriptions.resync(),
+  });
+  const subscriptions: Subscriptions = new Subscriptions(stores);
+  const senders = new DisabledSenders({
+    findDisabled: async (users) =>
+      toRawIds(await identity.findDisabledUsers({ among: toUserIds(users) })),
+    listDisabledSince: async (sinceMs) => toRawIds(await identity.findDisabledUsers({ sinceMs })),
+    clock: REAL_CLOCK,
+    timers: REAL_TIMERS,
+  });
+  const perMinute = (): number => (config.rateLimits === 'off' ? Infinity : config.requestRate);
+  const server = new BrokerServer({
+    stores,
+    subscriptions,
+    users: new KnownUsers(new IdentityGateway(identity, REAL_CLOCK), REAL_TIMERS),
+    senders,
+    surroundings: createSendContext(config, cluster),
+    requireImportSupport: (conversation) => new BrokerReader(stores).requireLevel(conversation),
+    media: options.media,
+    getScopes: async (token) => (await identity.verifyServiceToken(token)).scopes,
+    tokens: new TokenAttempts(new RateLimiter({ name: 'tokens', perMinute }), REAL_CLOCK),
+    host: config.grpcHost,
+    port: config.grpcPort,
+    keepaliveMs: GRPC_KEEPALIVE_MS,
+    protoDir: PROTO_DIR,
+  });
+  // The library writes unstructured lines to stderr. Anything important in them is also reported as an error.
+  const logDebug = (...words: unknown[]): void => log.debug('grpc', { said: words.join(' ') });
+  setLogger({ error: logDebug, info: logDebug, debug: logDebug });
+  stores.start();
+  const sendSpans = await startTelemetry('main', log);
+  const port = await server.start().catch((thrown: unknown) => {
+    stores.stop();
+    throw thrown;
+  });
+  return {
+    port,
+    stores,
+    metrics: () => server.metrics(),
+    stop: async () => {
+      await server.stop();
+      senders.stop();
+      stores.stop();
+      await sendSpans();
+    },
+  };
+}

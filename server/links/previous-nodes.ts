@@ -1,0 +1,39 @@
+/**
+ * A node that is removed from the node list keeps voting until its shards have moved, and the move only starts once all
+ * other nodes have the new list. Each node therefore stays connected to the removed node until the following restart.
+ * Otherwise, restarting the next node would break the quorum.
+ *
+ *   addresses.json  [[number, address]]: the list at the last start
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { writeFileAtomic } from '../../services/system/atomic-write.ts';
+
+type Addresses = ReadonlyMap<number, string>;
+
+const FILE = 'addresses.json';
+
+/** Returns the node list plus any nodes that have been removed since the previous start. Called once per start. */
+export function withPreviousNodes(dataDir: string, listed: Addresses): Addresses {
+  const file = join(dataDir, FILE);
+  const taken = new Set(listed.values());
+  const former = readNodeList(file).filter(
+    ([node, address]) => !listed.has(node) && !taken.has(address),
+  );
+  writeFileAtomic(file, `${JSON.stringify([...listed])}\n`);
+  return new Map([...listed, ...former]);
+}
+
+/** An unreadable file is treated as an empty list. */
+function readNodeList(file: string): readonly (readonly [number, string])[] {
+  try {
+    const list: unknown = JSON.parse(readFileSync(file, 'utf8'));
+    return Array.isArray(list) ? list.filter(isEntry) : [];
+  } catch {
+    return [];
+  }
+}
+
+function isEntry(entry: unknown): entry is readonly [number, string] {
+  return Array.isArray(entry) && typeof entry[0] === 'number' && typeof entry[1] === 'string';
+}

@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer, get, type IncomingMessage, type Server } from 'node:http';
+import { connect, type AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { afterEach, describe, it } from 'mocha';
+import { CUT_OFF } from '../monitoring/ops-page.ts';
+import { LoadBalancer } from './load-balancer.ts';
+
+describe('the load balancer of a local cluster', () => {
+  const nodes: Server[] = [];
+  let balancer: LoadBalancer | undefined;
+
+  /** Starts a node that responds with its name. `ready` is its status code for /readyz. */
+  async function node(name: string, ready = 200): Promise<Server> {
+    const server = createServer((request, response) => {
+      response.statusCode = request.url === '/readyz' ? ready : 200;
+      response.end(name);
+    });
+    nodes.push(server);
+    server.listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    return server;
+  }
+
+  async function open(...behind: readonly Server[]): Promise<number> {
+    const nodePorts = behind.map((server) => (server.address() as AddressInfo).port);
+    balancer = new LoadBalancer({ host: '127.0.0.1', port: 0, nodePorts });
+    return balancer.start();
+  }
+
+  async function ask(port: number): Promise<string> {
+    const asked = get({ host: '127.0.0.1', port, agent: false });
+    const [answer] = (await once(asked, 'response')) as [IncomingMessage];
+    return text(answer);
+  }
+
+  afterEach(() => {
+    balancer?.stop();
+    for (const server of nodes.splice(0)) {
+      server.close();
+      server.closeAllConnections();
+    }
+  });
+
+  it('routes a connection to a serving node, not to one that is starting or draining', async () => {
+    const port = await open(await node('draining', 503), await node('serving'));
+    for (let i = 0; i < 4; i++) assert.equal(await ask(port), 'serving');
+  });
+
+  it('routes a connection to a partitioned node only while no node is serving', async () => {
+    const serving = await node('serving');
+    const port = await open(await node('draining', 503), await node(CUT_OFF, 503), serving);
+    // By then, both nodes have responded.
+    await ask(port);
+    await once(serving, 'request');
+    for (let i = 0; i < 4; i++) assert.equal(await ask(port), 'serving');
+    serving.close();
+    assert.equal(await ask(port), CUT_OFF);
+  });
+
+  it('closes a connection when its node stops, and routes the next one to another node', async () => {
+    const [one, other] = [await node('one'), await node('other')];
+    const port = await open(one, other);
+    const first = connect(port, '127.0.0.1');
+    first.write('GET / HTTP/1.1\r\nHost: a\r\n\r\n');
+    const [answer] = (await once(first, 'data')) as [Buffer];
+    const [gone, left] = answer.toString().includes('one') ? [one, 'other'] : [other, 'one'];
+    const closed = once(first, 'close');
+    gone.close();
+    gone.closeAllConnections();
+    first.resume();
+    await closed;
+    for (let i = 0; i < 4; i++) assert.equal(await ask(port), left);
+  });
+});

@@ -1,0 +1,156 @@
+/**
+ * A single address for several nodes on this machine. Each connection is proxied byte for byte to a serving node and
+ * closes when that node goes down. A client that reconnects is routed to another node.
+ */
+import { get } from 'node:http';
+import { createServer, Socket, type Server } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { listenOn } from '../../gateways/listen.ts';
+import { CUT_OFF } from '../monitoring/ops-page.ts';
+
+export interface LoadBalancerOptions {
+  readonly host: string;
+  /** 0 means any free port. */
+  readonly port: number;
+  /** HTTP ports of the nodes on 127.0.0.1. */
+  readonly nodePorts: readonly number[];
+}
+
+interface Target {
+  readonly port: number;
+  readonly connections: Set<Socket>;
+  /** A partitioned node receives clients only when no node is serving, because it can at least report why they have to wait. */
+  state: 'serves' | 'cut-off' | 'away';
+  answeredMs: number;
+}
+
+const LOOPBACK = '127.0.0.1';
+const LISTENER = {
+  what: 'HTTP',
+  hostSetting: 'PARLEY_HOST',
+  portSetting: 'PARLEY_HTTP_PORT',
+} as const;
+const PROBE_PERIOD_MS = 250;
+const ANSWER_MS_MAX = 1_000;
+/** A suspended process accepts connections but never responds. Its existing connections are closed after this time. */
+const SILENCE_MS_MAX = 3_000;
+/** How long a new connection waits for a serving node. Long enough for an election and a restart. */
+const WAIT_MS_MAX = 10_000;
+const WAIT_STEP_MS = 25;
+const CONNECTIONS_MAX = 50_000;
+
+export class LoadBalancer {
+  readonly #options: LoadBalancerOptions;
+  readonly #targets: readonly Target[];
+  readonly #server: Server;
+  readonly #clients = new Set<Socket>();
+  readonly #probeTimers: NodeJS.Timeout[] = [];
+  #isStopping = false;
+
+  constructor(options: LoadBalancerOptions) {
+    this.#options = options;
+    this.#targets = options.nodePorts.map((port) => ({
+      port,
+      connections: new Set(),
+      state: 'away',
+      answeredMs: 0,
+    }));
+    // A half-closed connection still delivers its response.
+    this.#server = createServer({ pauseOnConnect: true, allowHalfOpen: true, noDelay: true });
+    this.#server.maxConnections = CONNECTIONS_MAX;
+    this.#server.on('connection', (client) => void this.#acceptClient(client));
+  }
+
+  /** Returns the port. Connections wait until a node is serving. */
+  async start(): Promise<number> {
+    const { host, port } = this.#options;
+    const bound = await listenOn(this.#server, { ...LISTENER, host, port });
+    for (const target of this.#targets)
+      this.#probeTimers.push(setInterval(() => this.#probe(target), PROBE_PERIOD_MS));
+    return bound;
+  }
+
+  /** Stops accepting connections. Open connections continue until `stop`. */
+  close(): void {
+    this.#isStopping = true;
+    this.#server.close();
+  }
+
+  stop(): void {
+    this.close();
+    for (const timer of this.#probeTimers.splice(0)) clearInterval(timer);
+    for (const client of this.#clients) client.destroy();
+  }
+
+  #probe(target: Target): void {
+    const url = `http://${LOOPBACK}:${target.port}/readyz`;
+    const request = get(url, { agent: false, timeout: ANSWER_MS_MAX }, (answer) => {
+      target.answeredMs = performance.now();
+      void text(answer)
+        .catch(() => '')
+        .then((body) => {
+          const notServing = body.includes(CUT_OFF) ? 'cut-off' : 'away';
+          target.state = answer.statusCode === 200 ? 'serves' : notServing;
+        });
+    });
+    request.on('timeout', () => request.destroy(new Error('timed out')));
+    request.on('error', () => {
+      target.state = 'away';
+      if (performance.now() - target.answeredMs < SILENCE_MS_MAX) return;
+      for (const connection of target.connections) connection.destroy();
+    });
+  }
+
+  async #acceptClient(client: Socket): Promise<void> {
+    this.#clients.add(client);
+    client.on('error', () => undefined);
+    client.once('close', () => this.#clients.delete(client));
+    const deadline = performance.now() + WAIT_MS_MAX;
+    while (!client.destroyed && !this.#isStopping && performance.now() < deadline) {
+      const target = this.#findLeastBusy('serves') ?? this.#findLeastBusy('cut-off');
+      const node = target === undefined ? undefined : await connect(target.port);
+      if (target !== undefined && node !== undefined) return pipeSockets(client, node, target);
+      if (target !== undefined) target.state = 'away';
+      await sleep(WAIT_STEP_MS);
+    }
+    client.destroy();
+  }
+
+  #findLeastBusy(wanted: Target['state']): Target | undefined {
+    return this.#targets
+      .filter(({ state }) => state === wanted)
+      .reduce<Target | undefined>(
+        (best, one) =>
+          best === undefined || one.connections.size < best.connections.size ? one : best,
+        undefined,
+      );
+  }
+}
+
+function pipeSockets(client: Socket, node: Socket, target: Target): void {
+  target.connections.add(node);
+  node.once('close', () => {
+    target.connections.delete(node);
+    client.destroySoon();
+  });
+  client.once('close', () => node.destroy());
+  if (client.destroyed) node.destroy();
+  client.pipe(node);
+  node.pipe(client);
+}
+
+/** Returns undefined if nothing is listening on the port. */
+function connect(port: number): Promise<Socket | undefined> {
+  return new Promise((done) => {
+    const socket = new Socket({ allowHalfOpen: true });
+    socket.setNoDelay(true);
+    socket.setTimeout(ANSWER_MS_MAX, () => socket.destroy());
+    socket.on('error', () => undefined);
+    socket.once('close', () => done(undefined));
+    socket.connect(port, LOOPBACK, () => {
+      socket.setTimeout(0);
+      done(socket);
+    });
+  });
+}

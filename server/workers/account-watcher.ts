@@ -1,0 +1,61 @@
+/** Polls the accounts database for changes made on any node: ended sessions, contacts and profiles. */
+import type { Clock } from '../../core/clock.ts';
+import type { Logger } from '../../core/observe.ts';
+import type { Stores } from '../../gateways/stores.ts';
+import type {
+  ContactChange,
+  IdentityService,
+  Revocation,
+} from '../../services/identity/contract.ts';
+import { UserWatcher } from '../accounts/user-watcher.ts';
+import { Revocations, appendRevocation } from '../accounts/revocations.ts';
+import type { GatewayCalls } from '../threads/gateway-thread.ts';
+
+interface AccountWatcherDependencies {
+  readonly identity: () => IdentityService;
+  readonly gateway: () => Pick<GatewayCalls, 'onRevoked' | 'onUserEvents'> | undefined;
+  readonly stores: () => Stores | undefined;
+  readonly clock: Clock;
+  readonly tokenTtlMs: number;
+  readonly log: Logger;
+}
+
+export class AccountWatcher {
+  readonly #revocations: Revocations;
+  readonly #users: UserWatcher;
+
+  constructor(deps: AccountWatcherDependencies) {
+    const { identity, gateway, stores } = deps;
+    this.#revocations = new Revocations({
+      ...deps,
+      listPending: (limit) => identity().listPendingRevocations(limit),
+      markAnnounced: (sessionIds) => identity().markAnnounced(sessionIds),
+      listRevokedSince: (timeMs) => identity().listRevokedSince(timeMs),
+      rejectSessions: async (revocations) => gateway()?.onRevoked(revocations),
+      append: (revocation) => appendRevocation(stores(), revocation),
+    });
+    this.#users = new UserWatcher({
+      ...deps,
+      notifyGateway: async (news) => gateway()?.onUserEvents(news),
+    });
+  }
+
+  onRevoked(revocations: readonly Revocation[]): void {
+    this.#revocations.announce(revocations);
+  }
+
+  propagateContact(contact: ContactChange): Promise<void> {
+    return this.#users.propagateContact(contact);
+  }
+
+  /** Call this about once per second. Never throws. */
+  poll(): void {
+    this.#revocations.sweep();
+    this.#revocations.poll();
+    this.#users.poll();
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([this.#revocations.stop(), this.#users.stop()]);
+  }
+}

@@ -1,0 +1,182 @@
+/** Starts the media service for uploaded files on the main thread, with the configured file store. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Timer } from '../../core/clock.ts';
+import { toParleyError } from '../../core/errors.ts';
+import { SEQUENCE_MAX } from '../../core/ids.ts';
+import type { Logger } from '../../core/observe.ts';
+import type { Stores } from '../../gateways/stores.ts';
+import { Database } from '../../services/database/database.ts';
+import type { DatabaseTarget } from '../../services/database/database-target.ts';
+import type { MediaService } from '../../services/media/contract.ts';
+import { LinkPreviews } from '../../services/media/link-previews.ts';
+import { Media } from '../../services/media/media.ts';
+import { MediaTables } from '../../services/media/media-tables.ts';
+import { ReferenceTracker, type MessageReader } from '../../services/media/reference-tracker.ts';
+import { NameEncryption } from '../../services/media/name-encryption.ts';
+import type { FileStore } from '../../services/media/ports.ts';
+import { MediaProcessing } from '../../services/media/processing.ts';
+import { findRunningDatabase } from '../accounts/accounts.ts';
+import type { Config } from '../config/config-table.ts';
+import { BrokerReader } from '../broker-client/broker-reader.ts';
+import { openDirectoryStore } from '../../services/media/file-directory.ts';
+import { getMediaPriority, acceptsUploads, getDirectorySlice } from '../config/media-settings.ts';
+import { PreviewFetcher } from '../../services/media/preview-fetcher.ts';
+import type { ProcessJob } from '../../services/media/process-job.ts';
+import { createProcessRunner } from '../../services/media/process-runner.ts';
+import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
+
+interface MediaRuntimeOptions {
+  /** The key file's secret. */
+  readonly secret: Uint8Array;
+  readonly files: FileStore;
+  readonly stores: Stores;
+  /** Resolves to true when every node can read encrypted file names. */
+  readonly areNodesUpgraded: () => Promise<boolean>;
+  readonly log: Logger;
+}
+
+const COLLECT_MS = 60_000;
+const POOL_MAX = 4;
+/** During an upgrade, an upload waits at most this long for an unavailable node to report its version. */
+const NODES_WAIT_MS = 1_000;
+
+/** The accounts database must have been opened at least once, or be specified in the settings. */
+export async function startMedia(
+  config: Config,
+  {
+    secret,
+    ...parts
+  }: Omit<MediaRuntimeOptions, 'secret' | 'files'> & { readonly secret: Uint8Array | undefined },
+): Promise<MediaRuntime | undefined> {
+  const target = acceptsUploads(config) ? findRunningDatabase(config) : undefined;
+  if (target === undefined || secret === undefined) return undefined;
+  const files = await openFileStore(config, secret);
+  return new MediaRuntime(config, target, { ...parts, secret, files });
+}
+
+export class MediaRuntime {
+  readonly service: MediaService;
+  readonly #uses: ReferenceTracker;
+  readonly #processing: MediaProcessing;
+  readonly #previewFetcher: PreviewFetcher;
+  readonly #database: Database;
+  readonly #names: NameEncryption;
+  readonly #stopping = new AbortController();
+  readonly #log: Logger;
+  #timer: Timer | undefined;
+  #collecting: Promise<void> | undefined;
+  #encrypting: Promise<void> | undefined;
+
+  constructor(config: Config, target: DatabaseTarget, options: MediaRuntimeOptions) {
+    const { secret, files, stores, log } = options;
+    this.#log = log;
+    this.#previewFetcher = new PreviewFetcher(config, getMediaPriority(config));
+    this.#database = new Database({ target, poolMax: POOL_MAX });
+    this.#names = new NameEncryption(this.#database, secret, () =>
+      Promise.race([options.areNodesUpgraded(), sleep(NODES_WAIT_MS, false, { ref: false })]),
+    );
+    const tables = new MediaTables(this.#database, this.#names);
+    const shared = { tables, files, settings: config, clock: REAL_CLOCK };
+    this.#uses = new ReferenceTracker({ ...shared, messages: createMessageReader(stores), log });
+    this.#processing = new MediaProcessing({
+      tables,
+      run: createProcessRunner(
+        { store: describeStore(config, secret), scan: config.mediaScanCommand },
+        getMediaPriority(config),
+      ),
+      clock: REAL_CLOCK,
+      timers: REAL_TIMERS,
+      log,
+    });
+    this.#processing.start();
+    const [uses, processing, random] = [this.#uses, this.#processing, REAL_RANDOM];
+    const cards = new LinkPreviews({
+      ...shared,
+      random,
+      fetchPage: (url) => this.#previewFetcher.fetchPage(url),
+    });
+    this.service = new Media({ ...shared, uses, processing, cards, random });
+    this.#timer = REAL_TIMERS.every(COLLECT_MS, () => {
+      this.#collectGarbage();
+      this.#encryptNames();
+    });
+    this.#encryptNames();
+  }
+
+  async stop(): Promise<void> {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#previewFetcher.stop();
+    this.#stopping.abort();
+    await Promise.all([this.#collecting, this.#encrypting, this.#processing.stop()]);
+    await this.#database.stop();
+  }
+
+  #encryptNames(): void {
+    this.#encrypting ??= this.#names
+      .backfill(this.#stopping.signal)
+      .then((hasTraces) => {
+        if (hasTraces)
+          this.#log.warn(
+            'file names are now encrypted; to remove the old ones from free space, run `vacuum full media` in PostgreSQL at a quiet time',
+          );
+      })
+      .catch((thrown: unknown) => {
+        const { reason, message: cause } = toParleyError(thrown);
+        this.#log.debug('encrypting old file names failed and will be retried', { reason, cause });
+      })
+      .finally(() => {
+        this.#encrypting = undefined;
+      });
+  }
+
+  #collectGarbage(): void {
+    this.#collecting ??= this.#uses
+      .collect()
+      .catch((thrown: unknown) => {
+        const { reason, message } = toParleyError(thrown);
+        this.#log.warn('removing unreferenced files failed and will be retried', {
+          reason,
+          cause: message,
+        });
+      })
+      .finally(() => {
+        this.#collecting = undefined;
+      });
+  }
+}
+
+/** The S3 client is large, and few servers need it. */
+async function openFileStore(config: Config, secret: Uint8Array): Promise<FileStore> {
+  const slice = getDirectorySlice(config, secret);
+  if (slice !== undefined) return openDirectoryStore(slice).files;
+  const { S3Store } = await import('../../services/media/adapters/s3-store.ts');
+  return new S3Store(config.mediaS3Url.reveal(), () => REAL_CLOCK.nowMs());
+}
+
+/** Describes the same file store for a child process. */
+function describeStore(config: Config, secret: Uint8Array): ProcessJob['store'] {
+  const slice = getDirectorySlice(config, secret);
+  if (slice === undefined) return { s3Url: config.mediaS3Url.reveal() };
+  const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
+  const { directory } = slice;
+  return { directory, secret: textOf(slice.secret), linkKey: textOf(slice.linkKey) };
+}
+
+function createMessageReader(stores: Stores): MessageReader {
+  const journal = new BrokerReader(stores).standing;
+  const listAfter = (
+    conversation: Uint8Array,
+    through: number,
+  ): ReturnType<typeof journal.standing> =>
+    journal.standing(conversation, { through, changesThrough: SEQUENCE_MAX });
+  return {
+    listAfter,
+    getHead: async (conversation) =>
+      (await listAfter(conversation, SEQUENCE_MAX - 1))?.conversation?.head ?? 0,
+    getGroupImage: async (conversation) =>
+      (await listAfter(conversation, SEQUENCE_MAX - 1))?.conversation?.pictureMediaId ?? '',
+    isHeld: async (conversation) =>
+      (await listAfter(conversation, SEQUENCE_MAX - 1))?.held === true,
+  };
+}

@@ -1,0 +1,110 @@
+/** Parses the backup location that an operator configures: a directory, or a bucket in one of three forms. */
+import { isAbsolute } from 'node:path';
+import { ParleyError } from '../../core/errors.ts';
+import { DirectoryStorage } from './adapters/directory-storage.ts';
+import type { Bucket } from './adapters/s3-storage.ts';
+import type { BackupStorage } from './contract.ts';
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+const URL_LIKE = /^([a-z][a-z0-9+.-]*):\/\//i;
+
+/**
+ * Accepts a directory, `https://KEY:SECRET@host/bucket/folder?region=…`, `s3://KEY:SECRET@host/bucket/folder`, or
+ * `s3://bucket/folder` with the credentials in the standard AWS environment variables. `folder` is appended so that
+ * each node of a cluster has its own folder. `kept` is the term used for the files in error messages.
+ */
+export async function parseBackupLocation(
+  text: string,
+  environment: Environment,
+  folder = '',
+  kept = 'backups',
+): Promise<BackupStorage> {
+  const given = text.trim();
+  if (!URL_LIKE.test(given)) {
+    if (!isAbsolute(given)) throw badLocationError('it is neither an absolute path nor a URL');
+    return new DirectoryStorage(
+      `${given.replace(/(?<=.)\/+$/, '')}${folder && `/${folder}`}`,
+      kept,
+    );
+  }
+  const bucket = parseBucket(given, environment);
+  // Loaded on demand, because it is large and few servers need it.
+  const { S3Storage } = await import('./adapters/s3-storage.ts');
+  return new S3Storage(
+    { ...bucket, folder: [bucket.folder, folder].filter(Boolean).join('/') },
+    kept,
+  );
+}
+
+function parseBucket(given: string, environment: Environment): Bucket {
+  const scheme = URL_LIKE.exec(given)?.[1]?.toLowerCase() ?? '';
+  if (!['s3', 'http', 'https'].includes(scheme))
+    throw badLocationError(`the scheme ${scheme} is not supported`);
+  let url: URL;
+  try {
+    // The host can be parsed only with these schemes.
+    url = new URL(given.replace(URL_LIKE, scheme === 'http' ? 'http://' : 'https://'));
+  } catch {
+    throw badLocationError('the URL is malformed: encode `/` and `@` in the secret as %2F and %40');
+  }
+  const path = decodeURIComponent(url.pathname).split('/').filter(Boolean);
+  const region = url.searchParams.get('region') ?? environment['AWS_REGION'] ?? 'us-east-1';
+  if (url.username === '') return bucketFromEnv({ url, scheme, path, region, environment });
+  const [bucket, ...folder] = path;
+  if (bucket === undefined)
+    throw badLocationError('the URL has no bucket: use https://KEY:SECRET@host/bucket');
+  return {
+    endpoint: url.origin,
+    region,
+    accessKeyId: decodeURIComponent(url.username),
+    secretAccessKey: decodeURIComponent(url.password),
+    sessionToken: url.searchParams.get('session') ?? '',
+    bucket,
+    folder: folder.join('/'),
+  };
+}
+
+/**
+ * Embeds the credentials in the location, for passing it to a process with a different environment. Other locations are
+ * returned unchanged.
+ */
+export function embedCredentials(text: string, environment: Environment): string {
+  if (!/^s3:\/\/[^@]*$/i.test(text.trim())) return text;
+  const found = parseBucket(text.trim(), environment);
+  const url = new URL(found.endpoint);
+  url.username = encodeURIComponent(found.accessKeyId);
+  url.password = encodeURIComponent(found.secretAccessKey);
+  url.pathname = [found.bucket, found.folder].filter(Boolean).join('/');
+  url.searchParams.set('region', found.region);
+  if (found.sessionToken !== '') url.searchParams.set('session', found.sessionToken);
+  return url.href;
+}
+
+interface BucketUrl {
+  readonly url: URL;
+  readonly scheme: string;
+  readonly path: readonly string[];
+  readonly region: string;
+  readonly environment: Environment;
+}
+
+function bucketFromEnv({ url, scheme, path, region, environment }: BucketUrl): Bucket {
+  const accessKeyId = environment['AWS_ACCESS_KEY_ID'] ?? '';
+  const secretAccessKey = environment['AWS_SECRET_ACCESS_KEY'] ?? '';
+  if (scheme !== 's3' || accessKeyId === '' || secretAccessKey === '')
+    throw badLocationError(
+      'credentials are missing: use https://KEY:SECRET@host/bucket, or s3://bucket with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
+    );
+  const endpoint =
+    environment['AWS_ENDPOINT_URL_S3'] ??
+    environment['AWS_ENDPOINT_URL'] ??
+    `https://s3.${region}.amazonaws.com`;
+  const sessionToken = environment['AWS_SESSION_TOKEN'] ?? '';
+  const folder = path.join('/');
+  return { endpoint, region, accessKeyId, secretAccessKey, sessionToken, bucket: url.host, folder };
+}
+
+function badLocationError(why: string): ParleyError {
+  return new ParleyError('BAD_FIELD', `invalid backup destination: ${why}`);
+}

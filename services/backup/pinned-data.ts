@@ -1,0 +1,67 @@
+/** The source of a backup: a point-in-time view of the data directory, whether or not a server is running on it. */
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { ParleyError } from '../../core/errors.ts';
+import { REAL_CLOCK } from '../system/real-time.ts';
+import { pinFiles, isSegment } from './pin-files.ts';
+import { BACKUP_FOLDER } from './open-backups.ts';
+import type { BackupNode } from './backup-node.ts';
+
+export interface PinnedData {
+  /** Contains `store-0`, like the data directory. */
+  readonly directory: string;
+  /** Everything acknowledged before this time is included. */
+  readonly timeMs: number;
+  release(): Promise<void>;
+}
+
+/** The folder in which the data is pinned. The server pins the data if it is running, and otherwise this process does. */
+export function getPinnedFolder(dataDir: string): string {
+  return join(dataDir, BACKUP_FOLDER, 'held');
+}
+
+/** The caller must hold the backup lock. */
+export async function pinData(node: BackupNode): Promise<PinnedData> {
+  const { dataDir } = node.config;
+  if (!existsSync(join(dataDir, node.clusterFile)))
+    throw new ParleyError(
+      'BAD_FIELD',
+      `${dataDir} is not an initialized data directory: specify one with --data-dir or PARLEY_DATA_DIR`,
+    );
+  return node.withAdmin(async (admin) => {
+    const { running } = await admin.getStatus({});
+    if (!running) return pinStoppedData(node);
+    const { directory, timeMs } = await admin.holdData({});
+    // The server may have stopped or restarted in the meantime.
+    const release = (): Promise<void> =>
+      node.withAdmin((now) => ignoreFailure(now.releaseData({})));
+    return { directory, timeMs, release };
+  });
+}
+
+async function ignoreFailure(answer: Promise<unknown>): Promise<void> {
+  await answer.catch(() => undefined);
+}
+
+async function pinStoppedData(node: BackupNode): Promise<PinnedData> {
+  const { dataDir } = node.config;
+  const directory = getPinnedFolder(dataDir);
+  const data = node.takeDataDirectory();
+  try {
+    await rm(directory, { recursive: true, force: true });
+    const [from, to] = [join(dataDir, 'store-0'), join(directory, 'store-0')];
+    await pinFiles(join(from, 'keys'), join(to, 'keys'));
+    await pinFiles(join(from, 'wal'), join(to, 'wal'), isSegment);
+    await pinFiles(join(from, 'state'), join(to, 'state'), isStateFile);
+  } finally {
+    data.release();
+  }
+  const release = (): Promise<void> => rm(directory, { recursive: true, force: true });
+  return { directory, timeMs: REAL_CLOCK.nowMs(), release };
+}
+
+/** Whether a RocksDB file is neither the lock file nor an info log. */
+function isStateFile(name: string): boolean {
+  return name !== 'LOCK' && !name.startsWith('LOG');
+}

@@ -1,0 +1,51 @@
+/** Decrypts a file that its sender encrypted (clients/sdk/src/media/file-cipher.ts), using the key in its message. */
+import { createDecipheriv } from 'node:crypto';
+import { ParleyError } from '../../core/errors.ts';
+
+const CHUNK_LOG2 = 20;
+const TAG_BYTES = 16;
+const SEALED_BYTES: number = 2 ** CHUNK_LOG2 + TAG_BYTES;
+const HEAD_BYTES = 9;
+const KEY_BYTES = 32;
+
+export async function* decryptFile(
+  sealed: AsyncIterable<Uint8Array>,
+  key: Uint8Array,
+): AsyncGenerator<Uint8Array> {
+  if (key[0] !== 1 || key[1] !== CHUNK_LOG2 || key.length !== HEAD_BYTES + KEY_BYTES)
+    throw new ParleyError('MEDIA_TYPE', 'a file uses an unsupported encryption format');
+  let held = Buffer.alloc(0);
+  let number = 0;
+  for await (const bytes of sealed) {
+    held = Buffer.concat([held, bytes]);
+    // The last chunk is flagged as final, so each chunk is held back until the next one arrives.
+    for (; held.length > SEALED_BYTES; held = held.subarray(SEALED_BYTES))
+      yield decryptChunk(held.subarray(0, SEALED_BYTES), key, { number: number++, isLast: false });
+  }
+  yield decryptChunk(held, key, { number, isLast: true });
+}
+
+function decryptChunk(
+  chunk: Uint8Array,
+  key: Uint8Array,
+  { number, isLast }: { readonly number: number; readonly isLast: boolean },
+): Uint8Array {
+  const nonce = Buffer.alloc(12);
+  nonce.set(key.subarray(2, HEAD_BYTES));
+  nonce.writeUInt32BE(number, HEAD_BYTES - 2);
+  nonce[11] = isLast ? 1 : 0;
+  const cipher = createDecipheriv('aes-256-gcm', key.subarray(HEAD_BYTES), nonce);
+  cipher.setAAD(key.subarray(0, HEAD_BYTES));
+  try {
+    // This throws if the chunk is too short to contain a tag.
+    cipher.setAuthTag(chunk.subarray(-TAG_BYTES));
+    return Buffer.concat([cipher.update(chunk.subarray(0, -TAG_BYTES)), cipher.final()]);
+  } catch (cause) {
+    throw new ParleyError(
+      'CORRUPT_ENTRY',
+      'an encrypted file failed its integrity check',
+      {},
+      { cause },
+    );
+  }
+}

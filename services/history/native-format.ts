@@ -1,0 +1,241 @@
+/** Parley's own format: JSON Lines, as written by an export or by other programs (docs/administer/import-and-export.md). */
+import { EmojiNames } from '../../core/markup/emoji-names.ts';
+import type {
+  ItemKind,
+  SourceConversation,
+  SourceEntity,
+  SourceFile,
+  SourceMember,
+  SourceMessage,
+  SourceReaction,
+  SourceSettings,
+  HistorySink,
+} from './contract.ts';
+import type { FileLine } from './file-text.ts';
+import { isObject, getNumber, getObject, getString, type Json } from './json-fields.ts';
+import { forEachObject } from './json-lines.ts';
+import {
+  readBoolean,
+  FieldError,
+  readList,
+  readRecords,
+  readString,
+  parseString,
+  readTime,
+} from './native-fields.ts';
+import { truncateLine } from '../../core/truncate-line.ts';
+import { findUnknownFields } from './unknown-fields.ts';
+
+export const FORMAT_VERSION = 1;
+
+interface ServerSink {
+  /** Called with the id of the server that wrote the export. */
+  readonly server: (id: string) => void;
+}
+
+type LineReader = (line: Json, where: string, sink: HistorySink) => void;
+
+const READERS: ReadonlyMap<string, readonly [ItemKind, LineReader]> = new Map([
+  ['person', ['people', readUser]],
+  ['conversation', ['conversations', readConversation]],
+  ['message', ['messages', readMessage]],
+]);
+const WARNING = { isExpected: true };
+const FIELD_NAME_MAX = 50;
+const EMOJI_NAME = /^:(.+):$/;
+let emojiNames: EmojiNames | undefined;
+
+export async function readNativeLines(
+  lines: AsyncIterable<FileLine>,
+  path: string,
+  sink: HistorySink & ServerSink,
+): Promise<void> {
+  await forEachObject(lines, path, sink, (line, where) => readLine(line, where, sink));
+}
+
+function readLine(line: Json, where: string, sink: HistorySink & ServerSink): void {
+  const type = getString(line, 'type').trim().toLowerCase();
+  if (type === 'history') {
+    if (getNumber(line, 'version') > FORMAT_VERSION)
+      sink.reportSkipped('data added by a newer version of Parley', where, WARNING);
+    return sink.server(getString(line, 'server'));
+  }
+  const reader = READERS.get(type);
+  if (reader === undefined) return sink.reportSkipped('lines of an unknown type', where);
+  const [kind, take] = reader;
+  for (const field of findUnknownFields(type, line)) {
+    const name = JSON.stringify(truncateLine(field, FIELD_NAME_MAX));
+    sink.reportSkipped(
+      `${kind} with the unknown field ${name} (the field is ignored)`,
+      where,
+      WARNING,
+    );
+  }
+  try {
+    take(line, where, sink);
+  } catch (thrown) {
+    if (!(thrown instanceof FieldError)) throw thrown;
+    sink.reportSkipped(`${kind} whose ${thrown.message}`, where, { kind });
+  }
+}
+
+function readUser(line: Json, _where: string, sink: HistorySink): void {
+  const key = readRequired(line, 'id');
+  const username = readString(line, 'username') || key;
+  sink.person({
+    ...{ key, username },
+    displayName: readString(line, 'name') || username,
+    isBot: readBoolean(line, 'bot'),
+    isGone: readBoolean(line, 'gone'),
+  });
+}
+
+function readConversation(line: Json, where: string, sink: HistorySink): void {
+  const key = readRequired(line, 'id');
+  if (readBoolean(line, 'encrypted'))
+    return sink.reportSkipped(
+      'encrypted conversations, which only their members’ devices can read',
+      where,
+      { kind: 'conversations', isExpected: true },
+    );
+  const members = readList(line, 'members')?.map(parseMember);
+  const isCalledDirect = readChoice(line, 'kind', ['group', 'direct']) === 'direct';
+  const isDirect = isCalledDirect && [1, 2].includes(members?.length ?? 0);
+  const conversation: SourceConversation = {
+    ...{ key, members },
+    kind: isDirect ? 'direct' : 'group',
+    name: readString(line, 'name') || (isDirect ? '' : key),
+    description: readString(line, 'description'),
+    creator: readString(line, 'creator'),
+    timeMs: readTime(line, 'time') || readTime(line, 'timeMs'),
+    isClosed: readBoolean(line, 'closed'),
+    ...(isDirect || !('settings' in line || 'keepMs' in line)
+      ? {}
+      : { settings: parseSettings(line) }),
+  };
+  if (isCalledDirect && !isDirect) {
+    const what = 'direct conversations without one or two members (imported as groups)';
+    sink.reportSkipped(what, where, WARNING);
+  }
+  sink.conversation(conversation);
+}
+
+/** Accepts an id, or an object with an id and a role. */
+function parseMember(member: unknown): SourceMember {
+  if (!isObject(member) || !('id' in member))
+    return { person: readRequired({ member }, 'member'), role: 'member' };
+  const role = readChoice(member, 'role', ['member', 'owner', 'admin', 'guest']);
+  const historyFromMs = readTime(member, 'historyFromMs');
+  return { person: readRequired(member, 'id'), role, ...(historyFromMs > 0 && { historyFromMs }) };
+}
+
+function parseSettings(line: Json): SourceSettings {
+  if (!isObject(line['settings'] ?? {})) throw new FieldError('settings is not an object');
+  const settings = getObject(line, 'settings');
+  return {
+    historyFromJoin: readChoice(settings, 'history', ['all', 'from_join']) === 'from_join',
+    sendAdminsOnly: readChoice(settings, 'send', ['all', 'admins']) === 'admins',
+    membersCanAdd: readChoice(settings, 'add', ['admins', 'all']) === 'all',
+    slowModeMs: readDuration(settings, 'slowModeMs'),
+    keepMs: readDuration(line, 'keepMs'),
+    keptByOperator: readBoolean(line, 'keptByOperator'),
+  };
+}
+
+function readMessage(line: Json, where: string, sink: HistorySink): void {
+  const conversation = readRequired(line, 'conversation');
+  const sender = readRequired(line, 'sender');
+  const timeMs = readTime(line, 'time') || readTime(line, 'timeMs');
+  if (timeMs === 0) throw new FieldError('time is missing');
+  const body = readString(line, 'text');
+  const files = readRecords(line, 'files').map(parseFile);
+  const custom = getObject(line, 'custom');
+  const hasCustom = getString(custom, 'schema') !== '';
+  if (body.trim() === '' && files.length === 0 && !hasCustom)
+    return sink.reportSkipped('messages without text or files', where, { kind: 'messages' });
+  const given = readRecords(line, 'entities');
+  const entities = given.flatMap((each) => parseEntity(each, body));
+  const message: SourceMessage = {
+    ...{ sender, files, where },
+    timeUs: timeMs * 1000,
+    id: readString(line, 'id') || where,
+    senderName: readString(line, 'senderName'),
+    text: { body, entities },
+    replyTo: readString(line, 'replyTo'),
+    editTimeMs: readTime(line, 'editTimeMs'),
+    isPinned: readBoolean(line, 'pinned'),
+    reactions: parseReactions(line),
+    expireAfterMs: readDuration(line, 'expireAfterMs'),
+    ...(hasCustom
+      ? { custom: { schema: getString(custom, 'schema'), data: getString(custom, 'data') } }
+      : {}),
+  };
+  if (entities.length < given.length)
+    sink.reportSkipped(
+      'messages with formatting outside their text (the text is imported)',
+      where,
+      WARNING,
+    );
+  sink.message(conversation, message);
+}
+
+/** Resolves names such as `:tada:`. A custom emoji keeps its name. */
+function parseReactions(line: Json): readonly SourceReaction[] {
+  const found = new Map<string, Set<string>>();
+  for (const reaction of readRecords(line, 'reactions')) {
+    const given = readString(reaction, 'emoji');
+    const name = EMOJI_NAME.exec(given)?.[1];
+    const emoji =
+      name === undefined ? given : ((emojiNames ??= new EmojiNames()).resolve(name) ?? given);
+    const people = found.get(emoji) ?? new Set();
+    for (const person of readList(reaction, 'people') ?? [])
+      people.add(parseString(person, 'people'));
+    found.set(emoji, people);
+  }
+  return [...found].map(([emoji, people]) => ({ emoji, people: [...people] }));
+}
+
+function parseFile(file: Json): SourceFile {
+  const path = readString(file, 'path');
+  const given: { -readonly [N in keyof SourceFile]: SourceFile[N] } = {
+    path,
+    name: readString(file, 'name') || (path.split(/[/\\]/).at(-1) ?? ''),
+    mimeType: getString(file, 'mimeType'),
+  };
+  for (const each of ['width', 'height', 'durationMs'] as const)
+    if (getNumber(file, each) > 0) given[each] = Math.round(getNumber(file, each));
+  for (const each of ['preview', 'waveform'] as const)
+    if (getString(file, each) !== '') given[each] = getString(file, each);
+  return given;
+}
+
+/** An entity that is out of the text's bounds is ignored. */
+function parseEntity(entity: Json, body: string): readonly SourceEntity[] {
+  const [offset, length] = [getNumber(entity, 'offset'), getNumber(entity, 'length')];
+  const isInside = offset >= 0 && length > 0 && offset + length <= body.length;
+  if (!isInside || !Number.isInteger(offset) || !Number.isInteger(length)) return [];
+  const person = readString(entity, 'person');
+  const url = getString(entity, 'url');
+  const more = { ...(person === '' ? {} : { person }), ...(url === '' ? {} : { url }) };
+  return [{ type: getString(entity, 'type'), offset, length, ...more }];
+}
+
+function readRequired(line: Json, name: string): string {
+  const value = readString(line, name);
+  if (value === '') throw new FieldError(`${name} is missing`);
+  return value;
+}
+
+/** The first choice is the default. */
+function readChoice<T extends string>(line: Json, name: string, choices: readonly [T, ...T[]]): T {
+  const given = readString(line, name).trim().toLowerCase() || choices[0];
+  const found = choices.find((choice) => choice === given);
+  if (found === undefined) throw new FieldError(`${name} is not one of ${choices.join(', ')}`);
+  return found;
+}
+
+function readDuration(line: Json, name: string): number {
+  const value = Math.round(Number(readString(line, name)));
+  if (Number.isSafeInteger(value)) return Math.max(0, value);
+  throw new FieldError(`${name} is not a number`);
+}

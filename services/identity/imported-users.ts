@@ -1,0 +1,140 @@
+/**
+ * Creates accounts for imported users. An account has no password until someone claims it. Its ID is derived from the
+ * user's identity in the source, so a repeated import finds the account even if it has been renamed.
+ */
+import { createHash } from 'node:crypto';
+import { text, utf8 } from '../../core/bytes.ts';
+import type { Clock } from '../../core/clock.ts';
+import { ParleyError } from '../../core/errors.ts';
+import { encodeId, type UserId } from '../../core/ids.ts';
+import { truncateLine } from '../../core/truncate-line.ts';
+import { buildAccountRow } from './accounts.ts';
+import type { AdministrationStore } from './administration-store.ts';
+import { parseUserId } from './new-ids.ts';
+import type { AccountRow, AccountStore } from './ports.ts';
+
+export interface ImportedUser {
+  /** Permanently identifies the user in the source. */
+  readonly key: string;
+  readonly username: string;
+  readonly displayName: string;
+  readonly bot: boolean;
+  /** True if no one will sign in to the account. */
+  readonly gone: boolean;
+}
+
+export interface ImportRequest {
+  readonly source: string;
+  readonly people: readonly ImportedUser[];
+  /**
+   * Whether users whose username already exists on this server are the same users (`same`) or new users (`new`). If '',
+   * no one is imported and the response lists the conflicts.
+   */
+  readonly existing: string;
+}
+
+export interface ImportUsersResult {
+  readonly accounts: readonly ImportedAccount[];
+  readonly taken: readonly string[];
+}
+
+interface ImportedAccount {
+  readonly userId: UserId;
+  readonly username: string;
+  /** False if the account already existed. */
+  readonly made: boolean;
+}
+
+interface ImportDependencies {
+  readonly accounts: AccountStore;
+  readonly administration: AdministrationStore;
+  readonly clock: Clock;
+}
+
+const PEOPLE_MAX = 500;
+const USERNAME_MIN = 3;
+const USERNAME_MAX = 40;
+const DISPLAY_NAME_MAX = 100;
+/** The maximum number of users with the same username. They are distinguished by a numeric suffix. */
+const NAMESAKES_MAX = 1000;
+const EXISTING = ['', 'same', 'new'];
+
+export async function importUsers(
+  deps: ImportDependencies,
+  { source, people, existing }: ImportRequest,
+): Promise<ImportUsersResult> {
+  if (people.length > PEOPLE_MAX)
+    throw new ParleyError('BAD_FIELD', `people has more than ${PEOPLE_MAX} entries`, {
+      field: 'people',
+    });
+  if (!EXISTING.includes(existing))
+    throw new ParleyError('BAD_FIELD', 'existing must be same or new', { field: 'existing' });
+  const ids = people.map(({ key }) => deriveImportedUserId(source, key));
+  const known = new Map((await deps.accounts.findAccounts(ids)).map((row) => [row.userId, row]));
+  const accounts: ImportedAccount[] = [];
+  const taken: string[] = [];
+  for (const [i, person] of people.entries()) {
+    const userId = ids[i] ?? deriveImportedUserId(source, person.key);
+    const before = known.get(userId) ?? (await findMatchingAccount(deps, person));
+    const isSurelyKnown = known.has(userId);
+    if (existing === '') {
+      if (before !== undefined && !isSurelyKnown) taken.push(before.username);
+    } else if (before !== undefined && (isSurelyKnown || existing === 'same'))
+      accounts.push({ userId: before.userId, username: before.username, made: false });
+    else accounts.push(await createAccount(deps, userId, person));
+  }
+  return { accounts, taken };
+}
+
+/** Returns a version 7 UUID with a timestamp of 0, which is only used for imported accounts. */
+function deriveImportedUserId(source: string, key: string): UserId {
+  const hash = createHash('sha256').update(`parley.import.person.v1\0${source}\0${key}`).digest();
+  const raw = new Uint8Array(hash.subarray(0, 16));
+  raw.fill(0, 0, 6);
+  raw[6] = ((raw[6] ?? 0) & 15) | 0x70;
+  raw[8] = ((raw[8] ?? 0) & 63) | 0x80;
+  return parseUserId(encodeId('usr', raw), 'key');
+}
+
+/** Returns the existing account with exactly this username. Bots and deleted users never match an existing account. */
+async function findMatchingAccount(
+  { accounts }: ImportDependencies,
+  { username, bot, gone }: ImportedUser,
+): Promise<AccountRow | undefined> {
+  if (bot || gone || deriveUsername(username) !== username) return undefined;
+  const found = await accounts.findByUsername(username);
+  return found?.kind === 'person' ? found : undefined;
+}
+
+async function createAccount(
+  { accounts, administration, clock }: ImportDependencies,
+  userId: UserId,
+  user: ImportedUser,
+): Promise<ImportedAccount> {
+  const name = deriveUsername(user.username);
+  const displayName = truncateLine(text(utf8(user.displayName)), DISPLAY_NAME_MAX);
+  for (let i = 1; i <= NAMESAKES_MAX; i++) {
+    const username = i === 1 ? name : `${name}-${i}`;
+    const given = { username, displayName, passwordHash: '' };
+    const row = { ...buildAccountRow(given, clock.nowMs()), userId };
+    const outcome = await accounts.insertAccount(
+      user.bot ? { ...row, kind: 'bot' } : row,
+      undefined,
+    );
+    if (outcome === 'made') {
+      if (user.gone) await administration.setDisabled(userId, clock.nowMs());
+      return { userId, username, made: true };
+    }
+    const [raced] = await accounts.findAccounts([userId]);
+    if (raced !== undefined) return { userId, username: raced.username, made: false };
+  }
+  throw new ParleyError('USERNAME_TAKEN', `cannot find an available username for ${name}`);
+}
+
+/** Returns the closest username that the rules allow. */
+export function deriveUsername(given: string): string {
+  const plain = given.normalize('NFKD').replace(/\p{M}/gu, '').toLowerCase();
+  const name = plain.replace(/[^a-z0-9._-]+/g, '-').replace(/^-+|-+$/g, '');
+  if (name === '') return 'user';
+  return name.length < USERNAME_MIN ? `user-${name}` : name.slice(0, USERNAME_MAX);
+}

@@ -1,0 +1,83 @@
+/** Restrictions on sign-up with a username and password, in addition to PARLEY_SIGNUP. */
+import type { Clock } from '../../../core/clock.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import type { Origin, SignUpRequest } from '../contract.ts';
+import { isPublic } from '../../outside/public-address.ts';
+import type { EmailCodes } from './email-codes.ts';
+import { checkEmail, hasAllowedDomain } from './email.ts';
+import type { SignupStep } from './steps.ts';
+import { WindowLimiter } from './window-limiter.ts';
+
+export interface SignupRules {
+  /** New accounts need an email address in one of these domains. If empty, no address is required. */
+  readonly signupDomains: readonly string[];
+  readonly signupsPerHour: number;
+}
+
+interface SignupPolicyOptions {
+  readonly codes: EmailCodes;
+  readonly clock: Clock;
+  readonly rules: SignupRules;
+}
+
+const HOUR_MS = 60 * 60_000;
+
+export class SignupPolicy {
+  readonly #options: SignupPolicyOptions;
+  readonly #addressLimiter: WindowLimiter;
+
+  constructor(options: SignupPolicyOptions) {
+    this.#options = options;
+    const { clock, rules } = options;
+    const what = 'sign-ups from this address';
+    this.#addressLimiter = new WindowLimiter(clock, {
+      max: rules.signupsPerHour,
+      windowMs: HOUR_MS,
+      what,
+    });
+  }
+
+  /**
+   * Resolves if the account can be created immediately. Rejects with EMAIL_CODE_REQUIRED if the user must first enter
+   * the emailed code, and with NOT_ADMITTED or RATE_LIMITED if the sign-up is denied.
+   */
+  async admit(
+    account: SignupStep['account'],
+    request: SignUpRequest,
+    origin: Origin,
+  ): Promise<void> {
+    // Private addresses are exempt, because tests use them and so do all users behind an unconfigured proxy.
+    const address = origin.address.replace(/\/64$/, '');
+    if (address !== '' && isPublic(address)) this.#addressLimiter.take(address);
+    const email = this.#validateEmail(request);
+    if (email === undefined) return;
+    const { inviteCode = '', language = '' } = request;
+    const ticket = await this.#options.codes.send(
+      { email, language, by: origin.address },
+      (code) => ({ is: 'newcomer', account, inviteCode, email, code }),
+    );
+    throw new ParleyError(
+      'EMAIL_CODE_REQUIRED',
+      'a verification code was sent to this address: submit it to create the account',
+      { ticket, email },
+    );
+  }
+
+  #validateEmail({ email: given = '' }: SignUpRequest): string | undefined {
+    const { signupDomains: domains } = this.#options.rules;
+    if (given === '' && domains.length === 0) return undefined;
+    if (given !== '') {
+      const email = checkEmail(given);
+      if (hasAllowedDomain(email, domains)) return email;
+    }
+    throw wrongDomainError(domains);
+  }
+}
+
+export function wrongDomainError(domains: readonly string[]): ParleyError {
+  const named = domains.join(' or ');
+  return new ParleyError('NOT_ADMITTED', `sign-up requires an email address at ${named}`, {
+    field: 'email',
+    domains: domains.join(' '),
+  });
+}

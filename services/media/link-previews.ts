@@ -1,0 +1,188 @@
+/**
+ * Creates link previews for the sender of a message. The server fetches each page once per day for all users, and the
+ * preview image becomes one of the sender's files, so recipients never need to contact the site.
+ */
+import { createHash } from 'node:crypto';
+import type { Clock, Random } from '../../core/clock.ts';
+import { ParleyError } from '../../core/errors.ts';
+import { newId } from '../../core/ids.ts';
+import type { MediaSettings } from './contract.ts';
+import { toFileRef, toStorageKey } from './file-names.ts';
+import type { MediaTables } from './media-tables.ts';
+import { isAllowed } from './media-types.ts';
+import type { PreviewImage, FetchedPage } from './fetch-page.ts';
+import type { FileStore } from './ports.ts';
+
+interface LinkPreviewOptions {
+  readonly fetchPage: (url: string) => Promise<FetchedPage | undefined>;
+  readonly tables: Pick<MediaTables, 'insert'>;
+  readonly files: Pick<FileStore, 'begin' | 'put' | 'finish' | 'remove'>;
+  readonly settings: Pick<MediaSettings, 'mediaTypes' | 'mediaUserBytesMax'>;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+/** A link preview in the form that a message uses. */
+export interface LinkPreview {
+  readonly url: string;
+  readonly title: string;
+  readonly description: string;
+  readonly picture?: {
+    readonly mediaId: string;
+    readonly mimeType: string;
+    readonly sizeBytes: number;
+    readonly width: number;
+    readonly height: number;
+    readonly preview: Uint8Array;
+  };
+}
+
+interface CachedPage {
+  readonly page: FetchedPage | undefined;
+  readonly untilMs: number;
+  readonly bytes: number;
+}
+
+interface RateWindow {
+  count: number;
+  readonly endMs: number;
+}
+
+const DAY_MS = 86_400_000;
+/** A page that could not be fetched may be available again soon. */
+const MISSED_MS = 300_000;
+const SEEN_MAX = 2000;
+const SEEN_BYTES_MAX = 32 * 1024 * 1024;
+const AT_ONCE_MAX = 8;
+const MINUTE_MS = 60_000;
+/** Per user. Composers send a new request for each link that is typed. */
+const PER_MINUTE_MAX = 20;
+const USERS_MAX = 10_000;
+const PICTURE_TYPE = 'image/webp';
+
+export class LinkPreviews {
+  readonly #options: LinkPreviewOptions;
+  /** Ordered with the least recently seen page first. */
+  readonly #cache = new Map<string, CachedPage>();
+  #cacheBytes = 0;
+  readonly #inFlight = new Map<string, Promise<FetchedPage | undefined>>();
+  /** Ordered by end time. */
+  readonly #windows = new Map<string, RateWindow>();
+
+  constructor(options: LinkPreviewOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Returns undefined if the page cannot be fetched or has no metadata. Rejects with RATE_LIMITED, or with OVERLOADED
+   * while too many pages are being fetched.
+   */
+  async create(owner: string, url: string): Promise<LinkPreview | undefined> {
+    this.#checkRateLimit(owner);
+    if (!URL.canParse(url)) return undefined;
+    const address = new URL(url);
+    // The fragment identifies a position in the page and is not sent to the site.
+    address.hash = '';
+    const page = await this.#getPage(address.href);
+    if (page === undefined) return undefined;
+    const { title, description, picture } = page;
+    const mediaId = picture === undefined ? undefined : await this.#storeImage(owner, picture);
+    if (picture === undefined || mediaId === undefined) return { url, title, description };
+    const { width, height, preview, bytes } = picture;
+    const shown = { mediaId, mimeType: PICTURE_TYPE, sizeBytes: bytes.length };
+    return { url, title, description, picture: { ...shown, width, height, preview } };
+  }
+
+  #checkRateLimit(user: string): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    for (const [one, { endMs }] of this.#windows) {
+      if (endMs > nowMs && this.#windows.size <= USERS_MAX) break;
+      this.#windows.delete(one);
+    }
+    const window = this.#windows.get(user) ?? { count: 0, endMs: nowMs + MINUTE_MS };
+    this.#windows.set(user, window);
+    if (++window.count <= PER_MINUTE_MAX) return;
+    const retryAfterMs = Math.ceil(window.endMs - nowMs);
+    throw new ParleyError(
+      'RATE_LIMITED',
+      'too many link previews per minute',
+      {},
+      { retryAfterMs },
+    );
+  }
+
+  async #getPage(url: string): Promise<FetchedPage | undefined> {
+    const seen = this.#cache.get(url);
+    if (seen !== undefined && seen.untilMs > this.#options.clock.monotonicMs()) return seen.page;
+    const looking = this.#inFlight.get(url);
+    if (looking !== undefined) return looking;
+    if (this.#inFlight.size >= AT_ONCE_MAX)
+      throw new ParleyError(
+        'OVERLOADED',
+        'too many pages are being fetched',
+        {},
+        { retryAfterMs: 1000 },
+      );
+    const pending = this.#options.fetchPage(url).finally(() => this.#inFlight.delete(url));
+    this.#inFlight.set(url, pending);
+    const page = await pending;
+    this.#addToCache(url, page);
+    return page;
+  }
+
+  #addToCache(url: string, page: FetchedPage | undefined): void {
+    this.#evict(url);
+    const bytes = url.length + (page?.picture?.bytes.length ?? 0);
+    const keptMs = page === undefined ? MISSED_MS : DAY_MS;
+    this.#cache.set(url, { page, bytes, untilMs: this.#options.clock.monotonicMs() + keptMs });
+    this.#cacheBytes += bytes;
+    for (const oldest of this.#cache.keys()) {
+      if (this.#cache.size <= SEEN_MAX && this.#cacheBytes <= SEEN_BYTES_MAX) break;
+      this.#evict(oldest);
+    }
+  }
+
+  #evict(url: string): void {
+    this.#cacheBytes -= this.#cache.get(url)?.bytes ?? 0;
+    this.#cache.delete(url);
+  }
+
+  /** Returns undefined if the user is out of quota or the operator does not allow images. */
+  async #storeImage(owner: string, { bytes }: PreviewImage): Promise<string | undefined> {
+    const { tables, files, settings, clock, random } = this.#options;
+    if (!isAllowed(PICTURE_TYPE, settings.mediaTypes)) return undefined;
+    const nowMs = clock.nowMs();
+    const mediaId = newId('med', nowMs, (count) => random.bytes(count));
+    const sha256 = createHash('sha256').update(bytes).digest();
+    const row = {
+      mediaId,
+      uploaderId: owner,
+      requestId: '',
+      kind: 'image',
+      mimeType: PICTURE_TYPE,
+      name: '',
+      sizeBytes: bytes.length,
+      // As for every file, this is the hash of the part hashes.
+      sha256: createHash('sha256').update(sha256).digest(),
+      encrypted: false,
+      state: 'ready' as const,
+      uploadId: await files.begin(toStorageKey(mediaId)),
+      createTimeMs: nowMs,
+    };
+    const part = { number: 1, sizeBytes: bytes.length, sha256 };
+    const file = toFileRef(row);
+    await files.put(file, part, bytes);
+    await files.finish(file, [part]);
+    // The file does not need processing, because this server generated it.
+    const isKept = await tables
+      .insert(row, settings.mediaUserBytesMax, nowMs)
+      .catch(async (thrown: unknown) => {
+        // Nothing else references the file.
+        await files.remove(file);
+        throw thrown;
+      });
+    if (isKept) return mediaId;
+    await files.remove(file);
+    return undefined;
+  }
+}

@@ -1,0 +1,77 @@
+/** Propagates legal holds to all shards and to files. It does so immediately, and retries until every shard has been notified. */
+import { hex } from '../../core/bytes.ts';
+import type { Clock, Timers } from '../../core/clock.ts';
+import { decodeUuid, encodeId } from '../../core/ids.ts';
+import type { Logger } from '../../core/observe.ts';
+import { WorkLoops } from '../consumers/work-loops.ts';
+import type { HoldStore } from '../identity/hold-store.ts';
+import type { UserConversations } from './contract.ts';
+import { listHeldConversations } from './held-conversations.ts';
+
+interface HoldManagerOptions {
+  /** Opens the database if it is not open yet. */
+  readonly prepare: () => Promise<void>;
+  readonly store: HoldStore;
+  readonly chats: Pick<UserConversations, 'list'>;
+  readonly epoch: number;
+  readonly shards: number;
+  /** Writes the current holds to a shard's log. Returns false if the shard cannot accept them right now. */
+  readonly writeHolds: (shard: number, held: Uint8Array) => Promise<boolean>;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly log: Logger;
+}
+
+const POLL_MS = 5_000;
+/** How often holds are applied to files added since the last check. Files are never deleted within this interval. */
+const FILES_MS = 60 * 60_000;
+
+export class HoldManager {
+  readonly #options: HoldManagerOptions;
+  readonly #loop: WorkLoops;
+  /** The holds that were last applied to files, and when. */
+  #appliedHolds: string | undefined;
+  #appliedMs = 0;
+
+  constructor(options: HoldManagerOptions) {
+    this.#options = options;
+    this.#loop = new WorkLoops({ ...options, name: 'applying legal holds', max: 1 });
+  }
+
+  start(): void {
+    this.#loop.repeat(async () => {
+      await this.sync();
+      return POLL_MS;
+    });
+  }
+
+  stop(): Promise<void> {
+    return this.#loop.stop();
+  }
+
+  /** Returns whether all shards have the current holds. */
+  async sync(): Promise<boolean> {
+    const { prepare, store, shards, epoch, writeHolds } = this.#options;
+    const log = { shards, epoch };
+    await prepare();
+    const { held, behind } = await store.getHeldIds(log);
+    if (behind.length > 0) await store.syncShards(log, writeHolds);
+    await this.#holdFiles(hex(held));
+    return behind.length === 0 || (await store.getHeldIds(log)).behind.length === 0;
+  }
+
+  async #holdFiles(held: string): Promise<void> {
+    const { store, chats, clock } = this.#options;
+    const nowMs = clock.monotonicMs();
+    const isLate = held !== '' && nowMs - this.#appliedMs >= FILES_MS;
+    if (held === this.#appliedHolds && !isLate) return;
+    const holds = await store.listHolds();
+    const users = holds.map(({ heldId }) => heldId).filter((id) => id.startsWith('usr_'));
+    const conversations = [...(await listHeldConversations(holds, chats))].map((uuid) =>
+      encodeId('cnv', decodeUuid(uuid) ?? new Uint8Array(16)),
+    );
+    await store.holdFiles(users, conversations);
+    this.#appliedHolds = held;
+    this.#appliedMs = nowMs;
+  }
+}

@@ -1,0 +1,97 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { getCodec } from '../../proto/codec.ts';
+import { MessageSchema } from '../../proto/gen/parley/v1/types_pb.ts';
+import type { PushMessage } from './contract.ts';
+import { isMentioned, buildPushMessage, type MessageContext } from './push-content.ts';
+
+const messages = getCodec(MessageSchema);
+const ANA = 'usr_00000000000000000000000001';
+
+function createContext(body: string, more: Partial<MessageContext> = {}): MessageContext {
+  const content = { message: { text: { body } } };
+  return {
+    conversation: '00000000-0000-8000-8000-000000000001',
+    isGroup: false,
+    name: '',
+    sender: 'Ana',
+    message: messages.decode(messages.encode({ sequence: 7, content })),
+    isMention: false,
+    isQuiet: false,
+    badge: 3,
+    nowMs: 0,
+    ...more,
+  };
+}
+
+const shown = ({ title, body }: PushMessage): string[] => [title, body];
+
+describe('notification content', () => {
+  it('includes only as much as the device is configured to show', () => {
+    const direct = createContext('hi');
+    assert.deepEqual(shown(buildPushMessage(direct, { preview: 'full' })), ['Ana', 'hi']);
+    assert.deepEqual(shown(buildPushMessage(direct, { preview: 'sender' })), ['Ana', '']);
+    assert.deepEqual(shown(buildPushMessage(direct, { preview: 'none' })), ['', '']);
+    const group = createContext('hi', { isGroup: true, name: 'Climbing' });
+    assert.deepEqual(shown(buildPushMessage(group, { preview: 'full' })), ['Climbing', 'Ana: hi']);
+    assert.deepEqual(shown(buildPushMessage(group, { preview: 'sender' })), ['Climbing', 'Ana']);
+    assert.doesNotMatch(
+      JSON.stringify(buildPushMessage(group, { preview: 'none' })),
+      /Climbing|Ana|hi/,
+    );
+  });
+
+  it('is not delivered after its message has expired', () => {
+    for (const content of [
+      { message: { expireAfterMs: 5000 } },
+      { sealed: { expireAfterMs: 5000 } },
+    ]) {
+      const message = messages.decode(messages.encode({ timeMs: 1000, content }));
+      const lifeAt = (nowMs: number): number =>
+        buildPushMessage(createContext('', { message, nowMs }), { preview: 'full' }).lifeMs;
+      assert.deepEqual([lifeAt(2000), lifeAt(9000)], [4000, 0]);
+    }
+  });
+
+  it('names neither the sender nor the group of an encrypted message', () => {
+    const message = messages.decode(
+      messages.encode({ sequence: 7, content: { sealed: { countable: true } } }),
+    );
+    const pushed = buildPushMessage(createContext('', { message, name: 'Climbing' }), {
+      preview: 'full',
+    });
+    assert.deepEqual([...shown(pushed), pushed.kind, pushed.badge], ['', '', 'message', 3]);
+    assert.equal(pushed.data['sealed'], 1);
+    const hidden = buildPushMessage(createContext('', { message }), { preview: 'none' });
+    assert.equal(hidden.data['sealed'], undefined);
+  });
+
+  it('shows long text on one line, truncated at a character boundary', () => {
+    const { body } = buildPushMessage(createContext(`a\n${'👍'.repeat(500)}`), { preview: 'full' });
+    assert.equal(Array.from(body).length, 160);
+    assert.match(body, /^a 👍+…$/u);
+  });
+
+  it('is tagged with its conversation, so that the next notification replaces it', () => {
+    const { collapseId, data } = buildPushMessage(createContext('hi'), { preview: 'none' });
+    assert.equal(collapseId, data['conversationId']);
+    assert.match(collapseId, /^[A-Za-z0-9_-]{1,32}$/);
+  });
+
+  it('recognizes mentions by name and mentions of everyone', () => {
+    const entity = (type: string, userId = ''): boolean => {
+      const entities = [{ type, userId, length: 1 }];
+      const content = { message: { text: { body: '@', entities } } };
+      return isMentioned(messages.decode(messages.encode({ content })), ANA);
+    };
+    assert.deepEqual(
+      [
+        entity('mention', ANA),
+        entity('mention', 'usr_other'),
+        entity('mention_all'),
+        entity('bold'),
+      ],
+      [true, false, true, false],
+    );
+  });
+});

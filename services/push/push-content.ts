@@ -1,0 +1,96 @@
+/** Builds the notification content for a message, showing only as much as the device's owner allows. */
+import { encodeId, decodeUuid } from '../../core/ids.ts';
+import { truncate } from '../../core/text-cleanup.ts';
+import type { Plain } from '../../proto/codec.ts';
+import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
+import type { PushMessage, PushTarget } from './contract.ts';
+
+export interface MessageContext {
+  /** UUID. */
+  readonly conversation: string;
+  readonly isGroup: boolean;
+  readonly name: string;
+  readonly sender: string;
+  readonly message: Plain<Message>;
+  readonly isMention: boolean;
+  readonly isQuiet: boolean;
+  readonly badge: number | undefined;
+  readonly nowMs: number;
+}
+
+const PREVIEW_CODE_POINTS = 160;
+const DAY_MS = 24 * 3600 * 1000;
+const MESSAGE_LIFE_MS = 3 * DAY_MS;
+
+export function buildPushMessage(
+  context: MessageContext,
+  { preview }: Pick<PushTarget, 'preview'>,
+): PushMessage {
+  const { conversation, isGroup, name, sender, message, isQuiet, badge, isMention } = context;
+  const text = preview === 'full' ? buildPreview(message) : '';
+  const conversationId = toConversationId(conversation);
+  // Do not reveal anything about end-to-end encrypted messages to push providers.
+  const isSealed = message.content?.sealed !== undefined;
+  const isNamed = preview !== 'none' && !isSealed;
+  const inGroup = text === '' ? sender : `${sender}: ${text}`;
+  return {
+    kind: 'message',
+    collapseId: conversationId,
+    isQuiet,
+    lifeMs: computeTtl(message, context.nowMs),
+    badge,
+    title: !isNamed ? '' : isGroup ? name || sender : sender,
+    body: !isNamed ? '' : isGroup ? inGroup : text,
+    data: {
+      conversationId,
+      sequence: message.sequence,
+      ...(isMention ? { mention: 1 } : {}),
+      // The device knows the names, and may show them.
+      ...(isSealed && preview !== 'none' ? { sealed: 1 } : {}),
+    },
+  };
+}
+
+/** Builds a push that removes this conversation's notification from a device, if one is showing. */
+export function buildReadPush(
+  conversation: string,
+  sequence: number,
+  badge: number | undefined,
+): PushMessage {
+  const conversationId = toConversationId(conversation);
+  return {
+    kind: 'read',
+    collapseId: conversationId,
+    isQuiet: true,
+    lifeMs: DAY_MS,
+    badge,
+    title: '',
+    body: '',
+    data: { conversationId, sequence },
+  };
+}
+
+export function isMentioned({ content }: Plain<Message>, userId: string): boolean {
+  return (content?.message?.text?.entities ?? []).some(
+    (entity) =>
+      entity.type === 'mention_all' || (entity.type === 'mention' && entity.userId === userId),
+  );
+}
+
+/** A push service must not deliver the text after the message has expired. */
+function computeTtl({ content, timeMs }: Plain<Message>, nowMs: number): number {
+  const expireAfterMs = (content?.message ?? content?.sealed)?.expireAfterMs ?? 0;
+  if (expireAfterMs === 0) return MESSAGE_LIFE_MS;
+  return Math.max(0, Math.min(MESSAGE_LIFE_MS, timeMs + expireAfterMs - nowMs));
+}
+
+function buildPreview({ content }: Plain<Message>): string {
+  const written = content?.message;
+  const text = written?.text?.body || written?.fallback || (written?.attachments[0]?.name ?? '');
+  const line = text.replaceAll(/\s+/g, ' ').trim();
+  return truncate(line, PREVIEW_CODE_POINTS, '…');
+}
+
+function toConversationId(uuid: string): string {
+  return encodeId('cnv', decodeUuid(uuid) ?? new Uint8Array(16));
+}

@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { constants, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it } from 'mocha';
+import { runProgram } from './launcher-client.ts';
+
+/** On a busy machine, the lowest priority gets 1% of a core or less. */
+const LOWEST_MS_MAX = 120_000;
+
+/** Prints its priority once it has reached the minimum, or after ten seconds. */
+const PROGRAM = `
+import { existsSync, readFileSync } from 'node:fs';
+import { getPriority } from 'node:os';
+const session = '/proc/self/autogroup';
+const read = () => (existsSync(session) ? readFileSync(session, 'utf8').trim() : 'nice 19');
+for (let i = 0; i < 500 && !(getPriority() === 19 && read().endsWith('nice 19')); i++)
+  await new Promise((done) => setTimeout(done, 20));
+console.log(getPriority());
+console.log(read());
+`;
+
+/** Sends its parent the same termination signals that a terminal would send. */
+const SIGNALLING = `
+process.kill(process.ppid, 'SIGINT');
+process.kill(process.ppid, 'SIGTERM');
+await new Promise((done) => setTimeout(done, 100));
+console.log('done');
+`;
+
+describe('a process that inspects untrusted files', () => {
+  it('runs to completion despite a signal that the server also receives', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'parley-own-process-'));
+    try {
+      const path = join(directory, 'program.mjs');
+      writeFileSync(path, SIGNALLING);
+      const priority = constants.priority.PRIORITY_NORMAL;
+      assert.deepEqual(await runProgram({ path, input: '', msMax: 10_000, priority }), ['done']);
+    } finally {
+      rmSync(directory, { recursive: true });
+    }
+  });
+
+  it('runs at idle CPU priority, as does its session', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'parley-own-process-'));
+    try {
+      const path = join(directory, 'program.mjs');
+      writeFileSync(path, PROGRAM);
+      const lines = await runProgram({ path, input: '', msMax: LOWEST_MS_MAX });
+      assert.equal(lines[0], String(constants.priority.PRIORITY_LOW));
+      assert.match(lines[1] ?? '', /nice 19$/);
+    } finally {
+      rmSync(directory, { recursive: true });
+    }
+  }).timeout(LOWEST_MS_MAX);
+});

@@ -1,0 +1,83 @@
+/** Runs programs that process untrusted files, spawning them from a dedicated launcher process (see launcher.ts for why). */
+import { type ChildProcess, fork } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { resolveThreadFile } from '../../core/thread-file.ts';
+import type { LaunchRequest, LaunchResult } from './launcher.ts';
+import type { Program } from './isolated-process.ts';
+
+const LAUNCHER = fileURLToPath(resolveThreadFile('./launcher', import.meta.url));
+
+/** Child processes do not inherit any secrets, only the path to ffmpeg and the scanner, and the trusted certificates. */
+const INHERITED = [
+  'PATH',
+  'NODE_EXTRA_CA_CERTS',
+  'NODE_USE_SYSTEM_CA',
+  'SSL_CERT_FILE',
+  'SSL_CERT_DIR',
+];
+const CA_FLAG = /^--use-(system|openssl)-ca$/;
+
+interface PendingRun {
+  readonly resolve: (lines: readonly string[]) => void;
+  readonly reject: (error: Error) => void;
+}
+
+const pending = new Map<number, PendingRun>();
+let launcher: ChildProcess | undefined;
+let nextId = 1;
+
+/** Returns the program's output lines, which are incomplete if it failed or timed out. Rejects if it could not be started. */
+export function runProgram(program: Program): Promise<readonly string[]> {
+  const by = (launcher ??= startLauncher());
+  const id = nextId++;
+  return new Promise((resolve, reject) => {
+    pending.set(id, { resolve, reject });
+    by.ref();
+    by.channel?.ref();
+    by.send({ id, program } satisfies LaunchRequest, (error) => {
+      if (error !== null) takePending(id)?.reject(error);
+    });
+  });
+}
+
+function startLauncher(): ChildProcess {
+  const child = fork(LAUNCHER, {
+    execArgv: ['--max-old-space-size=128'],
+    env: inheritedEnvironment(),
+    serialization: 'advanced',
+    stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+  });
+  child.on('message', (outcome: LaunchResult) => {
+    const { id, lines, fault } = outcome;
+    const waits = takePending(id);
+    if (fault === undefined) waits?.resolve(lines);
+    else waits?.reject(new Error(fault));
+  });
+  const ended = (): void => {
+    if (launcher !== child) return;
+    launcher = undefined;
+    for (const id of [...pending.keys()])
+      takePending(id)?.reject(new Error('the launcher process has exited'));
+  };
+  child.once('error', ended).once('exit', ended);
+  return child;
+}
+
+function inheritedEnvironment(): NodeJS.ProcessEnv {
+  const flags = [...process.execArgv, ...(process.env['NODE_OPTIONS'] ?? '').split(/\s+/)];
+  return {
+    ...Object.fromEntries(INHERITED.map((name) => [name, process.env[name]])),
+    NODE_OPTIONS: flags.filter((flag) => CA_FLAG.test(flag)).join(' '),
+  };
+}
+
+/** An idle launcher must not keep the server from exiting. */
+function takePending(id: number): PendingRun | undefined {
+  const waits = pending.get(id);
+  pending.delete(id);
+  if (pending.size === 0) {
+    launcher?.unref();
+    launcher?.channel?.unref();
+  }
+  return waits;
+}

@@ -1,0 +1,26 @@
+// @requires chromium
+// @group browser-1
+// @no-rerun
+/**
+ * A short version of the walkthrough behind a proxy that blocks WebSockets. Users meet, chat, lose their network and
+ * reconnect, using only long polling and then only Connect (S15).
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'mocha';
+import { runTransportWalkthrough } from './transport-walkthrough.ts';
+import { BrowserFixture } from './browser-fixture.ts';
+import { pageErrors } from './user-actions.ts';
+
+describe('the walkthrough without WebSockets', () => {
+  const company = new BrowserFixture();
+  before(() => company.start());
+  after(() => company.stop());
+
+  for (const transport of ['long-poll', 'connect'] as const)
+    it(`delivers, reads and reconnects over ${transport} only, with each message once and in one order`, () =>
+      runTransportWalkthrough({ carrier: transport, newDevice: () => company.newDevice() }));
+
+  it('makes no third-party requests and violates no policy (case 48)', () => {
+    assert.deepEqual(pageErrors, []);
+  });
+});

@@ -1,0 +1,58 @@
+/**
+ * Long-running multi-node simulations that cover hours of active virtual time. Users act about once per second. Faults
+ * occur singly or in small bursts, once per minute on average.
+ */
+import { CLUSTER_FAULTS } from './cluster-faults.ts';
+import { SimRandom } from './sim-random.ts';
+import type { LongScenario } from './long-run.ts';
+import { FAULTS, withEngine, createSwarm, type Fault, type Swarm } from './swarm.ts';
+
+const MINUTE_MS = 60_000;
+/** An idle cluster spends most of its time on heartbeats. Slower heartbeats cut the cost of a run to a quarter. */
+const SLOW_TICK_MS = 100;
+/** The fraction of faults that immediately follow the previous fault. */
+const BUNCHED = 0.4;
+const KEPT_BYTES_MIN = 32_768;
+const FIVE_NODES = 0.1;
+
+export function createLongSwarm(life: LongScenario): Swarm {
+  return life.hasEngine === true ? withEngine(ownLifeOf(life), 4 * MINUTE_MS) : ownLifeOf(life);
+}
+
+function ownLifeOf({ seed, nodes, minutes }: LongScenario): Swarm {
+  const random = new SimRandom(seed).fork('swarm');
+  const draw = random.fork('life');
+  const count = nodes === 3 && draw.chance(FIVE_NODES) ? 5 : nodes;
+  const short = createSwarm(seed, random, 0, count);
+  const chaosMs = minutes * MINUTE_MS;
+  const { limits } = short.node;
+  return {
+    ...short,
+    chaosMs,
+    acts: Math.round(chaosMs / draw.pick([700, 1500, 3000])),
+    spares: 1,
+    faults: faultsOf(draw, chaosMs),
+    node: {
+      ...short.node,
+      limits: {
+        ...limits,
+        tickMs: draw.chance(0.2) ? limits.tickMs : SLOW_TICK_MS,
+        // With a lower limit, the messages written while a store starts up after a state transfer exceed the retained
+        // log.
+        keptLogBytes: Math.max(limits.keptLogBytes, KEPT_BYTES_MIN),
+      },
+    },
+  };
+}
+
+function faultsOf(random: SimRandom, chaosMs: number): Fault[] {
+  const kinds = [...FAULTS, ...CLUSTER_FAULTS].filter(() => random.chance(0.5));
+  const pauseMs = random.pick([MINUTE_MS, 1.5 * MINUTE_MS, 2 * MINUTE_MS]);
+  const faults: Fault[] = [];
+  let atMs = random.unit() * pauseMs;
+  while (atMs < chaosMs && kinds.length > 0) {
+    faults.push({ kind: random.pick(kinds), atMs, seed: random.between(1, 2 ** 30) });
+    atMs += random.chance(BUNCHED) ? random.delay(1, 5000) : 2 * random.unit() * pauseMs;
+  }
+  return faults;
+}

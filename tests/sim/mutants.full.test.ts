@@ -1,0 +1,102 @@
+/**
+ * Checks that a broken node is detected. Each faulty twin must be caught within a few runs, by the check for the
+ * guarantee that it violates.
+ */
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { IS_SOAK } from '../../core/testing/soak.ts';
+import { SimRandom } from './sim-random.ts';
+import { createSwarm, type Swarm } from './swarm.ts';
+import * as twins from './mutants.ts';
+import { Simulation } from './simulation.ts';
+
+const WORLDS_MAX = 12;
+const ACTS = 60;
+
+/** The only faults are power failures, so any violation is caused by the twin. */
+function swarm(seed: number, nodes = 1): Swarm {
+  const made = createSwarm(seed, new SimRandom(seed).fork('swarm'), ACTS, nodes);
+  const cut = { kind: 'power-cut', atMs: made.chaosMs / 2, seed } as const;
+  return {
+    ...made,
+    sdkShare: 0,
+    isAboutPhones: false,
+    publishBursts: 0,
+    users: 4,
+    devicesEach: 2,
+    faults: [cut],
+  };
+}
+
+const BROKEN: readonly {
+  readonly name: string;
+  readonly twin: (seed: number) => twins.Mutant;
+  readonly seenAs: RegExp;
+}[] = [
+  {
+    name: 'acknowledges before it syncs',
+    twin: twins.acknowledgesUnsynced,
+    // Recovery itself detects most cases, because the log records how far it was synced.
+    seenAs: /^lost|^wrong-answer|did not come up/,
+  },
+  { name: 'loses the end of its log', twin: twins.losesTail, seenAs: /^lost|^replicas-differ/ },
+  { name: 'applies a send twice', twin: twins.appliesTwice, seenAs: /^duplicate/ },
+  { name: 'applies sends in another order', twin: twins.reorders, seenAs: /^wrong-answer/ },
+  {
+    name: 'replays its log in another order',
+    twin: twins.replaysOutOfOrder,
+    seenAs: /^replicas-differ|^wrong-answer|^lost/,
+  },
+  { name: 'lets marks fall', twin: twins.regressesMarkers, seenAs: /^mark-falls/ },
+  {
+    name: 'delivers to who was removed',
+    twin: twins.deliversToFormerMembers,
+    seenAs: /^not his|^shown-after-removal/,
+  },
+  {
+    name: 'serves what was deleted',
+    twin: twins.servesDeletedText,
+    seenAs: /^deleted-served|it was deleted/,
+  },
+];
+
+describe('deliberately faulty components in the simulation', () => {
+  for (const { name, twin, seenAs } of BROKEN)
+    it(`a node that ${name} is detected`, async () => {
+      const seen: string[] = [];
+      for (let seed = 1; seed <= WORLDS_MAX; seed++) {
+        const { violations } = await new Simulation(swarm(seed), undefined, twin(seed)).run();
+        if (violations.some((violation) => seenAs.test(violation))) return;
+        seen.push(...violations);
+      }
+      assert.fail(`not in ${WORLDS_MAX} worlds; seen instead: ${seen.slice(0, 5).join('; ')}`);
+    });
+
+  it('a log that appends a send twice is not treated as broken, and nothing appears twice (G5)', async () => {
+    for (let seed = 1; seed <= 4; seed++) {
+      const { violations } = await new Simulation(
+        swarm(seed),
+        undefined,
+        twins.duplicatesSends(seed),
+      ).run();
+      assert.deepEqual(violations, [], `seed ${seed}`);
+    }
+  });
+
+  if (IS_SOAK)
+    it('a replica that applies entries differently from the others is detected', async () => {
+      const seen: string[] = [];
+      for (let seed = 1; seed <= 4; seed++) {
+        const weakness = { ...twins.regressesMarkers(seed), at: 2 };
+        const { violations } = await new Simulation(swarm(seed, 3), undefined, weakness).run();
+        if (violations.some((violation) => /^replica \d holds other/.test(violation))) return;
+        seen.push(...violations);
+      }
+      assert.fail(`seen instead: ${seen.slice(0, 5).join('; ')}`);
+    });
+
+  it('the same runs with correct components have no violations', async () => {
+    for (let seed = 1; seed <= 4; seed++)
+      assert.deepEqual((await new Simulation(swarm(seed)).run()).violations, [], `seed ${seed}`);
+  });
+});
