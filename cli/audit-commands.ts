@@ -2,7 +2,14 @@
 import { once } from 'node:events';
 import { Command, Option } from 'commander';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
-import { ask, listAll, withPagination, printResult, parseTime, withJson } from './command-support.ts';
+import {
+  ask,
+  listAll,
+  withPagination,
+  printResult,
+  parseTime,
+  withJson,
+} from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
 import { formatJson, printOutput, printMessage, formatSecond, formatTable } from './output.ts';
 import { formatCsvLine, CSV_BOM } from './csv.ts';

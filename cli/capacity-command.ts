@@ -6,7 +6,12 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { getErrorCode, ParleyError } from '../core/errors.ts';
 import { parseCosts, getBundledCostsPath } from './capacity/costs.ts';
 import { fitCosts } from './capacity/fit.ts';
-import { SIZES, UTILIZATION_MAX, DEFAULT_USAGE, type UsageProfile } from './capacity/usage-profile.ts';
+import {
+  SIZES,
+  UTILIZATION_MAX,
+  DEFAULT_USAGE,
+  type UsageProfile,
+} from './capacity/usage-profile.ts';
 import { SIMULATED_NODES_MAX, planCapacity, type PlanRequest } from './capacity/plan.ts';
 import type { TrialContext } from './capacity/trial-nodes.ts';
 import { CONFIG_TABLE } from '../server/config/config-table.ts';

@@ -1,7 +1,14 @@
 /** `parley user …`. */
 import { Argument, Command } from 'commander';
 import type { GetSignInResponse } from '../proto/gen/parley/admin/v1/sign_in_pb.ts';
-import { ask, listAll, withPagination, loadSettings, printResult, withJson } from './command-support.ts';
+import {
+  ask,
+  listAll,
+  withPagination,
+  loadSettings,
+  printResult,
+  withJson,
+} from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
 import {
   pluralize,

@@ -2,7 +2,14 @@
 import { Command } from 'commander';
 import type { Plain } from '../proto/codec.ts';
 import type { Webhook, WebhookDelivery } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import { ask, listAll, withPagination, printResult, parseTime, withJson } from './command-support.ts';
+import {
+  ask,
+  listAll,
+  withPagination,
+  printResult,
+  parseTime,
+  withJson,
+} from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
 import {
   pluralize,

@@ -4,8 +4,8 @@
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Json } from './carriers/transport.ts';
-import { fetchJson, parseRejection } from './carriers/http-json.ts';
+import type { Json } from './transports/transport.ts';
+import { fetchJson, parseRejection } from './transports/http-json.ts';
 
 export interface Account {
   readonly username: string;

@@ -1,6 +1,6 @@
 /** The fixtures for a test case: users on the transport under test, and the server as its operator configured it. */
-import type { Carrier, Json } from './carriers/transport.ts';
-import { fetchJson, type HttpReply, type HttpRequest } from './carriers/http-json.ts';
+import type { Carrier, Json } from './transports/transport.ts';
+import { fetchJson, type HttpReply, type HttpRequest } from './transports/http-json.ts';
 import {
   PrerequisiteError,
   FeatureDisabledError,

@@ -1,6 +1,6 @@
 /** A live connection for use in a case. It sends requests and waits for frames, always with a timeout. */
 import { randomUUID } from 'node:crypto';
-import type { DownFrame, CloseInfo, Json, Line, OpenOptions } from './carriers/transport.ts';
+import type { DownFrame, CloseInfo, Json, Line, OpenOptions } from './transports/transport.ts';
 
 const WAIT_MS = 10_000;
 

@@ -3,9 +3,9 @@
  * nothing failed, and 1 if something failed or the server could not be tested.
  */
 import { Command } from 'commander';
-import { createTransports } from './carriers/all.ts';
-import type { Carrier, Json } from './carriers/transport.ts';
-import { fetchJson } from './carriers/http-json.ts';
+import { createTransports } from './transports/all.ts';
+import type { Carrier, Json } from './transports/transport.ts';
+import { fetchJson } from './transports/http-json.ts';
 import { ALL_CASES } from './cases/all.ts';
 import { runCases } from './runner.ts';
 import { AccountPool } from './account-pool.ts';

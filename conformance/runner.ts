@@ -1,6 +1,6 @@
 /** Runs cases on transports and always produces exactly one verdict for each. */
 import type { AnyCase } from './case.ts';
-import type { Carrier } from './carriers/transport.ts';
+import type { Carrier } from './transports/transport.ts';
 import { withTimeout } from './connection.ts';
 import {
   PrerequisiteError,

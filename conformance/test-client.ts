@@ -13,8 +13,8 @@ import {
   type Carrier,
   type Json,
   type Rejection,
-} from './carriers/transport.ts';
-import { decodeResponse } from './carriers/encoding.ts';
+} from './transports/transport.ts';
+import { decodeResponse } from './transports/encoding.ts';
 import { Connection } from './connection.ts';
 import type { Account } from './account-pool.ts';
 

@@ -91,21 +91,21 @@ const MAY_IMPORT_TYPES: Readonly<Partial<Record<Module, readonly Module[]>>> = {
 const SERVICE_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   admin: [],
   database: [],
-  outside: [],
+  outbound: [],
   system: [],
   audit: ['database'],
   consumers: ['database'],
-  identity: ['audit', 'database', 'outside'],
-  media: ['database', 'outside', 'system'],
+  identity: ['audit', 'database', 'outbound'],
+  media: ['database', 'outbound', 'system'],
   search: ['admin', 'consumers', 'database', 'system'],
-  bots: ['consumers', 'database', 'identity', 'outside', 'system'],
+  bots: ['consumers', 'database', 'identity', 'outbound', 'system'],
   projections: ['admin', 'consumers', 'database', 'identity', 'system'],
-  push: ['admin', 'consumers', 'database', 'identity', 'outside', 'system'],
+  push: ['admin', 'consumers', 'database', 'identity', 'outbound', 'system'],
   privacy: ['audit', 'consumers', 'database', 'identity', 'media', 'system'],
   history: ['admin', 'audit', 'consumers', 'database', 'identity', 'media', 'system'],
   events: ['consumers', 'database', 'identity', 'push', 'system'],
   kafka: ['consumers', 'database', 'events', 'system'],
-  webhooks: ['admin', 'consumers', 'database', 'events', 'identity', 'outside', 'system'],
+  webhooks: ['admin', 'consumers', 'database', 'events', 'identity', 'outbound', 'system'],
   backup: ['admin', 'consumers', 'database', 'events', 'identity', 'system', 'webhooks'],
 };
 
@@ -128,7 +128,7 @@ const SERVICE_MAY_IMPORT_MODULES: Readonly<Record<string, readonly Module[]>> = 
 const SERVER_LOOSE_FILES_MAX = 15;
 
 /** These files pass a filtered environment on to child processes. */
-const FORWARDS_ENVIRONMENT = /^services\/system\/(launched|own-process)\.ts$/;
+const FORWARDS_ENVIRONMENT = /^services\/system\/(launcher-client|isolated-process)\.ts$/;
 
 /** tools/ generates documents from the tables that server/, services/ and gateways/ own. */
 const EXCEPTIONS: ReadonlySet<string> = new Set([

@@ -77,7 +77,11 @@ describe('citations', () => {
   });
 
   it('tests, shared suites, simulations and benches may cite; product code may not', () => {
-    for (const path of ['core/ids.test.ts', 'server/links/link-contract.ts', 'tests/sim/simulation.ts'])
+    for (const path of [
+      'core/ids.test.ts',
+      'server/links/link-contract.ts',
+      'tests/sim/simulation.ts',
+    ])
       assert.ok(shouldScan(path), path);
     for (const path of ['core/ids.ts', 'tools/citations.ts', 'services/identity/profiles.ts'])
       assert.ok(!shouldScan(path), path);

@@ -97,11 +97,14 @@ async function main(): Promise<void> {
   const outputs = new Map([
     ['core/reasons.ts', generateReasonsModule(rules)],
     ['clients/sdk/src/protocol/reasons.ts', generateReasonsModule(rules)],
-    ['clients/sdk/src/protocol/search-words.ts', generateCopy('core/name-search.ts')],
+    ['clients/sdk/src/protocol/name-search.ts', generateCopy('core/name-search.ts')],
     ['clients/sdk/src/protocol/message-query.ts', generateCopy('core/message-query.ts')],
-    ['clients/sdk/src/protocol/message-words.ts', generateCopy('core/search-normalization.ts')],
-    ['clients/sdk/src/protocol/texts.ts', generateCopy('core/text-cleanup.ts')],
-    ['clients/web/src/text/texts.ts', generateCopy('core/text-cleanup.ts')],
+    [
+      'clients/sdk/src/protocol/search-normalization.ts',
+      generateCopy('core/search-normalization.ts'),
+    ],
+    ['clients/sdk/src/protocol/text-cleanup.ts', generateCopy('core/text-cleanup.ts')],
+    ['clients/web/src/text/text-cleanup.ts', generateCopy('core/text-cleanup.ts')],
     ['clients/web/src/media/animated-image.ts', generateCopy('core/animated-image.ts')],
     ['clients/web/src/media/location-metadata.ts', generateCopy('core/location-metadata.ts')],
     ['clients/sdk/src/protocol/emoji-forms.ts', generateCopy('core/emoji-forms.ts')],

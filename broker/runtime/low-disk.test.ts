@@ -7,7 +7,15 @@ import { RECORD } from '../../core/record.ts';
 import { BODY_KIND } from '../../core/row.ts';
 import { testId, buildMarkCommand } from '../conversation/test-kit.ts';
 import { isAllowedOnLowDisk } from './commands/store-budget.ts';
-import { ANA, BO, CEM, DIRECT, createGroup, buildMessage, removeMember } from './testing/test-commands.ts';
+import {
+  ANA,
+  BO,
+  CEM,
+  DIRECT,
+  createGroup,
+  buildMessage,
+  removeMember,
+} from './testing/test-commands.ts';
 import type { TestGateway } from './testing/test-gateway.ts';
 import { TestNode } from './testing/test-node.ts';
 

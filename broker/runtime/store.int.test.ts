@@ -8,7 +8,15 @@ import { PREFIX, prefixRange } from '../../storage-engine/keys.ts';
 import { MemoryStateStore } from '../../storage-engine/memory-state-store.ts';
 import { decodeSparse, SPARSE } from '../../storage-engine/sparse.ts';
 import { testId, buildMarkCommand } from '../conversation/test-kit.ts';
-import { ALL_ROWS, ANA, BO, DIRECT, createGroup, buildMessage, sendMany } from './testing/test-commands.ts';
+import {
+  ALL_ROWS,
+  ANA,
+  BO,
+  DIRECT,
+  createGroup,
+  buildMessage,
+  sendMany,
+} from './testing/test-commands.ts';
 import { decodeRowRecord } from './testing/test-gateway.ts';
 import { TestNode } from './testing/test-node.ts';
 

@@ -11,7 +11,14 @@ import {
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { testId, buildMarkCommand } from '../conversation/test-kit.ts';
-import { ANA, BO, createGroup, DIRECT, buildMessage, sendMany } from '../runtime/testing/test-commands.ts';
+import {
+  ANA,
+  BO,
+  createGroup,
+  DIRECT,
+  buildMessage,
+  sendMany,
+} from '../runtime/testing/test-commands.ts';
 import { TEST_LIMITS, TestNode } from '../runtime/testing/test-node.ts';
 import { queryStore } from './testing/query-store.ts';
 

@@ -5,8 +5,8 @@ import { ConversationsService } from '../../proto/gen/parley/client/v1/conversat
 import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { SyncService } from '../../proto/gen/parley/client/v1/sync_pb.ts';
 import { UsersService } from '../../proto/gen/parley/client/v1/users_pb.ts';
-import { UNKNOWN_FIELD } from '../carriers/encoding.ts';
-import type { Json } from '../carriers/transport.ts';
+import { UNKNOWN_FIELD } from '../transports/encoding.ts';
+import type { Json } from '../transports/transport.ts';
 import type { Case } from '../case.ts';
 import { textBody, type TestClient } from '../test-client.ts';
 import { readBodies, one, range, readRows, two } from './reading.ts';

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { ConversationsService } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts';
-import type { Json } from '../carriers/transport.ts';
+import type { Json } from '../transports/transport.ts';
 import type { Case } from '../case.ts';
 import { textBody, type TestClient } from '../test-client.ts';
 import { two } from './reading.ts';

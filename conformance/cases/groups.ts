@@ -9,7 +9,7 @@ import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts
 import { PresenceService } from '../../proto/gen/parley/client/v1/presence_pb.ts';
 import { SyncService } from '../../proto/gen/parley/client/v1/sync_pb.ts';
 import { AuthService, UsersService } from '../../proto/gen/parley/client/v1/users_pb.ts';
-import type { Json } from '../carriers/transport.ts';
+import type { Json } from '../transports/transport.ts';
 import type { Case } from '../case.ts';
 import { PrerequisiteError } from '../skip-errors.ts';
 import type { Account } from '../account-pool.ts';

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { AuthService, UsersService } from '../../proto/gen/parley/client/v1/users_pb.ts';
 import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { SyncService } from '../../proto/gen/parley/client/v1/sync_pb.ts';
-import type { CloseInfo, Json } from '../carriers/transport.ts';
+import type { CloseInfo, Json } from '../transports/transport.ts';
 import type { Case } from '../case.ts';
 import type { Connection } from '../connection.ts';
 import { PrerequisiteError, UnsupportedTransportError } from '../skip-errors.ts';

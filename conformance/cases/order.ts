@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { ConversationsService } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { SyncService } from '../../proto/gen/parley/client/v1/sync_pb.ts';
-import type { Json } from '../carriers/transport.ts';
+import type { Json } from '../transports/transport.ts';
 import type { Case } from '../case.ts';
 import type { TestClient } from '../test-client.ts';
 import { readBodies, one, range, readRows, two } from './reading.ts';

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ConversationsService } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { AuthService, UsersService } from '../../proto/gen/parley/client/v1/users_pb.ts';
-import type { Json } from '../carriers/transport.ts';
+import type { Json } from '../transports/transport.ts';
 import type { Case } from '../case.ts';
 import { PrerequisiteError } from '../skip-errors.ts';
 import { textBody } from '../test-client.ts';

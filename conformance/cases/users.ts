@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { ConversationsService } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { ReportsService, UsersService } from '../../proto/gen/parley/client/v1/users_pb.ts';
-import type { Json } from '../carriers/transport.ts';
+import type { Json } from '../transports/transport.ts';
 import type { Case } from '../case.ts';
 import type { Connection } from '../connection.ts';
 import { PrerequisiteError } from '../skip-errors.ts';

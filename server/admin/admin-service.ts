@@ -5,7 +5,7 @@ import type * as pb from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { AuditStore } from '../../services/audit/contract.ts';
 import type { Administration, ReportRecord } from '../../services/identity/administration.ts';
 import type { ReportAction } from '../../services/identity/report-store.ts';
-import { validateUrl } from '../../services/outside/public-address.ts';
+import { validateUrl } from '../../services/outbound/public-address.ts';
 import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
 import type { GroupHandlers } from './groups.ts';
 import { auditHandlers } from './audit-service.ts';

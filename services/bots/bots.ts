@@ -11,9 +11,9 @@ import { SharedPositions } from '../consumers/shared-positions.ts';
 import { Database } from '../database/database.ts';
 import type { DatabaseTarget } from '../database/database-target.ts';
 import type { IdentityService } from '../identity/contract.ts';
-import { REAL_NETWORK } from '../outside/public-address.ts';
-import { PublicFetch } from '../outside/public-fetch.ts';
-import { parseSecret, buildSignedHeaders } from '../outside/signature.ts';
+import { REAL_NETWORK } from '../outbound/public-address.ts';
+import { PublicFetch } from '../outbound/public-fetch.ts';
+import { parseSecret, buildSignedHeaders } from '../outbound/signature.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
 import type { Journal } from '../consumers/contract.ts';
 
@@ -21,9 +21,7 @@ interface BotsOptions {
   readonly target: DatabaseTarget;
   readonly identity: IdentityService;
   readonly broker: {
-    createEventSource(
-      shards: number,
-    ): Journal & {
+    createEventSource(shards: number): Journal & {
       listConversations: UserChats['list'];
       getShard(conversation: Uint8Array): number;
     };

@@ -8,7 +8,7 @@ import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { SessionId, UserId } from '../../core/ids.ts';
 import { buildAccountRow } from './accounts.ts';
-import { generateSecret, formatSecret } from '../outside/signature.ts';
+import { generateSecret, formatSecret } from '../outbound/signature.ts';
 import { serializeCommands } from './bot-commands.ts';
 import type { BotScope, BotTokenRow } from './bot-store.ts';
 import type { BotCommand, BotUrl, BotSession, Caller, Hook, HookTarget, User } from './contract.ts';

@@ -2,12 +2,12 @@
 import { fileURLToPath } from 'node:url';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 import type { PreviewImage, FetchedPage } from './fetch-page.ts';
-import { REAL_NETWORK } from '../outside/public-address.ts';
-import { PublicFetch } from '../outside/public-fetch.ts';
+import { REAL_NETWORK } from '../outbound/public-address.ts';
+import { PublicFetch } from '../outbound/public-fetch.ts';
 import { runProgram } from '../system/launcher-client.ts';
 import type { ResizedImage } from './resize-image.ts';
 
-const PROGRAM = fileURLToPath(resolveThreadFile('./shrink-picture', import.meta.url));
+const PROGRAM = fileURLToPath(resolveThreadFile('./resize-image', import.meta.url));
 const SHRINK_MS_MAX = 10_000;
 
 export class PreviewFetcher {

@@ -32,7 +32,7 @@ import { PushRequestHandler } from './push-request-handler.ts';
 import { openPushKeys } from './push-keys.ts';
 import { PushTables } from './push-tables.ts';
 import { PushWorker } from './push-worker.ts';
-import { REAL_NETWORK } from '../outside/public-address.ts';
+import { REAL_NETWORK } from '../outbound/public-address.ts';
 import { defaultContact, WebPush, type VapidKeys } from './providers/web-push.ts';
 import { Sender } from './sender.ts';
 import { requireScope } from '../identity/service-scope.ts';

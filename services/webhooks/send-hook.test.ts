@@ -5,7 +5,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { ModeratedMessage } from '../../gateways/api/routine.ts';
-import type { PublicResponse, PublicRequest } from '../outside/public-fetch.ts';
+import type { PublicResponse, PublicRequest } from '../outbound/public-fetch.ts';
 import { Secret } from '../system/secret.ts';
 import { SendHook } from './send-hook.ts';
 

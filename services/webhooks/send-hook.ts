@@ -12,9 +12,9 @@ import {
   type MetricSample,
 } from '../../core/observe.ts';
 import type { ModeratedMessage, Verdict } from '../../gateways/api/routine.ts';
-import { REAL_NETWORK } from '../outside/public-address.ts';
-import { PublicFetch, type PublicResponse, type PublicRequest } from '../outside/public-fetch.ts';
-import { parseSecret, buildSignedHeaders } from '../outside/signature.ts';
+import { REAL_NETWORK } from '../outbound/public-address.ts';
+import { PublicFetch, type PublicResponse, type PublicRequest } from '../outbound/public-fetch.ts';
+import { parseSecret, buildSignedHeaders } from '../outbound/signature.ts';
 import { REAL_CLOCK } from '../system/real-time.ts';
 import type { Secret } from '../system/secret.ts';
 

@@ -2,9 +2,9 @@
 import type { Clock } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import type { TopicEvent } from '../events/contract.ts';
-import { parseRetryAfter, type PublicFetch } from '../outside/public-fetch.ts';
+import { parseRetryAfter, type PublicFetch } from '../outbound/public-fetch.ts';
 import type { AttemptResult, KeyedWebhook } from './contract.ts';
-import { buildSignedHeaders } from '../outside/signature.ts';
+import { buildSignedHeaders } from '../outbound/signature.ts';
 
 interface WebhookClientDependencies {
   readonly outside: Pick<PublicFetch, 'fetch'>;

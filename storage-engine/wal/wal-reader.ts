@@ -10,7 +10,12 @@ import type { Disk, WalRecord } from '../contract.ts';
 import type { DataKey, DataKeys } from '../key-ring.ts';
 import { storageError } from '../storage-error.ts';
 import { readRecords } from './frame.ts';
-import { FRAME_KIND, findFrameAfter, decryptFrame, type DecryptedFrame } from './encrypted-frame.ts';
+import {
+  FRAME_KIND,
+  findFrameAfter,
+  decryptFrame,
+  type DecryptedFrame,
+} from './encrypted-frame.ts';
 import {
   SEGMENT_HEADER_BYTES,
   WAL_DIRECTORY,

@@ -6,7 +6,14 @@ import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'mocha';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import { checkAccessibility } from './accessibility-check.ts';
-import { getComposer, openFromList, openDirect, pageErrors, send, waitForRows } from './user-actions.ts';
+import {
+  getComposer,
+  openFromList,
+  openDirect,
+  pageErrors,
+  send,
+  waitForRows,
+} from './user-actions.ts';
 
 describe('profiles, blocking and reporting', () => {
   const company = new BrowserFixture();

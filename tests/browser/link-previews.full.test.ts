@@ -10,7 +10,14 @@ import type { Page } from 'playwright-core';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import { waitForImages, createPhoto } from './test-files.ts';
-import { getComposer, openFromList, openDirect, pageErrors, send, waitForRows } from './user-actions.ts';
+import {
+  getComposer,
+  openFromList,
+  openDirect,
+  pageErrors,
+  send,
+  waitForRows,
+} from './user-actions.ts';
 import { createGroup } from './walkthrough-steps.ts';
 
 describe('link previews and images (R060, R122)', () => {

@@ -5,7 +5,15 @@ import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { BrowserFixture } from './browser-fixture.ts';
 import { checkAccessibility } from './accessibility-check.ts';
-import { find, openFromList, openDirect, pageErrors, send, signIn, waitForRows } from './user-actions.ts';
+import {
+  find,
+  openFromList,
+  openDirect,
+  pageErrors,
+  send,
+  signIn,
+  waitForRows,
+} from './user-actions.ts';
 
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
 

@@ -14,8 +14,8 @@ import { OpenIdProvider } from '../../services/identity/adapters/open-id.ts';
 import { SmtpMailer } from '../../services/identity/adapters/smtp-mailer.ts';
 import { parseKafkaUrl } from '../../services/kafka/kafka-url.ts';
 import { checkKafka, TcpProducer } from '../../services/kafka/tcp-producer.ts';
-import { REAL_NETWORK } from '../../services/outside/public-address.ts';
-import { PublicFetch } from '../../services/outside/public-fetch.ts';
+import { REAL_NETWORK } from '../../services/outbound/public-address.ts';
+import { PublicFetch } from '../../services/outbound/public-fetch.ts';
 import { KafkaBrokers } from '../../storage-engine/log-engines/kafka-brokers.ts';
 import { PostgresPrimary } from '../../storage-engine/log-engines/postgres-primary.ts';
 

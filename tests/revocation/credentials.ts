@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { inspect } from 'node:util';
-import type { Carrier } from '../../conformance/carriers/transport.ts';
-import { createGrpc } from '../../conformance/carriers/generated.ts';
-import { createLongPoll } from '../../conformance/carriers/long-poll.ts';
-import { createWebSocket } from '../../conformance/carriers/websocket.ts';
+import type { Carrier } from '../../conformance/transports/transport.ts';
+import { createGrpc } from '../../conformance/transports/generated.ts';
+import { createLongPoll } from '../../conformance/transports/long-poll.ts';
+import { createWebSocket } from '../../conformance/transports/websocket.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { MediaClient, createRandomBytes } from '../system/media-client.ts';
 import { toAdminRoute, type Json } from './deployment.ts';

@@ -1,9 +1,9 @@
 /** Two users' keys and vaults, over a live connection and REST, on a server with encryption enabled. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import type { Carrier } from '../../conformance/carriers/transport.ts';
-import { createTransports } from '../../conformance/carriers/all.ts';
-import { fetchJson } from '../../conformance/carriers/http-json.ts';
+import type { Carrier } from '../../conformance/transports/transport.ts';
+import { createTransports } from '../../conformance/transports/all.ts';
+import { fetchJson } from '../../conformance/transports/http-json.ts';
 import { AccountPool, type Account } from '../../conformance/account-pool.ts';
 import { TestClient } from '../../conformance/test-client.ts';
 import { KeysService } from '../../proto/gen/parley/client/v1/keys_pb.ts';

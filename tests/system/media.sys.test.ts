@@ -3,7 +3,13 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { MediaClient, sha256, createRandomBytes, type Json, type OpenUpload } from './media-client.ts';
+import {
+  MediaClient,
+  sha256,
+  createRandomBytes,
+  type Json,
+  type OpenUpload,
+} from './media-client.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const MIB = 1024 * 1024;

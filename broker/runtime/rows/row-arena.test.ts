@@ -64,10 +64,10 @@ describe('kept rows', () => {
     const kept = new RowArena();
     const row = createBlankRow(100);
     toDataView(row).setUint32(0, 99, true);
-    assert.throws(() => kept.add(row), /kept-rows.length-told/);
+    assert.throws(() => kept.add(row), /row-arena.length-matches/);
     const place = kept.add(createBlankRow(100));
     kept.release(place);
-    assert.throws(() => kept.release(place), /kept-rows/);
-    assert.throws(() => kept.get(place), /kept-rows.chunk-there/);
+    assert.throws(() => kept.release(place), /row-arena/);
+    assert.throws(() => kept.get(place), /row-arena.chunk-exists/);
   });
 });

@@ -23,7 +23,7 @@ export class RowArena {
   /** Returns the row's position. Pass the position to `release` to release the row. */
   add(row: Uint8Array): number {
     const kept = row.byteOffset < SPAN ? row : row.slice();
-    invariant(rowLengthAt(kept, 0) === row.length, 'kept-rows.length-told', () => ({
+    invariant(rowLengthAt(kept, 0) === row.length, 'row-arena.length-matches', () => ({
       bytes: row.length,
     }));
     const number = this.#getChunkIndex(kept.buffer);
@@ -47,7 +47,7 @@ export class RowArena {
     this.#live[number] = live;
     if (live > 0) return;
     const chunk = this.#chunks[number];
-    invariant(chunk !== undefined && live === 0, 'kept-rows.dropped-once', { place });
+    invariant(chunk !== undefined && live === 0, 'row-arena.dropped-once', { place });
     this.#chunkIndexes.delete(chunk.buffer);
     if (this.#lastBuffer === chunk.buffer) this.#lastBuffer = undefined;
     this.#chunks[number] = undefined;
@@ -60,7 +60,7 @@ export class RowArena {
 
   #getChunk(place: number): Uint8Array {
     const chunk = this.#chunks[Math.floor(place / SPAN)];
-    invariant(chunk !== undefined, 'kept-rows.chunk-there', () => ({ place }));
+    invariant(chunk !== undefined, 'row-arena.chunk-exists', () => ({ place }));
     return chunk;
   }
 

@@ -1,5 +1,5 @@
 /** Interfaces for the current user and other users. */
-import type { OwnStatus } from './own/presence.ts';
+import type { OwnStatus } from './local/presence.ts';
 import type { Device, DeviceId, Privacy, Session, User, UserId } from './protocol/contract.ts';
 import type { Store } from './store.ts';
 

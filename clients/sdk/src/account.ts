@@ -6,7 +6,7 @@ import type { Credential, CredentialWhy } from './account-interface.ts';
 import type { ClientOptions } from './client-interface.ts';
 import type { DeviceId, Ready, User, UserId } from './protocol/contract.ts';
 import { ClientError } from './protocol/errors.ts';
-import type { LocalState } from './own/local-state.ts';
+import type { LocalState } from './local/local-state.ts';
 import { Cell } from './store.ts';
 
 export class Account {

@@ -17,7 +17,12 @@ export {
   type SignInWays,
   signInWays,
 } from './sign-in-methods.ts';
-export { type Entered, type SecondFactorStep, type WantedStep, wantedStep } from './sign-in-step.ts';
+export {
+  type Entered,
+  type SecondFactorStep,
+  type WantedStep,
+  wantedStep,
+} from './sign-in-step.ts';
 
 /** The session data that persists across restarts. Protect it like a password. */
 export interface StoredSession {

@@ -11,7 +11,7 @@ import type { Encrypted } from './encrypted-interface.ts';
 import type { HostPort } from './host.ts';
 import type { MediaPort } from './media/media-interface.ts';
 import type { Key, MessageRow } from './message-interface.ts';
-import type { Presence } from './own/presence.ts';
+import type { Presence } from './local/presence.ts';
 import type { ConversationId, Sequence, UserId } from './protocol/contract.ts';
 import type { Reason } from './protocol/reasons.ts';
 import type { StorePort } from './storage/store-port.ts';

@@ -12,9 +12,9 @@ import type {
 import type { Conversation, Filter, ListWindow } from './conversation-interface.ts';
 import type { Store } from './store.ts';
 import type { ConversationId, Device, Session, User, UserId } from './protocol/contract.ts';
-import type { OwnStatus, Presence } from './own/presence.ts';
+import type { OwnStatus, Presence } from './local/presence.ts';
 import { Engine } from './engine.ts';
-import { DevicePush } from './own/push.ts';
+import { DevicePush } from './local/push.ts';
 import { MessageSearch } from './views/message-search.ts';
 import type { UserStore } from './views/users.ts';
 

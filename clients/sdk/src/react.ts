@@ -27,7 +27,7 @@ import type {
 } from './conversation-interface.ts';
 import type { MessageRef, MessageRow, SendState } from './message-interface.ts';
 import { ManagedStore } from './managed-store.ts';
-import type { Presence } from './own/presence.ts';
+import type { Presence } from './local/presence.ts';
 import type { Sequence, User, UserId } from './protocol/contract.ts';
 import type { Store } from './store.ts';
 

@@ -14,8 +14,8 @@ import type {
   UserId,
 } from '../src/protocol/contract.ts';
 import { newUuid } from '../src/protocol/uuid.ts';
-import { NO_ROW } from '../src/sealed/sanitize-content.ts';
-import { createEncryptedConversations } from '../src/sealed/encrypted-conversations.ts';
+import { NO_ROW } from '../src/encrypted/sanitize-content.ts';
+import { createEncryptedConversations } from '../src/encrypted/encrypted-conversations.ts';
 import { FakeConversation } from './fake-conversation.ts';
 import type { FakeConnection, FakeServer } from './fake-server.ts';
 

@@ -10,7 +10,7 @@ import { SignedIn } from './account/signed-in.tsx';
 import { Splash } from './art/splash.tsx';
 import { clearSnapshot } from './list/snapshot.ts';
 import { getInvalidField, getReason, describeReason } from './text/reason-text.ts';
-import { loadChatStrings, loadRareStrings, strings } from './words/strings.ts';
+import { loadChatStrings, loadRareStrings, strings } from './i18n/strings.ts';
 
 /** For operators only. */
 const AdminConsole = lazy(async () => {

@@ -5,7 +5,7 @@ import { App } from './app.tsx';
 import { redirectAdminPath } from './admin/route.ts';
 import { applyTheme, readTheme } from './settings/theme.ts';
 import { isBrowserSupported } from './status/browser-support.ts';
-import { loadStrings, strings } from './words/strings.ts';
+import { loadStrings, strings } from './i18n/strings.ts';
 import { startServiceWorker } from './worker/register.ts';
 
 performance.mark('parley:start');

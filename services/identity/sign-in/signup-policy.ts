@@ -2,7 +2,7 @@
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { Origin, SignUpRequest } from '../contract.ts';
-import { isPublic } from '../../outside/public-address.ts';
+import { isPublic } from '../../outbound/public-address.ts';
 import type { EmailCodes } from './email-codes.ts';
 import { checkEmail, hasAllowedDomain } from './email.ts';
 import type { SignupStep } from './steps.ts';

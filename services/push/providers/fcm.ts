@@ -6,7 +6,7 @@
 import { importPKCS8, SignJWT } from 'jose';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { parseRetryAfter } from '../../outside/public-fetch.ts';
+import { parseRetryAfter } from '../../outbound/public-fetch.ts';
 import type { Provider, PushResult, PushMessage, PushTarget } from '../contract.ts';
 
 /** The fields needed from a service account key file. */

@@ -6,8 +6,8 @@
 import { generateRequestDetails, getVapidHeaders } from 'web-push';
 import type { Clock } from '../../../core/clock.ts';
 import { toParleyError } from '../../../core/errors.ts';
-import type { AddressRules } from '../../outside/public-address.ts';
-import { PublicFetch, parseRetryAfter, type PublicResponse } from '../../outside/public-fetch.ts';
+import type { AddressRules } from '../../outbound/public-address.ts';
+import { PublicFetch, parseRetryAfter, type PublicResponse } from '../../outbound/public-fetch.ts';
 import type { Provider, PushResult, PushMessage, PushTarget } from '../contract.ts';
 import { encodePayload } from './payload.ts';
 

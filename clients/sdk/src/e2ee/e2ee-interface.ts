@@ -14,7 +14,10 @@ import type {
 } from '../protocol/contract.ts';
 import type { ContentPort } from '../protocol/content-port.ts';
 import type { StorePut, OwnTable } from '../storage/store-port.ts';
-import type { EncryptionContext, EncryptedConversations } from '../sealed/encryption-interface.ts';
+import type {
+  EncryptionContext,
+  EncryptedConversations,
+} from '../encrypted/encryption-interface.ts';
 import type { Store } from '../store.ts';
 
 export type EncryptionPhase =
@@ -109,7 +112,7 @@ export interface E2eePort {
   /** Called each time the client starts. */
   connect(client: E2eeClient): EncryptionPort;
   /**
-   * `createEncryptedConversations` from sealed/encrypted-conversations.ts, the client's own logic for encrypted conversations. It
+   * `createEncryptedConversations` from encrypted/encrypted-conversations.ts, the client's own logic for encrypted conversations. It
    * is supplied here so that applications without encryption do not load it.
    */
   conversations(port: E2eePort, context: EncryptionContext): EncryptedConversations;

@@ -4,7 +4,7 @@ import type { EncryptOptions } from '../protocol/content-port.ts';
 import type { Body, ConversationId, DeviceId, UserId } from '../protocol/contract.ts';
 import { ClientError, isPermanentError, getReason } from '../protocol/errors.ts';
 import { directConversationId } from '../protocol/ids.ts';
-import { createEncryptedConversations } from '../sealed/encrypted-conversations.ts';
+import { createEncryptedConversations } from '../encrypted/encrypted-conversations.ts';
 import { Cell, type Store } from '../store.ts';
 import { AccountKeys, lockedError } from './account-keys.ts';
 import { createLinkCode } from './codes.ts';

@@ -15,7 +15,12 @@ import { hashBytes, concatBytes, toBase64 } from './bytes.ts';
 import type { FileShelf, StoredFile } from './file-store.ts';
 import type { MediaServer, MediaTransfers, OutgoingFile, UploadEvents } from './media-interface.ts';
 import type { PartLink, PutPart } from './put-part.ts';
-import { FileCipher, createFileKey, ENCRYPTED_CHUNK_BYTES, getEncryptedSize } from './file-cipher.ts';
+import {
+  FileCipher,
+  createFileKey,
+  ENCRYPTED_CHUNK_BYTES,
+  getEncryptedSize,
+} from './file-cipher.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;
 

@@ -3,7 +3,15 @@ import { describe, it } from 'mocha';
 import { ClientError } from '../protocol/errors.ts';
 import { memoryStore } from '../storage/memory.ts';
 import { under } from '../storage/store-port.ts';
-import { ANA, BO, CY, messages, textContent, getTexts, ClientFixture } from '../../test/client-fixture.ts';
+import {
+  ANA,
+  BO,
+  CY,
+  messages,
+  textContent,
+  getTexts,
+  ClientFixture,
+} from '../../test/client-fixture.ts';
 
 describe('sending', () => {
   it('gives a row the same key in the echo, commit, push and page, and after a reload (S1)', async () => {

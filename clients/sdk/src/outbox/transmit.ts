@@ -1,6 +1,6 @@
 /** Sends numbered entries as frames. Each entry produces exactly one result, which is undefined if the connection closed. */
 import type { Connection } from '../connection/connection.ts';
-import type { LocalDirects } from '../own/local-directs.ts';
+import type { LocalDirects } from '../local/local-directs.ts';
 import type { ClientFrame } from '../protocol/contract.ts';
 import type { OutboxEntry } from './outbox-entry.ts';
 import type { OutboxHooks } from './outbox.ts';

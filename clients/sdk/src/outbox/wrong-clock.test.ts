@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { FakeHost } from '../../test/fake-host.ts';
-import { ANA, BO, CY, type TestDevice, textContent, ClientFixture } from '../../test/client-fixture.ts';
+import {
+  ANA,
+  BO,
+  CY,
+  type TestDevice,
+  textContent,
+  ClientFixture,
+} from '../../test/client-fixture.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;

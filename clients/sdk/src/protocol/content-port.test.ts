@@ -1,10 +1,17 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { ANA, BO, messages, textContent, getTexts, ClientFixture } from '../../test/client-fixture.ts';
+import {
+  ANA,
+  BO,
+  messages,
+  textContent,
+  getTexts,
+  ClientFixture,
+} from '../../test/client-fixture.ts';
 import type { MemberList } from '../conversation-interface.ts';
 import { Engine } from '../engine.ts';
 import { Cell } from '../store.ts';
-import type { EncryptedConversations } from '../sealed/encryption-interface.ts';
+import type { EncryptedConversations } from '../encrypted/encryption-interface.ts';
 import { ClientError } from './errors.ts';
 import type { Body } from './contract.ts';
 

@@ -22,7 +22,7 @@ import {
   type Place,
   type SearchableMessage,
   type Snippet,
-} from './message-words.ts';
+} from './search-normalization.ts';
 
 export interface Form {
   /** The normalized pieces, without joiners. They must occur in this order, with only spaces or punctuation between them. */

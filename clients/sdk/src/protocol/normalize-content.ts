@@ -3,7 +3,7 @@
  * This happens before the message is stored locally, so that the displayed text matches what is sent.
  */
 import type { Content } from '../message-interface.ts';
-import { remapRanges, normalizeLineEnds } from './texts.ts';
+import { remapRanges, normalizeLineEnds } from './text-cleanup.ts';
 
 export function normalizeContent(content: Content): Content {
   const { text, fallback } = content;

@@ -4,7 +4,15 @@ import { QUEUE_MAX } from './sync.ts';
 import { memoryStore } from '../storage/memory.ts';
 import { under } from '../storage/store-port.ts';
 import type { LogRecord } from '../log/conversation-log.ts';
-import { ANA, BO, CY, messages, textContent, getTexts, ClientFixture } from '../../test/client-fixture.ts';
+import {
+  ANA,
+  BO,
+  CY,
+  messages,
+  textContent,
+  getTexts,
+  ClientFixture,
+} from '../../test/client-fixture.ts';
 import { bindMethods } from '../../test/store-methods.ts';
 
 describe('sync', () => {

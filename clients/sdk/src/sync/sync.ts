@@ -16,7 +16,7 @@ import type { HostPort } from '../host.ts';
 import { MessageBatch, type MessageSizeDelta } from './message-batch.ts';
 import { readPages } from './read-pages.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
-import type { EncryptedConversations } from '../sealed/encryption-interface.ts';
+import type { EncryptedConversations } from '../encrypted/encryption-interface.ts';
 import { type CacheTable, type StorePut, under } from '../storage/store-port.ts';
 import {
   createOutcome,

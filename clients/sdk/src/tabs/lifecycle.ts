@@ -10,7 +10,7 @@ import type { ConversationLog } from '../log/conversation-log.ts';
 import type { HostPort } from '../host.ts';
 import { type FirstScreen, type LoadedCache, loadCache, loadFirstScreen } from '../storage/load.ts';
 import type { Lease, LockPort } from './locks.ts';
-import type { LocalState } from '../own/local-state.ts';
+import type { LocalState } from '../local/local-state.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
 
 /** The maximum number of attempts to claim the data while another client is claiming it at the same time. */

@@ -6,9 +6,9 @@ import type { ConversationId } from '../protocol/contract.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
 import { getQueuedServerMs } from '../outbox/outbox-entry.ts';
 import type { Outbox } from '../outbox/outbox.ts';
-import type { LocalState } from '../own/local-state.ts';
+import type { LocalState } from '../local/local-state.ts';
 import type { UserStore } from './users.ts';
-import { matchesName } from '../protocol/search-words.ts';
+import { matchesName } from '../protocol/name-search.ts';
 import { Cell, isShallowEqual } from '../store.ts';
 import { unreadCount } from '../log/unread.ts';
 

@@ -7,7 +7,7 @@ import type { HostPort } from '../host.ts';
 import type { LocalGroup } from './info.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import type { UserStore } from './users.ts';
-import type { EncryptedConversations } from '../sealed/encryption-interface.ts';
+import type { EncryptedConversations } from '../encrypted/encryption-interface.ts';
 import type { Span } from '../log/ranges.ts';
 import type { ServerCalls } from '../connection/connection.ts';
 

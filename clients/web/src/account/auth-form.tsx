@@ -7,7 +7,7 @@ import {
   getReason,
   describeReason,
 } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface AuthFormProps {
   readonly title: string;

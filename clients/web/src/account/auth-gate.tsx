@@ -3,7 +3,7 @@ import type { User } from '@parley/sdk';
 import type { Auth, SignUp, WantedStep } from '@parley/sdk/auth';
 import { lazy, type ReactNode, Suspense, useEffect, useState } from 'react';
 import { Splash } from '../art/splash.tsx';
-import { loadRareStrings, loadChatStrings } from '../words/strings.ts';
+import { loadRareStrings, loadChatStrings } from '../i18n/strings.ts';
 import type { SignInValues } from './form-validation.ts';
 import { parseJoinCode, leaveJoinPage } from './join-link.ts';
 import { saveUsername, readUsername } from './session-store.ts';

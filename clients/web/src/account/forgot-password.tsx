@@ -3,7 +3,7 @@ import type { User } from '@parley/sdk';
 import type { Auth, WantedStep } from '@parley/sdk/auth';
 import { type ReactNode, useState } from 'react';
 import { readField } from '../text/form-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { Field } from './field.tsx';
 import { AuthForm } from './auth-form.tsx';
 import { handleSignIn } from './sign-in-result.ts';

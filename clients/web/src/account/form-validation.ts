@@ -8,7 +8,7 @@ import {
   getReason,
   describeReason,
 } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 export interface SignInValues {
   readonly mode: 'sign-in' | 'sign-up';

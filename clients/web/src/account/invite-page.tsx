@@ -7,7 +7,7 @@ import { getInvitedGroupId } from '../art/flag-pattern.ts';
 import { Splash } from '../art/splash.tsx';
 import { readField } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { useInvitation } from './use-invitation.ts';
 
 export interface InvitePageProps {

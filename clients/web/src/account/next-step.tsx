@@ -4,7 +4,7 @@ import type { Auth, Entered, SecondFactorStep, WantedStep } from '@parley/sdk/au
 import { type ReactNode, useState } from 'react';
 import { readField } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { TotpSecret } from './totp-secret.tsx';
 import { Field } from './field.tsx';
 import { AuthForm } from './auth-form.tsx';

@@ -2,7 +2,7 @@
 import type { Auth } from '@parley/sdk/auth';
 import { type ReactNode, useState } from 'react';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { redirectToProvider } from './provider.ts';
 
 interface ProviderButtonProps {

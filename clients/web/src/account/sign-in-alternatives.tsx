@@ -3,7 +3,7 @@ import type { User } from '@parley/sdk';
 import type { Auth } from '@parley/sdk/auth';
 import type { ReactNode } from 'react';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import type { FormError } from './form-validation.ts';
 import { requestPasskey, hasPasskeys } from './passkey.ts';
 import type { SignupPolicy } from './signup-policy.ts';

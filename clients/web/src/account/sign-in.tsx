@@ -5,7 +5,7 @@ import { lazy, type SubmitEvent, type ReactNode, Suspense, useRef, useState } fr
 import { flushSync } from 'react-dom';
 import { Brand } from '../art/brand.tsx';
 import { readField } from '../text/form-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { type SignInValues, validateForm, type FormError, toFormError } from './form-validation.ts';
 import { Field } from './field.tsx';
 import { extractInviteCode, type SignupPolicy } from './signup-policy.ts';

@@ -2,7 +2,7 @@
 import type { Auth } from '@parley/sdk/auth';
 import { type ComponentType, type ReactNode, useCallback, useEffect, useState } from 'react';
 import { StartupPlaceholder } from '../list/startup-placeholder.tsx';
-import { loadChatStrings, strings } from '../words/strings.ts';
+import { loadChatStrings, strings } from '../i18n/strings.ts';
 import type { SessionProps } from './session.tsx';
 
 interface SignedInProps {

@@ -1,6 +1,6 @@
 /** The setup data for an authenticator app: a QR code, and the same secret for manual entry. */
 import type { ReactNode } from 'react';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { QrCode } from './qr-code.tsx';
 
 interface TotpSecretProps {

@@ -3,7 +3,7 @@ import { type ReactNode, useEffect, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { Flag } from '../art/flag.tsx';
 import { useTimes } from '../chat/use-times.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import type { Group, GroupMember } from './contract.ts';
 import { getErrorText, useQuery, useAdmin } from './admin-client.ts';
 import { DetailList, ErrorMessage } from './components.tsx';

@@ -3,7 +3,14 @@ import { type ReactNode, useState } from 'react';
 import { useTimes } from '../chat/use-times.tsx';
 import type { ManagedBot, ServiceToken, Webhook } from './contract.ts';
 import { useQuery, useList, useAdmin } from './admin-client.ts';
-import { ActionButton, TextField, OneTimeSecret, Section, Rows, ErrorMessage } from './components.tsx';
+import {
+  ActionButton,
+  TextField,
+  OneTimeSecret,
+  Section,
+  Rows,
+  ErrorMessage,
+} from './components.tsx';
 import { getDisplayName } from './user-row.tsx';
 import { adminStrings } from './admin-strings.ts';
 

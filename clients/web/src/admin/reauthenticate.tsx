@@ -8,7 +8,7 @@ import { fetchSignupPolicy, type SignupPolicy } from '../account/signup-policy.t
 import { Sheet } from '../chat/sheet.tsx';
 import { readField } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { adminStrings } from './admin-strings.ts';
 
 interface ReauthenticateProps {

@@ -2,7 +2,7 @@
 import { type ReactNode, useState } from 'react';
 import { Flag } from '../art/flag.tsx';
 import { useTimes } from '../chat/use-times.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import type { ManagedSession, ManagedUser } from './contract.ts';
 import { NewUser } from './new-user.tsx';
 import { useQuery, useList, useAdmin } from './admin-client.ts';

@@ -1,7 +1,7 @@
 /** The badge shown next to a bot's name. */
 import type { User } from '@parley/sdk';
 import type { ReactNode } from 'react';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 export function BotBadge({ user }: { user: User | undefined }): ReactNode {
   if (user?.kind !== 'bot' && user?.kind !== 'service') return null;

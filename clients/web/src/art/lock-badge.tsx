@@ -1,6 +1,6 @@
 /** The lock icon shown next to an encrypted conversation's name. */
 import type { ReactNode } from 'react';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { Icon } from './icons.tsx';
 
 export function LockBadge(): ReactNode {

@@ -1,6 +1,6 @@
 /** Shown while the client is loading. It takes focus so that keyboard focus is never lost. */
 import type { ReactNode } from 'react';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { Brand } from './brand.tsx';
 
 export function Splash(): ReactNode {

@@ -20,7 +20,7 @@ import { LiveRegion } from '../status/live-region.tsx';
 import { ToastProvider } from '../status/toasts.tsx';
 import { useNotifications } from '../status/notifications.ts';
 import { StatusTab, useIsLate } from '../status/status-tab.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { ConversationPane } from './conversation-pane.tsx';
 import { GuestStart } from './guest-start.tsx';
 import {

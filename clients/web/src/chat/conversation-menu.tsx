@@ -4,7 +4,7 @@ import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, type Ref, useImperativeHandle, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
 import { Icon, type IconName } from '../art/icons.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { handleMenuKey, type MenuAnchor, openMenuAt } from './menu.ts';
 import { useIsReadOnly } from './use-title.ts';
 

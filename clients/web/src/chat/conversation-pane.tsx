@@ -13,7 +13,7 @@ import { ConversationScopeProvider } from '../media/files.tsx';
 import { getFirstName } from '../text/names.ts';
 import { isEditable } from '../timeline/failure.ts';
 import { TimelineView } from '../timeline/timeline-view.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { ConversationMenu, type ConversationMenuHandle } from './conversation-menu.tsx';
 import { formatPresence, getAvailability, useUserPresence } from './use-presence.ts';
 import { useName, useTitle } from './use-title.ts';

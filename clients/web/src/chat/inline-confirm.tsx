@@ -1,6 +1,6 @@
 /** An inline confirmation that explains the consequences of an action. It replaces the button that triggered it. */
 import { type ReactNode, useId } from 'react';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface InlineConfirmProps {
   readonly question: string;

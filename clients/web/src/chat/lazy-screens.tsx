@@ -3,7 +3,7 @@
  * and the screens are ready when needed.
  */
 import { type ComponentType, lazy, type ReactNode, Suspense, useEffect, useState } from 'react';
-import { loadRareStrings, strings } from '../words/strings.ts';
+import { loadRareStrings, strings } from '../i18n/strings.ts';
 import { Sheet } from './sheet.tsx';
 
 const loaders: (() => Promise<unknown>)[] = [];
@@ -11,7 +11,9 @@ const loaders: (() => Promise<unknown>)[] = [];
 export const ApproveSheet = lazyScreen(
   async () => (await import('../encryption/approve-device.tsx')).ApproveSheet,
 );
-export const FindResults = lazyScreen(async () => (await import('../list/search-results.tsx')).SearchResults);
+export const FindResults = lazyScreen(
+  async () => (await import('../list/search-results.tsx')).SearchResults,
+);
 export const ForwardSheet = lazyScreen(
   async () => (await import('../timeline/forward.tsx')).ForwardSheet,
 );

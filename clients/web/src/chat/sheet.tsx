@@ -1,7 +1,7 @@
 /** Native modal dialogs. They close on Esc or a backdrop click, and focus is restored automatically. */
 import { type ReactNode, useId, useLayoutEffect, useRef } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface SheetProps {
   readonly title: string;

@@ -2,7 +2,7 @@
 import type { Presence } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { useMemo } from 'react';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 /** Returns undefined if no user is given, if the user is the current user, or if the presence is hidden or unknown. */
 export function useUserPresence(userId: string | undefined): Presence | undefined {

@@ -6,7 +6,7 @@ import { useStore } from '@parley/sdk/react';
 import { createContext, type ReactNode, useContext, useEffect, useMemo } from 'react';
 import { Calendar } from '../text/calendar.ts';
 import type { TimeFormatter } from '../text/times.ts';
-import { getChosenLanguage, resolveLocale } from '../words/strings.ts';
+import { getChosenLanguage, resolveLocale } from '../i18n/strings.ts';
 
 const CHECK_INTERVAL_MS = 15_000;
 

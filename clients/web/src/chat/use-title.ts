@@ -2,7 +2,7 @@
 import type { Conversation } from '@parley/sdk';
 import { useConnection, useInfo, useMe, usePerson } from '@parley/sdk/react';
 import { getDisplayName } from '../text/names.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 /** True while another tab owns the data. This tab displays the data but does not write to it. */
 export function useIsReadOnly(): boolean {

@@ -2,7 +2,7 @@
 import type { ReactNode } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { getDisplayName } from '../text/names.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import type { Commands } from './commands.ts';
 
 interface CommandListProps {

@@ -36,7 +36,7 @@ import { StagedList } from '../media/staged-list.tsx';
 import { cleanField, hasVisibleText } from '../text/clean-text.ts';
 import { getSpokenText } from '../timeline/row-text.ts';
 import { useToast } from '../status/toasts.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { CommandList } from './command-list.tsx';
 import { type Commands, trySendHidden, useCommands } from './commands.ts';
 import { EmojiButton } from './emoji-button.tsx';

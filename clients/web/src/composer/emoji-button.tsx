@@ -1,7 +1,7 @@
 /** Opens the emoji picker for the composer. */
 import { type ReactNode, useRef, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { EmojiPopover, type EmojiPopoverHandle } from './emoji-popover.tsx';
 
 export function EmojiButton({ onSelect }: { onSelect: (emoji: string) => void }): ReactNode {

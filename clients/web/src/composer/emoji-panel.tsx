@@ -1,7 +1,7 @@
 /** The emoji picker. Its data is served by this server, in the user's language. */
 import { EmojiPicker } from 'frimousse';
 import { type ReactNode, useEffect, useRef } from 'react';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 export function EmojiPanel({ onSelect }: { onSelect: (emoji: string) => void }): ReactNode {
   const panel = useRef<HTMLDivElement>(null);

@@ -9,7 +9,7 @@ import {
   useState,
 } from 'react';
 import { openMenuAt } from '../chat/menu.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 const EmojiPanel = lazy(async () => ({
   default: (await import('./emoji-panel.tsx')).EmojiPanel,

@@ -3,7 +3,7 @@ import type { ReactNode } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { UserLabel } from '../list/user-label.tsx';
 import { getDisplayName } from '../text/names.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import type { Mentions } from './mentions.ts';
 
 interface MentionListProps {

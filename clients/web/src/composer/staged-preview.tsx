@@ -10,7 +10,7 @@ import { findLinks } from '../markup/links.ts';
 import { areLinkPreviewsOn } from '../media/link-preview-setting.ts';
 import { useFiles } from '../media/files.tsx';
 import { LinkPreviewText } from '../media/link-preview.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 export interface StagedPreview {
   readonly card: LinkCard | undefined;

@@ -2,7 +2,7 @@
 import { type ReactNode, type SubmitEvent, useId, useRef, useState } from 'react';
 import { readField } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface CodeFormProps {
   readonly label: string;

@@ -10,7 +10,7 @@ import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { getDisplayName } from '../text/names.ts';
 import { getMetadata, getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { useEncryption, useEndToEnd } from './use-encryption.ts';
 import { useEncryptionSheet } from './use-encryption-sheet.ts';
 

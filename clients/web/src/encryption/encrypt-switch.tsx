@@ -1,7 +1,7 @@
 /** The switch that makes a new group encrypted, with an explanation. */
 import type { User } from '@parley/sdk';
 import { type ReactNode, useId, useState } from 'react';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { useEncryption } from './use-encryption.ts';
 import { useMissingKeys } from './use-missing-keys.ts';
 

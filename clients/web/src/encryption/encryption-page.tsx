@@ -3,7 +3,7 @@
  * ways to unlock.
  */
 import { type ReactNode, useState } from 'react';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { LinkDevice } from './approve-device.tsx';
 import { NewRecoveryCode } from './recovery-code.tsx';
 import { Unlock } from './unlock.tsx';

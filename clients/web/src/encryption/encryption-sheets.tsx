@@ -7,7 +7,7 @@ import { type ReactNode, useContext, useEffect, useRef, useState } from 'react';
 import { ApproveSheet, RecoverySheet, SafetySheet, UnlockSheet } from '../chat/lazy-screens.tsx';
 import { useRoute } from '../chat/route.ts';
 import { useToast } from '../status/toasts.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { rotateKeys, isRotationPending } from './key-rotation.ts';
 import { takeDeviceLink } from './link-url.ts';
 import { isPromptDismissed, dismissPrompt } from './dismissed-prompts.ts';

@@ -4,7 +4,7 @@ import { useClient, useInfo } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { useName } from '../chat/use-title.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { EnableEncryption } from './enable-encryption.tsx';
 import { isKnownPlaintext, wouldStartPlaintext } from './plaintext-status.ts';
 import { SafetyNumber } from './safety-number.tsx';

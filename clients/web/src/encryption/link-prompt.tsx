@@ -1,7 +1,7 @@
 /** Shows a prompt on an existing device when a new device is waiting to be linked. Otherwise renders its children. */
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useContext, useEffect, useState } from 'react';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { dismissDevice, isDeviceDismissed } from './dismissed-prompts.ts';
 import { EncryptionContext, useEncryption } from './use-encryption.ts';
 import { useEncryptionSheet } from './use-encryption-sheet.ts';

@@ -1,7 +1,7 @@
 /** The QR code for linking a device. Space is reserved for it until the code is available. */
 import type { ReactNode } from 'react';
 import { QrCode } from '../account/qr-code.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { buildDeviceLink, type LinkAction } from './link-url.ts';
 
 export function LinkQr({ action, code }: { action: LinkAction; code: string }): ReactNode {

@@ -2,7 +2,7 @@
 import { useClient, useStore } from '@parley/sdk/react';
 import type { ReactNode } from 'react';
 import { getHandle, getDisplayName } from '../text/names.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface ReaderNamesProps {
   readonly summary: string;

@@ -5,7 +5,7 @@ import { Sheet } from '../chat/sheet.tsx';
 import { saveBlob } from '../media/save.ts';
 import { useCopy } from '../status/toasts.tsx';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { GroupedCode, splitIntoGroups } from './grouped-code.tsx';
 import { Unlock } from './unlock.tsx';
 import { useEncryption, useEndToEnd } from './use-encryption.ts';

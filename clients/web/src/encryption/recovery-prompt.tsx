@@ -5,7 +5,7 @@
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { useConversationSearch } from '../list/user-search.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { isPromptDismissed, dismissPrompt } from './dismissed-prompts.ts';
 import { useEncryption } from './use-encryption.ts';
 import { useEncryptionSheet } from './use-encryption-sheet.ts';

@@ -6,7 +6,7 @@ import { useRoute } from '../chat/route.ts';
 import { Sheet } from '../chat/sheet.tsx';
 import { useName } from '../chat/use-title.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { GroupedCode } from './grouped-code.tsx';
 import { useEncryption, useEndToEnd } from './use-encryption.ts';
 

@@ -7,7 +7,7 @@ import { InlineConfirm } from '../chat/inline-confirm.tsx';
 import { Sheet } from '../chat/sheet.tsx';
 import { ActionRow } from '../info/action-row.tsx';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { CodeForm } from './code-form.tsx';
 import { GroupedCode } from './grouped-code.tsx';
 import { LinkQr } from './link-qr.tsx';

@@ -2,7 +2,7 @@
 import { useMe } from '@parley/sdk/react';
 import { type ReactNode, useContext, useRef, useState } from 'react';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { rotateKeys, type RemovedDevices } from './key-rotation.ts';
 import { EncryptionContext, useEncryption, useHasEncryptedChats } from './use-encryption.ts';
 import { useEncryptionSheet } from './use-encryption-sheet.ts';

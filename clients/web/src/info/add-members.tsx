@@ -4,7 +4,7 @@ import { useInfo } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { FooterButton, Sheet } from '../chat/sheet.tsx';
 import { useMissingKeys } from '../encryption/use-missing-keys.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import type { ActionRunner } from './member-menu.tsx';
 import { UserPicker } from './user-picker.tsx';
 

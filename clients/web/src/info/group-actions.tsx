@@ -7,7 +7,7 @@ import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { useToast } from '../status/toasts.tsx';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { ActionRow } from './action-row.tsx';
 import { GroupSettings } from './group-settings.tsx';
 import { InviteSheet } from './invite-sheet.tsx';

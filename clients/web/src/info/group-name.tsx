@@ -4,7 +4,7 @@ import { useStore } from '@parley/sdk/react';
 import { type SubmitEvent, type ReactNode, useState } from 'react';
 import { readField } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 const NAME_MAX = 100;
 

@@ -6,7 +6,7 @@ import { InlineConfirm } from '../chat/inline-confirm.tsx';
 import { Sheet } from '../chat/sheet.tsx';
 import { readField } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface GroupSettingsProps {
   readonly conversation: Conversation;

@@ -15,7 +15,7 @@ import { useEncryptionSheet } from '../encryption/use-encryption-sheet.ts';
 import { PhotoButton } from '../media/photo-button.tsx';
 import { getHandle, getDisplayName } from '../text/names.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { AddMembers } from './add-members.tsx';
 import { ClearHistory, GroupActions, LeaveGroup } from './group-actions.tsx';
 import { GroupName } from './group-name.tsx';

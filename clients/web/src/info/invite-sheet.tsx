@@ -8,7 +8,7 @@ import { useTimes } from '../chat/use-times.tsx';
 import { useCopy } from '../status/toasts.tsx';
 import { readField } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface InviteSheetProps {
   readonly conversation: Conversation;

@@ -7,7 +7,7 @@ import { useInvitation } from '../account/use-invitation.ts';
 import { getInvitedGroupId } from '../art/flag-pattern.ts';
 import { Sheet } from '../chat/sheet.tsx';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 export interface JoinSheetProps {
   readonly auth: Auth;

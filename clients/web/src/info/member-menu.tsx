@@ -4,7 +4,7 @@ import { type ReactNode, useRef, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { handleMenuKey, openMenuAt } from '../chat/menu.ts';
 import { Sheet } from '../chat/sheet.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { type RoleChoices, getRoleChoices } from './roles.ts';
 
 /** Runs a member action and shows the reason if it fails. */

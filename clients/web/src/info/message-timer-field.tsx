@@ -4,7 +4,7 @@ import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useId } from 'react';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { setMessageTimer, useMessageTimer } from '../composer/message-timer.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 export function MessageTimerField({ conversation }: { conversation: Conversation }): ReactNode {
   const id = useId();

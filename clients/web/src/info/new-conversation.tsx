@@ -9,7 +9,7 @@ import { FooterButton, Sheet } from '../chat/sheet.tsx';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { useEncryptChoice } from '../encryption/encrypt-switch.tsx';
 import { describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { UserPicker } from './user-picker.tsx';
 
 export interface NewConversationProps {

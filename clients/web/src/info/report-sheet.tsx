@@ -4,7 +4,7 @@ import { Sheet } from '../chat/sheet.tsx';
 import { useToast } from '../status/toasts.tsx';
 import { readField } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 export interface ReportSheetProps {
   readonly report: (text: string) => Promise<void>;

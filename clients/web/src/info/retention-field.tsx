@@ -4,7 +4,7 @@ import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useId, useState } from 'react';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 const DAY_MS = 24 * 3_600_000;
 

@@ -5,7 +5,7 @@ import { InlineConfirm } from '../chat/inline-confirm.tsx';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { useToast } from '../status/toasts.tsx';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { ActionRow } from './action-row.tsx';
 import { ReportSheet } from './report-sheet.tsx';
 

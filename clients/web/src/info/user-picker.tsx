@@ -15,7 +15,7 @@ import {
   useUserSearch,
 } from '../list/user-search.ts';
 import { getHandle, getDisplayName, findNamesakes } from '../text/names.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { findUniqueMatch } from './unique-match.ts';
 
 interface UserPickerProps {

@@ -7,7 +7,7 @@ import { Sheet } from '../chat/sheet.tsx';
 import { useCopy } from '../status/toasts.tsx';
 import { readField } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface WebhookSheetProps {
   readonly conversation: Conversation;

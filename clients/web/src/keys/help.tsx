@@ -1,7 +1,7 @@
 /** The keyboard shortcut help (Ctrl+/). */
 import type { ReactNode } from 'react';
 import { Sheet } from '../chat/sheet.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 export function ShortcutHelp({ close }: { close: () => void }): ReactNode {
   return (

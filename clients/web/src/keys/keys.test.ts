@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { enRare } from '../words/en-rare.ts';
+import { enRare } from '../i18n/en-rare.ts';
 import { type KeyPress, getKeyName } from './keys.ts';
 
 function press(key: string, more: Partial<KeyPress> = {}): KeyPress {

@@ -20,7 +20,7 @@ import { Icon } from '../art/icons.tsx';
 import { ConversationMenu, type ConversationMenuHandle } from '../chat/conversation-menu.tsx';
 import { useLongPress } from '../chat/use-long-press.ts';
 import { getKeyName } from '../keys/keys.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { ListRow, findDuplicateTitles } from './list-row.tsx';
 import { useSnapshot } from './use-snapshot.ts';
 import { Welcome } from './welcome.tsx';

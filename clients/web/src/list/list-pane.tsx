@@ -10,7 +10,7 @@ import { LinkPrompt } from '../encryption/link-prompt.tsx';
 import { RecoveryPrompt } from '../encryption/recovery-prompt.tsx';
 import { NotificationPrompt } from '../status/notification-prompt.tsx';
 import { getDisplayName } from '../text/names.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { ConversationList } from './conversation-list.tsx';
 
 interface ListPaneProps {

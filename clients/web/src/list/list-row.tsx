@@ -11,7 +11,7 @@ import { ErrorBoundary } from '../status/error-boundary.tsx';
 import { getFirstName, getHandle, getDisplayName, findDuplicateNames } from '../text/names.ts';
 import { InlineText } from '../timeline/inline-text.tsx';
 import { describeFile } from '../media/file-kind.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface ListRowProps {
   readonly row: ConversationRow;

@@ -10,7 +10,7 @@ import { useName, useTitle } from '../chat/use-title.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import { useEncryption } from '../encryption/use-encryption.ts';
 import { getFirstName } from '../text/names.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface MessageSearch {
   readonly search: FoundStore;

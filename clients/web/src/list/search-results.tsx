@@ -1,6 +1,6 @@
 /** The search box results: conversations from this device, and users and messages from the server. */
 import type { KeyboardEvent, ReactNode } from 'react';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { FlagAvatar } from '../art/flag.tsx';
 import { useHasEncryptedChats } from '../encryption/use-encryption.ts';
 import { getKeyName } from '../keys/keys.ts';

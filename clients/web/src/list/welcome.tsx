@@ -9,7 +9,7 @@ import { fetchSignupPolicy, type SignupPolicy } from '../account/signup-policy.t
 import { FlagAvatar } from '../art/flag.tsx';
 import { useCopy } from '../status/toasts.tsx';
 import { getDisplayName } from '../text/names.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { UserLabel } from './user-label.tsx';
 import { useConversationSearch, useSuggestedUsers } from './user-search.ts';
 

@@ -12,7 +12,7 @@ import {
 } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { useToast } from '../status/toasts.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { type StagedFiles, getStagedFiles } from './staged-files.ts';
 
 const CameraSheet = lazy(async () => ({ default: (await import('./camera.tsx')).CameraSheet }));

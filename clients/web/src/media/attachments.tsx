@@ -13,7 +13,7 @@ import {
 import { Icon } from '../art/icons.tsx';
 import { useToast } from '../status/toasts.tsx';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { getFileKind, formatDuration, formatSize } from './file-kind.ts';
 import { type FileRef, useFiles, useOpenedFile, useConversationScope } from './files.tsx';
 import { saveBlob } from './save.ts';

@@ -2,7 +2,7 @@
 import type { Attachment } from '@parley/sdk';
 import { type ReactNode, useMemo, useRef, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { formatDuration } from './file-kind.ts';
 import { type FileRef, useOpenedFile } from './files.tsx';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'mocha';
 import { getFileKind, formatDuration, describeFiles, formatSize } from './file-kind.ts';
-import { loadChatStrings } from '../words/strings.ts';
+import { loadChatStrings } from '../i18n/strings.ts';
 
 describe('file descriptions', () => {
   before(loadChatStrings);

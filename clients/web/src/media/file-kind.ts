@@ -1,6 +1,6 @@
 /** Classifies files for display and provides one-line labels for them. */
 import type { Attachment, TextMessage } from '@parley/sdk';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 export type FileKind = 'picture' | 'video' | 'voice' | 'file';
 

@@ -1,7 +1,7 @@
 /** A picker for a profile or group photo. The photo is cropped to a square, uploaded unencrypted and visible to everyone. */
 import { type ReactNode, useRef, useState } from 'react';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { useFiles } from './files.tsx';
 
 interface PhotoButtonProps {

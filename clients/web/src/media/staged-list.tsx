@@ -2,7 +2,7 @@
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useId, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { getCameraKind, getFileKind, formatSize } from './file-kind.ts';
 import type { StagedFile, StagedFiles } from './staged-files.ts';
 

@@ -11,7 +11,7 @@ import {
   useState,
 } from 'react';
 import { Icon, type IconName } from '../art/icons.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { getFileKind } from './file-kind.ts';
 import { saveUrl } from './save.ts';
 import { type FileRef, useOpenedFile, useConversationScope } from './files.tsx';

@@ -2,7 +2,7 @@
 import type { OutgoingFile } from '@parley/sdk';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { formatDuration } from './file-kind.ts';
 
 interface VoiceProps {

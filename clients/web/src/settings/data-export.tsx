@@ -5,7 +5,7 @@ import { type ReactNode, useState } from 'react';
 import { useEncryption } from '../encryption/use-encryption.ts';
 import { saveUrl, saveBlob } from '../media/save.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 export function DataExport({ auth }: { auth: Auth }): ReactNode {
   const [errorText, setErrorText] = useState('');

@@ -4,7 +4,7 @@ import { type SubmitEvent, type ReactNode, useRef, useState } from 'react';
 import { useHasFeature } from '../chat/use-feature.ts';
 import { readField } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { DataExport } from './data-export.tsx';
 
 interface DeleteAccountProps {

@@ -4,7 +4,7 @@ import { type ReactNode, type SubmitEvent, useState } from 'react';
 import { Field } from '../account/field.tsx';
 import { readField } from '../text/form-text.ts';
 import { getInvalidField, getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface EmailProps {
   readonly auth: Auth;

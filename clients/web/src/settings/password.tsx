@@ -5,7 +5,7 @@ import { useEncryption } from '../encryption/use-encryption.ts';
 import { useKeyRotation } from '../encryption/use-key-rotation.tsx';
 import { readField } from '../text/form-text.ts';
 import { describePasswordError, getReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface PasswordProps {
   readonly auth: Auth;

@@ -7,7 +7,7 @@ import { useHasFeature } from '../chat/use-feature.ts';
 import { useName } from '../chat/use-title.ts';
 import { setLinkPreviews, areLinkPreviewsOn } from '../media/link-preview-setting.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 const AUDIENCES = ['all', 'contacts', 'none'] as const;
 

@@ -6,7 +6,7 @@ import { PhotoButton } from '../media/photo-button.tsx';
 import { readField } from '../text/form-text.ts';
 import { getDisplayName } from '../text/names.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 const NAME_MAX = 100;
 const ABOUT_MAX = 140;

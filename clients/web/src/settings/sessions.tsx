@@ -7,7 +7,7 @@ import { useTimes } from '../chat/use-times.tsx';
 import { EncryptionContext, useEncryption } from '../encryption/use-encryption.ts';
 import { useKeyRotation } from '../encryption/use-key-rotation.tsx';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { revokeSessions, removeDevices, withKeyHolders } from './revoke-sessions.ts';
 
 export function Sessions(): ReactNode {

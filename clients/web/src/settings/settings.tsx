@@ -10,7 +10,7 @@ import { useRetainFocus } from '../chat/use-retain-focus.ts';
 import { EncryptionPage } from '../encryption/encryption-page.tsx';
 import { useEncryption } from '../encryption/use-encryption.ts';
 import { setNotificationsEnabled, useNotificationState } from '../status/notifications.ts';
-import { getChosenLanguage, chooseLanguage, LANGUAGES, strings } from '../words/strings.ts';
+import { getChosenLanguage, chooseLanguage, LANGUAGES, strings } from '../i18n/strings.ts';
 import { DeleteAccount } from './delete-account.tsx';
 import { TwoFactorPage } from './two-factor.tsx';
 import { DataExport } from './data-export.tsx';

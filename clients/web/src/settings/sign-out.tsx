@@ -4,7 +4,7 @@ import { InlineConfirm } from '../chat/inline-confirm.tsx';
 import { useEncryption, useHasEncryptedChats } from '../encryption/use-encryption.ts';
 import { useEncryptionSheet } from '../encryption/use-encryption-sheet.ts';
 import { useHasOtherLinkedDevice } from '../encryption/use-linked-device.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 export function SignOut(props: { isGuest: boolean; signOut: () => void }): ReactNode {
   const [isConfirming, setConfirming] = useState(false);

@@ -8,7 +8,7 @@ import { RecoveryCodes } from '../account/recovery-codes.tsx';
 import { useTimes } from '../chat/use-times.tsx';
 import { readField } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import type { AccountSignIn } from './use-sign-in-methods.ts';
 
 interface TwoFactorProps {

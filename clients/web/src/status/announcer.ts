@@ -2,7 +2,7 @@
  * Screen reader announcements. Uses one polite live region, separate from the timeline so that paging is not announced.
  * Makes at most one announcement every 1.5 s, and combines anything that arrives in between.
  */
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 const EVERY_MS = 1_500;
 

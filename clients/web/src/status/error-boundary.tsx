@@ -1,6 +1,6 @@
 /** Catches errors thrown during rendering. Without a boundary, React blanks the whole page. */
 import { Component, type ReactNode } from 'react';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface ErrorBoundaryProps {
   readonly fallback: ReactNode;

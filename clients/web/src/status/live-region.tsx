@@ -2,7 +2,7 @@
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { getDisplayName } from '../text/names.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { getSpokenText } from '../timeline/row-text.ts';
 import { Announcer } from './announcer.ts';
 

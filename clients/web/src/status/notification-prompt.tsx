@@ -1,7 +1,7 @@
 /** Offers to turn on notifications once the user has a conversation with messages. */
 import type { ReactNode } from 'react';
 import { useConversationSearch } from '../list/user-search.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { setNotificationsEnabled, useNotificationState } from './notifications.ts';
 
 export function NotificationPrompt(): ReactNode {

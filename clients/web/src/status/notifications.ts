@@ -9,7 +9,7 @@ import { useStore } from '@parley/sdk/react';
 import { getTitle } from '../chat/use-title.ts';
 import { getDisplayName } from '../text/names.ts';
 import { getSpokenText } from '../timeline/row-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { closeNotifications, trackNotification } from './shown-notifications.ts';
 
 /** ask: permission has not been requested yet · no: notifications are unsupported here or permanently denied. */

@@ -2,7 +2,7 @@
 import type { Client } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useMemo, useState } from 'react';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { useNetworkProbe } from './network-probe.ts';
 import {
   isOffline,

@@ -8,7 +8,7 @@ import {
   computeStatus,
   statusText,
 } from './status.ts';
-import { loadChatStrings } from '../words/strings.ts';
+import { loadChatStrings } from '../i18n/strings.ts';
 
 const LIVE = {
   phase: 'live' as const,

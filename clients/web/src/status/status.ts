@@ -4,7 +4,7 @@
  */
 import type { ConnectionState, Reason } from '@parley/sdk';
 import { formatOperatorHint, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 export type Status =
   | { readonly is: 'passive' }

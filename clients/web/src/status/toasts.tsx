@@ -9,7 +9,7 @@ import {
   useState,
 } from 'react';
 import { copyText } from '../text/copy.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 const SHOWN_MS = 4_000;
 

@@ -1,5 +1,5 @@
 /** Cleans typed or pasted text so that it can be sent. */
-import { isBlank, normalizeLineEnds } from './texts.ts';
+import { isBlank, normalizeLineEnds } from './text-cleanup.ts';
 
 /** Invisible characters that the server rejects. They come from terminals and corrupted pasted text. */
 // oxlint-disable-next-line no-control-regex -- they are what is looked for

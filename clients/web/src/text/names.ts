@@ -1,6 +1,6 @@
 /** Formats user names for display and detects names that look alike. */
 import type { User } from '@parley/sdk';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 /** Returns the display name, falling back to the username, or '' if neither is known yet. */
 export function getDisplayName(user: User | undefined): string {

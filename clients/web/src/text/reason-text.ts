@@ -1,5 +1,5 @@
 /** Maps error reasons to user-facing explanations and advice. */
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 export function describeReason(reason: string | undefined): string {
   if (reason === undefined) return strings.otherwise;

@@ -1,7 +1,7 @@
 /** Replaces a row that threw an error during rendering. It does not access any of the row's content. */
 import type { Row } from '@parley/sdk';
 import type { ReactNode } from 'react';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import type { FeedItemProps } from './message-row.tsx';
 
 export function BrokenRow({ row, isActive, setSize }: FeedItemProps & { row: Row }): ReactNode {

@@ -1,7 +1,7 @@
 /** Asks whether to delete a message for this user or for everyone. Neither can be undone. */
 import type { ReactNode } from 'react';
 import { Sheet } from '../chat/sheet.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface DeleteSheetProps {
   readonly ways: readonly ('me' | 'all')[];

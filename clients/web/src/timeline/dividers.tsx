@@ -2,7 +2,7 @@
 import type { HoleRow, Timeline } from '@parley/sdk';
 import { type ReactNode, useEffect, useState } from 'react';
 import { useTimes } from '../chat/use-times.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import type { FeedItemProps } from './message-row.tsx';
 
 export function DayDivider({ timeMs }: { timeMs: number }): ReactNode {

@@ -10,7 +10,7 @@ import { Icon } from '../art/icons.tsx';
 import { useName } from '../chat/use-title.ts';
 import { wouldStartPlaintext } from '../encryption/plaintext-status.ts';
 import { describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { hasOlder } from './use-viewport.ts';
 
 interface EdgeProps {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { MessageRef, MessageRow, Reason, SendState } from '@parley/sdk';
 import { before, describe, it } from 'mocha';
 import { getFailure, isEditable } from './failure.ts';
-import { loadChatStrings } from '../words/strings.ts';
+import { loadChatStrings } from '../i18n/strings.ts';
 
 const ROW: MessageRow = {
   is: 'message',

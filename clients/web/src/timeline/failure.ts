@@ -1,7 +1,7 @@
 /** Determines which part of a row the server rejected: the message itself, or this user's latest change to it. */
 import type { MessageRef, MessageRow } from '@parley/sdk';
 import { describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 export interface Failure {
   readonly ref: MessageRef;

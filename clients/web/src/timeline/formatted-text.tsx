@@ -3,7 +3,7 @@ import type { Text } from '@parley/sdk';
 import { Fragment, type ReactNode, useMemo } from 'react';
 import { type Block, toBlocks, type Segment } from '../markup/blocks.ts';
 import { useCopy } from '../status/toasts.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { MentionName } from './inline-text.tsx';
 
 interface FormattedTextProps {

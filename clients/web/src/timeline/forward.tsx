@@ -8,7 +8,7 @@ import { isKnownPlaintext } from '../encryption/plaintext-status.ts';
 import { useEncryption } from '../encryption/use-encryption.ts';
 import { SearchResults } from '../list/search-results.tsx';
 import { useToast } from '../status/toasts.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 export interface ForwardSheetProps {
   readonly conversation: Conversation;

@@ -4,7 +4,7 @@ import { type ReactNode, useMemo } from 'react';
 import { useName } from '../chat/use-title.ts';
 import { toInlineSegments } from '../markup/inline.ts';
 import { describeFile } from '../media/file-kind.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface InlineTextProps {
   readonly text: string;

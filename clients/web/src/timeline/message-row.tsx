@@ -17,7 +17,7 @@ import { deriveFlag } from '../art/flag-pattern.ts';
 import { Attachments } from '../media/attachments.tsx';
 import { LinkPreview } from '../media/link-preview.tsx';
 import { isOnlyEmoji } from '../text/emoji.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { Buttons } from './buttons.tsx';
 import { type Failure, getFailure } from './failure.ts';
 import { FormattedText } from './formatted-text.tsx';

@@ -3,7 +3,7 @@ import type { Conversation } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { Icon } from '../art/icons.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { QuoteText } from './inline-text.tsx';
 
 interface PinsProps {

@@ -7,7 +7,7 @@ import { Sheet } from '../chat/sheet.tsx';
 import { useName } from '../chat/use-title.ts';
 import { chooseReactionForm } from '../text/emoji-forms.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 const USUAL = ['👍', '❤️', '😂', '🎉', '😮', '😢'];
 

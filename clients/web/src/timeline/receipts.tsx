@@ -8,7 +8,7 @@ import { Sheet } from '../chat/sheet.tsx';
 import { useName } from '../chat/use-title.ts';
 import { useTimes } from '../chat/use-times.tsx';
 import { getReason, describeReason } from '../text/reason-text.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 interface ReceiptSummaryProps {
   readonly conversation: Conversation;

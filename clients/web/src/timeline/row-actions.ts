@@ -2,7 +2,7 @@
 import type { Conversation, MessageRow } from '@parley/sdk';
 import type { IconName } from '../art/icons.tsx';
 import type { HasFeature } from '../chat/use-feature.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { getFailure, isEditable } from './failure.ts';
 import { getRowText } from './row-text.ts';
 

@@ -12,7 +12,7 @@ import { useHasFeature } from '../chat/use-feature.ts';
 import { useIsReadOnly } from '../chat/use-title.ts';
 import { EmojiPopover, type EmojiPopoverHandle } from '../composer/emoji-popover.tsx';
 import { useCopy } from '../status/toasts.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { DeleteSheet } from './delete-sheet.tsx';
 import { getFailure } from './failure.ts';
 import { hasReacted, QuickReactions, ReactionSheet } from './reactions.tsx';

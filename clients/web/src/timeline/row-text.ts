@@ -4,7 +4,7 @@ import { useEffect, useState } from 'react';
 import { toInlineSegments, toPlainLine } from '../markup/inline.ts';
 import { describeFiles } from '../media/file-kind.ts';
 import { getDisplayName } from '../text/names.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 /** Returns the text as it was written. */
 export function getRowText(row: MessageRow): string {

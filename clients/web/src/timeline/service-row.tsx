@@ -6,7 +6,7 @@ import { Icon } from '../art/icons.tsx';
 import { useDistinctName } from '../chat/duplicate-names.tsx';
 import { ReaderNames } from '../encryption/reader-names.tsx';
 import { useEncryptionSheet } from '../encryption/use-encryption-sheet.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import type { FeedItemProps } from './message-row.tsx';
 import { NAMES_MAX as NAMED_MAX, formatServiceRow, getNamedUsers } from './service-text.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { ServiceRow } from '@parley/sdk';
 import { before, describe, it } from 'mocha';
 import { formatServiceRow, getNamedUsers } from './service-text.ts';
-import { loadChatStrings } from '../words/strings.ts';
+import { loadChatStrings } from '../i18n/strings.ts';
 
 const name = (id: string): string => id.toUpperCase();
 const row = (more: Partial<ServiceRow>): ServiceRow => ({

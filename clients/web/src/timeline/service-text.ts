@@ -1,6 +1,6 @@
 /** Pure functions that build the sentences for service rows. The caller supplies the names. */
 import type { MemberChange, ServiceRow } from '@parley/sdk';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 
 export function formatServiceRow(row: ServiceRow, nameOf: (userId: string) => string): string {
   return capitalize(buildSentence(row, nameOf));

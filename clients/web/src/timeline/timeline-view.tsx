@@ -23,7 +23,7 @@ import { useTimes } from '../chat/use-times.tsx';
 import { getKeyName } from '../keys/keys.ts';
 import { ErrorBoundary } from '../status/error-boundary.tsx';
 import { getDayKey } from '../text/times.ts';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import { BrokenRow } from './broken-row.tsx';
 import { JumpButton, OlderEdge, TypingIndicator } from './edges.tsx';
 import { type Item, buildItems } from './items.ts';

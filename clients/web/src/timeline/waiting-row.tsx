@@ -3,7 +3,7 @@ import type { WaitingRow } from '@parley/sdk';
 import { memo, type ReactNode } from 'react';
 import { useDistinctName } from '../chat/duplicate-names.tsx';
 import { useTimes } from '../chat/use-times.tsx';
-import { strings } from '../words/strings.ts';
+import { strings } from '../i18n/strings.ts';
 import type { FeedItemProps } from './message-row.tsx';
 
 interface WaitingProps extends FeedItemProps {

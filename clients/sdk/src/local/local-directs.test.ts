@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { ANA, BO, textContent, getTexts, userId, ClientFixture } from '../../test/client-fixture.ts';
+import {
+  ANA,
+  BO,
+  textContent,
+  getTexts,
+  userId,
+  ClientFixture,
+} from '../../test/client-fixture.ts';
 import { DIRECTS_MAX } from './local-directs.ts';
 import { directConversationId } from '../protocol/ids.ts';
 import { under } from '../storage/store-port.ts';

@@ -3,8 +3,8 @@
  * Normalizes message text for search. The index, the gateway and the SDK's search of encrypted conversations share
  * these rules, so that they agree on what a word is. Queries are parsed and matched in message-query.ts.
  */
-import { foldText } from './search-words.ts';
-import { findGraphemeStart } from './texts.ts';
+import { foldText } from './name-search.ts';
+import { findGraphemeStart } from './text-cleanup.ts';
 
 /** The searchable fields of a message. */
 export interface SearchableMessage {

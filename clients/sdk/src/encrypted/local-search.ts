@@ -10,7 +10,11 @@ import {
   type SearchableText,
   toSearchableTexts,
 } from '../protocol/message-query.ts';
-import { isOfKind, type SearchableMessage, type SearchKind } from '../protocol/message-words.ts';
+import {
+  isOfKind,
+  type SearchableMessage,
+  type SearchKind,
+} from '../protocol/search-normalization.ts';
 import type { EncryptionContext } from './encryption-interface.ts';
 
 export interface SearchRequest {

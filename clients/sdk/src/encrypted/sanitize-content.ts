@@ -5,7 +5,7 @@
  */
 import type { Body, TextMessage } from '../protocol/contract.ts';
 import { isId } from '../protocol/ids.ts';
-import { findGraphemeStart, toSingleLine } from '../protocol/texts.ts';
+import { findGraphemeStart, toSingleLine } from '../protocol/text-cleanup.ts';
 
 /** A row that does not appear in a timeline. It has the shape of a control row without a target message. */
 export const NO_ROW: Body = { pin: { target: {} } };
