@@ -1,5 +1,5 @@
 /** The fixtures for a test case: users on the transport under test, and the server as its operator configured it. */
-import type { Carrier, Json } from './transports/transport.ts';
+import type { ClientTransport, Json } from './transports/transport.ts';
 import { fetchJson, type HttpReply, type HttpRequest } from './transports/http-json.ts';
 import {
   PrerequisiteError,
@@ -14,27 +14,27 @@ export interface Server {
   /** The response to `GET /v1/meta`. */
   readonly meta: Json;
   readonly people: AccountPool;
-  readonly carriers: readonly Carrier[];
+  readonly transports: readonly ClientTransport[];
   /** The same transports, connected to another node. */
-  readonly elsewhere: readonly Carrier[];
+  readonly elsewhere: readonly ClientTransport[];
 }
 
 export class CaseFixture {
-  readonly carrier: Carrier;
+  readonly transport: ClientTransport;
   readonly server: Server;
   readonly #borrowed: Account[] = [];
   readonly #clients: TestClient[] = [];
 
-  constructor(server: Server, transport: Carrier) {
+  constructor(server: Server, transport: ClientTransport) {
     this.server = server;
-    this.carrier = transport;
+    this.transport = transport;
   }
 
   /** Returns existing users. They may already have history with each other, so use a new group. */
   async getUsers(count: number): Promise<TestClient[]> {
     const accounts = await this.server.people.acquire(count);
     this.#borrowed.push(...accounts);
-    return accounts.map((account) => this.createClient(this.carrier, account));
+    return accounts.map((account) => this.createClient(this.transport, account));
   }
 
   /** Returns new users, for cases that test first messages or modify accounts. */
@@ -42,15 +42,18 @@ export class CaseFixture {
     if (this.server.people.areNamed)
       throw new PrerequisiteError('new accounts instead of those from --account');
     const accounts = await this.server.people.create(count);
-    return accounts.map((account) => this.createClient(this.carrier, account));
+    return accounts.map((account) => this.createClient(this.transport, account));
   }
 
   /** Returns another device of the same user. */
-  async addDevice({ account }: TestClient, transport: Carrier = this.carrier): Promise<TestClient> {
+  async addDevice(
+    { account }: TestClient,
+    transport: ClientTransport = this.transport,
+  ): Promise<TestClient> {
     return this.createClient(transport, await this.server.people.addDevice(account));
   }
 
-  createClient(transport: Carrier, account: Account): TestClient {
+  createClient(transport: ClientTransport, account: Account): TestClient {
     const client = new TestClient(account, transport);
     this.#clients.push(client);
     return client;
@@ -58,7 +61,7 @@ export class CaseFixture {
 
   /** Call this first in cases that need a live connection. */
   requireLive(): void {
-    if (this.carrier.open === undefined)
+    if (this.transport.open === undefined)
       throw new UnsupportedTransportError('this transport has no live connection');
   }
 
@@ -76,12 +79,12 @@ export class CaseFixture {
 
   /** Call this first in HTTP-only cases. */
   requireHttp(what: string): void {
-    if (this.carrier.name !== 'REST') throw new UnsupportedTransportError(what);
+    if (this.transport.name !== 'REST') throw new UnsupportedTransportError(what);
   }
 
   /** Returns this transport, connected to another node. */
-  getRemoteTransport(): Carrier {
-    const there = this.server.elsewhere.find(({ name }) => name === this.carrier.name);
+  getRemoteTransport(): ClientTransport {
+    const there = this.server.elsewhere.find(({ name }) => name === this.transport.name);
     if (there === undefined) throw new PrerequisiteError('a second node in the cluster');
     return there;
   }

@@ -4,7 +4,7 @@
  */
 import { Command } from 'commander';
 import { createTransports } from './transports/all.ts';
-import type { Carrier, Json } from './transports/transport.ts';
+import type { ClientTransport, Json } from './transports/transport.ts';
 import { fetchJson } from './transports/http-json.ts';
 import { ALL_CASES } from './cases/all.ts';
 import { runCases } from './runner.ts';
@@ -53,11 +53,7 @@ async function run(options: Options): Promise<boolean> {
   const cases = ALL_CASES.filter(({ number }) => wanted?.includes(String(number)) ?? true);
   // Report a sign-in failure once instead of in every case.
   people.release(await people.acquire(1));
-  const results = await runCases(
-    { url, meta, people, carriers: transports, elsewhere },
-    cases,
-    selected,
-  );
+  const results = await runCases({ url, meta, people, transports, elsewhere }, cases, selected);
   for (const transport of [...transports, ...elsewhere]) transport.close?.();
   const names = selected.map(({ name }) => name);
   const report = buildReport(url, names, results);
@@ -65,7 +61,10 @@ async function run(options: Options): Promise<boolean> {
   return report.counts.failed === 0 && report.counts.passed > 0;
 }
 
-function selectTransports(all: readonly Carrier[], text: string): readonly Carrier[] {
+function selectTransports(
+  all: readonly ClientTransport[],
+  text: string,
+): readonly ClientTransport[] {
   const selected = all.filter(({ name }) => name.toLowerCase().includes(text.toLowerCase()));
   if (selected.length > 0) return selected;
   const names = all.map(({ name }) => name).join('; ');

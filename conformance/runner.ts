@@ -1,6 +1,6 @@
 /** Runs cases on transports and always produces exactly one verdict for each. */
 import type { AnyCase } from './case.ts';
-import type { Carrier } from './transports/transport.ts';
+import type { ClientTransport } from './transports/transport.ts';
 import { withTimeout } from './connection.ts';
 import {
   PrerequisiteError,
@@ -32,7 +32,7 @@ const AT_ONCE = 16;
 export async function runCases(
   server: Server,
   cases: readonly AnyCase[],
-  selected: readonly Carrier[],
+  selected: readonly ClientTransport[],
 ): Promise<CaseResult[]> {
   const verdicts = cases.map((): Record<string, Verdict> => ({}));
   const waiting = cases.flatMap((one, i) =>
@@ -51,7 +51,7 @@ export async function runCases(
   return cases.map((one, i) => ({ case: one, verdicts: verdicts[i] ?? {} }));
 }
 
-async function runCase(server: Server, one: AnyCase, transport: Carrier): Promise<Verdict> {
+async function runCase(server: Server, one: AnyCase, transport: ClientTransport): Promise<Verdict> {
   if ('needs' in one) return { is: 'needs', why: one.needs, ms: 0 };
   if ('feature' in one) return checkFutureCase(server, one.feature);
   const began = performance.now();

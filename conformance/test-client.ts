@@ -10,7 +10,7 @@ import { MessagesService, type Commit } from '../proto/gen/parley/client/v1/mess
 import {
   getMethodName,
   type CallResult,
-  type Carrier,
+  type ClientTransport,
   type Json,
   type Rejection,
 } from './transports/transport.ts';
@@ -23,14 +23,14 @@ const { create } = ConversationsService.method;
 
 export class TestClient {
   readonly account: Account;
-  readonly carrier: Carrier;
+  readonly transport: ClientTransport;
   token: string;
   #live: Promise<Connection> | undefined;
   readonly #connections: Connection[] = [];
 
-  constructor(account: Account, transport: Carrier) {
+  constructor(account: Account, transport: ClientTransport) {
     this.account = account;
-    this.carrier = transport;
+    this.transport = transport;
     this.token = account.accessToken;
   }
 
@@ -46,7 +46,7 @@ export class TestClient {
 
   /** Opens a connection and sends the given first frame, if any. */
   open(first: Json | undefined): Connection {
-    const { open } = this.carrier;
+    const { open } = this.transport;
     assert.ok(open !== undefined, 'the case needs a live connection');
     const connection = new Connection(open, this.token, first);
     this.#connections.push(connection);
@@ -118,7 +118,7 @@ export class TestClient {
   }
 
   async #callOnce(method: DescMethodUnary, request: Json): Promise<CallResult> {
-    const { call } = this.carrier;
+    const { call } = this.transport;
     if (call !== undefined) return call({ method, request, token: this.token });
     this.#live ??= this.online();
     const connection = await this.#live;

@@ -54,7 +54,7 @@ export const CONTENT: readonly Case[] = [
       assert.deepEqual(await readBodies(ann, to), texts);
       assert.equal(await expectSendRejected(ann, to, textBody('a\u0000b')), 'BAD_TEXT');
       // Protobuf libraries replace a lone surrogate before sending.
-      if (stage.carrier.isJson)
+      if (stage.transport.isJson)
         assert.equal(await expectSendRejected(ann, to, textBody('a\ud800b')), 'BAD_TEXT');
     },
   },
@@ -72,7 +72,7 @@ export const CONTENT: readonly Case[] = [
       };
       const { reason, metadata } = await ann.refusal(send, sent);
       assert.equal(reason, 'UNKNOWN_FIELD');
-      assert.match(metadata['path'] ?? '', stage.carrier.isJson ? /unheardOf$/ : /4000/);
+      assert.match(metadata['path'] ?? '', stage.transport.isJson ? /unheardOf$/ : /4000/);
       assert.equal((await readRows(ann, to)).length, 1);
     },
   },
@@ -205,7 +205,7 @@ export const CONTENT: readonly Case[] = [
       assert.equal(await ann.expectRejection(update, rename('newer', etag)), 'VERSION_CONFLICT');
       assert.equal((await ann.call(get, { conversationId })).name, 'new');
       const me = await ann.call(updateMe, { user: { privacy: { reads: 'all' } } });
-      if (stage.carrier.name !== 'REST') return;
+      if (stage.transport.name !== 'REST') return;
       const conditional = { token: ann.token, headers: { 'if-none-match': `"${me.etag}"` } };
       assert.equal((await stage.http({ line: 'GET /v1/users/me', ...conditional })).status, 304);
       const stale = { token: ann.token, headers: { 'if-match': '"stale"' }, body: { name: 'x' } };

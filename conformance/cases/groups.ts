@@ -90,7 +90,7 @@ export const GROUPS: readonly Case[] = [
       const guestRequest = { inviteCode: code, displayName: 'Dora', requestId: randomUUID() };
       const { tokens, user } = await ann.call(AuthService.method.createGuest, guestRequest);
       assert.equal(user?.kind, 'guest');
-      const guest = stage.createClient(stage.carrier, { ...ann.account, ...tokens } as Account);
+      const guest = stage.createClient(stage.transport, { ...ann.account, ...tokens } as Account);
       await guest.sendText(conversationId, 'hello from outside');
       const listed = await guest.call(listConversations);
       assert.deepEqual(
@@ -108,7 +108,7 @@ export const GROUPS: readonly Case[] = [
       assert.equal(members.find(({ userId }) => userId === guest.userId)?.role, 'guest');
       await ann.call(revokeInvite, { conversationId, inviteId });
       assert.equal((await ann.call(get, { conversationId })).memberCount, 2);
-      const again = stage.createClient(stage.carrier, guest.account);
+      const again = stage.createClient(stage.transport, guest.account);
       // Gateways learn of the revocation within two seconds.
       while (
         !/SESSION_REVOKED/.test(await again.expectRejection(get, { conversationId }).catch(String))

@@ -37,7 +37,7 @@ function assertClosedWith({ code, reason }: CloseInfo, wanted: string, wantedCod
 }
 
 function requireOpenWithoutHello(fixture: CaseFixture): void {
-  if (!fixture.carrier.hasFreeStart)
+  if (!fixture.transport.hasFreeStart)
     throw new UnsupportedTransportError('this transport opens a connection with its hello');
 }
 
@@ -90,7 +90,8 @@ export const LIFECYCLE: readonly Case[] = [
       assertClosedWith(await late.waitForClose(), 'TOKEN_EXPIRED', 4005);
       const writer = await stage.addDevice(bob);
       await writer.sendText(conversationId, 'missed');
-      const rest = stage.server.carriers.find(({ call }) => call !== undefined) ?? stage.carrier;
+      const rest =
+        stage.server.transports.find(({ call }) => call !== undefined) ?? stage.transport;
       const { tokens } = await stage
         .createClient(rest, ann.account)
         .call(refresh, { refreshToken });
@@ -148,8 +149,8 @@ export const LIFECYCLE: readonly Case[] = [
     title: 'switch between WebSocket, long-poll and Stream under traffic -> same result',
     async run(stage) {
       stage.requireLive();
-      const all = stage.server.carriers.filter(({ open }) => open !== undefined);
-      const next = all[(all.indexOf(stage.carrier) + 1) % all.length] ?? stage.carrier;
+      const all = stage.server.transports.filter(({ open }) => open !== undefined);
+      const next = all[(all.indexOf(stage.transport) + 1) % all.length] ?? stage.transport;
       await checkResume(stage, (ann) => stage.createClient(next, ann.account));
     },
   },
@@ -157,7 +158,7 @@ export const LIFECYCLE: readonly Case[] = [
     number: 27,
     title: 'poll response lost, retried with the same `after` -> same frames',
     async run(stage) {
-      if (stage.carrier.name !== 'long-poll')
+      if (stage.transport.name !== 'long-poll')
         throw new UnsupportedTransportError('this transport pushes frames without polling');
       const ann = await one(stage.getUsers(1));
       const post = async (path: string, body: Json): Promise<Json> =>
@@ -228,7 +229,7 @@ export const LIFECYCLE: readonly Case[] = [
     async run(stage) {
       const [ann] = await two(stage.getUsers(2));
       const lost = await stage.addDevice(ann);
-      const live = stage.carrier.open === undefined ? undefined : await lost.online();
+      const live = stage.transport.open === undefined ? undefined : await lost.online();
       await ann.call(revokeSession, { sessionId: lost.account.sessionId });
       const soon = sleep(SOON_MS);
       if (live !== undefined)
@@ -237,7 +238,7 @@ export const LIFECYCLE: readonly Case[] = [
       await soon;
       const { status, body } = await stage.http({ line: 'GET /v1/users/me', token: lost.token });
       assert.deepEqual([status, body['reason']], [401, 'SESSION_REVOKED']);
-      if (stage.carrier.call !== undefined)
+      if (stage.transport.call !== undefined)
         assert.equal(await lost.expectRejection(getUser, { userId: 'me' }), 'SESSION_REVOKED');
     },
   },

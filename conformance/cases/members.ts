@@ -48,7 +48,7 @@ export const MEMBERS: readonly Case[] = [
       await bob.sendText(conversationId, 'one');
       const { sequence } = await bob.sendText(conversationId, 'two');
       const laptop = await stage.addDevice(ann);
-      const live = stage.carrier.open === undefined ? undefined : await laptop.online();
+      const live = stage.transport.open === undefined ? undefined : await laptop.online();
       assert.equal((await getMarkers(laptop, group))[2], 2);
       await reportMarker(ann, 'read', group, sequence);
       await live?.waitFor(
@@ -168,7 +168,7 @@ export const MEMBERS: readonly Case[] = [
     async run(stage) {
       const [ann, bob, cid] = await three(stage.getUsers(3));
       const { conversationId } = await ann.createGroup([bob, cid]);
-      const live = stage.carrier.open === undefined ? undefined : await bob.online();
+      const live = stage.transport.open === undefined ? undefined : await bob.online();
       const write = async (): Promise<void> => {
         for (const n of range(1, 40)) await cid.sendText(conversationId, `text ${n}`);
       };

@@ -43,7 +43,7 @@ export const ORDER: readonly Case[] = [
       const [owner, ...senders] = await stage.getUsers(1 + SENDERS);
       assert.ok(owner !== undefined);
       const { conversationId } = await owner.createGroup(senders);
-      const live = stage.carrier.open === undefined ? undefined : await owner.online();
+      const live = stage.transport.open === undefined ? undefined : await owner.online();
       const texts = new Map<number, string>();
       await Promise.all(
         senders.map(async (sender, i) => {

@@ -125,7 +125,7 @@ export const SENDING: readonly Case[] = [
       const { conversationId } = await ann.createGroup([bob]);
       const sent = buildNthSend(conversationId, randomUUID(), 1);
       const first = await ann.call(send, sent);
-      if (stage.carrier.open !== undefined) await ann.online();
+      if (stage.transport.open !== undefined) await ann.online();
       const again = await ann.call(send, sent);
       assert.deepEqual({ ...again, queued: 0 }, { ...first, queued: 0, replayed: true });
       assert.deepEqual(await readBodies(bob, conversationId), ['text 1']);
@@ -226,7 +226,7 @@ export const SENDING: readonly Case[] = [
       const [ann, bob] = await two(stage.getUsers(2));
       const { conversationId } = await ann.createGroup([bob]);
       const sent = buildNthSend(conversationId, randomUUID(), 1);
-      if (stage.carrier.open === undefined) await bob.call(send, sent);
+      if (stage.transport.open === undefined) await bob.call(send, sent);
       else {
         // Do not wait for the commit. The connection is dropped once the other members have the row.
         const [live, reader] = [await bob.online(), await ann.online()];

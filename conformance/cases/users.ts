@@ -124,7 +124,7 @@ export const USERS: readonly Case[] = [
         first.contacts.map(({ userId, state }) => [userId, state]),
         [[bob.userId, 'friend']],
       );
-      const live = stage.carrier.open === undefined ? undefined : await laptop.online();
+      const live = stage.transport.open === undefined ? undefined : await laptop.online();
       await setContactState(ann, cid, 'blocked');
       await setContactState(ann, bob, 'none');
       await live?.waitFor(

@@ -22,7 +22,15 @@ import {
   type ServerFrame,
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import { ErrorInfoSchema } from '../../proto/gen/parley/v1/errors_pb.ts';
-import type { CallResult, Call, Carrier, Json, Line, OpenOptions, Rejection } from './transport.ts';
+import type {
+  CallResult,
+  Call,
+  ClientTransport,
+  Json,
+  Line,
+  OpenOptions,
+  Rejection,
+} from './transport.ts';
 import { toClientFrame, toPlainFrame, toMessage, toPlain } from './encoding.ts';
 import { Uplink } from './uplink.ts';
 
@@ -30,21 +38,21 @@ const ANSWER_MS_MAX = 30_000;
 
 type TransportFactory = (token: string) => Transport;
 
-export function createConnectRpc(baseUrl: string): Carrier {
+export function createConnectRpc(baseUrl: string): ClientTransport {
   const options = { baseUrl, httpVersion: '1.1', useBinaryFormat: true } as const;
   return createHalfDuplex('Connect', (token) =>
     createConnectTransport({ ...options, interceptors: [createAuthInterceptor(token)] }),
   );
 }
 
-export function createGrpcWeb(baseUrl: string): Carrier {
+export function createGrpcWeb(baseUrl: string): ClientTransport {
   const options = { baseUrl, httpVersion: '1.1' } as const;
   return createHalfDuplex('gRPC-Web', (token) =>
     createGrpcWebTransport({ ...options, interceptors: [createAuthInterceptor(token)] }),
   );
 }
 
-export function createGrpc(baseUrl: string): Carrier {
+export function createGrpc(baseUrl: string): ClientTransport {
   const sessionManager = new Http2SessionManager(baseUrl);
   const transportFor: TransportFactory = (token) =>
     createGrpcTransport({ baseUrl, sessionManager, interceptors: [createAuthInterceptor(token)] });
@@ -58,7 +66,7 @@ export function createGrpc(baseUrl: string): Carrier {
   };
 }
 
-function createHalfDuplex(name: string, transportFor: TransportFactory): Carrier {
+function createHalfDuplex(name: string, transportFor: TransportFactory): ClientTransport {
   return {
     name,
     hasFreeStart: false,

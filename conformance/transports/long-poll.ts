@@ -1,12 +1,12 @@
 /** The live protocol over plain requests: frames are sent with `submit` and fetched with `poll`. */
-import type { Carrier, Json, Line, OpenOptions } from './transport.ts';
+import type { ClientTransport, Json, Line, OpenOptions } from './transport.ts';
 import { parseJsonFrame } from './encoding.ts';
 import { fetchJson, parseRejection } from './http-json.ts';
 import { Uplink } from './uplink.ts';
 
 const WAIT_MS = 20_000;
 
-export function createLongPoll(url: string): Carrier {
+export function createLongPoll(url: string): ClientTransport {
   return {
     name: 'long-poll',
     hasFreeStart: false,

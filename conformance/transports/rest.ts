@@ -1,14 +1,14 @@
 /** Calls unary methods through their HTTP routes. */
 import { getOption, type DescMethodUnary } from '@bufbuild/protobuf';
 import { http } from '../../proto/gen/parley/v1/options_pb.ts';
-import type { CallResult, Call, Carrier, Json } from './transport.ts';
+import type { CallResult, Call, ClientTransport, Json } from './transport.ts';
 import { decodeResponse } from './encoding.ts';
 import { fetchJson, parseRejection } from './http-json.ts';
 
 /** The body of a PATCH is the resource itself, not the enclosing request. */
 const RESOURCES = ['conversation', 'me', 'user', 'device'] as const;
 
-export function createRest(url: string): Carrier {
+export function createRest(url: string): ClientTransport {
   return { name: 'REST', hasFreeStart: false, isJson: true, call: (call) => callUnary(url, call) };
 }
 

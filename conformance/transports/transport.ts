@@ -55,7 +55,7 @@ export interface OpenOptions {
   readonly listener: Listener;
 }
 
-export interface Carrier {
+export interface ClientTransport {
   readonly name: string;
   /** Absent if calls are sent as frames on a live connection. */
   readonly call?: (call: Call) => Promise<CallResult>;

@@ -6,12 +6,12 @@ import {
   ClientFrameSchema,
   ServerFrameSchema,
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
-import type { Carrier, DownFrame, Json, Line, OpenOptions } from './transport.ts';
+import type { ClientTransport, DownFrame, Json, Line, OpenOptions } from './transport.ts';
 import { toClientFrame, toPlainFrame, parseJsonFrame } from './encoding.ts';
 
 type Format = 'json' | 'proto';
 
-export function createWebSocket(url: string, format: Format): Carrier {
+export function createWebSocket(url: string, format: Format): ClientTransport {
   return {
     name: format === 'json' ? 'WebSocket, JSON' : 'WebSocket, protobuf',
     hasFreeStart: true,

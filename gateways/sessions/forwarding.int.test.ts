@@ -20,7 +20,7 @@ describe('the live protocol over long polling, with all requests at another gate
   const fixture = new TransportFixture(async (running) => {
     const transports = await startTransports(running);
     const second = await startSecondGateway(running, transports);
-    const urls = [transports, second.carriers].map(({ port }) => `http://127.0.0.1:${port}`);
+    const urls = [transports, second.transports].map(({ port }) => `http://127.0.0.1:${port}`);
     return {
       port: transports.port,
       dial: (inFormat) => new PollSocket(urls[0] ?? '', inFormat, urls[1]),
@@ -62,7 +62,7 @@ describe('a session whose requests arrive at another gateway', () => {
     claim: SessionClaim,
     o: { after?: number; waitMs?: number; signal?: AbortSignal } = {},
   ): Promise<FrameBatch> =>
-    second.carriers.sessions.poll(claim, {
+    second.transports.sessions.poll(claim, {
       after: 0,
       waitMs: 25_000,
       signal: new AbortController().signal,
@@ -107,7 +107,7 @@ describe('a session whose requests arrive at another gateway', () => {
     await waitFor(() => second.elsewhere.metrics()[0]?.value === 1);
     second.links[0]?.close();
     assert.deepEqual(await waiting, { frames: [], last: after });
-    const [reply] = await second.carriers.sessions.submit(
+    const [reply] = await second.transports.sessions.submit(
       claim,
       [{ id: 7, ping: {} }],
       createReader(),
@@ -165,7 +165,7 @@ describe('a session whose requests arrive at another gateway', () => {
     assert.ok(link);
     link.isStalled = true;
     assert.equal(
-      await reasonOf(second.carriers.sessions.submit(claim, [], createReader())),
+      await reasonOf(second.transports.sessions.submit(claim, [], createReader())),
       'OVERLOADED',
     );
     link.isStalled = false;

@@ -9,7 +9,7 @@ import { runGatewayNode, type RunningGateway } from './running-gateway.ts';
 
 export interface SecondGateway {
   readonly running: RunningGateway;
-  readonly carriers: AllTransports;
+  readonly transports: AllTransports;
   readonly elsewhere: SessionForwarder;
   /** The remote and local ends of the Links from this gateway to the first gateway. */
   readonly links: readonly Link[];
@@ -40,7 +40,7 @@ export async function startSecondGateway(
   const transports = await startTransports(running, elsewhere);
   return {
     running,
-    carriers: transports,
+    transports,
     elsewhere,
     links,
     nearEnds,

@@ -28,7 +28,7 @@ describe('the web client against three nodes, without WebSockets', () => {
       const node = nodes[i];
       if (node === undefined) throw new Error('a node is missing');
       await runTransportWalkthrough({
-        carrier: transport,
+        transport,
         newDevice: async () => {
           const device = await openDevice(window, () => url);
           devices.push(device);

@@ -21,7 +21,7 @@ const PATHS = {
 } as const;
 
 interface Walk {
-  readonly carrier: RequestTransport;
+  readonly transport: RequestTransport;
   readonly newDevice: () => Promise<Device>;
   /** Runs while both users are sending messages. */
   readonly whileSending?: () => Promise<void>;
@@ -29,7 +29,7 @@ interface Walk {
 
 /** Two users meet, chat, lose their network and reconnect. Each message must appear once, in the same order for both. */
 export async function runTransportWalkthrough({
-  carrier: transport,
+  transport,
   newDevice,
   whileSending,
 }: Walk): Promise<void> {

@@ -18,7 +18,7 @@ describe('the walkthrough without WebSockets', () => {
 
   for (const transport of ['long-poll', 'connect'] as const)
     it(`delivers, reads and reconnects over ${transport} only, with each message once and in one order`, () =>
-      runTransportWalkthrough({ carrier: transport, newDevice: () => company.newDevice() }));
+      runTransportWalkthrough({ transport, newDevice: () => company.newDevice() }));
 
   it('makes no third-party requests and violates no policy (case 48)', () => {
     assert.deepEqual(pageErrors, []);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { inspect } from 'node:util';
-import type { Carrier } from '../../conformance/transports/transport.ts';
+import type { ClientTransport } from '../../conformance/transports/transport.ts';
 import { createGrpc } from '../../conformance/transports/generated.ts';
 import { createLongPoll } from '../../conformance/transports/long-poll.ts';
 import { createWebSocket } from '../../conformance/transports/websocket.ts';
@@ -95,7 +95,10 @@ function refreshProbe({ scene, session }: Subject, rejections: readonly string[]
 }
 
 /** A device has only one connection, so each transport has its own holder. */
-function liveConnection(variant: string, transportAt: (url: string) => Carrier): Credential {
+function liveConnection(
+  variant: string,
+  transportAt: (url: string) => ClientTransport,
+): Credential {
   const issue: Credential['issue'] = async (subject, onCleanup) => {
     const transport = transportAt(subject.scene.useNode.url);
     const connect = async ({ accessToken: token }: Session): Promise<Connection> => {

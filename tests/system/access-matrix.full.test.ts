@@ -12,7 +12,11 @@ import { promisify } from 'node:util';
 import type { DescFile, DescMethod, DescMethodUnary } from '@bufbuild/protobuf';
 import { after, before, describe, it } from 'mocha';
 import { createTransports } from '../../conformance/transports/all.ts';
-import { getMethodName, type Carrier, type Json } from '../../conformance/transports/transport.ts';
+import {
+  getMethodName,
+  type ClientTransport,
+  type Json,
+} from '../../conformance/transports/transport.ts';
 import { fetchJson } from '../../conformance/transports/http-json.ts';
 import { AccountPool, type Account } from '../../conformance/account-pool.ts';
 import { TestClient, textBody } from '../../conformance/test-client.ts';
@@ -226,12 +230,12 @@ describe('the access matrix', () => {
       PARLEY_ENCRYPTION: 'on',
     },
   });
-  let transports: readonly Carrier[] = [];
+  let transports: readonly ClientTransport[] = [];
   let people: AccountPool;
   let methods: readonly DescMethod[] = [];
   let late: Account;
   const speakers: TestClient[] = [];
-  const on = (transport: Carrier, account: Account): TestClient => {
+  const on = (transport: ClientTransport, account: Account): TestClient => {
     const client = new TestClient(account, transport);
     speakers.push(client);
     return client;
@@ -255,7 +259,7 @@ describe('the access matrix', () => {
   /** Creates a group for the owner, from which the former member has been removed. */
   async function owned(): Promise<{ owned: Owned; stranger: Account; former: Account }> {
     const [owner, stranger, former] = (await people.create(3)) as [Account, Account, Account];
-    const rest = transports.find(({ name }) => name === 'REST') as Carrier;
+    const rest = transports.find(({ name }) => name === 'REST') as ClientTransport;
     const speaker = on(rest, owner);
     const { conversationId, epoch } = await speaker.createGroup([on(rest, former)]);
     const { removeMember } = ConversationsService.method;
@@ -304,7 +308,7 @@ describe('the access matrix', () => {
   it('rejects a revoked session', async () => {
     const [ann] = (await people.create(1)) as [Account];
     const lost = await people.addDevice(ann);
-    const rest = transports.find(({ name }) => name === 'REST') as Carrier;
+    const rest = transports.find(({ name }) => name === 'REST') as ClientTransport;
     const { sessionId } = lost;
     await on(rest, ann).call(AuthService.method.revokeSession, { sessionId });
     await refusedEverywhere(lost, 'SESSION_REVOKED');
@@ -360,7 +364,7 @@ describe('the access matrix', () => {
       }
       assert.deepEqual(wrong, []);
       const { owner, conversationId } = found.owned;
-      const rest = transports.find(({ name }) => name === 'REST') as Carrier;
+      const rest = transports.find(({ name }) => name === 'REST') as ClientTransport;
       const group = await on(rest, owner).call(ConversationsService.method.get, { conversationId });
       assert.deepEqual([group.name, group.memberCount, group.closed], ['a group', 1, false]);
     });

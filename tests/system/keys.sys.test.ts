@@ -1,7 +1,7 @@
 /** Two users' keys and vaults, over a live connection and REST, on a server with encryption enabled. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
-import type { Carrier } from '../../conformance/transports/transport.ts';
+import type { ClientTransport } from '../../conformance/transports/transport.ts';
 import { createTransports } from '../../conformance/transports/all.ts';
 import { fetchJson } from '../../conformance/transports/http-json.ts';
 import { AccountPool, type Account } from '../../conformance/account-pool.ts';
@@ -15,11 +15,11 @@ const ACCOUNT_KEY = base64(new Uint8Array(32).fill(7));
 
 describe('encryption keys', () => {
   const server = new ServerUnderTest({ env: { PARLEY_ENCRYPTION: 'on' } });
-  let transports: readonly Carrier[] = [];
+  let transports: readonly ClientTransport[] = [];
   let people: AccountPool;
   const speakers: TestClient[] = [];
-  const on = (transport: Carrier | undefined, account: Account): TestClient => {
-    const client = new TestClient(account, transport ?? assert.fail('no such carrier'));
+  const on = (transport: ClientTransport | undefined, account: Account): TestClient => {
+    const client = new TestClient(account, transport ?? assert.fail('no such transport'));
     speakers.push(client);
     return client;
   };

@@ -49,26 +49,26 @@ describe('SDK on a changing network', () => {
       'connect',
     ];
     const said: string[][] = [[], []];
-    for (const carrier of transports) {
+    for (const wanted of transports) {
       const isOn = (): boolean =>
         people.every(({ client }) => {
           const { phase, transport } = client.connection.get();
-          return phase === 'live' && transport === (carrier ?? 'websocket');
+          return phase === 'live' && transport === (wanted ?? 'websocket');
         });
       // The last message is still in flight when the network changes.
-      if (carrier !== undefined) {
-        proxy.allowTransports([carrier]);
+      if (wanted !== undefined) {
+        proxy.allowTransports([wanted]);
         proxy.disconnect();
         proxy.clearFaults();
       }
       const refs = chats.flatMap((chat, who) =>
         Array.from({ length: ROUND }, (_, i) => {
-          const body = `${who} ${carrier} ${i}`;
+          const body = `${who} ${wanted} ${i}`;
           said[who]?.push(body);
           return chat.send({ text: { body } });
         }),
       );
-      await waitFor(isOn, `live by ${carrier}`);
+      await waitFor(isOn, `live by ${wanted}`);
       await refs[ROUND / 2]?.accepted;
     }
     const count = 2 * ROUND * transports.length;

@@ -450,7 +450,7 @@ describe('bad input that is specific to one transport', () => {
 /** Returns undefined if the request was not rejected. */
 async function tryRequest(
   url: string,
-  { carrier: transport, socket, token }: ApiClient,
+  { transport, socket, token }: ApiClient,
   method: MethodName,
   fields: Record<string, unknown>,
 ): Promise<Rejection | undefined> {

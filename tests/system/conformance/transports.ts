@@ -70,7 +70,7 @@ export interface Sent {
 /** One user on one transport. */
 export class ApiClient {
   readonly account: Account;
-  readonly carrier: Transport;
+  readonly transport: Transport;
   /** Undefined for REST. */
   readonly socket: TestClient | undefined;
   readonly #url: string;
@@ -79,7 +79,7 @@ export class ApiClient {
   constructor(url: string, account: Account, transport: Transport, socket: TestClient | undefined) {
     this.#url = url;
     this.account = account;
-    this.carrier = transport;
+    this.transport = transport;
     this.socket = socket;
     this.token = account.accessToken;
   }
