@@ -18,7 +18,7 @@ const MB = 1e6;
 const FILL_BYTES = 8000;
 const FILL_SECONDS_MIN = 3;
 const FILL_SECONDS_MAX = 20;
-/** An estimate that keeps the last fill round from running much longer than necessary. */
+/** A rough estimate, used to keep the last fill round from running much longer than necessary. */
 const FILL_BYTES_PER_SECOND: number = 100 * MB;
 const WARM_SECONDS = 1;
 
@@ -117,7 +117,7 @@ class Backup {
     this.made.then(over, over);
   }
 
-  /** Resolves once the backup has stored its first part and is paused. */
+  /** Resolves once the backup has written its first part and has been paused. */
   static async start(server: ServerUnderLoad, place: string): Promise<Backup> {
     const backup = new Backup(server, place);
     while (!backup.isOver && !existsSync(join(place, 'parts'))) await sleep(20);
@@ -153,7 +153,7 @@ function isBackupProcess(pid: number): boolean {
   }
 }
 
-/** Times the whole restore command, including the accounts and the new epoch. */
+/** Times the whole restore command, including restoring the accounts and starting a new epoch. */
 async function measureRestore(
   server: ServerUnderLoad,
   place: string,

@@ -1,6 +1,7 @@
 /**
- * Validates the `parley capacity` model. The command measures the costs, and the model then predicts the results of
- * loads that it was not fitted to. The generators run those loads against clusters with the usual settings.
+ * Validates the `parley capacity` model. The command first measures the costs, and the model uses them to predict
+ * results for loads that it was not fitted to. The load generators then run the same loads against clusters with the
+ * usual settings.
  */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -51,7 +52,10 @@ const ERROR_MAX = 0.2;
 /** The model assumes that the nodes' code is already JIT-compiled. */
 const WARMING = { window: 0, ratePerSecond: 500, marks: true };
 const WARMING_SECONDS = 9;
-/** Ordered by increasing rate, because unflushed data from a heavy load would delay the messages of a light load. */
+/**
+ * Run in order of increasing rate. Otherwise, unflushed data left over from a heavy load would slow down a lighter load
+ * that follows it.
+ */
 const CLUSTERS: readonly ClusterCases[] = [
   {
     nodes: 3,
@@ -179,7 +183,8 @@ async function compareToModel(run: {
     '--json',
   ]);
   const predicted = JSON.parse(output) as Prediction;
-  // At full load, core usage is fixed and latency only reflects the generator's own queue.
+  // At full load, the CPU is always saturated and latency only reflects queueing in the generator, so compare
+  // throughput only.
   if (one.rate === 0)
     return { sendsPerSecond: toComparison(figures.sendsPerSecond, predicted.messagesPerSecondMax) };
   return {

@@ -19,11 +19,14 @@ import {
 
 const PROGRAM = fileURLToPath(new URL('../tools/parley.ts', import.meta.url));
 const SERVES = /^node (\d+) serves: process (\d+), (\S+), (\S+)$/gm;
-/** Allows for three nodes starting at once on a busy machine. */
+/** Long enough for three nodes to start at the same time on a busy machine. */
 const SERVE_DEADLINE_MS = 180_000;
 const POLL_MS = 20;
 const SETTLE_DEADLINE_MS = 120_000;
-/** A store transfers leadership of one shard per second, so if nothing changes for this long, all transfers are complete. */
+/**
+ * A store transfers leadership at a rate of one shard per second, so if nothing changes for this long, all transfers
+ * are complete.
+ */
 const SETTLED_AFTER_MS = 2_500;
 
 export class ClusterProcess implements Cluster {

@@ -64,7 +64,10 @@ async function seed(server: ServerUnderLoad, accounts: number): Promise<SeedData
   return { user: last?.userId ?? '', username: `member${MEMBERS - 1}`, conversationId, message };
 }
 
-/** The calls made by each page of the web client's console. Calls run concurrently if they do on the real page. */
+/**
+ * The API calls that each console page in the web client makes. Calls that are concurrent on the real page are
+ * concurrent here too.
+ */
 function buildPageLoaders(
   request: CallApi,
   data: SeedData,

@@ -1,6 +1,6 @@
 /**
- * A device that encrypts like the SDK but calls the server with individual requests, so its measurements exclude the
- * overhead of a full client.
+ * A device that encrypts messages the same way as the SDK but makes individual requests to the server, so that
+ * measurements do not include the overhead of a full client.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {

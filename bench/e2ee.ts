@@ -8,7 +8,7 @@ import type { ServerUnderLoad } from './server-process.ts';
 
 const SIZES = [2, 16, 256];
 const MESSAGES = 1_000;
-/** The number of membership changes while a device is offline. */
+/** The number of membership changes that happen while a device is offline. */
 const CHANGES = 10;
 const AT_ONCE = 8;
 
@@ -39,7 +39,7 @@ async function measureGroup(size: number, url: string, bytes: number): Promise<R
   return { ...change, ...message, ...late };
 }
 
-/** A conversation in which Ana writes, Bob reads, and a third user joins and leaves. */
+/** A conversation in which Ana sends messages, Bob reads them, and a third user joins and leaves. */
 class ConversationBench {
   readonly #id: string;
   readonly #ana: E2eeDevice;
@@ -54,7 +54,10 @@ class ConversationBench {
     this.#guest = guest;
   }
 
-  /** The first message after a membership change creates the commit, and the reader processes the commit and the message together. */
+  /**
+   * The commit is created when the first message is sent after a membership change, so the reader processes the commit
+   * and the message together.
+   */
   async measureChanges(text: string): Promise<Report> {
     const foundMs = await measureMs(() => this.#ana.send(this.#id, text));
     const joinMs = await this.#read();

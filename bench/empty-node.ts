@@ -1,6 +1,6 @@
 /**
- * The `empty` scenario: a node that stores its logs in an engine loses its disk, then recovers from snapshots and the
- * engine's records.
+ * The `empty` scenario: a node whose logs are stored in an external engine loses its disk, then recovers from snapshots
+ * and the records in the engine.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { call, type Account } from './accounts.ts';
@@ -13,7 +13,7 @@ const WRITE_SECONDS = 5;
 const SERVES_MS_MAX = 600_000;
 const POLL_MS = 250;
 
-/** `write` runs a write load from these users for the given number of seconds. */
+/** `write` generates write load as these users for the given number of seconds. */
 export async function measureEmptyNode(
   server: ServerUnderLoad,
   options: BenchOptions,
@@ -43,7 +43,7 @@ export async function measureEmptyNode(
   };
 }
 
-/** Returns the head of each conversation of each user, or undefined if a list request was rejected. */
+/** Returns the head of every conversation for every user, or undefined if a list request was rejected. */
 async function fetchHeads(url: string, users: readonly Account[]): Promise<number[] | undefined> {
   const heads: number[] = [];
   for (const { accessToken: token } of users) {

@@ -1,7 +1,7 @@
 /**
- * The `events` scenario: pairs of users write for a while, then a service streams all the events from the topic, once
- * while the search index is catching up and once with no other load. The service then tails the topic while the users
- * keep writing.
+ * The `events` scenario: pairs of users exchange messages for a while, then a service streams all the events from the
+ * topic, once while the search index is catching up and once with no other load. The service then tails the topic while
+ * the users keep sending.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { round } from './fleet.ts';
@@ -10,12 +10,12 @@ import { waitForIndex } from './search.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
 const TOPIC = 'message-events';
-/** The topic counts as fully read after this long without an event. */
+/** The topic is considered fully read once no event has arrived for this long. */
 const QUIET_MS = 3_000;
 /** The prefix of each stream message: one flags byte and a four-byte length. */
 const ENVELOPE_BYTES = 5;
 
-/** The response fields that are counted. The JavaScript engine parses JSON natively, which keeps the reader's overhead low. */
+/** The parts of the response that we count. JSON parsing is native code, which keeps the reader's overhead low. */
 interface Page {
   readonly events?: readonly {
     readonly type: string;
@@ -30,7 +30,7 @@ class TopicConsumer {
   twice = 0;
   firstMs = 0;
   lastMs = 0;
-  /** The sequences received, by conversation. */
+  /** The sequence numbers received so far, by conversation. */
   readonly #received = new Map<string, Set<string>>();
   readonly #stop = new AbortController();
   #failure: unknown;
@@ -96,7 +96,7 @@ class TopicConsumer {
     return this.#following;
   }
 
-  /** The number of messages that are missing from the received sequence range. */
+  /** The number of messages that were lost, based on gaps in the received sequence numbers. */
   get lost(): number {
     let lost = 0;
     for (const sequences of this.#received.values())

@@ -12,7 +12,10 @@ import type { BenchOptions, Report } from './options.ts';
 import { toDirectTarget } from './send-load.ts';
 import type { Cluster, ClusterNode, ServerUnderLoad } from './server-process.ts';
 
-/** Keeps the per-sender rate low enough that each stays below 32 unacknowledged sends during a pause of several seconds. */
+/**
+ * Spreads the load over enough senders that each one stays below 32 unacknowledged sends, even if commits stall for
+ * several seconds.
+ */
 const SENDERS = 100;
 /** How long to send at a steady rate before the kill, to measure the baseline gap between commits. */
 const STEADY_MS = 1_000;
@@ -154,7 +157,7 @@ async function startWriters(
   };
 }
 
-/** Waits until commits have resumed for a while, then returns the longest gap between commits. */
+/** Waits until commits have been flowing again for a while, then returns the longest gap between commits. */
 async function measurePause(commits: CommitStats, gone: Promise<unknown>): Promise<number> {
   await gone;
   const killedMs = now();

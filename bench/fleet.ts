@@ -17,7 +17,7 @@ const GENERATOR = fileURLToPath(new URL('./generator.ts', import.meta.url));
 /** Reading memory usage can stall the server for a few ms, so it is done before the measurement starts. */
 const MEMORY_READ_MS = 200;
 
-/** The fields in the last output line of every scenario. */
+/** The fields that every scenario includes in its final line of output. */
 export interface Measurements {
   readonly sendsPerSecond: number;
   readonly deliveriesPerSecond: number;
@@ -36,7 +36,7 @@ export interface Measurements {
   readonly disorder: number;
   readonly skips: number;
   readonly lost: number;
-  /** Absent if history was not read. */
+  /** Not set if the history was not read back. */
   readonly notInHistory?: number;
   readonly closed: number;
   readonly refusals: Readonly<Record<string, number>>;

@@ -105,7 +105,7 @@ export function encodeSend(send: OutgoingSend): Buffer {
   return encodeDelimited(new ProtoWriter(size + 300).number(1, send.id).bytes(3, request).finish());
 }
 
-/** Encodes delivery markers, given as (conversation, sequence) pairs. */
+/** Encodes delivery markers, given as (conversation, sequence number) pairs. */
 export function encodeReceipt(epoch: number, marks: Iterable<readonly [string, number]>): Buffer {
   const parts: Buffer[] = [];
   for (const [conversation, sequence] of marks)

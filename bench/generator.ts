@@ -1,4 +1,4 @@
-/** A load generator process. Receives one load, prepares it, runs it, and reports its counts. */
+/** A load generator process. Receives a load definition, sets it up, runs it, and reports the results. */
 import { fetchTexts, type Account } from './accounts.ts';
 import { encodeFocus, ProtoReader, encodeListMessages } from './frames.ts';
 import { Histogram } from './histogram.ts';
@@ -88,7 +88,7 @@ class SendRun implements Run {
   readonly #counters = new Counters();
   readonly #clients: LoadClient[];
   readonly #filler: Buffer;
-  /** For group loads, the outstanding deliveries of each in-flight message. */
+  /** For group loads, tracks how many deliveries are still outstanding for each in-flight message. */
   readonly #inFlight = new Map<string, { left: number; acked: boolean; next: () => void }>();
   /** Only tracked for loads that read history back. */
   readonly #acknowledgedKeys = new Set<string>();
@@ -133,7 +133,7 @@ class SendRun implements Run {
     return this.#counters.toResult(this.#clients, cpu, endedMs);
   }
 
-  /** Waits until every acknowledged message is delivered or progress stops. */
+  /** Waits until every acknowledged message has been delivered, or until deliveries stop making progress. */
   async #waitForDeliveries(): Promise<void> {
     const deadline = now() + LAST_ONES_MS;
     const wanted = (): number =>
@@ -144,8 +144,8 @@ class SendRun implements Run {
   }
 
   /**
-   * If a leader change prevents a row from being pushed, devices only receive an announcement of the row, and these
-   * simulated devices do not fetch announced rows.
+   * If a row cannot be pushed because of a leader change, devices are only notified that it exists. Unlike real
+   * devices, these simulated ones do not fetch the row afterwards.
    */
   async #readBack(): Promise<void> {
     const { url, users, senders } = this.#load;
@@ -314,7 +314,7 @@ class HistoryRun implements Run {
     return this.#counters.toResult(this.#clients, cpu, untilMs);
   }
 
-  /** When paced, measures latency from the scheduled time, so that stalls show up in the results. */
+  /** When the request rate is fixed, measures latency from the scheduled time, so that stalls show up in the results. */
   async #read(reader: number, fromMs: number, untilMs: number): Promise<void> {
     const { conversations, pageSize, pagesPerSecond, readers } = this.#load;
     const mine = conversations[reader] ?? [];

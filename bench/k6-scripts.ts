@@ -52,8 +52,8 @@ function findK6(path: string): string | undefined {
 }
 
 /**
- * Runs k6 and returns its exit code. The last line on stdout is the script's JSON result. Unspecified options keep the
- * script's own defaults, because k6 generates only a tenth of the load that our generator does.
+ * Runs k6 and returns its exit code. The last line on stdout is the script's JSON result. Options that are not
+ * specified fall back to the script's own defaults, because k6 can only generate a tenth as much load as our generator.
  */
 export async function runK6(
   script: string,
@@ -113,7 +113,7 @@ async function spawnK6(
   settings: Readonly<Record<string, string | number>>,
 ): Promise<number> {
   const child = spawn(k6, ['run', '--quiet', join(SCRIPTS, `${script}.ts`)], {
-    // k6 passes its environment to scripts. A token in the environment is not visible in `ps`.
+    // k6 passes its environment on to scripts. Using the environment keeps the token out of `ps` output.
     env: {
       ...process.env,
       ...Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, String(value)])),

@@ -1,7 +1,7 @@
 /**
- * A simulated device for load tests. Handles the hello frame, sends with outbox numbers, commits, rows and delivery
- * markers. Keeps counters to check the delivery guarantees: every row arrives once and in order, and no acknowledged
- * message is lost.
+ * A simulated device for load tests. Handles the hello frame, sends (with outbox numbers), commits, rows and delivery
+ * markers. It also keeps counters to verify the delivery guarantees: every row arrives exactly once and in order, and
+ * no acknowledged message is lost.
  */
 import { randomUUID } from 'node:crypto';
 import { createTokenRefresher, type Account } from './accounts.ts';
@@ -35,7 +35,7 @@ export interface LoadEvents {
 
 type SendCallback = (outcome: 'commit' | 'error' | 'closed', reason: string) => void;
 
-/** Reads a result from the given byte range of its message. */
+/** Decodes a result from the given byte range of a message. */
 export type ResultReader<T> = (bytes: Buffer, start: number, end: number) => T;
 
 interface PendingCall {
@@ -172,7 +172,10 @@ export class LoadClient {
     this.#events.closed(code);
   }
 
-  /** Uses absolute times, because interval timers in one process drift into sync, unlike real devices. */
+  /**
+   * Schedules against absolute times, because interval timers in a single process tend to synchronize over time, which
+   * does not happen with real devices.
+   */
   #scheduleReport(dueMs: number): void {
     const inMs = Math.max(0, dueMs - performance.now());
     this.#markersTimer = setTimeout(() => {
@@ -235,8 +238,8 @@ export class LoadClient {
   }
 
   /**
-   * Renews the token at a random point in the first half of its lifetime, because load clients all sign in within the
-   * same second and real users do not.
+   * Renews the token at a random point in the first half of its lifetime. Unlike real users, load clients all sign in
+   * within the same second, so they would otherwise all renew at once.
    */
   #scheduleRenewal(expiresInMs: number): void {
     this.#renewTimer = setTimeout(

@@ -23,7 +23,7 @@ export interface SendLoad {
   readonly carrier: Transport;
   /** Every user has these conversations in focus. */
   readonly focus: readonly string[];
-  /** The maximum number of sends per sender; 0 = keep sending until the run ends. */
+  /** The maximum number of sends per sender. 0 means keep sending until the run ends. */
   readonly sendsMax: number;
   /**
    * For group loads, a window slot is freed once the message has been acknowledged and delivered to all other members.
@@ -78,7 +78,7 @@ export interface LoadResult {
   readonly disorder: number;
   readonly skips: number;
   readonly lost: number;
-  /** Null if history was not read. */
+  /** Null if the history was not read back. */
   readonly notInHistory: number | null;
   readonly closed: number;
   readonly refusals: Readonly<Record<string, number>>;

@@ -13,7 +13,10 @@ import { setUpTls } from './tls.ts';
 import { attachServer, startServer, type ServerUnderLoad } from './server-process.ts';
 
 const SECONDS = 15;
-/** Server tasks that run once a minute show up only in tail latency, and only in runs that last minutes. */
+/**
+ * Background tasks that the server runs once a minute only affect tail latency, and only show up in runs that last
+ * several minutes.
+ */
 const RATE_SECONDS = 120;
 
 function print(line: string): void {
@@ -52,7 +55,7 @@ async function runOnce(name: string, options: RunOptions): Promise<Report> {
   if (name === 'capacity') return runCapacity(options, options.costs);
   const scenario = SCENARIOS[name];
   if (scenario === undefined) throw new TypeError(`unknown scenario ${name}`);
-  // When logs are stored in an engine, their snapshots go to media storage, which all nodes share.
+  // When logs are stored in an external engine, their snapshots are written to media storage, which all nodes share.
   const mediaDir = mkdtempSync(join(tmpdir(), 'parley-bench-media-'));
   const { logUrl } = options;
   const engine = logUrl === undefined ? {} : { PARLEY_LOG_URL: logUrl, PARLEY_MEDIA_DIR: mediaDir };
@@ -88,7 +91,7 @@ function createNumberOption(name: string, fallback: number, doc: string): Option
   return new Option(`--${name} <n>`, doc).default(fallback).argParser(parseWholeNumber);
 }
 
-/** Rejects non-numeric input, which would otherwise measure nothing and report 0. */
+/** Rejects non-numeric input. Otherwise, the benchmark would not measure anything and would report 0. */
 function parseWholeNumber(given: string): number {
   if (!/^\d+$/.test(given)) throw new InvalidArgumentError('It must be a whole number.');
   return Number(given);

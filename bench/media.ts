@@ -28,7 +28,10 @@ const MB = 1e6;
 const FILE_PARTS = 25;
 const PART_BYTES = 8_388_736;
 
-/** Uploads 25-part files one part at a time, as clients do, then downloads them whole. Each phase runs for `seconds`. */
+/**
+ * Uploads files in 25 parts, one part at a time like a real client, then downloads each file in full. Each phase runs
+ * for `seconds`.
+ */
 export async function runMedia(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const [user] = await createUsers(server.url, 'media', 1);
   if (user === undefined) throw new TypeError('sign-up failed');

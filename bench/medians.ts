@@ -14,7 +14,7 @@ export function computeMedians(reports: readonly unknown[]): unknown {
   );
 }
 
-/** For an even count, returns the lower of the two middle values. */
+/** If there is an even number of values, returns the lower of the middle two. */
 function computeMedian(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);
   return sorted[(sorted.length - 1) >> 1] ?? 0;

@@ -15,27 +15,30 @@ export interface BenchOptions {
   /** How many times the leader is taken down, and whether it is drained instead of killed. */
   readonly kills: number;
   readonly drain: boolean;
-  /** How long a node is down, in seconds of load at `rate`, and whether it also loses its disk. */
+  /** How long the node stays down (in seconds of traffic at `rate`), and whether it also loses its disk. */
   readonly away: number;
   readonly wiped: boolean;
   readonly members: number;
-  /** The number of messages to write before searching (search). */
+  /** The number of messages to write before searching. Used by the `search` scenario. */
   readonly messages: number;
-  /** A directory of real text to use for those messages (search). */
+  /** A directory of real text to use for those messages. Used by the `search` scenario. */
   readonly corpus?: string;
-  /** The amount of data to store before it is backed up or lost (backup, empty). */
+  /** How much data to store before taking the backup or losing the disk. Used by the `backup` and `empty` scenarios. */
   readonly megabytes: number;
-  /** The number of accounts that exist when the operator opens the console (console). */
+  /** The number of accounts that exist when the operator opens the console. Used by the `console` scenario. */
   readonly accounts: number;
   readonly connections: number;
-  /** The number of devices that reconnect at once; 0 = 2,000. */
+  /** The number of devices that reconnect at once. 0 selects the default of 2,000. */
   readonly devices: number;
   /** Whether the locally started server uses TLS. */
   readonly tls: boolean;
   readonly readers: number;
   readonly pages: number;
   readonly changed: number;
-  /** The number of conversations on a second server, which `spread` measures alternately with the first; 0 = no second server. */
+  /**
+   * The number of conversations on a second server. `spread` alternates its measurements between the two servers. 0
+   * disables the second server.
+   */
   readonly beside: number;
   readonly turns: number;
   /** The number of images sent per minute. */

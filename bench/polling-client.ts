@@ -37,7 +37,7 @@ interface PollOptions {
   readonly carrier: 'poll' | 'connect';
 }
 
-/** Returns immediately. The session starts with the first frame, which is the hello that carries this token. */
+/** Returns immediately. The session does not start until the first frame is sent, which is the hello containing this token. */
 export function openPoll(url: URL, token: string, options: PollOptions): RawSocket {
   return new PollingClient(url, token, options);
 }

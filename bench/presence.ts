@@ -1,6 +1,6 @@
 /**
- * `presence`: many users are online, each watching fifty others, and some change their status. Measures the server cost
- * and the time until all watchers have seen a change.
+ * `presence`: many users are online, each watching fifty others, and some of them change their status. Measures the
+ * load on the server and how long a change takes to reach all watchers.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createGroup, createUsers, type Account } from './accounts.ts';

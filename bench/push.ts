@@ -12,7 +12,7 @@ import type { BenchOptions, Report } from './options.ts';
 import { toDirectTarget } from './send-load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
-/** An offline device and the commit time of the message it has not yet been notified about. */
+/** An offline device, and the commit time of the message whose notification is still pending. */
 interface OfflineDevice {
   readonly account: Account;
   committedMs: number;

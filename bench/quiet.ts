@@ -7,7 +7,7 @@ import { readCpuSeconds, getProcessTree, readResidentBytes } from './machine.ts'
 import type { BenchOptions, Report } from './options.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
-/** The time needed for the password hashing threads to exit and for V8 to release the memory used during startup. */
+/** How long it takes for the password hashing threads to exit and for V8 to release the memory it used during startup. */
 const SETTLED_MS = 45_000;
 
 export async function runQuiet(

@@ -16,7 +16,7 @@ export interface RawSocket {
 }
 
 export interface RawSocketEvents {
-  /** Receives one message as bytes [start, end) of `buffer`, which are valid only during the call. */
+  /** Called for each message. The payload is bytes [start, end) of `buffer` and is only valid during the call. */
   readonly onMessage: (buffer: Buffer, start: number, end: number) => void;
   readonly closed: (code: number) => void;
 }

@@ -1,6 +1,7 @@
 /**
- * All devices reconnect at once, as after a network outage. Each device resumes with its sync token and sends a message
- * once it is live. Then a single device that missed nothing reconnects, and its traffic is measured.
+ * All devices reconnect at once, as they would after a network outage. Each device resumes from its sync token and
+ * sends a message once it is live. The benchmark then measures the reconnect traffic of a single device that has not
+ * missed any messages.
  */
 import { setTimeout } from 'node:timers/promises';
 import { createUsers, type Account } from './accounts.ts';

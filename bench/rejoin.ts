@@ -1,7 +1,7 @@
 /**
  * The `rejoin` scenario: one of three nodes is down while users send messages, then restarts with or without its disk.
- * Measures how quickly the node catches up and what that costs the other nodes. The missed messages are sent as fast as
- * the server accepts them, because the catch-up work depends on their number.
+ * Measures how quickly the node catches up and how much load that puts on the other nodes. The messages that the node
+ * misses are sent as fast as the server accepts them, because the catch-up work depends on how many there are.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createUsers, type Account } from './accounts.ts';

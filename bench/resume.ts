@@ -48,7 +48,7 @@ export async function runResume(server: ServerUnderLoad, options: BenchOptions):
   await client.connect(server, me, { marks: false });
   const onSocket = createSocketLister(client);
   const first = await timePage(onSocket, { pageSize: FIRST_SCREEN, pageToken: '', since: '' });
-  // The first listing in a process includes compilation time.
+  // The first listing in a process is slower because it includes compilation time.
   const cold = await listAll(onSocket);
   const whole = await measureListings(onSocket, options.warm);
   const rest = await measureListings(createRestLister(server, me), options.warm);

@@ -26,7 +26,7 @@ import type { ServerUnderLoad } from './server-process.ts';
 import { runSearch } from './search.ts';
 import { runSpread } from './spread.ts';
 
-/** Even-numbered users message odd-numbered users, each rotating through `conversations / pairs` recipients. */
+/** Even-numbered users send to odd-numbered users. Each sender cycles through `conversations / pairs` recipients. */
 function buildPairLoads(
   server: ServerUnderLoad,
   users: readonly Account[],
@@ -37,7 +37,8 @@ function buildPairLoads(
     Array.from({ length: each }, (_, k) =>
       toDirectTarget(users[(sender + 2 * k + 1) % users.length]),
     );
-  // If users send across pairs, they all connect from one process. Otherwise the pairs are split among the processes.
+  // If users send to recipients outside their own pair, they all connect from one process. Otherwise, the pairs are
+  // split across the processes.
   const processes = each > 1 ? 1 : Math.min(options.processes, options.pairs);
   return Array.from({ length: processes }, (_, p) => {
     const mine = Array.from({ length: users.length / 2 }, (_, pair) => pair).filter(
@@ -111,10 +112,13 @@ async function runRate(server: ServerUnderLoad, options: BenchOptions): Promise<
 }
 
 const OVERLOAD_TIMES = 10;
-/** The delay between the end of the flood and the start of measurement for the other senders. */
+/** How long to wait after the flood ends before measuring the other senders. */
 const OVERLOAD_PAUSE_SECONDS = 2;
 
-/** Sends ten times the load that the server can handle, and measures the effect on other users before and after. */
+/**
+ * Floods the server with ten times the load it can handle, and measures performance for other users before and after
+ * the flood.
+ */
 async function runOverload(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const { warm, seconds } = options;
   const flooding = await createUsers(server.url, 'flood', options.pairs * 2);
@@ -139,7 +143,7 @@ async function runOverload(server: ServerUnderLoad, options: BenchOptions): Prom
   return { offeredPerSecond: offered, before, during, after };
 }
 
-/** Returns the log and state bytes written by all nodes. */
+/** Returns the total number of bytes of log and state data written by all nodes. */
 async function fetchWrittenBytes(server: ServerUnderLoad): Promise<number> {
   const log = await sumMetric(server, 'parley_store_frame_bytes_total');
   return log + (await sumMetric(server, 'parley_store_flush_bytes_total'));
@@ -187,8 +191,8 @@ async function runGroup(server: ServerUnderLoad, options: BenchOptions): Promise
     return {
       ...buildSendLoad(options, server),
       users: online,
-      // All senders run in the first process, because only that process can count the messages its members have not yet
-      // received.
+      // Run all senders in the first process, because a process can only track outstanding deliveries to its own
+      // members.
       senders:
         p === 0
           ? Array.from({ length: senders }, (_, i) => ({ user: i, targets: [conversation] }))
@@ -292,7 +296,7 @@ async function runEmpty(server: ServerUnderLoad, options: BenchOptions): Promise
   return measureEmptyNode(server, options, { users, write });
 }
 
-/** A service consumes the messages that pairs of users send. */
+/** Pairs of users exchange messages while a service consumes them. */
 async function runEvents(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const users = await createUsers(server.url, 'topic', options.pairs * 2);
   const loads = buildPairLoads(server, users, { ...options, marks: false });
@@ -301,7 +305,10 @@ async function runEvents(server: ServerUnderLoad, options: BenchOptions): Promis
   );
 }
 
-/** Measures the time from process start to the ready line: with a new directory, after a clean stop, and after a kill. */
+/**
+ * Measures the time from process start until the server prints its ready line in three cases: with a fresh directory,
+ * after a clean shutdown, and after being killed.
+ */
 async function runStart(server: ServerUnderLoad): Promise<Report> {
   const syncs = await sumMetric(server, 'parley_store_frames_total');
   return {

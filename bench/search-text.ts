@@ -1,4 +1,4 @@
-/** The messages and queries of the search benchmark: real text from files, or generated words. */
+/** Messages and queries for the search benchmark, built from either real text files or generated words. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';

@@ -1,4 +1,4 @@
-/** Load-building helpers shared by several scenarios. */
+/** Helpers for generating load, shared by several scenarios. */
 import { setTimeout } from 'node:timers/promises';
 import type { Account } from './accounts.ts';
 import type { SendLoad } from './load.ts';
@@ -8,12 +8,12 @@ import type { ServerUnderLoad } from './server-process.ts';
 /** The time needed to flush every shard once (PARLEY_FLUSH_INTERVAL_MS), plus a margin. */
 export const FLUSH_ROUND_SECONDS = 17;
 
-/** Waits until everything that was sent is flushed. */
+/** Waits until all sent messages have been flushed. */
 export async function waitForFlush(): Promise<void> {
   await setTimeout(FLUSH_ROUND_SECONDS * 1000);
 }
 
-/** Returns the ID for sending to the direct conversation with this user. */
+/** Returns the conversation ID to use when sending a direct message to this user. */
 export const toDirectTarget = (account: Account | undefined): string =>
   `direct:${account?.userId ?? ''}`;
 

@@ -35,7 +35,7 @@ export interface ClusterNode {
 /** The nodes behind one URL. Each node is restarted when it exits. */
 export interface Cluster {
   readonly url: string;
-  /** The latest process of each node, in node order. */
+  /** The most recently started process for each node, in node order. */
   readonly nodes: readonly ClusterNode[];
   /** Resolves when a new process for this node is serving requests. */
   waitForRestart(killed: ClusterNode): Promise<ClusterNode>;
@@ -58,7 +58,7 @@ export interface ServerUnderLoad {
   readonly readyMs: number;
   /** Undefined if the server is a single node or was started externally. */
   readonly cluster?: Cluster;
-  /** Returns the on-disk size in bytes of the message state and, separately, of the bounded WAL. */
+  /** Returns the size on disk, in bytes, of the message state and of the size-limited WAL. */
   bytesOnDisk(): { readonly state: number; readonly wal: number };
   /**
    * Stops the server with this signal and restarts it in the same directory. Returns the time in milliseconds until it
@@ -66,8 +66,8 @@ export interface ServerUnderLoad {
    */
   restart(signal: 'SIGTERM' | 'SIGKILL'): Promise<number>;
   /**
-   * Sends SIGKILL and restarts with only the accounts and the key file. Available only for a single server started by
-   * the benchmark.
+   * Kills the server with SIGKILL and restarts it with all data lost except the accounts and the key file. Only
+   * available for a single-node server started by the benchmark.
    */
   wipeDisk?(): Promise<{ readonly url: string; readonly beganMs: number }>;
   /** Returns a token for another service with this scope. For an externally started server, returns the token in TOKEN. */
@@ -102,7 +102,10 @@ export function rejectCommand(): Promise<never> {
   return Promise.reject(new TypeError('commands require a single node that the benchmark started'));
 }
 
-/** `env` overrides settings. Passwords are hashed cheaply because the benchmark does not measure accounts. */
+/**
+ * `env` overrides the default settings. Password hashing is set to a low cost, because the benchmark does not measure
+ * account operations.
+ */
 export async function startServer(
   env: Readonly<Record<string, string>> = {},
 ): Promise<ServerUnderLoad> {

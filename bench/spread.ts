@@ -18,8 +18,8 @@ const FEW_CONVERSATIONS = 1000;
 const IN_FLIGHT = 100;
 /**
  * The number of messages to store before measuring anything other than first messages, regardless of the conversation
- * count. RocksDB does not compact until four memtables are full. Without these messages, conversations would appear
- * cheaper in a fresh store than in a store with 10^5 conversations.
+ * count. RocksDB does not compact until four memtables are full, so without this preload, conversations would look
+ * cheaper in a fresh store than in one with 10^5 conversations.
  */
 const MESSAGES_BEFORE = 250_000;
 
@@ -89,7 +89,7 @@ async function measureAlternating(server: ServerUnderLoad, options: BenchOptions
 async function seed(server: ServerUnderLoad, options: BenchOptions): Promise<SeededServer> {
   const count = Math.max(USERS_MIN, Math.ceil(Math.sqrt(2 * options.conversations)) + 2);
   const users = await createUsers(server.url, 'spread', count + (count % 2));
-  // Sender s writes to the users at distances 1..each. Distances below half the user count never produce the same pair
+  // Sender s sends to the next `each` users. As long as `each` is less than half the number of users, no pair occurs
   // twice.
   const writers = users.length;
   const perWriter = Math.ceil(options.conversations / writers);

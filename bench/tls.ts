@@ -1,6 +1,6 @@
 /**
- * TLS between the load generators and a locally started server, using a dedicated certificate that all processes in the
- * run trust.
+ * Sets up TLS between the load generators and a locally started server, using a dedicated certificate that all
+ * processes in the run trust.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';

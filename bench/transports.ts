@@ -1,6 +1,7 @@
 /**
- * Measures the cost of each transport relative to WebSockets in the same minute: long-polling, Connect with many frames
- * per Submit, WebSockets over TLS (on a second server), and individual sends as unary Connect calls.
+ * Measures the cost of each transport against a WebSocket baseline taken in the same minute. Covers long-polling,
+ * Connect with multiple frames per Submit, WebSockets over TLS (on a second server), and one unary Connect call per
+ * send.
  */
 import { randomUUID } from 'node:crypto';
 import { findFreePort } from '../core/testing/free-port.ts';

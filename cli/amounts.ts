@@ -1,4 +1,4 @@
-/** Parses amounts as users type them (2M, 1e9, 1,000,000, 20%, 16 GB), and formats them for display. */
+/** Parses human-friendly amounts (2M, 1e9, 1,000,000, 20%, 16 GB), and formats amounts for display. */
 import { InvalidArgumentError } from 'commander';
 
 interface Bounds {

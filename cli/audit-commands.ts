@@ -182,7 +182,7 @@ function toJsonEntry({ details, timeMs, ...entry }: Entry): object {
   return { time: new Date(timeMs).toISOString(), ...entry, details: JSON.parse(details) as object };
 }
 
-/** Waits if the reader is slower than the writer. */
+/** Waits for stdout to drain if the consumer is not keeping up. */
 async function write(text: string): Promise<void> {
   if (!process.stdout.write(text)) await once(process.stdout, 'drain');
 }

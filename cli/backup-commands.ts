@@ -76,8 +76,8 @@ interface BackupResult {
 }
 
 /**
- * Runs the operation on the server, which has the right settings and continues even if this command exits. If no server
- * is running, runs it in this process.
+ * Runs the operation on the server, which has the right settings and keeps going even if this command exits. If the
+ * server is not running, runs the operation in this process.
  */
 function runOperation(
   command: Command,
@@ -135,7 +135,7 @@ async function runLocally(
   return shaped(backup, tested);
 }
 
-/** Resolves the location for the server, which has a different working directory and environment. */
+/** Fully resolves the location before passing it to the server, which has a different working directory and environment. */
 function resolveLocation(given: string): string {
   return /^[a-z][a-z0-9+.-]*:\/\//i.test(given)
     ? embedCredentials(given, process.env)
@@ -275,7 +275,7 @@ function parseTimestamp(text: string): number {
   );
 }
 
-/** A progress bar that shows the MB completed. */
+/** A progress bar that shows progress in MB. */
 class ProgressBar {
   #progress: Progress | undefined;
   #doneMb = 0;

@@ -1,4 +1,7 @@
-/** `parley ca …`: issues the certificates that nodes use to authenticate each other, for operators who have no CA of their own. */
+/**
+ * `parley ca …`: issues the certificates that nodes use to authenticate each other, for operators who do not have their
+ * own CA.
+ */
 import { Command } from 'commander';
 import type { Authority } from '../server/links/node-certificates.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../services/system/real-time.ts';

@@ -283,7 +283,7 @@ async function withTrialDirectory<T>(
   }
 }
 
-/** Returns a directory outside the data directory, on the disk where the data directory is or will be. */
+/** Returns a directory that is outside the data directory but on the same disk. The data directory does not have to exist yet. */
 function findTrialDirectory(dataDir: string): string {
   const existing = (path: string): string => (existsSync(path) ? path : existing(dirname(path)));
   const { dev } = statSync(existing(dataDir));

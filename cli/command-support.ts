@@ -25,7 +25,7 @@ export interface ListRequest {
 const LIMIT = 100;
 const LIMIT_MAX = 1_000_000;
 
-/** Calls the server that uses the data directory. If no server is running, does the work in this process. */
+/** Calls the server that is running on the data directory. If there is no such server, does the work in this process. */
 export function ask<T>(command: Command, work: (admin: AdminCalls) => Promise<T>): Promise<T> {
   return withAdmin(loadSettings(command), work);
 }

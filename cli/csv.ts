@@ -3,7 +3,7 @@
 /** Without a byte order mark, Excel reads UTF-8 as the regional code page. */
 export const CSV_BOM = '\ufeff';
 
-/** Matches the prefixes that make a cell a formula. */
+/** Matches the prefixes that make a spreadsheet treat a cell as a formula. */
 const FORMULA = /^[\s]*[=+\-@\t\r]/;
 
 export function formatCsvLine(cells: readonly string[]): string {

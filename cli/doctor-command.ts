@@ -1,4 +1,4 @@
-/** `parley doctor`. */
+/** Implements the `parley doctor` command. */
 import { Command } from 'commander';
 import { toParleyError } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
@@ -55,7 +55,7 @@ export function doctorCommand(): Command {
         admin.listTroubles({}),
         fetchBackupFindings(admin, serverStatus),
       ]);
-      // Run this afterward, so that loading client libraries does not distort the clock comparison.
+      // Check the services last, so that the time spent loading client libraries does not skew the clock comparison.
       const services = await fetchServiceFindings(admin);
       return [serverStatus, seen, [...reported.troubles, ...services, ...backups]];
     });

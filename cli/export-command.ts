@@ -57,7 +57,10 @@ export function exportCommand(): Command {
   });
 }
 
-/** The file is given its final name only once it is complete. An interrupted download is removed. */
+/**
+ * The file is only renamed to its final name once it is complete. If the download is interrupted, the partial file is
+ * removed.
+ */
 async function saveExport(admin: AdminCalls, exportId: string, path: string): Promise<number> {
   const making = `${path}.part`;
   let bytes = 0;

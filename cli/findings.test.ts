@@ -51,7 +51,7 @@ function node(number: number, more: Partial<Plain<ClusterNode>> = {}): Plain<Clu
 /** Returns the findings for a three-node cluster whose second node is unhealthy. */
 function found(second: Partial<Plain<ClusterNode>>, shard = SHARD, users = true): string[] {
   const cluster: Plain<Cluster> = { nodes: [node(1), node(2, second), node(3)], shards: [shard] };
-  // The other fields are irrelevant to the cluster.
+  // The other fields do not affect the cluster checks.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const status = { processId: 5, roles: [], users: users ? { total: 0, disabled: 0 } : undefined };
   return diagnoseCluster(status as unknown as Plain<ServerStatus>, cluster).map(

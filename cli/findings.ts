@@ -23,9 +23,9 @@ type Node = Plain<ClusterNode>;
 type ReachableNode = Node & { readonly state: Plain<NodeState> };
 
 const CLOCK_MS = 500;
-/** State is transferred one shard at a time, and each takes a few seconds. */
+/** State transfers run one shard at a time, and each transfer takes a few seconds. */
 const STATE_MS = 60_000;
-/** A backup is overdue after this many periods, plus the time that a large backup takes. */
+/** A backup counts as overdue after this many backup intervals, plus enough time for a large backup to finish. */
 const LATE_TIMES = 2;
 const LATE_MS = 600_000;
 
@@ -93,7 +93,7 @@ export function diagnoseBackups(
   return found;
 }
 
-/** Returns the finding for a server that is not running on this machine. */
+/** Returns the finding to report when the server is not running on this machine. */
 export function diagnoseNotRunning({ notReady }: Plain<ServerStatus>): Finding {
   return {
     node: 0,
@@ -158,7 +158,7 @@ function diagnoseNode({ node, clockAheadMs, state }: ReachableNode): Finding[] {
   return found;
 }
 
-/** Checks the values that must be the same on all nodes. The majority's value is assumed to be correct. */
+/** Checks the values that must be the same on all nodes. The value that most nodes report is assumed to be correct. */
 function findMismatches(nodes: readonly ReachableNode[]): Finding[] {
   return [
     ...findMismatch(

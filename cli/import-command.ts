@@ -131,7 +131,7 @@ async function dryRun(
   return importWithPort(new DryRunPort(limits), input, existing);
 }
 
-/** Checks that the import is allowed to start, and rejects it otherwise. Has no side effects. */
+/** Throws if the import is not allowed to start. Has no side effects. */
 async function checkServer(
   admin: AdminCalls,
   input: Input,

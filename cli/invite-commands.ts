@@ -1,4 +1,4 @@
-/** `parley invite …`: codes for PARLEY_SIGNUP=invite. */
+/** `parley invite …`: manages the invite codes used with PARLEY_SIGNUP=invite. */
 import { Command } from 'commander';
 import { buildSignupLink } from '../services/identity/sign-in/redirects.ts';
 import { ask, listAll, withPagination, printResult, withJson } from './command-support.ts';
@@ -22,12 +22,12 @@ function createCommand(): Command {
     .option('--uses <count>', 'number of accounts that can sign up with the code', '1');
   return withJson(command).action(async (options: JsonOption & { uses: string }) => {
     const uses = Number(options.uses);
-    // Send 0 if the value does not fit in the contract's field. 0 is also invalid, so the server responds with the
-    // valid range.
+    // Send 0 if the value does not fit in the API field. Since 0 is also invalid, the server responds with the valid
+    // range.
     const sent = Number.isInteger(uses) && Math.abs(uses) <= INT32_MAX ? uses : 0;
     await ask(command, async (admin) => {
       const answer = await admin.createInvite({ uses: sent });
-      // Scripts read only the code from stdout.
+      // Print only the code to stdout, so that scripts can capture it.
       printResult(options, answer, () => printOutput(answer.code));
       if (options.json === true) return;
       printMessage(`This code is valid for ${pluralize(uses, 'new account')}.`);

@@ -1,4 +1,7 @@
-/** `parley key create`: creates a key file for nodes that cannot create their own, such as those that read it from a Secret. */
+/**
+ * `parley key create`: creates a key file for nodes that cannot create their own, for example because they read it from
+ * a Secret.
+ */
 import { resolve } from 'node:path';
 import { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';

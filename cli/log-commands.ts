@@ -10,9 +10,9 @@ import { ask, loadSettings, printResult, withJson, type JsonOption } from './com
 import { printOutput, printMessage, formatTable } from './output.ts';
 
 const OWN = 'own';
-/** Selects the URL from the settings, which keeps the password out of the process list. */
+/** Pass this value to use the URL from the settings, which keeps the password out of the process list. */
 const SETTING = 'setting';
-/** Keep waiting for snapshots as long as at least one completes within each period of this length. */
+/** Stop waiting for snapshots if this much time passes without another one completing. */
 const SNAPSHOT_MS = 600_000;
 const POLL_MS = 500;
 
@@ -63,7 +63,10 @@ function moveCommand(): Command {
   });
 }
 
-/** Messages from before the move are not in the engine, so the nodes' disks are still needed until the snapshot is taken. */
+/**
+ * The engine does not have the messages from before the move, so the nodes' disks are still needed until a snapshot has
+ * been taken.
+ */
 async function waitForSnapshots(admin: AdminCalls, moved: Plain<Logs>): Promise<Plain<Logs>> {
   const engine = new Set(moved.nodes.flatMap(({ ledOnEngine }) => ledOnEngine));
   let untilMs = performance.now() + SNAPSHOT_MS;

@@ -1,8 +1,8 @@
 /**
- * The operator CLI, for example `parley user reset-password ana`. In a clone, run it with `npm run parley -- …`. An
- * installed package runs it through parley.cjs. It works with or without a running server. Exit codes: 0 success, 1
- * rejected or failed, 2 usage error, 3 `status` of a server that is not running. `start` uses the server's own exit
- * codes.
+ * The operator CLI, for example `parley user reset-password ana`. In a source checkout, run it with `npm run parley --
+ * …`. In an installed package, it runs through parley.cjs. It works with or without a running server. Exit codes: 0 on
+ * success, 1 if the command was rejected or failed, 2 on a usage error, and 3 if `status` finds that the server is not
+ * running. `start` uses the server's own exit codes.
  */
 import { CommanderError } from 'commander';
 import { ParleyError, toParleyError } from '../core/errors.ts';

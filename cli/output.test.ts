@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { formatJson, escapeControls, formatTable } from './output.ts';
 
-/** Contains a screen clear, a cursor up, line breaks, a text direction override and a lone surrogate. */
+/** Contains clear-screen and cursor-up escape sequences, line breaks, a text direction override and a lone surrogate. */
 const HOSTILE = 'a\u001b[2J\u009b1A\r\nb\u2028\u202ec\u0000\u007f\ud800\t';
 
 describe('operator command output', () => {

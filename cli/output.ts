@@ -12,7 +12,7 @@ const NOT_SHOWN = /[\p{Cc}\p{Cs}\p{Zl}\p{Zp}]|(?![\u200c\u200d])\p{Cf}/gu;
 /** Matches emoji and East Asian wide characters, which take two columns. */
 const WIDE =
   /^(?![\uff61-\uffdc])[\p{Emoji_Presentation}\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\u3000-\u303e\uff01-\uff60]/u;
-/** The minimum width, regardless of the terminal's width. Any less text would not be useful. */
+/** The minimum width of the text column, even in a narrow terminal. Anything narrower would not be useful. */
 const TEXT_COLUMNS_MIN = 20;
 const GAP = '  ';
 
@@ -43,8 +43,8 @@ export function formatJson(value: unknown): string {
 }
 
 /**
- * Formats a table with column headers. User-supplied text goes in the last column, so that it cannot shift the others.
- * In a terminal, it is truncated at the edge so that rows never wrap.
+ * Formats a table with column headers. User-supplied text goes in the last column, so that it cannot misalign the other
+ * columns. In a terminal, that text is truncated to fit so that rows never wrap.
  */
 export function formatTable(
   titles: readonly string[],
@@ -79,7 +79,7 @@ export function formatDate(timeMs: number): string {
   return new Date(timeMs).toISOString().slice(0, 10);
 }
 
-/** In UTC, as the column headers indicate. */
+/** Formats the time in UTC. The column headers state the time zone. */
 export function formatMinute(timeMs: number): string {
   return timeMs === 0 ? 'never' : new Date(timeMs).toISOString().slice(0, 16).replace('T', ' ');
 }
@@ -89,7 +89,7 @@ export function formatSecond(timeMs: number): string {
   return new Date(timeMs).toISOString().slice(0, 19).replace('T', ' ');
 }
 
-/** For use outside a table, so it includes the time zone. */
+/** Includes the time zone, because this format is used outside of tables. */
 export function formatUtcTime(timeMs: number): string {
   return timeMs === 0 ? 'never' : `${formatMinute(timeMs)} UTC`;
 }

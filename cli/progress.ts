@@ -1,4 +1,7 @@
-/** Shows the progress of a long command, as a bar in a terminal or as occasional lines otherwise. */
+/**
+ * Shows the progress of a long-running command. Draws a progress bar in a terminal, and prints an occasional status
+ * line otherwise.
+ */
 import { printMessage } from './output.ts';
 
 const BAR_WIDTH = 30;

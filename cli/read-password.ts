@@ -1,4 +1,4 @@
-/** Reads a password from stdin, either piped or typed in a terminal without echo. */
+/** Reads a password from stdin. The password can be piped in or typed at a terminal, in which case it is not echoed. */
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
 import type { ReadStream } from 'node:tty';

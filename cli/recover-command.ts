@@ -1,4 +1,4 @@
-/** `parley recover`. */
+/** Implements the `parley recover` command. */
 import { Command, InvalidArgumentError } from 'commander';
 import { createLogger } from '../server/monitoring/log.ts';
 import { loadSettings, printResult, withJson, type JsonOption } from './command-support.ts';

@@ -1,4 +1,4 @@
-/** `parley session …`. */
+/** Implements the `parley session …` commands. */
 import { Command } from 'commander';
 import { ask, listAll, withPagination, printResult, withJson } from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';

@@ -46,8 +46,8 @@ function setCommand(): Command {
     .argument('<NAME=value...>', 'settings to change, such as PARLEY_SIGNUP=invite');
   return withJson(command).action(async (given: string[], options: JsonOption) => {
     const [name = '', value = ''] = given;
-    // Also accept the name and value as two separate arguments, which is how users who have not read the help tend to
-    // type them.
+    // Also accept the name and value as two separate arguments, since users often type them that way if they have not
+    // read the help.
     const isApart = given.length === 2 && !name.includes('=') && !value.includes('=');
     const wanted = isApart ? [`${name}=${value}`] : given;
     const answer = await ask(command, (admin) => admin.setSettings({ set: wanted }));

@@ -1,13 +1,13 @@
-/** `parley status`. */
+/** Implements the `parley status` command. */
 import { Command } from 'commander';
 import { ask, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
 import { formatNodeTable } from './node-commands.ts';
 import { formatUtcTime, printOutput, formatSize } from './output.ts';
 
-/** The service manager exit code for "not running" (LSB, "status"). */
+/** The exit code that service managers expect for "not running" (see the LSB "status" action). */
 const EXIT_NOT_RUNNING = 3;
-/** Used whenever /readyz returns 503. */
+/** The exit code for any state in which /readyz would return 503. */
 const EXIT_NOT_READY = 1;
 
 export function statusCommand(): Command {

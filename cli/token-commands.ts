@@ -34,7 +34,7 @@ function createCommand(): Command {
   );
 }
 
-/** Prints all tokens without headers, because scripts have relied on this format since the first version. */
+/** Prints all tokens without a header row, because scripts have relied on this format since the first version. */
 function listTokensCommand(): Command {
   const command = new Command('list')
     .description('list tokens, without their secrets')

@@ -91,7 +91,7 @@ function formatHops(
   });
 }
 
-/** Formats a duration in a natural unit. */
+/** Formats a duration in the most readable unit. */
 function formatDuration(ms: number): string {
   const whole = Math.max(0, ms);
   if (whole < 1000) return `${whole} ms`;

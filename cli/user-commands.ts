@@ -1,4 +1,4 @@
-/** `parley user …`. */
+/** Implements the `parley user …` commands. */
 import { Argument, Command } from 'commander';
 import type { GetSignInResponse } from '../proto/gen/parley/admin/v1/sign_in_pb.ts';
 import {

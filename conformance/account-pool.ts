@@ -1,6 +1,7 @@
 /**
- * Accounts on the server under test. If the server accepts sign-ups, accounts are created, using an invite if required.
- * Otherwise the accounts that the caller provides are used in turn. Each case has exclusive use of its accounts.
+ * Manages accounts on the server under test. If the server accepts sign-ups, new accounts are created, using an invite
+ * if required. Otherwise the cases take turns using the accounts that the caller provides. Each case has exclusive use
+ * of its accounts.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -27,7 +28,7 @@ export interface AccountPoolOptions {
   readonly accounts: readonly string[];
 }
 
-/** Password hashing is slow, so additional concurrent sign-ins would only queue. */
+/** Password hashing is slow, so any more concurrent sign-ins would just queue up on the server. */
 const SIGN_INS_AT_ONCE = 8;
 
 export class AccountPool {
@@ -61,17 +62,20 @@ export class AccountPool {
     this.#free.push(...accounts);
   }
 
-  /** Creates new accounts that have no conversations. */
+  /** Creates new accounts that do not have any conversations. */
   create(count: number): Promise<Account[]> {
     return Promise.all(Array.from({ length: count }, () => this.#signUp()));
   }
 
-  /** Signs in another device of the same user. */
+  /** Signs the same user in on another device. */
   async addDevice({ username, password }: Account): Promise<Account> {
     return this.#signIn('login', { username, password });
   }
 
-  /** Renews the device's token if necessary, so that it outlasts a case even if tokens are valid for only minutes. */
+  /**
+   * Renews the device's token if necessary, so that it does not expire in the middle of a case even if tokens only last
+   * a few minutes.
+   */
   async #renewToken(account: Account): Promise<Account> {
     const { username, password, deviceId, expiresInMs, signedInAtMs } = account;
     if (performance.now() - signedInAtMs < expiresInMs / 4) return account;

@@ -30,7 +30,7 @@ export class CaseFixture {
     this.transport = transport;
   }
 
-  /** Returns existing users. They may already have history with each other, so use a new group. */
+  /** Returns existing users. They may already have exchanged messages, so the case should create a new group. */
   async getUsers(count: number): Promise<TestClient[]> {
     const accounts = await this.server.people.acquire(count);
     this.#borrowed.push(...accounts);
@@ -45,7 +45,7 @@ export class CaseFixture {
     return accounts.map((account) => this.createClient(this.transport, account));
   }
 
-  /** Returns another device of the same user. */
+  /** Returns another device for the same user. */
   async addDevice(
     { account }: TestClient,
     transport: ClientTransport = this.transport,
@@ -59,7 +59,7 @@ export class CaseFixture {
     return client;
   }
 
-  /** Call this first in cases that need a live connection. */
+  /** Call this at the start of any case that needs a live connection. */
   requireLive(): void {
     if (this.transport.open === undefined)
       throw new UnsupportedTransportError('this transport has no live connection');
@@ -71,13 +71,13 @@ export class CaseFixture {
     return Array.isArray(features) && features.includes(feature);
   }
 
-  /** Call this first in cases that need features that an operator can disable. */
+  /** Call this at the start of any case that depends on features that an operator can disable. */
   requireFeatures(...features: readonly string[]): void {
     const lacking = features.find((feature) => !this.hasFeature(feature));
     if (lacking !== undefined) throw new FeatureDisabledError(lacking);
   }
 
-  /** Call this first in HTTP-only cases. */
+  /** Call this at the start of any HTTP-only case. */
   requireHttp(what: string): void {
     if (this.transport.name !== 'REST') throw new UnsupportedTransportError(what);
   }

@@ -1,17 +1,17 @@
-/** Defines a test case and how a case reports that it cannot be run against this server. */
+/** Defines what a test case looks like, and how it reports that it cannot run against this server. */
 import type { CaseFixture } from './case-fixture.ts';
 
 export interface Case {
   readonly number: number;
   /** In the form "given, when -> then", as in docs/design/conformance.md. */
   readonly title: string;
-  /** Fails by throwing. */
+  /** Throws if the test fails. */
   readonly run: (fixture: CaseFixture) => Promise<void>;
-  /** The part of the title that is not tested, and why. */
+  /** Describes any part of the title that is not tested, and why. */
   readonly untried?: string;
 }
 
-/** A case for a feature that is not implemented by any server yet. */
+/** A test case for a feature that no server implements yet. */
 export interface FutureCase {
   readonly number: number;
   readonly title: string;
@@ -19,7 +19,7 @@ export interface FutureCase {
   readonly feature: string;
 }
 
-/** A case that cannot be run with a client alone. */
+/** A test case that needs more than a client to run. */
 export interface ExternalCase {
   readonly number: number;
   readonly title: string;

@@ -1,4 +1,4 @@
-/** A live connection for use in a case. It sends requests and waits for frames, always with a timeout. */
+/** A live connection for use in test cases. It sends requests and waits for frames, always with a timeout. */
 import { randomUUID } from 'node:crypto';
 import type { DownFrame, CloseInfo, Json, Line, OpenOptions } from './transports/transport.ts';
 
@@ -47,7 +47,7 @@ export class Connection {
     return withTimeout(this.#ended, withinMs, 'the connection to close');
   }
 
-  /** Sends a frame and returns its single reply. */
+  /** Sends a frame and returns the reply. */
   request(frame: Json): Promise<DownFrame> {
     const id = ++this.#lastId;
     this.send({ id, ...frame });
@@ -59,7 +59,7 @@ export class Connection {
     this.#stream.send(frame);
   }
 
-  /** Sends a text through this connection's outbox, following the previous send. */
+  /** Sends a text message through this connection's outbox, chained to the previous send. */
   sendText(to: string, text: string): Promise<DownFrame> {
     const after = this.#lastSent.get(to) ?? 0;
     this.#lastSent.set(to, after + 1);

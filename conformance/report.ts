@@ -1,4 +1,4 @@
-/** The matrix of cases and transports, in human-readable and machine-readable form. */
+/** Reports the results for each case and transport, in both human-readable and machine-readable form. */
 import type { CaseResult, Verdict } from './runner.ts';
 
 export interface Report {

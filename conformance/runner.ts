@@ -1,4 +1,4 @@
-/** Runs cases on transports and always produces exactly one verdict for each. */
+/** Runs test cases against transports, and always produces exactly one verdict for each combination. */
 import type { AnyCase } from './case.ts';
 import type { ClientTransport } from './transports/transport.ts';
 import { withTimeout } from './connection.ts';
@@ -12,7 +12,7 @@ import { CaseFixture, type Server } from './case-fixture.ts';
 /** `later`: the server does not have the feature. `none`: the case does not apply to the transport. */
 export interface Verdict {
   readonly is: 'passed' | 'failed' | 'needs' | 'later' | 'none';
-  /** The reason, unless the case passed. */
+  /** Explains the verdict if the case did not pass. */
   readonly why: string;
   readonly ms: number;
 }
@@ -23,9 +23,9 @@ export interface CaseResult {
   readonly verdicts: Readonly<Record<string, Verdict>>;
 }
 
-/** Includes waits imposed by the server's rate limits. */
+/** Includes any time spent waiting on the server's rate limits. */
 const CASE_MS_MAX = 180_000;
-/** Most cases spend more time waiting than working. */
+/** Most cases spend more time waiting than doing work, so many can run in parallel. */
 const AT_ONCE = 16;
 
 /** Runs each case on each of the selected transports. */

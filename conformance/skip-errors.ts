@@ -1,4 +1,4 @@
-/** The errors that a case throws when it has started but cannot be evaluated. */
+/** Errors that a test case throws if it finds, after starting, that it cannot be evaluated. */
 
 /** The case has a prerequisite that is not available in this run. */
 export class PrerequisiteError extends Error {}
@@ -6,5 +6,5 @@ export class PrerequisiteError extends Error {}
 /** The server does not offer the feature that the case tests. */
 export class FeatureDisabledError extends Error {}
 
-/** The transport lacks something that the case needs, such as headers. */
+/** The transport does not support something that the case needs, such as headers. */
 export class UnsupportedTransportError extends Error {}

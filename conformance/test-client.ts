@@ -53,7 +53,7 @@ export class TestClient {
     return connection;
   }
 
-  /** Returns the response. Fails if the call is rejected. */
+  /** Makes a call and returns the response. Fails the test if the call is rejected. */
   async call<M extends DescMethodUnary>(
     method: M,
     request: Json = {},
@@ -66,7 +66,7 @@ export class TestClient {
     return answer.done as Plain<MessageShape<M['output']>>;
   }
 
-  /** Returns the call's error. Fails if the call succeeds. */
+  /** Makes a call that is expected to be rejected and returns the error. Fails the test if the call succeeds. */
   async refusal(method: DescMethodUnary, request: Json = {}): Promise<Rejection> {
     const answer = await this.#callWithRetry(method, request);
     assert.ok('refusal' in answer, `${getMethodName(method)} was not rejected`);
@@ -77,7 +77,7 @@ export class TestClient {
     return (await this.refusal(method, request)).reason;
   }
 
-  /** Sends a text without an outbox. */
+  /** Sends a text message without using an outbox. */
   sendText(to: string, body: string): Promise<Plain<Commit>> {
     return this.sendBody(to, textBody(body));
   }
@@ -112,7 +112,7 @@ export class TestClient {
     for (;;) {
       const answer = await this.#callOnce(method, request);
       if (!('refusal' in answer) || answer.refusal.reason !== 'RATE_LIMITED') return answer;
-      // The server's rate limits are not under test here.
+      // We are not testing the server's rate limits here, so wait and retry.
       await sleep(answer.refusal.retryAfterMs);
     }
   }

@@ -1,4 +1,4 @@
-/** Detects multi-frame images, which re-encoding would reduce to their first frame. */
+/** Detects animated images, which would lose all but their first frame if they were re-encoded. */
 
 /** Enough for the color profile and metadata that may precede a PNG's animation chunk. */
 export const IMAGE_HEAD_BYTES: number = 1024 * 1024;

@@ -1,7 +1,7 @@
 /**
  * A Map and a Set that hold at most `max` entries. Writing a key makes it the newest entry, and the oldest entry is
- * evicted when the limit is exceeded. Reading does not change the order. Eviction can scan previously deleted entries, so
- * avoid these classes where every message inserts a new key.
+ * evicted when the limit is exceeded. Reads do not affect the order. Eviction may have to scan past previously deleted
+ * entries, so avoid these classes on paths that insert a new key for every message.
  */
 export class BoundedMap<K, V> extends Map<K, V> {
   readonly #max: number;

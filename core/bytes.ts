@@ -15,7 +15,7 @@ export type ChunkAllocator = (bytes: number) => Uint8Array;
 
 export const allocateChunk: ChunkAllocator = (bytes) => new Uint8Array(bytes);
 
-/** Allocates shareable memory, which V8's garbage collector does not count. */
+/** Allocates shared memory, which does not count toward V8's garbage collection thresholds. */
 export const allocateSharedChunk: ChunkAllocator = (bytes) =>
   new Uint8Array(new SharedArrayBuffer(bytes));
 
@@ -34,7 +34,7 @@ export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
   return true;
 }
 
-/** Compares in byte order and returns a negative number, 0 or a positive number. */
+/** Compares two arrays byte by byte and returns a negative number, 0 or a positive number. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const shared = Math.min(a.length, b.length);
   for (let i = 0; i < shared; i++) {
@@ -44,7 +44,7 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return a.length - b.length;
 }
 
-/** Encodes as lowercase hex. Used as a map key for raw IDs where an arena is not worthwhile. */
+/** Encodes bytes as lowercase hex. Used to build map keys from raw IDs in places where an arena would be overkill. */
 export function hex(bytes: Uint8Array): string {
   let out = '';
   for (const byte of bytes) out += HEX[byte] ?? '';
@@ -86,7 +86,10 @@ export function toDataView(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** Grows as needed. `finish` returns a view of the written bytes, after which the writer must not be used. */
+/**
+ * Writes to a buffer that grows as needed. `finish` returns a view of the written bytes, after which the writer must
+ * not be used.
+ */
 export class ByteWriter {
   #bytes: Uint8Array;
   #view: DataView;
@@ -215,8 +218,8 @@ export class ByteReader {
   }
 
   /**
-   * Reads `count` items of at least `bytesEach` bytes each. A count that cannot fit in the remaining bytes is rejected
-   * before any memory is allocated.
+   * Reads `count` items, each at least `bytesEach` bytes long. If that many items cannot fit in the remaining input,
+   * the call fails before allocating any memory.
    */
   list<T>(count: number, bytesEach: number, read: () => T): T[] {
     const { remaining } = this;

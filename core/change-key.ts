@@ -1,6 +1,6 @@
 /**
- * Idempotency keys (names) for group changes. A gateway that does not know whether a change was applied can resend it
- * and get the original result.
+ * Idempotency keys (names) for group changes. If a gateway does not know whether a change was applied, it can resend
+ * the change and receive the original result.
  */
 import { COMMAND_OFFSET, COMMAND_KIND, commandKind } from './command.ts';
 import { invariant } from './invariant.ts';
@@ -17,8 +17,8 @@ export function isGroupChange(bytes: Uint8Array): boolean {
 }
 
 /**
- * Appends a 16-byte name to a group change. A gateway that does not know whether the change was applied resends it with
- * the same name and gets the original result.
+ * Appends a 16-byte idempotency key to a group change. If a gateway does not know whether the change was applied, it
+ * resends the change with the same key and receives the original result.
  */
 export function appendChangeKey(bytes: Uint8Array, name: Uint8Array): Uint8Array {
   invariant(isGroupChange(bytes) && name.length === 16, 'command.change-is-named');
@@ -29,7 +29,7 @@ export function appendChangeKey(bytes: Uint8Array, name: Uint8Array): Uint8Array
   return named;
 }
 
-/** Returns the offset of the change's name, or -1 if it has none. */
+/** Returns the offset of the change's idempotency key, or -1 if it does not have one. */
 export function findChangeKeyOffset(bytes: Uint8Array): number {
   return isGroupChange(bytes) && ((bytes[COMMAND_OFFSET.flags] ?? 0) & NAMED) !== 0
     ? bytes.length - 16

@@ -27,7 +27,7 @@ export interface Timers {
 export interface Random {
   /** Returns `count` unpredictable bytes. */
   bytes(count: number): Uint8Array;
-  /** Uniform in [0, 1). */
+  /** Returns a uniformly distributed random number in [0, 1). */
   unit(): number;
 }
 
@@ -37,14 +37,14 @@ export interface Random {
  */
 export function msUntilNextPeriod(clock: Pick<Clock, 'monotonicMs'>, periodMs: number): number {
   const leftMs = Math.ceil(periodMs - (clock.monotonicMs() % periodMs));
-  // The timer for the current check may have fired slightly early.
+  // The timer for the current check may have fired slightly early, in which case we skip ahead to the next period.
   return leftMs <= EARLY_MS_MAX ? leftMs + periodMs : leftMs;
 }
 
 const EARLY_MS_MAX = 2;
 
 /**
- * Row timestamps increase, except when a clock that was running ahead is corrected. If the clock was ahead by more than
- * this value, timestamps move backward. Otherwise they stop advancing until the clock catches up.
+ * Row timestamps normally only increase. The exception is when a clock that was running ahead is corrected. If it was
+ * ahead by more than this value, timestamps jump backward. Otherwise they stop advancing until the clock catches up.
  */
 export const CLOCK_CORRECTION_MS_MIN = 60_000;

@@ -33,7 +33,7 @@ import { getOriginTime } from './origin-time.ts';
 /** Encodes any command except a send. */
 export function encodeCommand(command: Exclude<Command, SendCommand>): Uint8Array {
   const out = new ByteWriter(128);
-  // A settings change stores its etag in the tail.
+  // A settings change stores its etag in the command's tail rather than in the header.
   const isChange = 'ifVersion' in command && command.kind !== COMMAND_KIND.updateConversation;
   const ifVersion = isChange ? (command.ifVersion ?? 0) : 0;
   out

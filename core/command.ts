@@ -368,7 +368,7 @@ export function hideReads(mark: Uint8Array): void {
   mark[COMMAND_OFFSET.flags] = (mark[COMMAND_OFFSET.flags] ?? 0) | MARK_FLAG.hidesReads;
 }
 
-/** LIMIT: if a timestamp is further ahead than this, the recorded offset is capped at this value. The condition lasts for at most a minute. */
+/** Limitation: if a timestamp is further ahead than this, the recorded offset is capped at this value. The condition lasts for at most a minute. */
 const AHEAD_MS_MAX: number = 2 ** 32 - 1;
 
 /**

@@ -57,8 +57,8 @@ export function diagnoseTimeout(deadlineMs?: number): Diagnosis {
 }
 
 /**
- * Returns the error and its causes, outermost first. For an aggregate error, such as one from several retries, it
- * follows the first error in the list.
+ * Returns the error and its causes, outermost first. For an aggregate error, such as one produced by several retries,
+ * only the first error in the list is followed.
  */
 export function causeChain(thrown: unknown): readonly Error[] {
   const chain: Error[] = [];

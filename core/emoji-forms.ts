@@ -12,9 +12,9 @@ export function canonicalEmoji(emoji: string): string {
 }
 
 /**
- * Returns the form to use when adding or removing a reaction. Earlier versions stored reactions without normalizing
- * them, so a form that is already on the message takes precedence over the canonical form. The user's own reaction is
- * checked first.
+ * Returns the form of the emoji to use when adding or removing a reaction. Earlier versions stored reactions without
+ * normalizing them, so a form that is already on the message takes precedence over the canonical form. The user's own
+ * reaction is checked first.
  */
 export function chooseReactionForm(
   emoji: string,

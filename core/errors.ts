@@ -7,7 +7,7 @@ import { REASONS, type Code, type Reason, type ReasonRule } from './reasons.ts';
 
 export type { Code, Reason, ReasonRule };
 
-/** Additional data for a reason, such as `field`, `lastAccepted`, `epoch`, `first` or `leader`. */
+/** Additional details that accompany an error reason, such as `field`, `lastAccepted`, `epoch`, `first` or `leader`. */
 export type ErrorDetails = Readonly<Record<string, string | number>>;
 
 interface ErrorOptions {
@@ -53,8 +53,8 @@ export function isReason(text: string): text is Reason {
 }
 
 /**
- * Converts anything thrown at a boundary. A ParleyError is returned as is. Anything else becomes INVARIANT with the
- * original as its cause, so that no details leak to the caller.
+ * Converts any value caught at a boundary to a ParleyError. An existing ParleyError is returned as is. Anything else is
+ * wrapped in an INVARIANT error with the original as its cause, so that details do not leak to the caller.
  */
 export function toParleyError(thrown: unknown): ParleyError {
   if (thrown instanceof ParleyError) return thrown;

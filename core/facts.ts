@@ -8,14 +8,17 @@ import { utf8 } from './bytes.ts';
 import { encodeId } from './ids.ts';
 import { BODY_KIND, type BodyKind } from './row.ts';
 
-/** The indexes are persisted, so the order is fixed. The names come from the contract, and the first is the default. */
+/**
+ * Do not reorder these, because the indexes are persisted. The names come from the API contract, and the first role is
+ * the default.
+ */
 export const ROLES = ['member', 'owner', 'admin', 'guest'] as const;
 export const ROLE = { member: 0, owner: 1, admin: 2, guest: 3 } as const;
 
 const MEMBER_CHANGES = ['added', 'joined', 'left', 'removed', 'role'] as const;
 export type MemberChange = (typeof MEMBER_CHANGES)[number];
 
-/** Row 1 of a group. Users are raw ids. */
+/** The first row of a group. `users` contains raw IDs. */
 interface CreatedFacts {
   readonly is: 'created';
   readonly name: string;
@@ -30,7 +33,10 @@ interface MemberFacts {
   readonly users: readonly Uint8Array[];
 }
 
-/** `fields` lists the changed fields in the contract's lowerCamelCase. The new values are in the resource. */
+/**
+ * `fields` lists the names of the changed fields in lowerCamelCase, as in the API contract. The new values are in the
+ * conversation resource.
+ */
 interface UpdateFacts {
   readonly is: 'update';
   readonly fields: readonly string[];

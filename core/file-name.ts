@@ -1,7 +1,10 @@
-/** File names. Any name is accepted, and only characters that cannot be stored or displayed are changed. */
+/** File name normalization. Any name is accepted, and only characters that cannot be stored or displayed are changed. */
 import { isBlank, toSingleLine, truncate } from './text-cleanup.ts';
 
-/** ext4, APFS and NTFS limit names to 255 bytes, characters or UTF-16 units, which is never more than 255 code points. */
+/**
+ * ext4, APFS and NTFS limit names to 255 bytes, characters or UTF-16 code units. In all three cases, that is at most
+ * 255 code points.
+ */
 export const FILE_NAME_CODE_POINTS_MAX = 255;
 const EXTENSION = /\.[^.\s]{1,16}$/u;
 // oxlint-disable-next-line no-control-regex -- POSIX file systems allow them

@@ -11,7 +11,7 @@ export const DELAY_BOUNDS_S: readonly number[] = [
 
 export class Histogram {
   readonly #bounds: readonly number[];
-  /** For each bound, the count of values above the previous bound. The last element counts values above all bounds. */
+  /** The number of values in each bucket, not including lower buckets. The last element counts values above the highest bound. */
   readonly #counts: Float64Array;
   #sum = 0;
 

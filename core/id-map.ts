@@ -1,10 +1,10 @@
 /**
  * A map from 16-byte IDs to values. It uses open addressing with the keys in one typed array, so each entry adds only
  * one slot for the garbage collector to scan, and lookups do not allocate strings. Removal shifts entries back instead
- * of leaving tombstones, so lookups never degrade. IDs end in random or hashed bits.
+ * of leaving tombstones, so lookups never degrade. It relies on the trailing bits of an ID being random or hashed.
  *
- * This class is not built on the conversation machine's IdTable (which maps an ID and scope to a number). Reusing
- * IdTable would halve the amount of code, but would also make sets and deletes twice as slow.
+ * This class is not built on the conversation state machine's IdTable (which maps an ID and scope to a number). Reusing
+ * IdTable would halve the amount of code, but would also make inserts and deletes twice as slow.
  */
 import { u32At } from './bytes.ts';
 import { ID_BYTES } from './ids.ts';

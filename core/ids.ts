@@ -21,7 +21,7 @@ export type Term = Brand<number, 'Term'>;
 export type Index = Brand<number, 'Index'>;
 /** A zero-based shard number, fixed at creation. */
 export type ShardId = Brand<number, 'ShardId'>;
-/** Permanently identifies one replica of a shard. A wiped disk rejoins under a new ID. 0 = none. */
+/** Permanently identifies one replica of a shard. A replica whose disk was wiped rejoins under a new ID. 0 = none. */
 export type ReplicaId = Brand<number, 'ReplicaId'>;
 
 export const ID_BYTES = 16;
@@ -38,8 +38,8 @@ for (let i = 0; i < ALPHABET.length; i++) DIGIT[ALPHABET.charCodeAt(i)] = i;
 
 const CHARACTER: Buffer = Buffer.from(ALPHABET, 'latin1');
 /**
- * A scratch buffer for building IDs. A string built by concatenation would have to be flattened by V8 for each reader.
- * The buffer does not hold any state between calls.
+ * A scratch buffer for building ID strings. Building them by concatenation would produce strings that V8 has to flatten
+ * when they are read. The buffer does not hold any state between calls.
  */
 const SCRATCH: Buffer = Buffer.alloc(64);
 
@@ -91,9 +91,9 @@ export function decodeId(prefix: IdPrefix, text: string): Uint8Array | undefined
 }
 
 /**
- * Parses an ID from a caller into raw bytes. Throws BAD_ID with the field name if the ID is invalid, including if it
- * has the wrong UUID version (8 for conversations, 7 for everything else). As a result, a parsed ID is never zero
- * (which means "none") and never equals a shard's settings key.
+ * Parses a caller-supplied ID into raw bytes. Throws BAD_ID with the field name if the ID is invalid or has the wrong
+ * UUID version (8 for conversations, 7 for everything else). As a result, a parsed ID is never zero (which means
+ * "none") and never equals a shard's settings key.
  */
 export function parseId(prefix: IdPrefix, text: string, field: string): Uint8Array {
   const raw = decodeId(prefix, text);
@@ -150,7 +150,7 @@ export function encodeUuid(raw: Uint8Array): string {
   return SCRATCH.toString('latin1', 0, UUID_CHARACTERS);
 }
 
-/** A new UUIDv7 (RFC 9562 §5.7): 48 bits of ms, then 74 random bits. */
+/** Generates a UUIDv7 (RFC 9562 §5.7): a 48-bit millisecond timestamp followed by 74 random bits. */
 export function newRawId(
   nowMs: number,
   random: (count: number) => Uint8Array = randomBytes,
@@ -169,7 +169,10 @@ export function newId(
   return encodeId(prefix, newRawId(nowMs, random));
 }
 
-/** Returns the ID of the 1:1 conversation between two users. Passing the same user twice gives their notes to self. */
+/**
+ * Returns the ID of the 1:1 conversation between two users. Passing the same user twice returns the ID of their
+ * note-to-self conversation.
+ */
 export function directConversationRaw(a: Uint8Array, b: Uint8Array): Uint8Array {
   const isOrdered = Buffer.compare(a, b) <= 0;
   return deriveId('parley.direct.v1\0', isOrdered ? a : b, isOrdered ? b : a);
@@ -212,9 +215,9 @@ export function getSlot(raw: Uint8Array): number {
 }
 
 /**
- * Returns a message's global ID, a UUIDv7 whose 74 free bits hold the sequence (40 bits) and the last 34 bits of the
- * conversation ID. An ID can therefore be mapped to (sequence, slot) without an index, and IDs sort by (time,
- * sequence).
+ * Returns a message's global ID. This is a UUIDv7 whose 74 free bits hold the sequence number (40 bits) and the last 34
+ * bits of the conversation ID. The sequence number and slot can therefore be recovered from an ID without an index, and
+ * IDs sort by timestamp and then by sequence number.
  */
 export function messageIdRaw(
   timeMs: number,
@@ -235,7 +238,7 @@ export function messageIdRaw(
   return raw;
 }
 
-/** Extracts the sequence from a message's global ID. */
+/** Extracts the sequence number from a message's global ID. */
 export function messageSequence(raw: Uint8Array): number {
   const byte = (i: number): number => raw[i] ?? 0;
   const high = ((byte(6) & 15) << 8) | byte(7);
@@ -243,7 +246,7 @@ export function messageSequence(raw: Uint8Array): number {
   return high * 2 ** 28 + low;
 }
 
-/** Extracts the time and sequence from a message ID. */
+/** Extracts the timestamp and sequence number from a message ID. */
 export function readMessageId(raw: Uint8Array): {
   readonly timeMs: number;
   readonly sequence: number;

@@ -15,8 +15,8 @@ export class InvariantViolation extends Error {
 type InvariantDetail = Readonly<Record<string, number | string | boolean | bigint>>;
 
 /**
- * Asserts an invariant. `rule` is a stable dotted name (`log.committed-never-regresses`). On hot paths, pass the detail
- * as a thunk, which runs only on a violation.
+ * Asserts an invariant. `rule` is a stable dotted name, such as `log.committed-never-regresses`. On hot paths, pass
+ * `detail` as a function, which is only called if the invariant is violated.
  */
 export function invariant(
   condition: boolean,

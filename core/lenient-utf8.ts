@@ -1,10 +1,10 @@
-/** Decodes text that has no byte order mark and may come from a Windows tool. */
+/** Decodes text that does not have a byte order mark and may have been produced by a Windows tool. */
 import { isUtf8 } from 'node:buffer';
 
 /**
- * Chooses between UTF-8 and Windows-1252 based on which fits most of the characters. A single character is not
- * conclusive, because UTF-8 text may contain a truncated character, and Windows-1252 text may contain a pair such as
- * `ß“` that happens to be valid UTF-8.
+ * Decodes as either UTF-8 or Windows-1252, whichever is a better fit for the majority of the characters. A single
+ * character is not conclusive, because UTF-8 text may contain a truncated character, and Windows-1252 text may contain
+ * a pair such as `ß“` that happens to be valid UTF-8.
  */
 export function decodeUtf8OrWindows1252(bytes: Uint8Array): string {
   const text = new TextDecoder().decode(bytes);

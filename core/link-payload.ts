@@ -34,7 +34,7 @@ export function decodeError(payload: Uint8Array): ParleyError {
     const value = input.text();
     details[name] = isNumber ? Number(value) : value;
   }
-  // A newer node may send reasons that this node does not know.
+  // A newer node may send error reasons that this node does not recognize.
   const known = isReason(reason) ? reason : 'INVARIANT';
   return new ParleyError(known, message, details, retryAfterMs > 0 ? { retryAfterMs } : {});
 }
@@ -49,7 +49,7 @@ export type ReceiptsPayload =
       readonly readThrough: number;
       readonly timeMs: number;
     }
-  /** Sent to an author in a group, with the counts for their messages among the newest 100 rows. */
+  /** Sent to a message author in a group. Contains the receipt counts for their messages within the latest 100 rows. */
   | { readonly is: 'counts'; readonly items: readonly ReceiptCounts[] }
   /** Sent to the user's own devices. */
   | {
@@ -144,8 +144,8 @@ export function decodeAccountEvent(payload: Uint8Array): AccountEvent {
 export const ARRIVALS_PER_MS = 1000;
 
 /**
- * A connection's position in arrival order, sorted by `index` and then by `count`. The leader of the user's shard
- * assigns it, so the later of two connections has the higher position regardless of clock skew.
+ * A connection's position in arrival order, sorted by `index` and then by `count`. It is assigned by the leader of the
+ * user's shard, so a later connection always has a higher position, regardless of clock skew.
  */
 export interface Arrival {
   readonly index: number;

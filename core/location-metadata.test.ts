@@ -13,7 +13,7 @@ import {
   pngChunk,
 } from './testing/geotagged.ts';
 
-/** Applies the patches in small chunks, as it would for a stream. */
+/** Applies the patches in small chunks, as happens when a file is streamed. */
 async function cleaned(file: Buffer, find: typeof findImageLocation): Promise<Buffer> {
   const patches = await find({
     size: file.length,

@@ -15,7 +15,7 @@ export function getMessageMediaIds({ attachments, card }: MediaReferences): stri
   return [...attachments, ...picture].map(({ mediaId }) => mediaId);
 }
 
-/** Accepts any content, but only messages reference files. */
+/** Accepts any kind of content, although only messages can reference files. */
 export function getMediaIds(content: MediaContent | undefined): readonly string[] {
   if (content?.message !== undefined) return getMessageMediaIds(content.message);
   return content?.sealed?.mediaIds ?? [];

@@ -5,7 +5,7 @@ import { mapOriginalOffsets, getSpellings } from './search-normalization.ts';
 import { SEARCH_CASES, textMessage } from './testing/search-cases.ts';
 import { seededRandom } from './testing/seeded-random.ts';
 
-/** The highlighted parts of the text, or undefined if the query does not match. */
+/** Returns the highlighted parts of the text, or undefined if the query does not match. */
 function found(query: string, text: string): readonly string[] | undefined {
   const hit = findSnippet(parseQuery(query), toSearchableTexts(textMessage(text)));
   return hit?.highlights.map(({ offset, length }) => hit.snippet.slice(offset, offset + length));
@@ -62,7 +62,7 @@ describe('text normalization', () => {
     const unit = (): number => random() * (random() < 0.7 ? 0x600 : 0xd800);
     for (let i = 0; i < 2_000; i++) {
       const text = String.fromCharCode(...Array.from({ length: 6 }, unit));
-      // A surrogate pair selects the slow path.
+      // Adding a surrogate pair forces the slow path.
       const extended = `${text} 🌍`;
       const spellings = getSpellings(text).map((spelling) => `${spelling} 🌍`);
       assert.deepEqual(getSpellings(extended), spellings, text);

@@ -13,7 +13,7 @@ export interface Logger {
   with(fields: LogFields): Logger;
 }
 
-/** A no-op logger for tests and for components whose owner does not need logs. */
+/** A no-op logger for tests and for callers that do not need a component's logs. */
 export const NOOP_LOGGER: Logger = {
   debug: () => undefined,
   info: () => undefined,
@@ -28,7 +28,7 @@ export const NOOP_LOGGER: Logger = {
  */
 export interface MetricSample {
   readonly name: string;
-  /** `histogram` denotes one value of a histogram (histogram.ts). */
+  /** `histogram` means that the sample is one of the values of a histogram (histogram.ts). */
   readonly kind: 'counter' | 'gauge' | 'histogram';
   readonly help: string;
   readonly value: number;

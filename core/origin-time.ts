@@ -1,10 +1,10 @@
-/** Import commands carry the time at which the event originally happened. */
+/** Imported commands carry the time at which the event originally happened. */
 import { readU53, toDataView, writeU53 } from './bytes.ts';
 import { COMMAND_OFFSET } from './command.ts';
 
 /**
- * A flag on any command that marks it as imported from another system. Propose it only if all replicas support it
- * (broker/conversation/features.ts).
+ * A flag that marks any command as imported from another system. Only propose a command with this flag if all replicas
+ * support it (broker/conversation/features.ts).
  */
 const IMPORTED = 0x8000;
 

@@ -1,11 +1,12 @@
 /**
- * A keyed hash of a send's content: 16 bytes of SHA-256 over the key, name and body. The server uses it to detect when
- * the same content is resent with the same number, and audits use it to verify a redacted row without its text.
+ * A keyed hash of a sent message: the first 16 bytes of the SHA-256 of the key, the client message ID and the body. The
+ * server uses it to detect when the same content is resent with the same number, and audits use it to verify a redacted
+ * row without needing its text.
  */
 import { hash } from 'node:crypto';
 
 const KEY_BYTES = 32;
-/** A scratch buffer for the hash input, used if the input fits. */
+/** A scratch buffer that is reused for any hash input small enough to fit. */
 const SCRATCH: Buffer = Buffer.alloc(4096);
 
 export function hashPayload(

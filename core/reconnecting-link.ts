@@ -7,7 +7,7 @@ import { SlabWriter, type RecordHeader, type Slab } from './record.ts';
 interface ReconnectingLinkOptions {
   /** The peer's name, for log messages. */
   readonly to: string;
-  /** Creates a new Link. The call is retried later if it throws. */
+  /** Creates a new Link. If this function throws, it is retried later. */
   readonly connect: () => Link;
   readonly timers: Timers;
   readonly log: Logger;
@@ -58,7 +58,7 @@ export class ReconnectingLink {
     }
     this.#link = link;
     this.#writer = this.#createWriter();
-    // Some peers never respond, but a Link that stays open shows that the peer is alive.
+    // Some peers never send anything back, so treat a Link that stays open as proof that the peer is alive.
     this.#options.timers.after(RECONNECT_MAX_MS, () => {
       if (this.#link !== link) return;
       this.#reconnectMs = RECONNECT_MIN_MS;

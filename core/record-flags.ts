@@ -10,14 +10,14 @@ export const COMMIT_FLAG = {
 } as const;
 
 export const ROW_RECORD_FLAG = {
-  /** The group is large enough that clients not viewing it receive heads instead of rows. */
+  /** The group is large enough that clients that are not viewing it only receive its latest position instead of the rows. */
   largeGroup: 1,
-  /** The Link subscribed to the conversation. */
+  /** The Link is subscribed to the conversation. */
   subscribed: 2,
 } as const;
 
 export const LEADS_FLAG = {
-  /** If set, the store now leads the shard. If clear, it no longer does. */
+  /** Set if the store has become the shard's leader, and clear if it is no longer the leader. */
   now: 1,
   /** The store cannot lead the shard because the engine that stores its log is unavailable. Sent repeatedly until the engine recovers. */
   engineAway: 2,
@@ -29,26 +29,32 @@ export const CONVERSATION_FLAG = {
 } as const;
 
 export const PEER_RESPONSE_FLAG = {
-  /** The request completed. Without this flag, it failed or its outcome is unknown, so retry with the current leader. */
+  /**
+   * The request completed. If this flag is not set, the request either failed or has an unknown outcome, and should be
+   * retried on the current leader.
+   */
   done: 1,
 } as const;
 
-/** The record types of a shard state transfer. */
+/** The record types used in a shard state transfer. */
 export const STATE_FLAG = {
   /**
-   * A replica that has no state requests a state transfer as of the entry at `position` or later. A position of 0 means
-   * that the replica has also lost its log and does not know what it has acknowledged.
+   * Sent by a replica that has no state, to request the state as of the entry at `position` or later. A position of 0
+   * means that the replica has also lost its log and does not know what it has acknowledged.
    */
   wanted: 1,
-  /** Payload: the log position of the state. position 1 = the state includes everything that the receiver ever acknowledged. */
+  /**
+   * The payload is the log position of the state. A `position` of 1 means that the state includes everything the
+   * receiver has ever acknowledged.
+   */
   begin: 2,
-  /** position = part number, starting at 1. Payload: keys and values. */
+  /** `position` is the part number, starting at 1. The payload contains keys and values. */
   part: 3,
-  /** position = number of the last part. The payload is the same as for `begin`. */
+  /** `position` is the number of the last part. The payload is the same as for `begin`. */
   end: 4,
   /** Notifies the sender that the parts up to `position` have been written. */
   written: 5,
-  /** Either side aborts the transfer. */
+  /** Sent by either side to abort the transfer. */
   ended: 6,
   /** Notifies the sender that the receiver already has all of that state. */
   known: 7,
@@ -61,7 +67,7 @@ export const SPANS_FLAG = {
 
 /** A store's announcements about shard placement and leadership. */
 export const LEADERS_FLAG = {
-  /** The sender is drained. Sent repeatedly while it remains drained. */
+  /** The sender is drained. This is sent repeatedly for as long as that is the case. */
   drained: 1,
   /** Leadership of the shard is about to be transferred to the receiver and should stay there. */
   keep: 2,
@@ -75,5 +81,5 @@ export const LEADERS_FLAG = {
 
 /** The highest `count` that a record can carry. It means "this many or more". */
 export const RECORD_COUNT_MAX = 0xffff;
-/** One route in the payload of `routes`: u32 handle, 16 bytes user. */
+/** The size of one route in the `routes` payload: a u32 handle followed by a 16-byte user ID. */
 export const ROUTE_BYTES = 20;

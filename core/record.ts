@@ -32,15 +32,18 @@ export const RECORD = {
   /** Gateway → store, not logged. 32: conversation; payload: 16 bytes user, u8 state (1 typing, 0 stopped). */
   typing: 5,
   /**
-   * Gateway → store, for internal services. Payload: 16 bytes conversation*; their rows are then sent as `row` with
-   * flags 2 and no handles.
+   * Gateway → store, for internal services. Payload: 16 bytes conversation*. Rows from these conversations are then
+   * sent as `row` records with flags 2 and no handles.
    */
   subscribe: 6,
   /** Gateway → store. Payload: 16 bytes conversation*. */
   unsubscribe: 7,
-  /** Store → gateway. position = sequence; count = queued recipients (65,535 = that or more); flags 1 = replayed; payload: u53 timeMs, u53 index, u53 head. 32: conversation. */
+  /**
+   * Store → gateway. position = sequence number; count = queued recipients (capped at 65,535); flags 1 = replayed;
+   * payload: u53 timeMs, u53 index, u53 head. 32: conversation.
+   */
   commit: 16,
-  /** Store → gateway. Payload: the protobuf response of the public contract. position = the shard index it was read at. */
+  /** Store → gateway. Payload: the public API's protobuf response. position = the shard index it was read at. */
   result: 17,
   /** Store → gateway. Payload: encodeError (link-payload.ts). */
   error: 18,
@@ -56,7 +59,7 @@ export const RECORD = {
   resync: 23,
   /** Store → gateway. handle; payload: account event (link-payload.ts), e.g. session revoked. */
   account: 24,
-  /** Store → gateway, as `typing`, with payload: u32 n, u32 handle*, 16 bytes user, u8 state. */
+  /** Store → gateway. Same as `typing`, but with payload: u32 n, u32 handle*, 16 bytes user, u8 state. */
   typingOut: 25,
   /** Store → gateway. shard; position = term; flags 1 = this store now leads the shard, 0 = it no longer does. */
   leads: 26,
@@ -75,8 +78,8 @@ export const RECORD = {
   /** Store → store. shard; request; payload: an internal broker command for the shard's leader. Answered by `peerAnswer`. */
   peerCommand: 42,
   /**
-   * Store → store. request; 32: user; payload: u8 shard*. Requests `done` once the couriers of these shards, which the
-   * receiver leads, have delivered everything committed for the user. Answered by `peerAnswer`.
+   * Store → store. request; 32: user; payload: u8 shard*. Asks the receiver, which leads these shards, to reply with
+   * `done` once their dispatchers have delivered everything committed for the user. Answered by `peerAnswer`.
    */
   delivered: 43,
   /** Store → store, on the Link that carried the request. request; flags = PEER_RESPONSE_FLAG. */
@@ -89,7 +92,7 @@ export const RECORD = {
    */
   clock: 46,
   /**
-   * Store → store: checksums of the effects of spans of a shard's log. shard; handle = sender's replica ID; flags =
+   * Store → store: effects checksums for ranges of a shard's log. shard; handle = sender's replica ID; flags =
    * SPANS_FLAG; extra = checksum version; payload: (u53 last entry, u32 checksum)*.
    */
   spans: 47,
@@ -104,18 +107,18 @@ export const RECORD = {
 
 export type RecordKind = (typeof RECORD)[keyof typeof RECORD];
 
-/** A transferable buffer and its views. Posting the slab transfers ownership, after which all of its views are empty. */
+/** A transferable buffer and its views. Posting the slab transfers ownership and detaches all of its views. */
 export class Slab {
   readonly buffer: ArrayBuffer;
   readonly bytes: Uint8Array;
   readonly words: Uint32Array;
   readonly view: DataView;
   used: number;
-  /** The reference count of the contents: one for the slab's reader and one for each held payload. */
+  /** The slab's reference count: one for its reader, plus one for each held payload. */
   holds = 0;
   /**
-   * True if any payloads were held. Views of them may still exist, so this side must not refill the slab. The other
-   * side can refill it, because posting a slab detaches all of its views.
+   * True if any payload was ever held. Views into those payloads may still exist, so this side must not reuse the slab.
+   * The other side can, because posting a slab detaches all of its views.
    */
   wasHeld = false;
 
@@ -139,7 +142,7 @@ export class Slab {
   }
 }
 
-/** Whether these bytes, received from another process, form a slab of complete records. */
+/** Checks that bytes received from another process form a valid slab, with no partial records. */
 export function isCompleteSlab({ words }: Slab, bytes: number): boolean {
   if (words[0] !== bytes) return false;
   let at = SLAB_START;
@@ -187,8 +190,8 @@ export const payloadAt = (slab: Slab, at: number): Uint8Array =>
 const heldPayloads = new WeakMap<Uint8Array, Slab>();
 
 /**
- * Returns the payload for a reader that needs it after the call returns. The slab is not reused until that reader calls
- * `releaseHold`. If it never does, the slab is left to the garbage collector.
+ * Returns the payload for a reader that needs to keep it after the call returns. The slab is not reused until the
+ * reader calls `releaseHold`. If that never happens, the slab is simply garbage collected.
  */
 export function holdPayload(slab: Slab, at: number): Uint8Array {
   const payload = payloadAt(slab, at);
@@ -234,9 +237,9 @@ export interface RecordHeader {
 }
 
 /**
- * Packs records into a slab and sends it when it is full or the event loop iteration ends. `schedule` determines when
- * the iteration ends, and is called once per new slab. `recycle` reuses slabs received from the other side. If this
- * side receives more slabs than it sends, the surplus is returned, so steady-state traffic does not allocate.
+ * Packs records into a slab, and sends the slab when it is full or at the end of the event loop iteration. `schedule`
+ * is called once per new slab to schedule that flush. `recycle` reuses slabs received from the other side. If this side
+ * receives more slabs than it sends, the surplus is sent back, so there are no allocations in the steady state.
  */
 export class SlabWriter {
   readonly #send: (slab: Slab) => void;
@@ -285,7 +288,7 @@ export class SlabWriter {
     this.slab.bytes.set(payload, at);
   }
 
-  /** Sends any packed records. */
+  /** Sends any buffered records. */
   flush(): void {
     this.#armed = false;
     const slab = this.#current;

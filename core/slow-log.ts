@@ -29,7 +29,7 @@ export class SlowLog {
     this.#entries.push({ what, endTimeMs: this.#clock.nowMs(), tookMs });
   }
 
-  /** Returns the slow moments that overlap this time range. */
+  /** Returns the slow operations that overlap this time range. */
   findBetween(fromMs: number, throughMs: number): readonly SlowOperation[] {
     return this.#entries.filter(
       ({ endTimeMs, tookMs }) => endTimeMs >= fromMs && endTimeMs - tookMs <= throughMs,

@@ -1,6 +1,6 @@
 /**
- * Runs a limited number of named background tasks. Every promise that is not awaited immediately runs here, so that its
- * failure is reported and `stop` waits for it.
+ * Runs a limited number of named background tasks. Any promise that is not awaited immediately should run here, so that
+ * failures are reported and `stop` waits for it.
  */
 import { ParleyError } from './errors.ts';
 import type { Logger } from './observe.ts';
@@ -48,7 +48,7 @@ export class Tasks {
     this.#running.add(tracked);
   }
 
-  /** Rejects new work and waits for running tasks. The caller is responsible for a deadline. */
+  /** Rejects new work and waits for running tasks. The caller is responsible for enforcing a timeout. */
   async stop(): Promise<void> {
     this.#stopping = true;
     await Promise.allSettled(this.#running);

@@ -15,12 +15,13 @@ const VISIBLE =
 
 /** Normalizes multiline text by replacing CR LF, CR, U+000B and U+000C with line feeds. */
 export function normalizeLineEnds(text: string): string {
-  // Every message passes through here, and searching for one character is many times faster than the regex.
+  // Fast path. Every message passes through here, and searching for a single character is many times faster than
+  // running the regex.
   if (!text.includes('\r') && !text.includes('\v') && !text.includes('\f')) return text;
   return text.replace(NON_LF_LINE_END, '\n');
 }
 
-/** A range of a text, in UTF-16 units. */
+/** A range within a string, in UTF-16 code units. */
 interface TextRange {
   readonly offset: number;
   readonly length: number;
@@ -72,7 +73,7 @@ export function findGraphemeStart(text: string, offset: number): number {
   return (text.codePointAt(offset - 1) ?? 0) > 0xff_ff ? offset - 1 : offset;
 }
 
-/** Shortens a text to `max` code points, including the ellipsis, without splitting a grapheme cluster. */
+/** Shortens a string to `max` code points, including the ellipsis, without splitting a grapheme cluster. */
 export function truncate(text: string, max: number, ellipsis = ''): string {
   if (text.length <= max) return text;
   const points = Array.from(text.slice(0, 2 * max + 2));

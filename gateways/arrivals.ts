@@ -1,17 +1,17 @@
 /**
- * Determines a device's newest connection when the device is connected to several gateways. `Routes` tracks the
- * connections on this gateway. The leader of the user's shard assigns positions to connections in the order in which it
- * learns about them, and then notifies the user's other gateways. A connection is closed if another connection from the
- * same device has a later position.
+ * Determines which of a device's connections is the newest when the device is connected to several gateways. `Routes`
+ * tracks the connections on this gateway. The leader of the user's shard assigns positions to connections in the order
+ * in which it learns about them, and then notifies the user's other gateways. A connection is closed if another
+ * connection from the same device has a later position.
  *
- * A position has no effect until the connection's gateway has received it, so the gateway requests it again if the
- * response is lost. If the leader fails to deliver a notification, the shard is resynced. Every gateway then announces
- * its positions again, and a gateway that sees an older position replies with its own. Eventually only the newest
- * connection remains.
+ * A position does not take effect until the connection's gateway has received it, so the gateway requests it again if
+ * the response is lost. If the leader fails to deliver a notification, the shard is resynced. Every gateway then
+ * announces its positions again, and a gateway that sees an older position replies with its own. Eventually only the
+ * newest connection remains.
  *
- * LIMIT: if two connections arrive within `ANSWER_MS` of each other, and the second arrives before the first has been
- * assigned a position, either one may be treated as newer. If a response is delayed in transit, the connection is
- * backdated by that delay.
+ * Limitation: if two connections arrive within `ANSWER_MS` of each other, and the second arrives before the first has been
+ * assigned a position, either one may be treated as newer. If a response is delayed in transit, the connection appears
+ * to be older by the length of that delay.
  */
 import type { Timers } from '../core/clock.ts';
 import { ParleyError } from '../core/errors.ts';
@@ -32,7 +32,7 @@ interface ArrivalsOptions {
 
 const { number, input, output } = getQuery('Link.Arrivals');
 
-/** The maximum number of connections per request to one shard. */
+/** The maximum number of connections to include in a single request to a shard. */
 const BATCH_MAX = 500;
 const AGAIN_MS = 1000;
 /**
@@ -49,8 +49,8 @@ export class Arrivals {
   /** Connections whose first position request is in flight. */
   readonly #inFlight = new WeakSet<Connection>();
   /**
-   * Connections that do not have a position yet and whose device has another connection. Some of them close before they
-   * are assigned a position.
+   * Connections that do not have a position yet, and whose device also has another connection. Some of these will close
+   * before they are assigned a position.
    */
   readonly #contested = new WeakSet<Connection>();
   #isArmed = false;
@@ -97,8 +97,8 @@ export class Arrivals {
     this.#isArmed = false;
     const byShard = new Map<number, Connection[]>();
     for (const connection of this.#waiting) {
-      // The connection's first position request is still pending, and a second request would order it after connections
-      // that arrived in the meantime.
+      // Skip a connection whose first position request is still pending. A second request would place it after
+      // connections that arrived in the meantime.
       if (connection.isOver || this.#inFlight.has(connection)) continue;
       const shard = this.#getShard(connection);
       const known = byShard.get(shard);
@@ -143,8 +143,8 @@ export class Arrivals {
       this.#inFlight.delete(connection);
       this.#contested.delete(connection);
     }
-    // Either this gateway has stopped, or the leader runs an older version and all positions will be announced to the
-    // next leader.
+    // Do not retry. Either this gateway has stopped, or the leader is running an older version, in which case all
+    // positions will be announced to the next leader.
     if (reason === 'DRAINING' || reason === 'PROTOCOL_UNSUPPORTED') return;
     this.#options.timers.after(AGAIN_MS, () => {
       for (const connection of batch) this.onAdmitted(connection);

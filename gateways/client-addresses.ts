@@ -1,7 +1,7 @@
 /**
- * Determines the address that a request is attributed to before its user is known. This is the socket's peer address
- * or, if the peer is a trusted proxy, the address that the proxy saw. Everything in `X-Forwarded-For` to the left of
- * the first untrusted address may be forged.
+ * Determines the client address to attribute a request to before the user is known. This is the socket's peer address
+ * or, if the peer is a trusted proxy, the address that the proxy saw. Anything in `X-Forwarded-For` to the left of the
+ * first untrusted address could be forged.
  */
 import type { IncomingMessage } from 'node:http';
 import { BlockList, SocketAddress, isIP } from 'node:net';
@@ -21,8 +21,8 @@ export class ClientAddresses {
   }
 
   /**
-   * Returns an IPv4 address, the /64 network of an IPv6 address, or '' for a peer without an address. `peer` comes from
-   * the socket, and `forwardedFor` contains all `X-Forwarded-For` lines in order.
+   * Returns an IPv4 address, the /64 network of an IPv6 address, or '' if the peer does not have an address. `peer`
+   * comes from the socket, and `forwardedFor` contains all the `X-Forwarded-For` headers in order.
    */
   resolve(peer: string, forwardedFor: string): string {
     let address = normalizeAddress(peer);
@@ -37,7 +37,7 @@ export class ClientAddresses {
   }
 
   resolveRequest(request: IncomingMessage): string {
-    // Node joins multiple lines of this header into one string.
+    // If this header appears more than once, Node joins the values into one string.
     const forwardedFor = String(request.headers['x-forwarded-for'] ?? '');
     return this.resolve(request.socket.remoteAddress ?? '', forwardedFor);
   }
@@ -47,7 +47,7 @@ export class ClientAddresses {
   }
 }
 
-/** Whether the text is an address or a range such as `10.0.0.0/8` or `fd00::/8`. */
+/** Returns true if the text is an IP address or a range such as `10.0.0.0/8` or `fd00::/8`. */
 export function isAddressRange(text: string): boolean {
   return addRange(new BlockList(), text);
 }
@@ -56,7 +56,7 @@ export function isAddressRange(text: string): boolean {
 function addRange(list: BlockList, range: string): boolean {
   const [, address = range, bits] = /^(.*)\/(\d{1,3})$/.exec(range) ?? [];
   const version = isIP(address);
-  // Peers that connect as `::ffff:…` are counted as IPv4, so a range of such addresses would never match.
+  // Peers that connect as `::ffff:…` are treated as IPv4, so a range written in that form would never match.
   if (version === 0 || isIP(normalizeAddress(address)) !== version) return false;
   const family = version === 6 ? 'ipv6' : 'ipv4';
   try {
@@ -69,8 +69,8 @@ function addRange(list: BlockList, range: string): boolean {
 }
 
 /**
- * Returns the address in its shortest form, with IPv4 unmapped and without the port that some proxies add. Returns ''
- * if it is not an address.
+ * Normalizes an address to its shortest form, converts IPv4-mapped addresses to IPv4, and strips the port that some
+ * proxies add. Returns '' if the text is not an address.
  */
 function normalizeAddress(text: string): string {
   const given = text.trim();
@@ -88,7 +88,7 @@ function normalizeAddress(text: string): string {
   }
 }
 
-/** Returns the /64 network of an address that is in its shortest form. */
+/** Returns the /64 network of an address, which must already be in its shortest form. */
 function toNetwork(address: string): string {
   const [front = [], back = []] = address
     .split('::')

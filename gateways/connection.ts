@@ -1,6 +1,6 @@
 /**
- * A single connection: a socket, its client protocol, and the frames queued for it in the current event loop iteration.
- * It decodes client input, performs the protocol's effects, and batches output.
+ * A single connection, consisting of a socket, its client protocol, and the frames queued for it in the current event
+ * loop iteration. It decodes client input, performs the protocol's effects, and batches output.
  */
 import { ParleyError, toParleyError } from '../core/errors.ts';
 import type { Arrival } from '../core/link-payload.ts';
@@ -51,7 +51,7 @@ export interface ConnectionHost {
   markDirty(connection: Connection): void;
   /** Called when the connection's next deadline may have changed. */
   reschedule(connection: Connection): void;
-  /** Called when a request hits an internal error in this process. */
+  /** Called when a request fails because of an internal error in this process. */
   onInternalError(error: ParleyError): void;
   /** Called when the connection has ended. `reason` is empty if the client disconnected. */
   onClosed(connection: Connection, reason: string): void;
@@ -65,7 +65,7 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
   readonly socket: Socket;
   readonly #host: ConnectionHost;
   #batch: Batch | undefined;
-  /** The call responses in the current batch. */
+  /** The responses to calls that are in the current batch. */
   #results: Buffer[] | undefined;
   #isEnded = false;
   #isPerforming = false;
@@ -73,18 +73,18 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
   /** The deadline of the first entry in `#waitingForSpace`. */
   #spaceDueMs = Infinity;
   wheelSlot = 0;
-  /** The time at which the client last sent anything. */
+  /** When the client last sent anything. */
   heardMs = 0;
-  /** The time of the last user activity on the client. */
+  /** When the user was last active on the client. */
   usedMs: number = -Infinity;
-  /** The time at which the connection was authenticated for a device. */
+  /** When the connection was authenticated for a device. */
   admittedMs = 0;
   /** True if the client sent bye or was signed out, so it will not reconnect automatically. */
   isForGood = false;
   heardIn = 0;
   acknowledges = false;
   awaited: Recipient['awaited'];
-  /** The connection's position among its device's connections. See arrivals.ts. */
+  /** The connection's position in the arrival order of its device's connections. See arrivals.ts. */
   arrival: Arrival | undefined;
 
   constructor(protocol: ClientProtocol, socket: Socket, host: ConnectionHost) {
@@ -117,7 +117,7 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
       const error = new ParleyError('MALFORMED', 'the message type does not match the subprotocol');
       this.protocol.onMalformed(error, 0, nowMs);
     } else {
-      // The transport reuses its buffer, but frames may have to wait until the token is verified.
+      // Copy the data, because the transport reuses its buffer and frames may have to wait until the token is verified.
       const own = this.protocol.caller === undefined ? Buffer.from(data) : data;
       readMessage(format, own, this.#createReader(nowMs));
     }
@@ -156,8 +156,8 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
   // ---- to the socket
 
   /**
-   * Writes a frame that is shared between connections. Live rows must not overtake catch-up rows, so pending protocol
-   * output is written first, including anything pushed by a routine whose step has not been performed yet.
+   * Writes a frame that is shared between connections. Live rows must not overtake catch-up rows, so any pending
+   * protocol output is written first. This includes output from a routine whose latest step has not been performed yet.
    */
   writeShared(chunk: Buffer): void {
     if (this.protocol.hasEffects) this.perform();
@@ -189,8 +189,8 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
   }
 
   /**
-   * Calls the callbacks in order once the socket has drained most of the earlier data, or with CANCELED if the
-   * connection has ended. The protocol limits the number of waiters.
+   * Waits until the socket has drained most of its earlier data, then calls the waiting callbacks in order. They are
+   * called with CANCELED if the connection has ended. The protocol limits the number of waiters.
    */
   waitForSpace(go: (outcome: ParleyError | undefined) => void): void {
     this.perform();
@@ -199,7 +199,7 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
     this.#releaseWaiters();
   }
 
-  /** Release waiters one at a time, because each may fill the socket again. */
+  /** Releases waiters one at a time, because any of them may fill the socket again. */
   #releaseWaiters(): void {
     while (this.#waitingForSpace.length > 0 && !this.#isFull()) {
       this.#spaceDueMs = Infinity;
@@ -209,9 +209,9 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
   }
 
   /**
-   * A client that sends pings but does not read must not be able to pin other clients' pages in memory forever. The
-   * timeout grows with the amount of data that is already queued. If clients that read large pages slowly were
-   * disconnected too soon, they would start over and be disconnected again.
+   * A client that sends pings but never reads must not be able to pin other clients' pages in memory forever. The
+   * timeout grows with the amount of data that is already queued. Otherwise, a client that reads large pages slowly
+   * would be disconnected too soon, start over, and be disconnected again.
    */
   #enforceWaitLimit(): void {
     const nowMs = this.#host.nowMs();
@@ -222,7 +222,10 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
     this.perform();
   }
 
-  /** Bytes in the batch also count. They are flushed to the socket, which signals when it has drained. */
+  /**
+   * Bytes that are still in the batch count too. In that case, the batch is flushed so that the socket will signal when
+   * it has drained.
+   */
   #isFull(): boolean {
     this.protocol.onBackpressure(this.#bufferedBytes(), 0);
     if (this.protocol.isCongested) this.flush();
@@ -257,7 +260,7 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
     };
   }
 
-  /** An internal error in a request closes only the connection that sent the request. */
+  /** If a request causes an internal error, only the connection that sent it is closed. */
   #tryEffect(effect: Effect): void {
     try {
       this.#runEffect(effect);
@@ -323,7 +326,7 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
       this.#host.onInternalError(error);
       result = encodeFrame(format, errorFrame(id, error));
     }
-    // The frame holds a copy of the response, unless it was built around the response in place.
+    // Release the response buffer. The frame has its own copy, unless it was built in place around the response.
     if (response instanceof Uint8Array) this.#host.stores.release(response);
     if (this.socket.reply === undefined) {
       (this.#results ??= []).push(result);

@@ -4,7 +4,7 @@ import { staggerReconnects } from './drain-schedule.ts';
 import { ScriptedProtocol } from './testing/scripted-protocol.ts';
 
 describe('connections on a draining gateway', () => {
-  /** Returns the number of clients that have been asked to reconnect after each second. */
+  /** Returns, for each second, how many clients have been asked to reconnect so far. */
   function told(count: number, withinMs: number): readonly number[] {
     const all = Array.from({ length: count }, () => new ScriptedProtocol().connect());
     const lastMs = staggerReconnects(all, withinMs, (one, afterMs) =>

@@ -3,10 +3,10 @@
  * not have to sync all clients at once.
  */
 
-/** About half of what one gateway can absorb on top of its other work. */
+/** About half the reconnect rate that one gateway can handle on top of its normal load. */
 const MOVES_PER_SECOND = 500;
 
-/** Assigns each connection a delay within the available time. Returns the last delay. */
+/** Assigns each connection a reconnect delay, spread over the available time. Returns the last delay assigned. */
 export function staggerReconnects<T>(
   connections: readonly T[],
   withinMs: number,

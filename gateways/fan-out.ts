@@ -40,9 +40,9 @@ interface FanOutOptions {
   readonly log: Logger;
   readonly quality: Pick<QualityMetrics, 'beginFanOut' | 'recordPush' | 'arrived'>;
   readonly nowMs: () => number;
-  /** Called when a shard's feed has a gap, so all connections check for missed data. */
+  /** Called when a shard's feed has a gap. All connections then check for missed data. */
   readonly resync: (shard: number) => void;
-  /** Reports the position of one of this device's connections, which may be at another gateway. */
+  /** Reports the arrival position of one of this device's connections, which may be on another gateway. */
   readonly onArrival: (device: Uint8Array, arrival: Arrival) => void;
   readonly revoke: (user: Uint8Array, session: Uint8Array) => void;
 }
@@ -56,7 +56,7 @@ export class FanOut {
     this.#options = options;
   }
 
-  /** Handles a record that is not a response to a request. Its bytes are valid until this method returns. */
+  /** Handles a record that is not a response to a request. The record's bytes are only valid until this method returns. */
   handleRecord(kind: RecordKind, at: number, slab: Slab): void {
     switch (kind) {
       case RECORD.row:
@@ -188,7 +188,7 @@ export class FanOut {
 interface Handles {
   readonly count: number;
   readonly view: DataView;
-  /** The offset of the end of the handles in the payload. */
+  /** The payload offset at which the list of handles ends. */
   readonly end: number;
 }
 

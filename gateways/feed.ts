@@ -1,7 +1,7 @@
 /**
- * This gateway's view of the shards' feeds: the position of each feed and, for each conversation, the time of its
- * latest push and whether it is a large group. An evicted conversation counts as unseen, so the five-minute check
- * reports it again.
+ * This gateway's view of the shards' feeds. It tracks the position of each feed and, for each conversation, the time of
+ * its latest push and whether it is a large group. A conversation that has been evicted is treated as never seen, so
+ * the check that runs every five minutes reports it again.
  */
 
 import { u32At } from '../core/bytes.ts';
@@ -13,9 +13,9 @@ const ID_WORDS = 4;
 
 export class Feed {
   readonly #positions: number[];
-  // A fixed-size, four-way set-associative cache that evicts the entry with the oldest time. With 10^5 conversations, a
-  // map that was cleared when full accounted for a tenth of the cost of each send. Unused memory pages are never
-  // touched, so an idle cache costs nothing.
+  // A fixed-size, four-way set-associative cache that evicts the entry with the oldest timestamp. With 10^5
+  // conversations, using a map and clearing it when full accounted for 10% of the cost of each send. Unused memory
+  // pages are never touched, so an idle cache costs nothing.
   readonly #ids = new Uint32Array(SETS * WAYS * ID_WORDS);
   readonly #timesMs = new Float64Array(SETS * WAYS);
   readonly #isLarge = new Uint8Array(SETS * WAYS);
@@ -24,7 +24,7 @@ export class Feed {
     this.#positions = Array.from({ length: shardCount }, () => 0);
   }
 
-  /** For each shard, the index up to which everything planned for this gateway has arrived. */
+  /** For each shard, the index up to which this gateway has received everything addressed to it. */
   get positions(): readonly number[] {
     return this.#positions;
   }
@@ -37,8 +37,8 @@ export class Feed {
   recordPush(conversation: Uint8Array, timeMs: number, isLarge: boolean): void {
     const known = this.#find(conversation);
     if (known >= 0) {
-      // Store the time of the latest push rather than the highest time seen, which would hide all later pushes after a
-      // clock correction.
+      // Store the time of the latest push, not the highest time seen. If the clock were corrected, the highest time
+      // would hide all later pushes.
       this.#timesMs[known] = timeMs;
       if (isLarge) this.#isLarge[known] = 1;
       return;

@@ -80,7 +80,7 @@ function sendTo(to: string, body: string, id = 5): object {
   return { id, send: { to, clientMessageId: randomUUID(), body: { message: { text: { body } } } } };
 }
 
-/** Returns whether the store pushes to this user. For other users, the store reports the message as queued. */
+/** Returns whether the store pushes messages to this user. If it does not, it reports the message as queued. */
 async function isRouted(user: TestUser): Promise<boolean> {
   const writer = await connect(running.identity.person('writer'));
   writer.sendFrame(sendTo(`direct:${user.userId}`, 'are you there?'));
@@ -362,7 +362,7 @@ describe('gateway', () => {
   });
 
   it('disconnects a device that stops reading with pages pending, even if it pings, but not a slow device', async () => {
-    // The clock is frozen between steps, because real time would also count towards the deadline.
+    // Freeze the clock between steps, because otherwise real time would also count toward the deadline.
     let monotonicMs = performance.now();
     const clock = { nowMs: () => Date.now(), monotonicMs: () => monotonicMs };
     const soft = 32 * 1024;

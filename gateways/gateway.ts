@@ -2,9 +2,9 @@
  * The gateway loop, which sits between the sockets and the Link to the store. None of its state needs to survive a
  * restart, because connections resume with their sync tokens and senders retry their commands.
  *
- * Each iteration handles the records of a slab in order. Each row is encoded at most once per format and added to the
- * batch of every connection that receives it. At the end of the iteration, every connection receives its pending frames
- * in one WebSocket message.
+ * Each iteration handles the records in a slab in order. Each row is encoded at most once per format and added to the
+ * batch of every connection that should receive it. At the end of the iteration, each connection's pending frames are
+ * sent in a single WebSocket message.
  */
 import { hex } from '../core/bytes.ts';
 import type { Clock, Random, Timer, Timers } from '../core/clock.ts';
@@ -57,7 +57,7 @@ import { Batch, SUBPROTOCOLS, type Format } from './wire.ts';
 import { TimingWheel } from './timing-wheel.ts';
 
 interface GatewayOptions {
-  /** One function per store that creates a Link to it. If it throws, it is retried later. */
+  /** One function per store, which creates a Link to that store. If the function throws, it is retried later. */
   readonly connectStores: readonly (() => Link)[];
   readonly storeNodes?: readonly number[];
   readonly identity: IdentityPort;
@@ -82,11 +82,11 @@ interface GatewayOptions {
   readonly origins: Origins;
   /** The location encoded in this gateway's connection IDs. Absent if there is no other gateway. */
   readonly place?: GatewayLocation;
-  /** If absent, user and address limits are enforced by this node alone. */
+  /** If absent, this node enforces per-user and per-address limits on its own. */
   readonly counts?: SharedCounts | undefined;
-  /** If absent, presence is not shared with any other program. */
+  /** If absent, presence is not shared with other processes. */
   readonly sharedPresence?: SharedPresence | undefined;
-  /** If absent, event loop iterations are not paced. */
+  /** If absent, event loop iterations are not throttled. */
   readonly loop?: EventLoop;
 }
 
@@ -198,8 +198,8 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
   }
 
   /**
-   * Asks the connections one by one to reconnect elsewhere, and rejects new connections with DRAINING. Returns the time
-   * until the last connection is notified, which is at most `withinMs`.
+   * Asks each client in turn to reconnect elsewhere, and rejects new connections with DRAINING. Returns how long it
+   * will take to notify the last client, which is at most `withinMs`.
    */
   drain(withinMs: number = Infinity): number {
     this.#isDraining = true;
@@ -210,7 +210,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     });
   }
 
-  /** Accepts connections again. Connections that were already asked to move still do so. */
+  /** Starts accepting connections again. Clients that were already asked to reconnect elsewhere will still do so. */
   undrain(): void {
     this.#isDraining = false;
     for (const connection of this.#connections) connection.protocol.cancelDrain();
@@ -253,7 +253,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     return this.#isDraining;
   }
 
-  /** Whether the gateway can serve requests now. */
+  /** True if the gateway is currently able to serve requests. */
   get isReady(): boolean {
     return this.stores.isUp && !this.#isDraining;
   }
@@ -278,7 +278,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     for (const { ownerId, ...contact } of contacts) {
       const owner = parseId('usr', ownerId, 'ownerId');
       for (const connection of this.#routes.getByUser(owner)) {
-        // A connection that is still starting reads all contacts anyway.
+        // Skip connections that are still starting up, because they will read all contacts anyway.
         if (connection.protocol.isLive)
           connection.protocol.push({ contacts: { items: [contact] } });
         connection.perform();
@@ -444,7 +444,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
   #onStoreConnected(store: number): void {
     this.stores.syncRoutes(store, this.#routes.all());
     this.presence.onStoreConnect(store);
-    // Sync tokens must not cover anything that the store sends before it has read the routes.
+    // Resync, because sync tokens must not advance past anything that the store sends before it has read our routes.
     this.#resync();
   }
 

@@ -21,7 +21,7 @@ const TEXTS = [
   'ü'.repeat(9000),
 ];
 
-/** Returns the payload of a record that follows another record, retained together with its slab. */
+/** Writes the response after another record in the same slab and returns its payload, which keeps the slab alive. */
 function keptAnswer(response: Uint8Array): Uint8Array {
   let answer: Uint8Array | undefined;
   const writer = new SlabWriter(

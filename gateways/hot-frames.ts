@@ -20,7 +20,7 @@ interface RowFrameFields {
   readonly outboxId: string;
   readonly clientSeq: number;
   readonly clientMessageId: string;
-  /** A protobuf-encoded parley.v1.Content, or undefined if the row has no body. */
+  /** A protobuf-encoded parley.v1.Content, or undefined if the row does not have a body. */
   readonly body: Uint8Array | undefined;
 }
 
@@ -36,7 +36,7 @@ interface CommitFields {
 
 /** Enough for the IDs, numbers and tags of one row frame, excluding its body. */
 const SCRATCH_BYTES = 1024;
-/** A scratch buffer that is not preserved between calls. Every writer copies its output before returning. */
+/** A scratch buffer whose contents are not preserved between calls. Every writer copies its output before returning. */
 const SCRATCH: Buffer = Buffer.alloc(SCRATCH_BYTES);
 const LENGTH_DELIMITED = 2;
 const VARINT_MAX_BYTES = 8;
@@ -75,7 +75,7 @@ export function decodeTextContent(body: Uint8Array): string | undefined {
   return isUtf8(text) ? text.toString('utf8') : undefined;
 }
 
-/** Encodes `{"rows":{"items":[…]}}` with one row. `bodyJson` is undefined if the row has no body. */
+/** Encodes `{"rows":{"items":[…]}}` with one row. `bodyJson` is undefined if the row does not have a body. */
 export function encodeRowJson(parts: RowFrameFields, bodyJson: string | undefined): Buffer {
   const { conversationId, epoch, head, sequence, timeMs, clientSeq } = parts;
   const row =
@@ -159,8 +159,8 @@ export function encodeCommitProto(parts: CommitFields): Buffer {
 }
 
 /**
- * Encodes the reply to a call. A response may be a whole page of history, so if there is free space before it in its
- * buffer, the frame is built in place without copying.
+ * Encodes the reply to a call. A response can be a whole page of history, so we avoid copying it by building the frame
+ * in place when its buffer has enough headroom.
  */
 export function encodeResultProto(id: number, response: Uint8Array): Buffer {
   const { length } = response;
@@ -180,7 +180,10 @@ export function encodeResultProto(id: number, response: Uint8Array): Buffer {
   return out;
 }
 
-/** Encodes a `receipts` frame with the peer's markers or the user's own. Group counts use the codec. */
+/**
+ * Encodes a `receipts` frame containing either the peer's markers or the user's own. Group receipt counts go through
+ * the regular codec.
+ */
 export function encodeReceiptsProto(
   conversationId: string,
   receipts: Exclude<ReceiptsPayload, { is: 'counts' }>,

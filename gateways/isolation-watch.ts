@@ -1,7 +1,7 @@
 /**
- * Sends clients to other nodes while this node cannot reach any leader. The node cannot tell whether it is partitioned
- * or most other nodes are down, so it only drains briefly. A rejected client tries another gateway. If none is
- * available, the client comes back and receives SHARD_UNAVAILABLE.
+ * Redirects clients to other nodes while this node cannot reach any leader. The node cannot tell whether it is
+ * partitioned or most of the other nodes are down, so it only drains briefly. A rejected client tries another gateway.
+ * If no other gateway is available, the client comes back and receives SHARD_UNAVAILABLE.
  */
 import type { Timer, Timers } from '../core/clock.ts';
 
@@ -17,7 +17,7 @@ const CHECK_MS = 1000;
 const DRAIN_AT_CHECK = 3;
 const UNDRAIN_AT_CHECK = 7;
 const CYCLE_CHECKS = 30;
-/** Leaves time for the last notified client to be rejected once. */
+/** Clients are notified early enough that even the last one is rejected once before draining ends. */
 const NOTIFY_WITHIN_MS = 2000;
 
 export function watchIsolation({

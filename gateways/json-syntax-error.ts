@@ -1,6 +1,6 @@
 /**
- * Locates the syntax error in hand-written JSON. The engines' own messages vary, do not always include the position,
- * and may echo the input.
+ * Locates the syntax error in hand-written JSON. The error messages from JavaScript engines vary, do not always include
+ * the position, and may echo the input.
  */
 
 const SPACE = new Set([' ', '\t', '\n', '\r']);
@@ -8,7 +8,10 @@ const ESCAPE = /^(?:["\\/bfnrt]|u[0-9a-fA-F]{4})/;
 const WORD = /[\w.+-]/;
 const VALUE = /^(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)$/;
 
-/** The expected next token: a value, a key, a value terminator or, after `[` and `{`, also the closing bracket. */
+/**
+ * The token expected next: a value, a key, or whatever follows a value. Directly after `[` or `{`, the closing bracket
+ * is also allowed.
+ */
 type ExpectedToken = 'value' | 'value or ]' | 'key' | 'key or }' | ':' | 'end';
 
 /** Returns a description such as `line 3, column 7: trailing comma`, or '' if the text is valid JSON. */

@@ -1,6 +1,6 @@
 /**
  * Checks that users exist, for sends and group changes. Users that are found are cached, and lookups from the same
- * event loop iteration are batched. Misses are never cached, so a new user is found immediately. LIMIT: a deleted user
+ * event loop iteration are batched. Misses are never cached, so a new user is found immediately. Limitation: a deleted user
  * is still reported as existing until this process exits or evicts the user from the cache.
  */
 import { hex } from '../core/bytes.ts';

@@ -3,7 +3,7 @@
  * Updates are sent to the identity service in batches, at most once per minute per device, except when the device
  * disconnects. Updates that cannot be sent are dropped, and nothing waits for them.
  *
- * LIMIT: a process that is killed does not report that its connections ended. A process that shuts down cleanly reports
+ * Limitation: a process that is killed does not report that its connections ended. A process that shuts down cleanly reports
  * this in `flush`.
  */
 import type { Clock, Timers } from '../core/clock.ts';

@@ -1,8 +1,8 @@
 /**
- * Paces a gateway's event loop iterations while many users are sending. Each message wakes four threads in sequence,
- * and the wakeups cost several times more than the message itself. Messages that arrive between two iterations pass
- * through all threads as one batch. Pacing is not applied to a single sender, or to a busy loop, which already batches
- * enough messages.
+ * Throttles a gateway's event loop while many users are sending. Each message wakes four threads in turn, and the
+ * wakeups cost several times more than processing the message itself. With throttling, messages that arrive between two
+ * iterations pass through all the threads as one batch. The loop is not throttled for a single sender, or when it is
+ * busy enough to batch messages on its own.
  */
 import type { Clock } from '../core/clock.ts';
 
@@ -25,9 +25,15 @@ const TURN_MS = 2;
 /** A pause shorter than this is not worth its system call. */
 const PAUSE_MIN_MS = 0.1;
 const STRETCH_MS = 20;
-/** Pacing starts once an interval has this many distinct senders. With fewer senders, all of them may be waiting for a response. */
+/**
+ * Throttling starts once there are this many distinct senders in an interval. With fewer senders, they might all be
+ * waiting for a response.
+ */
 const TALKERS_MIN = 12;
-/** The loop is not paced if its share of idle time is below this value, because enough messages already accumulate while it is busy. */
+/**
+ * The loop is not throttled if it is idle for less than this fraction of the time, because enough messages already
+ * accumulate while it is busy.
+ */
 const RESTED_SHARE_MIN = 0.5;
 
 export class LoopThrottle {
@@ -37,7 +43,7 @@ export class LoopThrottle {
   #intervalStartMs = 0;
   #senders = 0;
   #pausedMs = 0;
-  /** The paused and idle time before the current interval. */
+  /** The total time spent paused or idle before the current interval. */
   #inactiveMs = 0;
   #isThrottling = false;
   #iterationStartMs = 0;
@@ -65,7 +71,7 @@ export class LoopThrottle {
     this.#pausedMs += this.#iterationStartMs - nowMs;
   }
 
-  /** Decides whether to pace the next loop iterations, based on the interval that just ended. */
+  /** Decides whether to throttle the next event loop iterations, based on the interval that just ended. */
   #evaluateInterval(nowMs: number): void {
     const tookMs = nowMs - this.#intervalStartMs;
     const restedMs = this.#pausedMs + this.#loop.idleMs();

@@ -1,6 +1,7 @@
 /**
- * Decides which web pages may connect: those from the server's own origin and from origins that the operator allows.
- * For operators behind a proxy, the error explains why their own pages are rejected and how to fix it.
+ * Decides which web pages may connect. Pages from the server's own origin and from origins that the operator has
+ * allowed are accepted. If a proxy causes the operator's own pages to be rejected, the error explains why and how to
+ * fix it.
  */
 import { ParleyError } from '../core/errors.ts';
 import type { Logger } from '../core/observe.ts';
@@ -13,16 +14,16 @@ interface OriginsOptions {
   readonly log: Logger;
 }
 
-/** The Origin, Host and Sec-Fetch-Site headers of a calling browser page. A missing header is ''. */
+/** The Origin, Host and Sec-Fetch-Site headers of a browser request. Missing headers are represented as ''. */
 interface OriginHeaders {
   readonly origin: string;
   readonly host: string;
   readonly fetchSite: string;
 }
 
-/** Clients can claim any origin, so only this many are logged. */
+/** The maximum number of rejected origins to log, since clients can claim any origin they like. */
 const LOGGED_MAX = 20;
-/** The format in which browsers send an origin. Any other header value is not echoed. */
+/** Matches an origin in the format that browsers send. Header values that do not match are never echoed back. */
 const ORIGIN = /^[a-z][a-z\d+.-]{0,30}:\/\/[\w.:[\]-]{1,260}$/i;
 
 export class Origins {
@@ -55,7 +56,7 @@ export class Origins {
     return page.host === called.host || getPort(page) === this.#httpPort();
   }
 
-  /** Returns the error for a page that may not connect. Each origin is logged once. */
+  /** Returns the error for a page that is not allowed to connect. Each origin is logged only once. */
   createDeniedError(page: OriginHeaders): ParleyError {
     const origin = ORIGIN.test(page.origin) ? page.origin : 'null';
     const fix = suggestFix(page.fetchSite, origin);

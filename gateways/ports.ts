@@ -11,7 +11,7 @@ import type { ReportSubject, ModeratedMessage, Verdict } from './api/routine.ts'
 
 /**
  * Validates access tokens. Rejects with TOKEN_INVALID, TOKEN_EXPIRED, SESSION_REVOKED, DEVICE_UNKNOWN or
- * ACCOUNT_SUSPENDED, or with BACKEND_UNAVAILABLE if validation is temporarily impossible.
+ * ACCOUNT_SUSPENDED, or with BACKEND_UNAVAILABLE if the token cannot be validated right now.
  */
 export interface TokenVerifier {
   verify(token: string): Promise<Caller>;
@@ -31,13 +31,13 @@ export interface VerifiedHook {
 /** An admin.v1 call received over HTTP. Its access token has been verified, but the caller has not been authorized yet. */
 export interface OperatorCall {
   readonly method: string;
-  /** Encoded as protobuf, like the response. */
+  /** Protobuf-encoded, as is the response. */
   readonly request: Uint8Array;
   readonly address: string;
   /** Empty if the caller is a service. */
   readonly userId: string;
   readonly sessionId: string;
-  /** Empty if the caller is a user. The token is not verified yet. */
+  /** Empty if the caller is a user. The token has not been verified yet. */
   readonly serviceToken: string;
 }
 
@@ -46,7 +46,7 @@ export interface OperatorPort {
   handleOperatorCall(call: OperatorCall): Promise<Uint8Array>;
 }
 
-/** Applies the operator's rules to messages. It returns within a deadline, even if the rules do not respond. */
+/** Checks messages against the operator's rules. Always returns within a deadline, even if the rule check does not respond. */
 export interface MessageModerator {
   moderateMessage(message: ModeratedMessage): Promise<Verdict>;
 }
@@ -56,15 +56,15 @@ export interface IdentityContext {
   readonly caller: Caller | undefined;
   /** The peer's address, used for sign-in rate limits. Empty if unknown. */
   readonly address: string;
-  /** The token of another service that is calling a service method. It is not verified yet. */
+  /** The token presented by another service that is calling a service method. It has not been verified yet. */
   readonly serviceToken?: string | undefined;
 }
 
-/** A node's count for one caller since its last report. */
+/** The amount that a node has counted for one caller since its last report. */
 interface SharedCount {
   readonly name: string;
   readonly count: number;
-  /** The time until the caller's one-minute window ends, as known to this node. */
+  /** The time left in the caller's one-minute window, as far as this node knows. */
   readonly restMs: number;
 }
 
@@ -111,7 +111,7 @@ export interface PresenceSettings {
   readonly lastSeenTimeMs: number;
   /** True if only friends may see the user's presence. */
   readonly friendsOnly: boolean;
-  /** Increases with each change to the account. */
+  /** Increases whenever the account changes. */
   readonly version: number;
 }
 
@@ -135,7 +135,7 @@ export interface UserEvents {
   readonly profiles: readonly { readonly userId: string; readonly updateTimeMs: number }[];
 }
 
-/** A device and the time at which it was seen. */
+/** Records when a device was last seen. */
 export interface LastSeenUpdate {
   readonly userId: string;
   readonly deviceId: string;
@@ -159,29 +159,29 @@ export interface SignInMethods {
   readonly signupDomains: readonly string[];
 }
 
-/** A message that is about to reference files. */
+/** A message with file references that is about to be sent. */
 export interface MediaReferences {
   readonly mediaIds: readonly string[];
   readonly conversation: Uint8Array;
   readonly clientMessageId: Uint8Array;
-  /** For an edit, the message that it changes. Otherwise 0. */
+  /** For an edit, the sequence number of the message being edited. Otherwise 0. */
   readonly sequence: number;
-  /** Other users' files that the caller may read. */
+  /** Files uploaded by other users that the caller is allowed to read. */
   readonly readable: readonly string[];
 }
 
 export interface MediaProblem {
   readonly mediaId: string;
-  /** `foreign` means that another user uploaded the file and there is no evidence that the caller may read it. */
+  /** `foreign` means that another user uploaded the file and nothing shows that the caller is allowed to read it. */
   readonly trouble: 'unknown' | 'not-ready' | 'foreign';
 }
 
-/** A file as listed for its uploader. */
+/** A file as it appears in the uploader's file list. */
 export interface ListedMedia {
   readonly mediaId: string;
   readonly uploaderId: string;
   readonly kind: string;
-  /** The first message that referenced the file, or '' if none has. */
+  /** The first message that referenced the file, or '' if it has never been referenced. */
   readonly messageId: string;
   readonly createTimeMs: number;
 }
@@ -205,33 +205,36 @@ export interface MediaPort {
 }
 
 /**
- * The message search index. It only returns candidate locations. The log is then used to determine whether they match
- * and who may read them.
+ * The message search index. It only returns candidate ranges of messages. The log is then used to determine which
+ * messages actually match and who can read them.
  */
 export interface SearchPort {
-  /** Returns the parts sorted by their last message, most recent first. */
+  /** Returns the candidate ranges, sorted by the time of their last message, most recent first. */
   findParts(wanted: IndexQuery): Promise<readonly SearchPart[]>;
 }
 
 export interface IdentityPort {
-  /** Calls a unary method of Auth, Users or Devices, with request and response as plain objects. */
+  /** Calls a unary method of the Auth, Users or Devices service. The request and response are plain objects. */
   call(method: IdentityMethod, request: object, context: IdentityContext): Promise<object>;
-  /** Returns the given users that do not exist. Accepts at most 500 users. */
+  /** Returns the subset of the given users that do not exist. Accepts at most 500 users. */
   findUnknownUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
   /**
-   * Returns the given users who hide their read receipts (`privacy.reads` is none). Accepts at most 500 users. Messages
-   * that they have read are shown only as delivered, and they cannot see other users' read receipts. There is no
-   * notification when the setting changes, so cache the result for only a few seconds. Nonexistent users are not
+   * Returns the subset of the given users who hide their read receipts (`privacy.reads` is none). Accepts at most 500
+   * users. Messages that they have read only show as delivered, and they cannot see other users' read receipts. There
+   * is no notification when the setting changes, so only cache the result for a few seconds. Nonexistent users are not
    * included.
    */
   findHidingReads(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
-  /** Returns the given users that are disabled or erased. */
+  /** Returns the subset of the given users that are disabled or erased. */
   findDisabledUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
-  /** Ends all sessions of any guests among the given users, because they have left their only group. */
+  /** Ends all sessions of any guests among the given users, because they have left the only group they belong to. */
   revokeGuests(users: readonly Uint8Array[]): Promise<void>;
   /** Accepts at most 500 users. Unknown users are omitted. */
   getPresenceSettings(users: readonly Uint8Array[]): Promise<readonly PresenceSettings[]>;
-  /** Returns the given users for whom the viewer has different presence visibility than a stranger would. Accepts at most 500 users. */
+  /**
+   * Returns the subset of the given users whose presence visibility is different for the viewer than for a stranger.
+   * Accepts at most 500 users.
+   */
   getRelationships(
     viewer: Uint8Array,
     users: readonly Uint8Array[],
@@ -242,10 +245,10 @@ export interface IdentityPort {
   getSignInMethods(): Promise<SignInMethods>;
   /** Returns the key that browsers use to subscribe to push notifications. */
   webPushKey(): Promise<string>;
-  /** Changes only the given fields. */
+  /** Only updates the fields that are provided. */
   setStatus(caller: Caller, change: { status?: string; statusText?: string }): Promise<UserStatus>;
   /** Rejects with USER_UNKNOWN if the user does not exist. */
   getStatus(caller: Caller, userId: string): Promise<UserStatus>;
-  /** Advances the last-seen times of users and devices. They never move backward. */
+  /** Advances the last-seen times of users and devices. These times never move backward. */
   recordSeen(seen: readonly LastSeenUpdate[]): Promise<void>;
 }

@@ -12,17 +12,20 @@ const CLAIMS_MAX = 100;
 
 export class RateLimits {
   /**
-   * HTTP requests in any protocol, per user, or per address before the user is known. Auth calls count here on every
-   * transport, because most of them require a password hash.
+   * HTTP requests in any protocol, counted per user, or per IP address if the user is not known yet. Auth calls count
+   * toward this limit on every transport, because most of them require hashing a password.
    */
   readonly requests: RateLimiter;
   /** Sends and other calls across all of a user's live connections. The limit is the same as for one connection. */
   readonly live: RateLimiter;
-  /** Invitation lookups per address, which slows down code guessing. */
+  /** Invitation lookups per IP address. This makes it harder to guess codes. */
   readonly looks: RateLimiter;
-  /** Claims of other users' key packages, per user. This prevents a stranger from exhausting a user's packages. */
+  /**
+   * Claims of other users' key packages, counted per user. This prevents an unrelated user from exhausting someone's
+   * key packages.
+   */
   readonly claims: RateLimiter;
-  /** Invalid tokens per address. */
+  /** Invalid tokens per IP address. */
   readonly tokens: TokenAttempts;
 
   constructor(limits: ConnectionLimits, clock: Clock, counts?: SharedCounts) {

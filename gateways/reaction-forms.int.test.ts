@@ -64,7 +64,7 @@ const overPublish: React = async ({ userId }, to, emoji, op) => {
   assert.ok('commit' in answer, JSON.stringify(answer));
 };
 
-/** Proposes the reaction exactly as it was sent, as an older gateway version does. */
+/** Proposes the reaction without normalizing it, as older gateway versions do. */
 async function addAsSent({ userId }: TestUser, to: string, emoji: string): Promise<void> {
   const { stores, surroundings } = fixture.running.gateway;
   const caller = {

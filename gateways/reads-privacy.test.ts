@@ -8,7 +8,7 @@ import { REAL_TIMERS } from '../services/system/real-time.ts';
 
 const [ann, bob] = [newRawId(1), newRawId(2)];
 
-/** A fixture that passes users' markers through a gateway whose account lookups complete on demand. */
+/** A fixture that sends users' read markers through a gateway. The test controls when its account lookups complete. */
 class Fixture {
   nowMs = 0;
   readonly hiding = new Set<string>();
@@ -31,7 +31,7 @@ class Fixture {
     });
   }
 
-  /** Sends a marker and returns whether it flags the user's read receipts as hidden. */
+  /** Sends a read marker and returns whether it was flagged to hide the user's read receipts. */
   async reads(caller: Uint8Array): Promise<boolean> {
     const numbers = { timeMs: 0, deliveredThrough: 1, readThrough: 1 };
     const mark = encodeCommand({ kind: COMMAND_KIND.mark, key: newRawId(3), caller, ...numbers });

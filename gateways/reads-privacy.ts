@@ -1,8 +1,9 @@
 /**
- * Tracks whether users hide their read receipts (`privacy.reads`). Each marker update carries this setting to the log,
- * which shows receipts accordingly. Results are only cached for a few seconds, because the setting may be changed
- * through another gateway. A local change applies immediately. While the identity service is unreachable, uncached
- * users are assumed to hide their receipts, and their next marker update corrects the value.
+ * Tracks whether users hide their read receipts (`privacy.reads`). The setting is included in each marker update, so
+ * that the log knows whether to show the receipt. Results are only cached for a few seconds, because the setting can be
+ * changed through another gateway. Changes made through this gateway apply immediately. While the identity service is
+ * unreachable, users who are not in the cache are assumed to hide their receipts, and their next marker update corrects
+ * this.
  */
 import { hex } from '../core/bytes.ts';
 import type { Clock, Timers } from '../core/clock.ts';
@@ -44,7 +45,7 @@ export class ReadsPrivacy {
     this.#options = options;
   }
 
-  /** Forwards the marker update once its user's setting is known, which is usually immediately. */
+  /** Forwards the marker update as soon as the user's setting is known, which is usually right away. */
   mark(mark: Uint8Array, forward: (mark: Uint8Array) => void): void {
     if (!this.#options.features.includes('receipts')) {
       hideReads(mark);
@@ -102,7 +103,7 @@ export class ReadsPrivacy {
     if (this.#isLookingUp) this.#options.timers.soon(() => void this.#lookUp());
   }
 
-  /** Forwards the marker updates whose users have been looked up. */
+  /** Forwards any waiting marker updates for which the user's setting is now known. */
   #release(): void {
     const waiting = this.#waiting;
     this.#waiting = [];

@@ -1,4 +1,4 @@
-/** Decodes requests and encodes content for the client protocol, which has no knowledge of encodings. */
+/** Decodes requests and encodes content on behalf of the client protocol, which is encoding-agnostic. */
 import { getCodec } from '../proto/codec.ts';
 import { ContentSchema } from '../proto/gen/parley/v1/content_pb.ts';
 import { encodeTextContent } from './hot-frames.ts';

@@ -1,7 +1,7 @@
 /**
- * Limits requests per minute for each user, or for each address before the user is known. A caller's window starts with
- * its first request. With shared counts, one limit applies across all nodes without delaying requests: each node counts
- * locally, and reports to the other nodes each time a caller uses up a fixed fraction of the limit.
+ * Limits requests per minute for each user, or for each IP address if the user is not known yet. A caller's window
+ * starts with its first request. With shared counters, a single limit applies across all nodes without adding latency:
+ * each node counts locally, and notifies the other nodes each time a caller uses up a fixed fraction of the limit.
  */
 import type { CountedWindow, SharedCountSync } from './shared-count-sync.ts';
 
@@ -13,7 +13,7 @@ export interface RateDecision {
 }
 
 interface RateOptions {
-  /** Identifies this limit in the shared counts. */
+  /** Identifies this limit in the shared counters. */
   readonly name: string;
   /** Called on every request. Infinity disables counting and limiting. */
   readonly perMinute: () => number;
@@ -28,8 +28,8 @@ export const WINDOW_MS = 60_000;
  */
 const CALLERS_MAX = 50_000;
 /**
- * A caller's count is reported each time it grows by 1/20 of the limit. Human users stay below that, so they never
- * touch the shared counts. Each node can exceed the limit by at most 1/20.
+ * A caller's count is reported to other nodes each time it grows by 1/20 of the limit. Human users stay below that, so
+ * they never touch the shared counters. Each node can exceed the limit by at most 1/20.
  */
 const PARTS = 20;
 const UNLIMITED: RateDecision = { isGranted: true, remaining: Infinity, resetMs: 0 };
@@ -39,8 +39,9 @@ export class RateLimiter {
   readonly #name: string;
   readonly #countSync: SharedCountSync | undefined;
   /**
-   * The windows are split into two generations by age, so that the oldest can be dropped all at once. Repeatedly
-   * removing the first entry of a single Map would scan all previously removed entries (measured at 90 µs per caller).
+   * The windows are split into two generations by age, so that the oldest can be dropped all at once. With a single
+   * Map, each removal of the first entry would have to scan past all previously removed entries (measured at 90 µs per
+   * caller).
    */
   #young = new Map<string, CountedWindow>();
   #youngSinceMs = -Infinity;
@@ -56,7 +57,7 @@ export class RateLimiter {
     return this.#perMinute();
   }
 
-  /** A batch is granted as long as the limit has not been reached, even if the batch exceeds it. */
+  /** A batch is allowed as long as the limit has not been reached yet, even if it pushes the count over the limit. */
   take(caller: string, nowMs: number, count: number = 1): RateDecision {
     const { quota } = this;
     if (quota === Infinity) return UNLIMITED;
@@ -71,7 +72,7 @@ export class RateLimiter {
       isGranted,
       // Other nodes may have allowed additional requests.
       remaining: Math.max(0, quota - window.count),
-      // Without rounding, a full minute could come out slightly longer than a minute.
+      // Without rounding, floating-point error could make this slightly longer than a minute.
       resetMs: Math.round(window.endsMs - nowMs),
     };
   }

@@ -1,6 +1,7 @@
 /**
- * The users and devices that this gateway serves. A user has a handle and any number of connections, and a device has
- * one connection. Handles are never reused, so anything that a store still sends to an old handle is dropped.
+ * Tracks the users and devices that this gateway serves. Each user has a handle and any number of connections, while
+ * each device has a single connection. Handles are never reused, so anything that a store sends to a stale handle is
+ * dropped.
  */
 import { hex } from '../core/bytes.ts';
 import { invariant } from '../core/invariant.ts';
@@ -27,7 +28,10 @@ export class Routes {
     return this.#byUser.size;
   }
 
-  /** Returns the user's route, whether the route is new, and any older connection of the same device, which must be closed. */
+  /**
+   * Returns the user's route, whether the route is new, and any previous connection from the same device, which the
+   * caller must close.
+   */
   add(
     caller: Caller,
     connection: Connection,
@@ -52,7 +56,7 @@ export class Routes {
     return { route, isNew, replaced };
   }
 
-  /** Returns the user's handle if no connections remain, otherwise 0. */
+  /** Returns the user's handle if this was their last connection, or 0 otherwise. */
   remove(caller: Caller, connection: Connection): number {
     const device = hex(caller.device);
     if (this.#byDevice.get(device) === connection) this.#byDevice.delete(device);

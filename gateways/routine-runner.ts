@@ -1,6 +1,7 @@
 /**
  * Executes the requests that routines yield. Queries and commands go to the stores, and user and account lookups go to
- * the identity service. The requests from one yield are sent together. A failure is thrown into the routine.
+ * the identity service. Requests from the same yield are sent together. If a request fails, the error is thrown into
+ * the routine.
  */
 import type { Message } from '@bufbuild/protobuf';
 import { BoundedQueue } from '../core/bounded-queue.ts';
@@ -33,9 +34,9 @@ interface RoutineRunnerOptions {
   readonly rates: Pick<RateLimits, 'looks' | 'claims'>;
   /** Absent if this server does not accept files. */
   readonly media?: MediaPort | undefined;
-  /** Absent if this server has no message index. */
+  /** Absent if this server does not have a message search index. */
   readonly search?: SearchPort | undefined;
-  /** Absent if messages are sent without an external check. */
+  /** Absent if messages are not checked by an external service before they are sent. */
   readonly judge?: MessageModerator | undefined;
   readonly log: Logger;
   readonly clock: Clock;
@@ -57,17 +58,17 @@ interface RoutineTask {
 }
 
 interface RunContext {
-  /** The peer's address, for the identity service's own limits. */
+  /** The peer's address, which the identity service uses to enforce its own limits. */
   readonly address: string;
-  /** The user ID, or '' while the user is unknown. */
+  /** The user ID, or '' if the user has not been identified yet. */
   readonly caller: string;
   /** Set if the caller is a service. */
   readonly serviceToken?: string | undefined;
   /** Called when the routine starts waiting for responses, so that the frames it has pushed so far can be sent. */
   readonly onStep?: () => void;
   /**
-   * Calls back once most of the routine's pushes have been sent, or with an error if the client has disconnected.
-   * Absent if nothing is pushed.
+   * Calls back once most of the frames that the routine pushed have been sent, or with an error if the client has
+   * disconnected. Absent if the routine does not push frames.
    */
   readonly waitForSpace?: (go: OutcomeCallback) => void;
 }
@@ -75,7 +76,7 @@ interface RunContext {
 const NO_CONTEXT: RunContext = { address: '', caller: '' };
 
 const RUNNING_MAX = 2048;
-/** Limits how many pages one user has in memory at once. */
+/** Limits how many pages can be in memory at once for a single user. */
 const RUNNING_PER_CALLER_MAX = 32;
 const WAITING_PER_CALLER_MAX = 512;
 const WAITING_MAX = 131_072;
@@ -122,7 +123,7 @@ export class RoutineRunner {
     else lane.running++;
   }
 
-  /** Returns the caller's next queued routine, if it may start. */
+  /** Returns the caller's next queued routine, if it is allowed to start. */
   #leaveLane(caller: string): RoutineTask | undefined {
     const lane = this.#lanes.get(caller);
     if (lane === undefined) return undefined;
@@ -360,10 +361,10 @@ export class RoutineRunner {
   }
 
   /**
-   * A routine that is waiting for a client to read gives up its slot, so that it does not delay other users or the
-   * user's other devices. Once the client has read, the routine resumes immediately, even if that exceeds the limits.
-   * This is safe because the routine then usually releases a page, and each connection runs only one resume or check at
-   * a time.
+   * A routine that is waiting for a slow client gives up its slot, so that it does not delay other users or the user's
+   * other devices. Once the client catches up, the routine continues immediately, even if that exceeds the limits. This
+   * is safe because the routine then usually releases a page, and each connection runs only one resume or check at a
+   * time.
    */
   #waitForSpace({ waitForSpace, caller }: RunContext, done: OutcomeCallback): void {
     if (waitForSpace === undefined) return done(undefined);

@@ -1,6 +1,6 @@
 /**
- * The forms in which connections receive a row: in full, without its body (for the connection that sent it), or only as
- * the conversation's head. Each form is encoded at most once per format.
+ * A connection can receive a row in one of three forms: in full, without its body (for the connection that sent it), or
+ * as just an update to the conversation's head. Each form is encoded at most once per format.
  */
 import { encodeId, encodeUuid, messageIdRaw } from '../core/ids.ts';
 import { isZero } from '../core/bytes.ts';
@@ -83,7 +83,7 @@ export class RowFrames implements RowEvent {
     return encodeRowJson(parts, body === undefined ? undefined : encodeContentJson(body));
   }
 
-  /** Returns the head after this row. It includes the row only if the row is a message. */
+  /** Returns the frame that reports the conversation's new head. The frame includes the row only if it is a message. */
   #buildHeadFrame(): ServerFrame {
     const row = this.#view;
     const { conversationId, epoch, head, sequence, timeMs } = this;
@@ -126,7 +126,10 @@ export class RowFrames implements RowEvent {
   }
 }
 
-/** Returns a row's body as clients receive it. A control row's target is replaced with the resolved sequence. */
+/**
+ * Returns a row's body in the form that is sent to clients. A control row's target is replaced with the resolved
+ * sequence number.
+ */
 function getContentBytes(row: RowView): Uint8Array {
   if (!AIMED.has(row.bodyKind)) return row.body;
   const content = contentCodec.decode(row.body);

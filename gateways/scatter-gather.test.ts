@@ -41,7 +41,7 @@ class Fixture {
   }
 }
 
-/** Builds a store's response: all views except that of the fourth conversation, which the caller cannot see. */
+/** Builds a store's response. It includes a view of every conversation except the fourth, which the caller cannot see. */
 function views(ask: ScatterRequest, answered?: number): object {
   const request = ask.request as { conversations: Uint8Array; messagesOf: number };
   const asked = splitIds(request.conversations).map((raw) => raw[0] ?? 0);

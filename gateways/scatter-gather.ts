@@ -1,7 +1,7 @@
 /**
  * Scatter-gather for queries that span conversations in many shards. If those shards have different leaders, each store
- * is queried for its own part and the responses are merged. A store that no longer leads a shard rejects its part,
- * which is then split again.
+ * is queried for its own part and the responses are merged. If a store is no longer the leader of a shard, it rejects
+ * its part, and that part is split again.
  */
 import type { Clock, Timers } from '../core/clock.ts';
 import { TRANSIENT_REASONS, ParleyError } from '../core/errors.ts';
@@ -27,17 +27,17 @@ interface ScatterDependencies {
   readonly queryLeader: (query: ScatterRequest, done: OutcomeCallback) => void;
 }
 
-/** The positions of this part's items in the full query, and the part's response. */
+/** One part of a query: the positions of its items in the full query, and its response. */
 interface PartialResult {
   readonly places: readonly number[];
   readonly answer: unknown;
 }
 
-/** Describes how a query splits into items, each belonging to one shard. */
+/** Describes how to split a query into items that each belong to a single shard. */
 interface QuerySplitter {
-  /** Returns, for each item, a conversation in that item's shard. */
+  /** For each item, returns a conversation ID that determines the item's shard. */
   getKeys(request: object): readonly Uint8Array[];
-  /** Returns the query restricted to these items. */
+  /** Returns a copy of the query that only contains the given items. */
   select(request: object, places: readonly number[]): object;
   merge(parts: readonly PartialResult[], count: number): object;
 }
@@ -155,7 +155,8 @@ const VIEWS: QuerySplitter = {
     return {
       conversations: joinIds(places.map((place) => ids[place] ?? NO_ID)),
       messages,
-      // Positions are ascending, so these items also come first in the part.
+      // The positions are in ascending order, so the items that come first in the full query also come first in this
+      // part.
       messagesOf: places.filter((place) => place < messagesOf).length,
     };
   },
@@ -169,7 +170,7 @@ const DIVISIONS: Partial<Record<ScatterRequest['method'], QuerySplitter>> = {
 
 const NO_ID = new Uint8Array(ID_BYTES);
 
-/** Merges in query order, up to the first conversation that did not fit in a store's response. */
+/** Merges the results in query order, stopping at the first conversation that did not fit in a store's response. */
 function mergeViews(parts: readonly PartialResult[], count: number): object {
   let answered = count;
   const conversations: [place: number, view: unknown][] = [];

@@ -11,10 +11,13 @@ const LEADERS_OWN: ReadonlySet<RecordKind> = new Set([
 const NO_STORE = -1;
 /**
  * The number of checks (four per second) after which a leaderless shard is considered unavailable. This is longer than
- * any election takes.
+ * any election should take.
  */
 const LEADERLESS_CHECKS_MAX = 12;
-/** How many checks a store's report of an unavailable log engine remains valid for. The store repeats the report five times per second. */
+/**
+ * The number of checks after which a store's report that a log engine is unavailable expires. The store repeats the
+ * report five times per second.
+ */
 const ENGINE_DOWN_CHECKS = 4;
 
 export class ShardLeaders {
@@ -23,9 +26,9 @@ export class ShardLeaders {
   readonly #stores: number[];
   /** The current leader's term for each shard. */
   readonly #terms: number[];
-  /** For each shard, the number of consecutive checks during which it had no leader. */
+  /** For each shard, the number of consecutive checks that found it without a leader. */
   readonly #leaderlessChecks: number[] = [];
-  /** For each shard, the number of remaining checks for which its log engine is considered unavailable. */
+  /** For each shard, the number of checks left until its log engine is no longer considered unavailable. */
   readonly #engineDownChecks = new Map<number, number>();
 
   constructor(shards: number, stores: number) {
@@ -93,7 +96,7 @@ export class ShardLeaders {
     return !this.#isSingle && LEADERS_OWN.has(kind) && this.get(shardAt(slab, at)) !== store;
   }
 
-  /** Records that the store is unreachable. The next leaders of its shards will announce themselves. */
+  /** Records that the store is unreachable. The new leaders of its shards will announce themselves. */
   onStoreLost(store: number): void {
     if (this.#isSingle) return;
     for (const [shard, leader] of this.#stores.entries()) {

@@ -10,7 +10,7 @@ import type { SharedCounts, SharedTotal } from './ports.ts';
 export interface CountedWindow {
   readonly name: string;
   endsMs: number;
-  /** The total across all nodes, as far as this node knows. */
+  /** The total across all nodes, as last known to this node. */
   count: number;
   /** The part of `count` that this node has not reported yet. */
   untold: number;
@@ -55,7 +55,8 @@ export class SharedCountSync {
     this.#inFlight = true;
     this.#counts.add(counts, (totals) => {
       this.#inFlight = false;
-      // The in-flight update may or may not have been counted. Resending it could throttle users too early.
+      // The in-flight update may or may not have been counted. Don't resend it, because double counting could throttle
+      // users too early.
       if (totals === undefined) return this.#queued.clear();
       for (const [i, total] of totals.entries()) this.#applyTotal(windows[i], total);
       this.#exchange();

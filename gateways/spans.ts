@@ -1,8 +1,8 @@
 /**
  * OpenTelemetry spans for HTTP and gRPC requests. If the caller provides a span (W3C Trace Context), it becomes the
- * parent. server/monitoring/telemetry.ts loads the SDK when telemetry is enabled. Without the SDK, spans are discarded and cost
- * almost nothing. Deliveries do not have spans, because there are too many of them and `parley trace` already covers
- * them.
+ * parent. server/monitoring/telemetry.ts loads the SDK when telemetry is enabled. Without the SDK, spans are discarded
+ * and cost almost nothing. We do not create spans for deliveries, because there are too many of them and `parley trace`
+ * already covers them.
  */
 import {
   isSpanContextValid,

@@ -1,6 +1,6 @@
 /**
- * A gateway's Link to one store, and the non-request records that the gateway sends over it. stores.ts chooses the
- * store for each request.
+ * A gateway's Link to one store, and the records other than requests that the gateway sends over it. stores.ts chooses
+ * the store for each request.
  */
 import { toDataView } from '../core/bytes.ts';
 import { ReconnectingLink } from '../core/reconnecting-link.ts';

@@ -142,7 +142,7 @@ describe('a gateway with three stores', () => {
       await edge.advance(5);
     }
     assert.notEqual(edge.leader, leader);
-    // Ten messages between stores at 5 ms each, with no timer delay.
+    // That is ten hops between stores at 5 ms each, without waiting on any timers.
     assert.equal(longestMs, 50);
   });
 

@@ -53,7 +53,7 @@ class HandLink implements Link {
   close(reason?: ParleyError): void {
     this.#events?.closed(reason);
   }
-  /** Announces that the store leads KEY's shard in this term, or that it no longer does. */
+  /** Announces that the store is the leader of KEY's shard in the given term, or that it has stepped down. */
   leads(term: number, isLeading = true): void {
     const writer = new SlabWriter(
       (slab) => this.#events?.onSlab(slab),
@@ -210,7 +210,7 @@ describe('a gateway’s stores', () => {
     const behind = fixture.query();
     fixture.last.slab(answers([1, 20_000], [2, 100]));
     assert.deepEqual(seen, [0]);
-    // The slab is not reused for this side's requests, because a leftover view of it could expose their contents.
+    // The slab is not reused for outgoing requests, because a stale view of it could expose their contents.
     assert.equal(fixture.last.givenBack.length, 1);
     assert.equal(bytesOf(behind).length, 100);
   });
@@ -306,7 +306,7 @@ describe('a gateway’s stores', () => {
     fixture.last.isWritable = false;
     assert.equal(reasonOf(fixture.command()), 'OVERLOADED');
     assert.equal(reasonOf(fixture.query()), 'OVERLOADED');
-    // A Link closes when its queue overflows, so fire-and-forget messages are not sent to it.
+    // Fire-and-forget messages are dropped too, because the Link would close if its queue overflowed.
     const before = fixture.last.received.length;
     fixture.stores.typing(KEY, CALLER, true);
     fixture.stores.post(

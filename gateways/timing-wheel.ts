@@ -10,7 +10,7 @@ export interface Wakeable {
 
 export class TimingWheel<T extends Wakeable> {
   readonly #slots: Set<T>[] = Array.from({ length: SLOTS }, () => new Set<T>());
-  /** Number of the next slot to fire; slot n covers [n × 100 ms, (n + 1) × 100 ms). */
+  /** The number of the next slot to fire. Slot n covers [n × 100 ms, (n + 1) × 100 ms). */
   #next: number;
 
   constructor(nowMs: number) {

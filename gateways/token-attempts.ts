@@ -14,7 +14,7 @@ interface Attempt {
   readonly address: string;
 }
 
-/** Tokens of services, bots and webhooks. Verifying one takes a database lookup. */
+/** Matches service, bot and webhook tokens, which require a database lookup to verify. */
 const OPAQUE_TOKEN = /^(pst|pbt|phk)_/;
 const REMEMBERED_MAX = 10_000;
 
@@ -31,7 +31,7 @@ export class TokenAttempts {
     this.#clock = clock;
   }
 
-  /** Runs `verify` unless the address is over its limit. Rejects with RATE_LIMITED or with the error of `verify`. */
+  /** Runs `verify` unless the address is over its limit. Rejects with RATE_LIMITED, or with whatever error `verify` throws. */
   async verify<T>({ token, address }: Attempt, verify: (token: string) => Promise<T>): Promise<T> {
     const key = OPAQUE_TOKEN.test(token) ? hashToken(token) : undefined;
     if (key !== undefined && !this.#valid.has(key)) this.#countFailures(address, 0);

@@ -12,7 +12,7 @@ export interface CallerContext {
   /** Undefined for methods that do not require a token. */
   readonly caller: Caller | undefined;
   readonly address: string;
-  /** The token of another service, for service-only methods. */
+  /** The calling service's token, for service-only methods. */
   readonly serviceToken?: string | undefined;
 }
 
@@ -25,7 +25,7 @@ export class UnaryCalls {
     this.#context = context;
   }
 
-  /** `request` must have been decoded by the method's own codec. Can reject with any of the method's errors. */
+  /** `request` must have been decoded with the method's codec. Can reject with any of the method's errors. */
   async run(method: MethodName, request: object, context: CallerContext): Promise<CallOutcome> {
     const routine =
       context.caller === undefined && getAccessLevel(method) !== 'signed-in'

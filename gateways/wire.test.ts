@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import type { ParleyError } from '../core/errors.ts';
 import { readMessage, type Format } from './wire.ts';
 
-/** Returns the events that a reader received, one per line. The reader stops after `enough` events. */
+/** Returns the events that a reader received, one string per event. The reader stops after `enough` events. */
 function read(format: Format, data: Buffer, enough: number = Infinity): string[] {
   const told: string[] = [];
   readMessage(format, data, {

@@ -30,10 +30,10 @@ export const SUBPROTOCOLS: Readonly<Record<string, Format>> = {
 };
 
 export interface FrameReader {
-  /** True once the connection has ended. The rest of the message is then not decoded. */
+  /** Returns true once the connection has ended, in which case the rest of the message is not decoded. */
   isOver(): boolean;
   frame(frame: ClientFrame): void;
-  /** `id` is 0 if even the id could not be read. */
+  /** `id` is 0 if the frame's ID could not be read either. */
   onUnreadable(error: ParleyError, id: number): void;
 }
 
@@ -64,7 +64,7 @@ export function encodeFrame(format: Format, frame: ServerFrame): Buffer {
   return addLengthPrefix(serverFrameCodec.encode(frame));
 }
 
-/** Decodes a frame that this module encoded. The frame must not have a length prefix. */
+/** Decodes a frame that was encoded by this module. The frame must not have a length prefix. */
 export function decodeServerFrame(format: Format, frame: Buffer): Plain<ServerFrameMessage> {
   return format === 'json'
     ? serverFrameCodec.fromJson(JSON.parse(frame.toString()))
@@ -163,12 +163,12 @@ function malformedError(why: string): ParleyError {
 function readJsonId(frame: unknown): number {
   if (typeof frame !== 'object' || frame === null) return 0;
   const { id } = frame as { id?: unknown };
-  // An object could override its conversion to a number and throw.
+  // Don't convert objects to numbers, because an object can override the conversion and make it throw.
   const number = typeof id === 'object' ? 0 : Number(id);
   return Number.isSafeInteger(number) && number > 0 ? number : 0;
 }
 
-/** Encoders write the id first. If the id is elsewhere in the frame, the error is reported without an id. */
+/** Encoders write the ID first. If it appears anywhere else in the frame, the error is reported without an ID. */
 function readProtoId(bytes: Uint8Array): number {
   return bytes[0] === 0x08 ? readVarint(bytes, 1).value : 0;
 }
@@ -185,7 +185,7 @@ function readVarint(bytes: Uint8Array, at: number): { value: number; next: numbe
   return { value: 0, next: 0 };
 }
 
-/** Strips the length prefix from a frame of a batch. */
+/** Strips the length prefix from a frame in a batch. */
 export function stripLengthPrefix(format: Format, frame: Buffer): Buffer {
   return format === 'json' ? frame : frame.subarray(readVarint(frame, 0).next);
 }
@@ -210,8 +210,9 @@ const CLOSE = Buffer.from(']');
 const BRANCHES_MAX = 4;
 
 /**
- * The frames pending for a socket in this event loop iteration, represented as a path in a tree. Sockets that receive
- * the same frames in the same order share a path, so the frames are joined and framed only once for all of them.
+ * The frames queued for a socket during this event loop iteration, represented as a path in a tree. Sockets that
+ * receive the same frames in the same order share a path, so the frames only have to be concatenated and framed once
+ * for all of them.
  */
 export class Batch {
   readonly format: Format;
@@ -232,7 +233,7 @@ export class Batch {
     this.size = before === undefined ? 0 : before.size + (chunk?.length ?? 0);
   }
 
-  /** Returns the empty path. There is one root per format and event loop iteration. */
+  /** Returns an empty batch, which is the root of the tree. There is one root per format in each event loop iteration. */
   static root(format: Format): Batch {
     return new Batch(format, undefined, undefined);
   }

@@ -67,8 +67,8 @@ export interface Codec<T> {
   /** Like `decode`, but only for the top level. Nested messages remain views into `bytes` and are not validated. */
   open(bytes: Uint8Array): Shallow<T>;
   /**
-   * Like `decode` and `open`, but for a response from another node, which may run a newer version. Unknown fields are
-   * skipped.
+   * Like `decode` and `open`, but skips unknown fields. Used for responses from other nodes, which may be running a
+   * newer version.
    */
   decodeResponse(bytes: Uint8Array): Plain<T>;
   openResponse(bytes: Uint8Array): Shallow<T>;
@@ -93,15 +93,15 @@ interface Field {
   readonly toJson: (value: unknown) => JsonValue | undefined;
   readonly wire: WireType;
   readonly decode: (reader: BinaryReader, before: unknown, path: string, depth: number) => unknown;
-  /** For message fields. Leaves their bytes undecoded. */
+  /** Only for message fields. Reads the field without decoding its bytes. */
   readonly open?: (reader: BinaryReader, before: unknown) => unknown;
-  /** Repeated numeric fields may be packed. */
+  /** Decodes the packed encoding, which repeated numeric fields may use. */
   readonly decodePacked?: (reader: BinaryReader, before: unknown, path: string) => unknown;
   readonly encode: (writer: BinaryWriter, value: unknown) => void;
 }
 
 const codecs = new Map<string, MessageCodec>();
-/** Set while a response is being decoded, because its nested messages are decoded by their own codecs. */
+/** Set while a response is being decoded. This is module state because nested messages are decoded by their own codecs. */
 let skipsUnknown = false;
 
 /** Returns the codec for a generated message descriptor. Created once per type. */

@@ -1,4 +1,4 @@
-/** The contract's scalar types in both encodings. */
+/** JSON and protobuf encodings for the API's scalar types. */
 import { isUtf8 } from 'node:buffer';
 import { ScalarType } from '@bufbuild/protobuf';
 import { type BinaryReader, type BinaryWriter, WireType } from '@bufbuild/protobuf/wire';

@@ -1,4 +1,4 @@
-/** A node of a single-machine cluster: a server that stops when its parent process exits. */
+/** Runs one node of a single-machine cluster. This is a regular server that stops when its parent process exits. */
 import { runServer } from './run.ts';
 
 process.once('disconnect', () => process.kill(process.pid, 'SIGTERM'));

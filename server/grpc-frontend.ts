@@ -66,7 +66,8 @@ export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<G
     keepaliveMs: GRPC_KEEPALIVE_MS,
     protoDir: PROTO_DIR,
   });
-  // The library writes unstructured lines to stderr. Anything important in them is also reported as an error.
+  // The library writes unstructured lines to stderr, so send them to the debug log instead. Anything important is also
+  // reported as an error.
   const logDebug = (...words: unknown[]): void => log.debug('grpc', { said: words.join(' ') });
   setLogger({ error: logDebug, info: logDebug, debug: logDebug });
   stores.start();

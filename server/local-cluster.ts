@@ -1,7 +1,7 @@
 /**
- * `npm run cluster` and `parley cluster`: runs three or more nodes on this machine, each in its own process, behind a
- * single address and with one embedded PostgreSQL for their accounts. Use it to see which failures a cluster survives.
- * To survive a machine failure, nodes must run on separate machines.
+ * Implements `npm run cluster` and `parley cluster`. Runs three or more nodes on this machine, each in its own process,
+ * behind a single address and with a shared embedded PostgreSQL for accounts. Use it to see which failures a cluster
+ * can survive. To survive a machine failure, the nodes must run on separate machines.
  *
  * - <data dir>/node-1, -2, -3: each node's data
  * - node-<n>.log: each node's log
@@ -27,7 +27,7 @@ import { NodeProcess } from './local-cluster/node-process.ts';
 const NODES_MIN = 3;
 const NODES_MAX = 9;
 const NODES_FLAG = /^--nodes(?:=(.*))?$/;
-/** PostgreSQL is stopped after the nodes. */
+/** The extra time allowed for stopping PostgreSQL after the nodes have stopped. */
 const POSTGRES_STOP_MS = 6_000;
 
 /** `given` holds the settings for all nodes and the node count, such as `--nodes 5`. This function exits the process itself. */
@@ -58,7 +58,7 @@ function extractNodeCount(given: readonly string[]): {
   return { flags: given.toSpliced(at, inFlag === undefined ? 2 : 1), count };
 }
 
-/** A node that already has data stores some of the conversations, so it is always started. */
+/** Always start any node that already has data, because it stores some of the conversations. */
 function resolveNodeIds(dataDir: string, count: number | undefined): readonly number[] {
   const ids = (last: number): number[] => Array.from({ length: last }, (_, i) => i + 1);
   const known = ids(NODES_MAX).filter((id) => existsSync(join(dataDir, `node-${id}`)));
@@ -166,7 +166,7 @@ class LocalCluster implements Service {
     this.#data?.release();
   }
 
-  /** If the launcher was killed, its nodes exit on their own, but not immediately. */
+  /** Waits for any nodes left over from a launcher that was killed. They exit on their own, but not immediately. */
   async #waitForPreviousNodes(): Promise<void> {
     const { config, print } = this.#options;
     for (const id of this.#ids) {
@@ -202,7 +202,8 @@ class LocalCluster implements Service {
       'grpc-host': LOOPBACK,
       'grpc-port': ports.grpc,
     };
-    // Otherwise clients would be given a port that only one node serves.
+    // Advertise the load balancer's WebSocket URL by default. Otherwise clients would be given a port that only one
+    // node listens on.
     const isUnnamed = config.publicUrl === '' && config.webSocketUrl === '';
     const webSocketUrl = `${url.replace('http', 'ws')}${WEBSOCKET_PATH}`;
     const named = isUnnamed ? { ...settings, 'web-socket-url': webSocketUrl } : settings;
@@ -210,7 +211,7 @@ class LocalCluster implements Service {
     const scheme = config.tlsCertFile === '' ? 'http' : 'https';
     const isAtHome = config.host === LOOPBACK && config.gatewayUrl === '';
     const own = isAtHome ? { 'gateway-url': `${scheme}://${LOOPBACK}:${ports.http}` } : {};
-    // Every node serves the files uploaded to any node.
+    // Share one media directory, so that every node can serve files that were uploaded to any other node.
     const hasFiles = config.mediaDir !== '' || !config.mediaS3Url.isEmpty();
     const files = hasFiles ? {} : { 'media-dir': join(config.dataDir, 'media') };
     return Object.entries({ ...named, ...own, ...files }).flatMap(([name, value]) => [

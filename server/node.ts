@@ -100,7 +100,7 @@ export class ParleyNode {
   #cluster: Cluster | undefined;
   readonly #clusterService: ClusterService;
   #members: Members | undefined;
-  /** Set once the node serves requests. */
+  /** Set once the node starts serving requests. */
   #addresses: Addresses | undefined;
   readonly #startTimeMs = REAL_CLOCK.nowMs();
   #sweepTimer: Timer | undefined;
@@ -164,7 +164,7 @@ export class ParleyNode {
 
   async #start(): Promise<Addresses> {
     const { config, log } = this.#options;
-    // Do this first, so that startup fails before creating anything on a machine without a RocksDB binary.
+    // Do this first, so that on a machine without a RocksDB binary, startup fails before it has created anything.
     if (hasRole(config, 'broker')) loadRocks();
     const data = lockDataDirectory(config.dataDir, { unseenOwner: 'left' });
     this.#data = data;
@@ -211,7 +211,7 @@ export class ParleyNode {
     await this.#admin.start();
     const isServing = hasRole(config, 'gateway');
     const keys = isServing || hasRole(config, 'worker') ? this.#openAccounts(wrap) : undefined;
-    // A failure is thrown only after both promises have settled, so that `stop` finds everything that is running.
+    // Wait for both promises to settle before throwing, so that `stop` can find everything that was started.
     await settleBoth(
       keys,
       store?.start().then(() => removeMarker(data.path, 'joining')),
@@ -244,7 +244,7 @@ export class ParleyNode {
 
   async #startHealth(): Promise<Addresses> {
     const { config, log } = this.#options;
-    // Import lazily, because this module pulls in the entire edge, which this thread does not otherwise need.
+    // Import lazily, because this module pulls in the entire HTTP edge, which this thread does not otherwise need.
     const { HealthPort } = await import('./health-port.ts');
     this.#health = new HealthPort({
       config,
@@ -296,8 +296,8 @@ export class ParleyNode {
         await this.#accounts?.stop(deadlineMs);
       });
     } finally {
-      // Close the admin socket before releasing the kernel's lock, because any socket created later under this name
-      // belongs to another server.
+      // Close the admin socket before releasing the kernel's lock, because once the lock is released, another server
+      // may create a socket with the same name.
       await this.#admin?.stop();
       // Stop the store last, because the next holder of the kernel's lock may start PostgreSQL on the same files.
       await this.#store?.calls.stop();
@@ -334,7 +334,7 @@ export class ParleyNode {
     };
   }
 
-  /** Used only if there is no gateway. A gateway reports more detail. */
+  /** Only used if the node does not run a gateway. Otherwise the gateway reports readiness in more detail. */
   #getNotReadyReasons(): readonly string[] {
     if (this.#isStopping) return ['stopping'];
     if (this.#addresses === undefined) return ['starting'];
@@ -426,7 +426,7 @@ export class ParleyNode {
         cluster,
         secret: this.#keyFile?.secret,
         keys,
-        // LIMIT: while the accounts database is unavailable, a session that ended shortly before startup is still
+        // Limitation: if the accounts database is unavailable, a session that was revoked shortly before startup is still
         // accepted.
         revoked:
           (await opened?.identity.listRevokedSince(REAL_CLOCK.nowMs() - config.accessTokenTtlMs)) ??

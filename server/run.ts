@@ -102,8 +102,8 @@ function createNodeService(options: ServiceOptions): Service {
 }
 
 /**
- * Returns a line with the public URL, or '' if there is none. It is printed below the ready line, because the ready
- * line lists the listen addresses and is parsed by programs.
+ * Returns a line with the public URL, or '' if none is configured. It is printed separately below the ready line,
+ * because the ready line lists the listen addresses and is parsed by programs.
  */
 export function formatPublicUrlLine(publicUrl: string): string {
   return publicUrl === '' ? '' : `\nPeople open ${publicUrl}  (PARLEY_PUBLIC_URL)`;
@@ -172,7 +172,10 @@ export async function runService(options: RunOptions): Promise<void> {
   }
 }
 
-/** On a signal, stops the service and exits the process. The returned AbortSignal is aborted when the signal arrives. */
+/**
+ * Installs signal handlers that stop the service and exit the process. The returned AbortSignal is aborted when a
+ * signal arrives.
+ */
 function stopOnSignals(service: Service, stopMs: number, log: Logger): AbortSignal {
   const stopping = new AbortController();
   const stop = (signal: string): void => {

@@ -1,4 +1,4 @@
-/** Divides the shutdown time budget, so that a hung database still leaves the store time to flush. */
+/** Splits up the shutdown time budget, so that the store still has time to flush even if the database hangs. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { waitWithTimeout } from '../broker/runtime/wait-with-timeout.ts';
 import { ParleyError } from '../core/errors.ts';

@@ -1,9 +1,9 @@
 /**
  * The batch ring detects lost batches. After its own operations, batch n writes the entry `b/<n mod 16,384> = n`. If
  * the engine's log is damaged, the engine skips the damaged data. If it then replays the later batches, a number in the
- * ring is missing or stale. If it drops them, the log contains a higher number than the ring. Both cases are detected
- * on open. The check covers the last 16,384 batches, and the log never goes back further because a memtable flush is
- * forced every 8,192 batches.
+ * ring will be missing or stale. If it drops them instead, the log will contain a higher number than the ring. Both
+ * cases are detected when the store is opened. The check covers the last 16,384 batches, and the log never goes back
+ * further than that because a memtable flush is forced every 8,192 batches.
  *
  * Value (not encrypted, because it is not sensitive): 0 u64 number · 8 u32 crc32 of slot (u32) and number.
  */
@@ -51,7 +51,8 @@ export function ringRange(): KeyRange {
 
 /**
  * Returns the number of the last batch. Throws CORRUPT_ENTRY if an earlier batch is missing. `logged` is the last batch
- * in the log before replay. That batch may be torn because it was not acknowledged, but earlier batches must be intact.
+ * in the log before replay. That batch was never acknowledged, so it is allowed to be torn, but all earlier batches
+ * must be intact.
  */
 export function verifyRing(entries: readonly StateEntry[], where: string, logged = 0): number {
   let last = 0;

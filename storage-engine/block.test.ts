@@ -13,7 +13,7 @@ import {
   createReusingAllocator,
 } from './block.ts';
 
-/** Builds rows of these lengths, each filled with a different byte. */
+/** Builds rows with the given lengths, each filled with a different byte. */
 const rowsOf = (lengths: readonly number[]): Uint8Array[] =>
   lengths.map((length, i) => new Uint8Array(length).fill(7 + i));
 

@@ -1,8 +1,8 @@
 /**
- * A block holds 1 to 64 consecutive rows of one conversation under one key and one envelope. This module treats rows as
- * opaque bytes. Layout, little-endian:
- *   0 u8 version · 1 u8 codec (0: none) · 2 u16 rows · 4 u32 bytes of all rows ·
- *   8 u64 first sequence · 16 u32 length of each row · the rows, concatenated.
+ * A block stores 1 to 64 consecutive rows of a conversation under a single key and in a single envelope. This module
+ * treats rows as opaque bytes. Layout, little-endian:
+ *   0 u8 version · 1 u8 codec (0: none) · 2 u16 rows · 4 u32 total size of rows ·
+ *   8 u64 first sequence number · 16 u32 length of each row · the rows, concatenated.
  */
 import { readU53, toDataView, writeU53 } from '../core/bytes.ts';
 import type { Sequence } from '../core/ids.ts';
@@ -54,7 +54,7 @@ export class BlockView {
     invariant(at - HEAD_BYTES - 4 * this.rows === view.getUint32(4, true), 'block.row-bytes-match');
   }
 
-  /** The sequence of the last row. */
+  /** The sequence number of the last row. */
   get last(): Sequence {
     return (this.first + this.rows - 1) as Sequence;
   }
@@ -72,7 +72,7 @@ export class BlockView {
     return Array.from({ length: this.rows }, (_, i) => this.row(i));
   }
 
-  /** Returns the row with this sequence, or undefined if it is not in this block. */
+  /** Returns the row with this sequence number, or undefined if it is not in this block. */
   rowAt(sequence: number): Uint8Array | undefined {
     const i = sequence - this.first;
     return i >= 0 && i < this.rows ? this.row(i) : undefined;
@@ -83,14 +83,14 @@ export function decodeBlock(value: Uint8Array): BlockView {
   return new BlockView(value);
 }
 
-/** Provides memory for a block. Its initial contents do not matter. */
+/** Allocates memory for a block. The memory does not need to be zeroed. */
 type BlockAllocator = (bytes: number) => Uint8Array;
 
 const allocateBlock: BlockAllocator = (bytes) => new Uint8Array(bytes);
 
 /**
- * Reuses one buffer for every block, for callers that consume each block before creating the next. Allocating a buffer
- * for each of many small blocks costs a third as much as encrypting them.
+ * Reuses the same buffer for every block. Only for callers that finish with each block before creating the next. With
+ * many small blocks, allocating a buffer for each one costs a third as much as encrypting it.
  */
 export function createReusingAllocator(): BlockAllocator {
   let space = new Uint8Array(BLOCK_BYTES_MAX);
@@ -100,7 +100,7 @@ export function createReusingAllocator(): BlockAllocator {
   };
 }
 
-/** Encodes consecutive rows, starting at sequence `first`, as one block. The rows must fit. */
+/** Encodes consecutive rows as one block, starting at sequence number `first`. The rows must fit in a block. */
 export function encodeBlock(
   first: number,
   rows: readonly Uint8Array[],
@@ -129,7 +129,7 @@ export function encodeBlock(
   return value;
 }
 
-/** Lazily packs consecutive rows, starting at sequence `first`, into as few blocks as the limits allow. */
+/** Lazily packs consecutive rows into as few blocks as the limits allow, starting at sequence number `first`. */
 export function* packBlocks(
   first: number,
   rows: readonly Uint8Array[],
@@ -152,8 +152,9 @@ export function* packBlocks(
 }
 
 /**
- * Repacks consecutive blocks (values, oldest first) into new blocks with the same rows. In a single batch, the caller
- * writes the new blocks and deletes the old keys whose first sequence does not match any new block.
+ * Repacks consecutive blocks (encoded values, oldest first) into new blocks that contain the same rows. The caller must
+ * write the new blocks and, in the same batch, delete any old keys whose first sequence number does not match a new
+ * block.
  */
 export function mergeBlocks(values: readonly Uint8Array[]): PackedBlock[] {
   const rows: Uint8Array[] = [];

@@ -1,12 +1,12 @@
 /**
- * The storage engine's interfaces to the layers above it. There are three parts: the Disk (files, injected), the Wal
- * (one per store, shared by all its shards, durable before it acknowledges), and the StateStore (the applied prefix of
- * the log). Each part has a real implementation and an in-memory one that loses unsynced data. The same suite tests
- * both (disk-contract.ts, state-store-contract.ts).
+ * The interfaces that the storage engine exposes to higher layers. There are three parts: the Disk (injected file
+ * access), the Wal (one per store and shared by all its shards; writes are durable before they are acknowledged), and
+ * the StateStore (the applied prefix of the log). Each part has a real implementation and an in-memory one that loses
+ * unsynced data. Both are tested by the same suite (disk-contract.ts, state-store-contract.ts).
  *
- * Operational errors are ParleyErrors. CORRUPT_ENTRY means that durable bytes are wrong or missing. BACKEND_UNAVAILABLE
- * means a problem with the disk, a lock or a key. `details.problem` is a StorageProblem, and the message explains what
- * to do.
+ * Operational errors are ParleyErrors. CORRUPT_ENTRY means that stored data is corrupt or missing. BACKEND_UNAVAILABLE
+ * indicates a problem with the disk, a lock or a key. `details.problem` is a StorageProblem, and the message explains
+ * what to do.
  */
 import type { Index, ShardId, Term } from '../core/ids.ts';
 
@@ -36,11 +36,11 @@ export interface Disk {
   list(directory: string): string[];
   /** Returns the file's size in bytes, or undefined if it does not exist. */
   getSize(path: string): number | undefined;
-  /** Creates a directory and its parents; existing ones are kept. */
+  /** Creates a directory and any missing parents. Existing directories are left as they are. */
   makeDirectory(path: string): void;
-  /** Atomic; replaces `to`. Durable after `syncDirectory`. */
+  /** Atomically renames a file, replacing `to` if it exists. The rename is durable after `syncDirectory`. */
   rename(from: string, to: string): void;
-  /** Removes a file. A missing file is not an error. Durable after `syncDirectory`. */
+  /** Removes a file if it exists. The removal is durable after `syncDirectory`. */
   remove(path: string): void;
   /**
    * Like `remove`, but does not block the calling thread (removing 64 MiB takes 20 ms). Files are removed one at a time
@@ -48,8 +48,8 @@ export interface Disk {
    */
   discard(path: string): Promise<void>;
   /**
-   * Reads bytes from `offset` (fewer at the end of the file) without blocking the calling thread. The store's own loop
-   * uses this method. Rejects if the file does not exist.
+   * Reads `bytes` bytes starting at `offset`, or fewer at the end of the file, without blocking the calling thread.
+   * Used by the store's main loop. Rejects if the file does not exist.
    */
   load(path: string, offset: number, bytes: number): Promise<Uint8Array>;
   /** Makes creations, renames and removals in a directory durable. */
@@ -66,11 +66,11 @@ export interface Disk {
 /** An open file. Any call after `close` is an invariant violation. */
 export interface DiskFile {
   size(): number;
-  /** Fills `into` from `offset`; returns the bytes read (fewer only at the end of the file). */
+  /** Reads into `into`, starting at `offset`. Returns the number of bytes read, which is only short at the end of the file. */
   read(offset: number, into: Uint8Array): number;
   /** Writes all parts contiguously or throws. Extends the file if needed. */
   write(offset: number, parts: readonly Uint8Array[]): void;
-  /** fdatasync: contents and size are durable when it returns. Never retried after an error. */
+  /** Calls fdatasync. The file's contents and size are durable when this returns. Never retry it after an error. */
   sync(): void;
   truncate(bytes: number): void;
   close(): void;
@@ -84,14 +84,14 @@ export interface DiskSpace {
 // ---- Wal --------------------------------------------------------------------------------------
 
 /**
- * WAL record kinds. Only `entry` and `config` occupy an index in the shard's log. A config entry is one that the
- * consensus core itself reads.
+ * WAL record kinds. Only `entry` and `config` records occupy an index in the shard's log. A config entry is one that is
+ * interpreted by the consensus core itself.
  * - hardState: term is the current term, index is the commit index, and the payload is the vote (opaque here). The last
  *   record wins.
  * - truncate: entries above `index` are removed. term is the term of the entry at `index` (0 at index 0).
- * - snapshot: state replaces the log up to (term, index). Later entries remain, so a replica whose log does not match
- *   the snapshot writes a truncate first.
- * - carried: written by the WAL itself at the start of a segment. The shard's log ended at (term, index).
+ * - snapshot: a snapshot replaces the log up to (term, index). Later entries are kept, so a replica whose log does not
+ *   match the snapshot writes a truncate record first.
+ * - carried: written by the WAL itself at the start of a segment. Records that the shard's log ended at (term, index).
  */
 export const RECORD_KIND = {
   entry: 1,
@@ -103,7 +103,7 @@ export const RECORD_KIND = {
 } as const;
 export type RecordKind = (typeof RECORD_KIND)[keyof typeof RECORD_KIND];
 
-/** One record read in place: `payload` is a view into the frame and 8-byte aligned. */
+/** A record that is read in place. `payload` is an 8-byte aligned view into the frame. */
 export interface WalRecord {
   readonly kind: RecordKind;
   readonly shard: ShardId;
@@ -120,8 +120,8 @@ export interface WalRecord {
 export interface Wal {
   /**
    * Takes ownership of the frame's buffer. The buffer is transferred, so the caller must not touch it until `synced`
-   * returns it unchanged, ready to be read in place and then reused. Throws an invariant violation if a frame is
-   * already in flight.
+   * hands it back unchanged. At that point it can be read in place and then reused. Throws an invariant violation if a
+   * frame is already in flight.
    */
   submit(frame: ArrayBuffer): void;
   /** Reports the index up to which each shard's state is durable, so that older segments can be removed. */
@@ -134,11 +134,14 @@ export interface Wal {
 export interface WalListener {
   /** Called when all records in the in-flight frame are durable. */
   synced(frame: ArrayBuffer): void;
-  /** The log can no longer be written. Report the error and exit the process with a non-zero code. */
+  /**
+   * Called when the log can no longer be written. The listener must report the error and exit the process with a
+   * non-zero code.
+   */
   failed(error: Error): void;
   /**
-   * Free space fell below 5% of the disk, or rose above it again. While space is low, sends must be rejected, but votes
-   * and trims continue.
+   * Called when free space drops below 5% of the disk or rises above it again. While space is low, sends must be
+   * rejected, but votes and trims continue.
    */
   onSpaceChanged(isLow: boolean): void;
 }
@@ -151,18 +154,18 @@ export interface RecoveredShard {
   /** The last snapshot record, if any. */
   readonly snapshot: WalRecord | undefined;
   /**
-   * Entries and configs in contiguous index order, with truncations applied. Starts above the applied index passed to
-   * recovery, or includes everything in the WAL if none was passed.
+   * Entry and config records with contiguous indexes, in order and with truncations applied. Starts after the applied
+   * index that was passed to recovery, or includes everything in the WAL if no index was passed.
    */
   readonly log: readonly WalRecord[];
-  /** (term, index) of the shard's last entry, even if `log` is empty. Both are 0 if the shard never had an entry. */
+  /** The term and index of the shard's last entry, even if `log` is empty. Both are 0 if the shard has never had an entry. */
   readonly lastTerm: Term;
   readonly lastIndex: Index;
 }
 
 /** Where the next process resumes writing. A plain object, so it can be posted to the sync thread. */
 export interface WalTail {
-  /** Id of the last segment, 0 if there is none. */
+  /** The ID of the last segment, or 0 if there is none. */
   readonly segment: number;
   /** The byte offset at which the segment's valid frames end, and the number of those frames. */
   readonly endOffset: number;
@@ -200,8 +203,8 @@ export interface WalCarryover {
 export interface WalRecovery {
   readonly shards: ReadonlyMap<ShardId, RecoveredShard>;
   /**
-   * clean: the previous process closed the log. cut: the log was truncated after the last complete frame, and the
-   * remainder was never acknowledged.
+   * `clean` means that the previous process closed the log. `cut` means that the log was truncated after the last
+   * complete frame, and the discarded data had never been acknowledged.
    */
   readonly verdict: 'new' | 'clean' | 'cut';
   /** The number of bytes discarded from a torn frame. 0 unless the verdict is `cut`. */
@@ -214,7 +217,7 @@ export interface WalRecovery {
 /** Contiguous, committed entries of one shard. */
 export interface CommittedRun {
   readonly shard: ShardId;
-  /** The entry before the first one; both 0 if there is none. */
+  /** The entry that precedes the first record. Both fields are 0 if there is none. */
   readonly previous: { readonly term: Term; readonly index: Index };
   /** Views that remain valid for as long as they are referenced. */
   readonly records: readonly WalRecord[];
@@ -222,13 +225,14 @@ export interface CommittedRun {
 
 /** Reads the on-disk log while it is still being written. */
 export interface CommittedLog {
-  /** Shards whose entries have a gap. No further entries are returned for them. */
+  /** Shards that have a gap in their entries. No further entries are returned for these shards. */
   readonly missing: ReadonlySet<number>;
   /**
    * Reads about 1 MiB per call, in write order. Returns an empty list if that range does not contain any relevant
-   * entries, and undefined at the current end of the log. `committed` is the index up to which each shard's log is
-   * committed and durable according to its replica. The caller must supply it because the commit index is only written
-   * to disk with the next entry. Rejects on a disk error or if a segment has been removed in the meantime.
+   * entries, or undefined on reaching the current end of the log. `committed` gives the index up to which each shard's
+   * replica considers its log committed and durable. The caller has to supply it because the commit index is only
+   * written to disk along with the next entry. Rejects on a disk error or if a segment has been removed in the
+   * meantime.
    */
   next(committed: ReadonlyMap<number, number>): Promise<readonly CommittedRun[] | undefined>;
 }
@@ -263,7 +267,7 @@ export const STATE_RANGE_LIMIT_MAX = 16_384;
  */
 export interface StateStore {
   readonly health: StateHealth;
-  /** Opens or creates the store. Verifies the ring of batches and that the files it references exist. Call only once. */
+  /** Opens or creates the store. Verifies the batch ring and checks that the referenced files exist. Must only be called once. */
   open(): Promise<StateOpenResult>;
   /** Waits for in-flight operations. Idempotent. Later calls are rejected with problem `closed`. */
   close(): Promise<void>;
@@ -287,7 +291,7 @@ export interface StateStore {
 
 /** Closing the store also closes its views. */
 export interface StateView extends Pick<StateStore, 'range'> {
-  /** Call only once, and not while a range read is in flight. */
+  /** Must only be called once, and not while a range read is in flight. */
   close(): Promise<void>;
 }
 
@@ -297,7 +301,10 @@ export interface StateOpenResult {
   readonly lastBatch: number;
 }
 
-/** Puts and deletes that become visible atomically. They are applied in order, so later operations win. Single use. */
+/**
+ * A set of puts and deletes that become visible atomically. They are applied in order, so later operations win. A batch
+ * cannot be reused.
+ */
 export interface StateBatch {
   readonly operations: number;
   /** The encrypted size so far, including keys. */
@@ -312,5 +319,5 @@ export interface StateBatch {
   write(options: { readonly sync: boolean }): Promise<void>;
 }
 
-/** The first byte of keys reserved for the store itself (the ring of batches): `b`. */
+/** The first byte (`b`) of the keys that are reserved for the store's own use, which hold the batch ring. */
 export const STATE_RESERVED_PREFIX = 0x62;

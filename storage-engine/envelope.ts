@@ -20,11 +20,11 @@ const CIPHER = 'aes-256-gcm';
 const SPACE_BYTES = 65_536;
 const COUNTER_MAX = 2 ** 53 - 1;
 
-/** Encrypts values with one data key. Sole owner of that key's counter. */
+/** Encrypts values with a single data key. Nothing else may use that key's counter. */
 export class Encryptor {
   readonly #key: KeyObject;
   readonly #header = Buffer.alloc(NONCE_BYTES);
-  /** A reusable output buffer. Allocating one per value would cost as much as the cipher. */
+  /** A reusable output buffer. Allocating one per value would cost as much as the encryption itself. */
   #buffer = Buffer.allocUnsafeSlow(SPACE_BYTES);
   #counter = 0;
 
@@ -54,7 +54,7 @@ export class Encryptor {
   }
 }
 
-/** Decrypts envelopes with any data key in a ring. */
+/** Decrypts envelopes that were encrypted with any data key in the key ring. */
 export class Decryptor {
   readonly #keys: DataKeys;
   readonly #keyObjects = new Map<number, KeyObject>();
@@ -80,7 +80,7 @@ export class Decryptor {
     return value;
   }
 
-  /** Returns the number of the envelope's data key if the ring does not have that key, otherwise undefined. */
+  /** If the envelope's data key is missing from the key ring, returns that key's number. Otherwise returns undefined. */
   findMissingKey(sealed: Uint8Array): number | undefined {
     if (sealed.length < ENVELOPE_BYTES || sealed[0] !== ENVELOPE_VERSION) return undefined;
     const number = toDataView(sealed).getUint32(1, true);

@@ -17,7 +17,7 @@ export function isLinkUnsupported(thrown: unknown): boolean {
 
 /**
  * Returns false if another process created the file first, in which case that file is kept. Either way, the file is
- * durable under its name on return. Only the current OS user can read it.
+ * durable under its final name when this returns. Only the current OS user can read it.
  */
 export function createExclusive(file: string, text: string): boolean {
   // The name is random because processes in two containers can have the same PID.
@@ -44,7 +44,7 @@ function tryLink(temporary: string, file: string): boolean | undefined {
 }
 
 /**
- * LIMIT: the file is briefly incomplete. A second process that reads it at that moment considers it corrupt and fails
+ * Limitation: the file is briefly incomplete. A second process that reads it at that moment considers it corrupt and fails
  * to start. A power failure at that moment leaves an empty file that must be removed manually.
  */
 function createInPlace(file: string, text: string): boolean {

@@ -32,9 +32,9 @@ const LABEL = 'parley-key-1';
 const LINE = /^(parley-key-1:([A-Za-z0-9_-]{43})):([0-9a-f]{8})$/;
 
 /**
- * Reads the key file. A missing file is created (mode 0600), but only for a new data directory. For an existing data
- * directory this is an error, because a new key could not decrypt the existing data. If two processes race to create
- * the file, both use the winner's key.
+ * Reads the key file. If the file is missing and the data directory is new, creates it with mode 0600. If the data
+ * directory already exists, a missing file is an error, because a new key could not decrypt the existing data. If two
+ * processes race to create the file, both use the winner's key.
  */
 export function openKeyFile(
   file: string,
@@ -96,8 +96,8 @@ function readText(file: string): string | undefined {
 }
 
 /**
- * The file is durable on return, because data keys wrapped by it may be written immediately afterwards. Returns false
- * if another process created the file concurrently.
+ * The file must be durable when this returns, because data keys wrapped with this key may be written immediately
+ * afterward. Returns false if another process created the file concurrently.
  */
 function createKeyFile(file: string, text: string): boolean {
   try {

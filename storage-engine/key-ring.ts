@@ -23,7 +23,10 @@ import { storageError } from './storage-error.ts';
 
 export type KeyPurpose = 'wal' | 'state';
 
-/** An unwrapped data key, which exists only in this process's memory. A plain object, so it can be posted to a thread. */
+/**
+ * An unwrapped data key, which exists only in this process's memory. It is a plain object so that it can be posted to
+ * another thread.
+ */
 export interface DataKey {
   readonly purpose: KeyPurpose;
   readonly number: number;
@@ -73,7 +76,7 @@ export class KeyRing implements DataKeys {
     }
   }
 
-  /** Creates the data key for this process start. The key is durable on return. */
+  /** Creates a new data key for this run of the process. The key is durable by the time this returns. */
   create(purpose: KeyPurpose, nowMs: number): DataKey {
     let number = 1;
     for (const key of this.#keys.values())

@@ -1,18 +1,18 @@
 /**
- * State store keys. Each key is a prefix byte followed by big-endian parts, so byte order matches numeric order and a
+ * State store keys. Each key is a prefix byte followed by big-endian fields, so byte order matches numeric order and a
  * conversation's data is stored together. Conversation and user ids are 16 raw bytes. Slots are derived from the ids
  * here, so a key cannot contain the wrong slot.
  *
  *   a  account unit     slot u16 · user 16 · part u8 · page u32
- *   B  block            bucket u16 · slot u16 · conversation 16 · first sequence u48
+ *   B  block            bucket u16 · slot u16 · conversation 16 · first sequence number u48
  *   b  ring of batches  number mod 16,384 u16                    (reserved for the store)
- *   c  change index     slot u16 · conversation 16 · change sequence u48
- *   e  erased row       slot u16 · conversation 16 · sequence u48  (under a legal hold)
+ *   c  change index     slot u16 · conversation 16 · change sequence number u48
+ *   e  erased row       slot u16 · conversation 16 · sequence number u48  (under a legal hold)
  *   h  header unit      slot u16 · conversation 16 · part u8 · [page u32 | user 16]
  *   j  journal          shard u16 · first index u48
  *   o  overlay          same as block
  *   s  shard meta       shard u16 · part u8
- *   x  expiring message shard u16 · time u48 · conversation 16 · sequence u48
+ *   x  expiring message shard u16 · time u48 · conversation 16 · sequence number u48
  */
 import { ID_BYTES, SEQUENCE_MAX, getSlot, type Sequence } from '../core/ids.ts';
 import { invariant } from '../core/invariant.ts';
@@ -30,11 +30,11 @@ export const PREFIX = {
   due: 0x78,
 } as const;
 
-/** Units of a conversation's live state under `h`. */
+/** The parts of a conversation's live state that are stored under the `h` prefix. */
 const KEY_BYTES_MAX = 255;
 const HEADER_PART = { header: 0, memberPage: 1, senderRecord: 2 } as const;
 
-/** A bucket's blocks span 30 days of timestamps, so that retention can drop whole key ranges. */
+/** Each bucket covers 30 days of blocks, so that retention can drop whole key ranges at once. */
 export const BUCKET_MS: number = 30 * 24 * 3600 * 1000;
 
 export interface KeyRange {
@@ -71,7 +71,7 @@ export function senderRecordKey(conversation: Uint8Array, user: Uint8Array): Uin
   return key;
 }
 
-/** The range of all header units of a conversation: the header, member pages and sender records, in that order. */
+/** The key range that covers a conversation's header, member pages and sender records, in that order. */
 export function headerUnitsRange(conversation: Uint8Array): KeyRange {
   return prefixRange(conversationPrefix(PREFIX.header, conversation, 0));
 }
@@ -80,7 +80,7 @@ export function blockKey(bucket: number, conversation: Uint8Array, first: number
   return buildBlockKey(PREFIX.block, bucket, conversation, first);
 }
 
-/** Blocks of a conversation in one bucket whose first sequence is in [from, to). */
+/** The key range of a conversation's blocks in one bucket, limited to blocks whose first sequence number is in [from, to). */
 export function blockRange(
   bucket: number,
   conversation: Uint8Array,
@@ -93,7 +93,7 @@ export function blockRange(
   };
 }
 
-/** The key of the overlay for the block with the same parts. */
+/** Returns the overlay key for the block identified by the same arguments. */
 export function overlayKey(bucket: number, conversation: Uint8Array, first: number): Uint8Array {
   return buildBlockKey(PREFIX.overlay, bucket, conversation, first);
 }
@@ -139,7 +139,7 @@ export function erasedKey(conversation: Uint8Array, sequence: number): Uint8Arra
   return key;
 }
 
-/** The range of a conversation's erased rows above a sequence. */
+/** The key range of a conversation's erased rows with a sequence number greater than `above`. */
 export function erasedRange(conversation: Uint8Array, above: number = -1): KeyRange {
   const { lt } = prefixRange(conversationPrefix(PREFIX.erased, conversation, 0));
   return { gte: erasedKey(conversation, above + 1), lt };
@@ -156,7 +156,7 @@ export function readErasedKey(key: Uint8Array): {
   };
 }
 
-/** Changes of a conversation in (above, through]. */
+/** The key range of a conversation's changes in (above, through]. */
 export function changeRange(
   conversation: Uint8Array,
   above: number,
@@ -181,7 +181,7 @@ export function journalKey(shard: number, firstIndex: number): Uint8Array {
   return key;
 }
 
-/** Journal values of a shard whose first index is in [from, to). */
+/** The key range of a shard's journal values whose first index is in [from, to). */
 export function journalRange(shard: number, from: number = 0, to: number = U48_MAX): KeyRange {
   return { gte: journalKey(shard, from), lt: journalKey(shard, to) };
 }
@@ -230,7 +230,7 @@ export function accountKey(user: Uint8Array, part: number, page: number): Uint8A
   return key;
 }
 
-/** All units of one user's account. */
+/** The key range that covers everything stored for one user's account. */
 export function accountRange(user: Uint8Array): KeyRange {
   return prefixRange(conversationPrefix(PREFIX.account, user, 0));
 }
@@ -243,7 +243,7 @@ export function shardKey(shard: number, part: number): Uint8Array {
   return key;
 }
 
-/** The metadata of all shards, ordered by shard and then by part. */
+/** The key range of all shard metadata, ordered by shard and then by part. */
 export function shardRange(): KeyRange {
   return prefixRange(Uint8Array.of(PREFIX.shard));
 }
@@ -265,7 +265,7 @@ export function readRingKey(key: Uint8Array): number {
   return readU16(key, 1);
 }
 
-/** The range of one slot under a prefix that is directly followed by the slot: accounts, changes or headers. */
+/** The key range of one slot, for key types where the slot comes right after the prefix (accounts, changes and headers). */
 export function slotRange(prefix: number, slot: number): KeyRange {
   const key = new Uint8Array(3);
   key[0] = prefix;
@@ -295,7 +295,7 @@ export function prefixRange(prefix: Uint8Array): KeyRange {
   invariant(false, 'keys.prefix-has-successor');
 }
 
-/** The smallest key above `key`. */
+/** Returns the smallest key that is greater than `key`. */
 export function keyAfter(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.length + 1);
   next.set(key);

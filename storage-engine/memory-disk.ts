@@ -57,7 +57,7 @@ interface Directory {
 export class MemoryDisk implements Disk {
   readonly #directories = new Map<string, Directory>();
   readonly #random: Random;
-  /** May be changed while the disk is in use, to fill the disk or to free space. */
+  /** Can be changed while the disk is in use, to simulate the disk filling up or space being freed. */
   capacityBytes: number;
   /** The crash count. Handles opened before the last crash are invalid. */
   #generation = 0;
@@ -192,7 +192,7 @@ export class MemoryDisk implements Disk {
     }
   }
 
-  /** Kills only the process. The page cache survives, but the handles do not. */
+  /** Simulates a process crash without a power failure. The page cache survives, but file handles do not. */
   kill(): void {
     this.#generation++;
     this.#discardFailure = undefined;
@@ -273,7 +273,7 @@ export class MemoryDisk implements Disk {
     return { directory: this.#getDirectory(parent), name: path.slice(slash + 1) };
   }
 
-  // Directories themselves are durable immediately. LIMIT: losing an entire new directory is not modeled.
+  // Directories themselves are durable immediately. Limitation: losing an entire new directory is not modeled.
   #getDirectory(path: string): Directory {
     let directory = this.#directories.get(path);
     if (directory === undefined) {

@@ -1,7 +1,7 @@
 /**
  * The simulator's StateStore. A StateMedium is the underlying disk and outlives the process. After a power failure, any
- * subset of the unsynced batches may survive, in order, as can happen with RocksDB when its log has a hole. Opening
- * then verifies the same ring as the real store.
+ * subset of the unsynced batches may survive, in order, as can happen with RocksDB when its log has a hole. On open,
+ * this store verifies the ring buffer of recent batches, just like the real store.
  */
 import type { Random } from '../core/clock.ts';
 import { compareBytes } from '../core/bytes.ts';
@@ -22,7 +22,7 @@ import {
 import { checkKey, keyAfter } from './keys.ts';
 import { storageError } from './storage-error.ts';
 
-/** Fault injection hooks for a simulated store. A hook may throw to fail the call, which marks the store suspect. */
+/** Fault injection hooks for a simulated store. A hook may throw to fail the call, which marks the store as suspect. */
 interface StateFaults {
   beforeRead?(): void;
   beforeWrite?(batch: number): void;
@@ -85,12 +85,12 @@ export class StateMedium {
     this.#pending = [];
   }
 
-  /** Kills only the process. */
+  /** Simulates a process crash without a power failure. */
   kill(): void {
     this.#generation++;
   }
 
-  /** Corrupts one value, so that the next read of it marks the store suspect. A later put replaces the value. */
+  /** Corrupts a value, so that reading it marks the store as suspect. A later put replaces the corrupt value. */
   corrupt(key: Uint8Array): void {
     this.#corrupted.add(encodeKey(key));
   }
@@ -146,7 +146,7 @@ export class MemoryStateStore implements StateStore {
     } catch (thrown) {
       throw this.#fail(thrown);
     }
-    // Like RocksDB, turn the recovered log into a synced table before serving anything.
+    // Like RocksDB, flush the recovered log to a synced table before serving any requests.
     this.#medium.sync();
     return { isNew, lastBatch: this.#lastBatch };
   }

@@ -8,7 +8,7 @@ import { invariant } from '../core/invariant.ts';
 import type { Disk, DiskFile, DiskSpace } from './contract.ts';
 import { diskError, getErrno } from './storage-error.ts';
 
-/** The size of each write when a file is prepared. */
+/** The size of each write when preallocating a file. */
 const PREPARE_SLICE_BYTES: number = 1 << 20;
 
 export class NodeDisk implements Disk {
@@ -209,7 +209,7 @@ class NodeFile implements DiskFile {
     if (bytes === 0) return;
     try {
       const written = fs.writevSync(this.#descriptor, parts, offset);
-      // Short writes are rare (a full disk, a signal), so the remainder is written part by part.
+      // Short writes are rare (caused by a full disk or a signal), so just write the remaining parts one at a time.
       if (written < bytes) this.#writeRest(offset, parts, written);
     } catch (thrown) {
       throw diskError('write', this.#path, thrown);

@@ -1,6 +1,6 @@
 /**
- * Wraps the @harperfast/rocksdb-js binding and opens databases with the product's options. The binding keeps one
- * database per directory in a process, and every open, on any thread, shares that database.
+ * Wraps the @harperfast/rocksdb-js binding and opens databases with Parley's options. Within a process, the binding
+ * keeps a single database instance per directory, which is shared by every thread that opens it.
  */
 import { createRequire } from 'node:module';
 import type * as Binding from '@harperfast/rocksdb-js';
@@ -15,7 +15,7 @@ type OpenDatabase = (path: string, options: RocksOptions) => Binding.RocksDataba
 
 const WRITE_BUFFER_BYTES: number = 64 << 20;
 const OPEN_FILES_MAX = 4096;
-/** The size at which RocksDB rotates its `LOG` file (the info log). It keeps five of them. */
+/** The size at which RocksDB rotates its `LOG` file (the info log). RocksDB keeps five of these files. */
 const INFO_LOG_BYTES: number = 2 << 20;
 
 /** Loads the binding in this thread. */
@@ -46,7 +46,7 @@ export function loadBinding(): OpenDatabase {
   };
 }
 
-/** Returns a read-only transaction. Its first read fixes the snapshot for all later reads. */
+/** Returns a read-only transaction. Its first read pins the snapshot that all later reads use. */
 export function openView(database: Binding.RocksDatabase): Binding.Transaction {
   const view = new (load().Transaction)(database.store);
   view.getBinarySync(Buffer.of(0));

@@ -1,4 +1,4 @@
-/** Checks the calls made to RocksDB, to cover guarantees that cannot be verified from its results alone. */
+/** Checks the calls made to RocksDB, for guarantees that cannot be verified just by looking at the results. */
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
@@ -9,10 +9,10 @@ import { RocksStateStore } from './rocks-state-store.ts';
 import type { Rocks } from './rocks.ts';
 import { TEST_KEYS, testDataKey } from './testing.ts';
 
-/** An empty database that completes every call, unless flushes and reads are being held back. */
+/** An empty database that completes every call immediately, unless the test is holding back flushes and reads. */
 class FakeRocks implements Rocks {
   readonly calls: string[] = [];
-  /** Callbacks that complete the held-back flushes and reads. */
+  /** Callbacks that complete the flushes and reads that are being held back. */
   readonly held: (() => void)[] = [];
   isHolding = false;
 

@@ -1,7 +1,7 @@
 /**
  * The sole owner of a RocksDB database. It counts in-flight calls, waits for them to finish before closing, and rejects
  * calls made before opening or after closing. The first error permanently marks the store as suspect, because the state
- * after a failed write is unknown and must not be served.
+ * is unknown after a failed write and we must not serve reads from it.
  */
 import { messageOf, type ParleyError } from '../core/errors.ts';
 import { invariant } from '../core/invariant.ts';
@@ -41,13 +41,16 @@ export class RocksHandle {
     this.#health = 'open';
   }
 
-  /** Waits for calls in flight, then closes the database, even if the store is suspect. Idempotent. */
+  /** Waits for in-flight calls, then closes the database, even if the store is suspect. Idempotent. */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
   }
 
-  /** Lets a caller mark the store suspect, such as when a value fails its integrity check. Returns the error to throw. */
+  /**
+   * Marks the store as suspect, for example when a value fails its integrity check. Returns the error for the caller to
+   * throw.
+   */
   fail(error: ParleyError): ParleyError {
     if (this.#error === undefined) {
       this.#error = error;
@@ -114,7 +117,7 @@ export class RocksHandle {
   }
 
   async #run<T>(call: (rocks: Rocks) => Promise<T>): Promise<T> {
-    // If the store is not open, this throws a separate error.
+    // Check this outside the try block, because a store that is not open throws its own error.
     this.#requireOpen();
     try {
       return await this.#trackCall(call);
@@ -145,7 +148,7 @@ export class RocksHandle {
     try {
       await this.#rocks?.close();
     } catch (thrown) {
-      // A suspect store's first error was already reported, and closing runs into it again.
+      // If the store is suspect, closing just hits the original error again, and that has already been reported.
       if (this.#error === undefined) throw this.fail(this.#convertError(thrown));
     } finally {
       this.#rocks = undefined;
@@ -163,7 +166,7 @@ export class RocksHandle {
 
   /**
    * Converts an error from the binding, based on its code or, failing that, on RocksDB's message. The path is stripped
-   * from the message first, since it could contain the words being matched.
+   * from the message first, since it could contain one of the words we are matching on.
    */
   #convertError(thrown: unknown): ParleyError {
     const file = this.#path;

@@ -1,6 +1,6 @@
 /**
- * The thread that reads a RocksDB database for its owner, through its own handle to the shared database. Long ranges
- * are read in chunks, yielding to other requests in between.
+ * The worker thread that reads from a RocksDB database on behalf of the owning thread, using its own handle to the
+ * shared database. Long ranges are read in chunks, yielding to other requests in between.
  */
 import { messageOf } from '../core/errors.ts';
 import { EMPTY } from '../core/bytes.ts';
@@ -49,7 +49,8 @@ async function readRange(
       await new Promise(setImmediate);
     }
   } finally {
-    // Otherwise an exhausted iterator pins all files of its snapshot on disk until it is garbage-collected.
+    // Close the iterator explicitly. Otherwise, even when exhausted, it pins all the files in its snapshot on disk
+    // until it is garbage collected.
     iterator.return?.();
   }
   return pack(parts);
@@ -98,6 +99,6 @@ function main({ path, options }: ReadThreadOptions): void {
   });
 }
 
-// The owner passed these options, and the worker has no other caller.
+// The cast is safe because only the owning thread starts this worker, and it always passes these options.
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion
 main(workerData as ReadThreadOptions);

@@ -1,6 +1,6 @@
 /**
- * The owner's side of the thread that reads a RocksDB database. Keys and values are packed consecutively into one
- * buffer, each prefixed with its length (u32, or ABSENT if there is no value).
+ * The owning thread's client for the RocksDB read thread. Keys and values are packed back to back into one buffer, each
+ * prefixed with its length (u32, or ABSENT if there is no value).
  */
 import { Worker } from 'node:worker_threads';
 import { invariant } from '../core/invariant.ts';
@@ -15,7 +15,7 @@ export interface RocksRange {
   readonly limit: number;
   /** If false, values are returned empty. */
   readonly values: boolean;
-  /** The number of an open view, or undefined to read the current data. */
+  /** The ID of an open view to read from, or undefined to read the latest data. */
   readonly view?: number | undefined;
 }
 

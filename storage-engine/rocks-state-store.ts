@@ -43,21 +43,24 @@ interface RocksStateStoreOptions {
   readonly path: string;
   readonly keys: DataKeys;
   /**
-   * Creates the data key for this run of the process. Only this store encrypts with that key. Called once, after
-   * RocksDB's lock is acquired and its files are verified, so that a failed start does not leave a key behind.
+   * Creates the data key for the lifetime of this process. Only this store encrypts with that key. Called once, after
+   * RocksDB's lock is acquired and its files are verified, so that a failed startup does not leave a key behind.
    */
   readonly createDataKey: () => DataKey;
   readonly cacheBytes: number;
-  /** Called before an older server's files are migrated, which takes as long as reading all of them. */
+  /**
+   * Called before migrating files written by an older server version. The migration takes as long as reading all of the
+   * files.
+   */
   readonly onMigrate: () => void;
 }
 
 /** Matches the second key in ` 8:516006[1 .. 505]['6A30' seq:1, type:1 .. '6A39' seq:505, type:1] …`. */
 const LAST_KEY = /^ \d+:\d+\[.* \.\. '([0-9A-F]+)'/gm;
 const CLEAR_KEYS_PER_BATCH = 4096;
-/** The number of values per read while migrating an older store, which amounts to a few MiB. */
+/** The number of values to read at a time while migrating an older store. This amounts to a few MiB. */
 const READ_AT_ONCE = 1024;
-/** The maximum number of batches being written or queued, from the flusher, a merge or a clear. */
+/** The maximum number of batches that can be in progress or queued, whether they come from the flusher, a merge or a clear. */
 const WRITES_MAX = 16;
 /**
  * If a forced flush has not finished after this many batches, the next batch waits for the flush, because the ring must
@@ -71,7 +74,7 @@ export class RocksStateStore implements StateStore {
   readonly #path: string;
   readonly #decryptor: Decryptor;
   #dataKey: DataKey | undefined;
-  /** Set when the store is open. */
+  /** Set once the store has been opened. */
   #encryptor: Encryptor | undefined;
   #writes: Promise<void> = Promise.resolve();
   #pendingWrites = 0;
@@ -156,9 +159,9 @@ export class RocksStateStore implements StateStore {
   }
 
   /**
-   * Compacts the entire store, because large values for all keys are stored in shared files outside the tables, and a
-   * deleted value is only removed from disk once its file contains no other values. Compacts one table at a time,
-   * because each step blocks RocksDB's own compactions.
+   * Compacts the entire store. This is necessary because large values are stored outside the tables, in files shared by
+   * all keys, and a deleted value is only removed from disk once its file does not contain any other values. We compact
+   * one table at a time, because each step blocks RocksDB's own compactions.
    */
   async compact(): Promise<void> {
     await this.#handle.flush();
@@ -172,8 +175,8 @@ export class RocksStateStore implements StateStore {
   }
 
   /**
-   * Creates a copy of the state store at `to`, which must not exist. The copy has the current contents, up to a batch
-   * boundary, and shares this store's files. Opening it is like opening this store after a power failure.
+   * Creates a copy of the state store at `to`, which must not exist. The copy contains the current data up to a batch
+   * boundary and shares this store's files. Opening it is like opening this store after a power failure.
    */
   async checkpoint(to: string): Promise<void> {
     await this.#handle.checkpoint(to);
@@ -182,7 +185,7 @@ export class RocksStateStore implements StateStore {
   async #open(): Promise<StateOpenResult> {
     const isNew = !fs.existsSync(path.join(this.#path, 'CURRENT'));
     fs.mkdirSync(this.#path, { recursive: true, mode: 0o700 });
-    // Opening replays the logs and removes them.
+    // Read this first, because opening the database replays the logs and then removes them.
     const logged = lastLoggedBatch(this.#path);
     this.#handle.open({ cacheBytes: this.#options.cacheBytes });
     this.#checkValueFiles();
@@ -199,7 +202,7 @@ export class RocksStateStore implements StateStore {
     return this.#dataKey;
   }
 
-  /** Opens another directory as this store would, and decrypts every value in it. */
+  /** Opens another directory with this store's settings, and decrypts every value in it. */
   async #readAll(directory: string): Promise<void> {
     const createDataKey = (): DataKey => this.#getDataKey();
     const store = new RocksStateStore({ ...this.#options, path: directory, createDataKey });
@@ -294,8 +297,8 @@ export class RocksStateStore implements StateStore {
   }
 
   /**
-   * RocksDB fails to open if a table file is missing, but notices a missing value file only on the first read. RocksDB
-   * may already be rewriting value files, so a file counts as missing only if it is still listed.
+   * RocksDB fails to open if a table file is missing, but does not notice a missing value file until it is first read.
+   * RocksDB may already be rewriting value files, so a file only counts as missing if RocksDB still lists it.
    */
   #checkValueFiles(): void {
     for (const file of this.#listValueFiles()) {

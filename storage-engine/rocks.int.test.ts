@@ -1,4 +1,4 @@
-/** Tests the behavior of RocksDB and its binding that the product relies on. Use these tests to validate an upgrade of either one. */
+/** Tests the behavior that Parley relies on in RocksDB and its binding. Run these tests when upgrading either one. */
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';

@@ -10,7 +10,7 @@ import type { StateEntry } from './contract.ts';
 import { toBuffer, loadBinding, type RocksOptions } from './rocks-database.ts';
 import { RocksReader, type RocksRange } from './rocks-reader.ts';
 
-/** A deletion has no value. */
+/** An undefined `value` means that the key is deleted. */
 export interface RocksOperation {
   readonly key: Buffer;
   readonly value: Buffer | undefined;
@@ -26,24 +26,24 @@ export interface Rocks {
    * the view was opened.
    */
   setView(number: number, isOpen: boolean): Promise<void>;
-  /** Atomic. With `sync`, the write is durable when the promise resolves. */
+  /** Writes the operations atomically. If `sync` is set, the write is durable when the promise resolves. */
   write(operations: readonly RocksOperation[], options: { readonly sync: boolean }): Promise<void>;
-  /** Writes the in-memory data to files, so that the log starts over. */
+  /** Flushes the in-memory data to table files, so that RocksDB can start a new log. */
   flush(): Promise<void>;
   /** Rewrites every table in the range, including the lowest level, and the values stored outside those tables. */
   compactRange(gte: Uint8Array, lt: Uint8Array): Promise<void>;
   /** Creates a separate database with the current contents, using hard links if the file system supports them. */
   checkpoint(path: string): Promise<void>;
-  /** Returns an empty string if RocksDB does not know the property. */
+  /** Returns an empty string if RocksDB does not recognize the property. */
   getProperty(name: string): string;
-  /** No calls may be in flight except a compaction, which then rejects. */
+  /** There must not be any calls in flight, except for a compaction, which will reject. */
   close(): Promise<void>;
 }
 
 /** Throws the binding's own errors, which RocksHandle interprets. */
 export type OpenRocks = (path: string, options: RocksOptions) => Rocks;
 
-/** The `code` of the error thrown to a second owner in the same process. */
+/** The error `code` used when the database is already open elsewhere in this process. */
 export const ALREADY_OPEN = 'OPEN_IN_THIS_PROCESS';
 
 const OWNER = Buffer.from('owner');
@@ -60,7 +60,8 @@ export function loadRocks(): OpenRocks {
   const openDatabase = loadBinding();
   return (path, options) => {
     const database = openDatabase(path, options);
-    // Opening the database a second time in this process just shares it, so ownership is determined by this lock.
+    // Opening the database a second time in the same process just returns the shared instance, so we use this lock to
+    // determine ownership.
     if (database.tryLock(OWNER)) return new NativeRocks(database, new RocksReader(path, options));
     database.close();
     throw Object.assign(new Error(`${path} is open in this process`), { code: ALREADY_OPEN });
@@ -105,7 +106,8 @@ class NativeRocks implements Rocks {
   }
 
   async checkpoint(path: string): Promise<void> {
-    // A checkpoint also triggers a flush, but it would wait until it could flush without delaying writes.
+    // Flush explicitly first. Creating a checkpoint also triggers a flush, but that one would wait until it could run
+    // without delaying writes.
     await this.flush();
     await this.#database.createCheckpoint(path);
   }
@@ -117,7 +119,7 @@ class NativeRocks implements Rocks {
   async close(): Promise<void> {
     await this.#reader.close();
     try {
-      // Closing also flushes, but on the calling thread.
+      // Flush explicitly first, because the flush triggered by closing would block the calling thread.
       await this.flush();
     } finally {
       this.#database.close();

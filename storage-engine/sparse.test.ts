@@ -5,7 +5,7 @@ import { hex } from '../core/bytes.ts';
 import { InvariantViolation } from '../core/invariant.ts';
 import { decodeSparse, encodeSparse, SPARSE } from './sparse.ts';
 
-/** Generates bytes that resemble units: runs of zeros and of random bytes, of any length. */
+/** Generates data that resembles state units, with arbitrary-length runs of zeros and random bytes. */
 const values = fc
   .array(
     fc.oneof(

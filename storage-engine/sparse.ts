@@ -1,14 +1,14 @@
 /**
- * Compresses values that contain many zero bytes, such as units with small counters in wide fields and with empty
- * fields. Half of a small conversation's value is zeros, and each byte is stored again in every file that RocksDB
- * writes it to. The scheme is Cap'n Proto's packing (see "Packing" in its encoding specification). Layout,
+ * Compresses values that contain many zero bytes, such as units that have empty fields or small counters in wide
+ * fields. Zeros make up half of the stored value for a small conversation, and every byte is stored again in each file
+ * that RocksDB writes it to. The scheme is Cap'n Proto's packing (see "Packing" in its encoding specification). Layout,
  * little-endian:
  *
  * - offset 0: u8 SPARSE
  * - offset 1: u32 length
  * - offset 5: for each 8 bytes, a tag (bit i is set if byte i is nonzero) followed by the nonzero bytes. Tag 0 is
- *   followed by the number of further zero words, and tag 255 by the number of words that follow verbatim.
- * - the remainder of fewer than 8 bytes, verbatim
+ *   followed by the number of additional zero words, and tag 255 by the number of words that follow verbatim.
+ * - any trailing bytes (fewer than 8), verbatim
  */
 import { u32At } from '../core/bytes.ts';
 import { invariant } from '../core/invariant.ts';
@@ -109,7 +109,7 @@ function countZeroWords(value: Uint8Array, from: number, whole: number): number 
   return Math.floor((at - from) / WORD);
 }
 
-/** Counts the consecutive words without a zero byte, starting at `from`. */
+/** Counts the consecutive words that do not contain a zero byte, starting at `from`. */
 function countFullWords(value: Uint8Array, from: number, whole: number): number {
   const end = Math.min(whole, from + RUN_MAX * WORD);
   let at = from;

@@ -4,8 +4,8 @@
  * are immutable, so they are hard-linked, and the remaining files are small. Once every value has been read from the
  * copy, the copy replaces the old files, which are kept in `<state>.old` until the swap is complete.
  *
- * If the process is killed at any point, one complete store remains, and the existing directories show how far the
- * migration progressed.
+ * If the process is killed at any point, there is always one complete store left, and we can tell how far the migration
+ * got from which directories exist.
  */
 import fs from 'node:fs';
 import path from 'node:path';
@@ -27,8 +27,8 @@ export async function migrateStateStore(
   { onStart, check }: MigrationHooks,
 ): Promise<void> {
   const { copy, old } = getMigrationPaths(state);
-  // If the process is killed between the two renames, `state` does not exist. An older server that is started next then
-  // creates an empty store.
+  // If the process is killed between the two renames, `state` does not exist. If an older server version is started at
+  // that point, it creates an empty store.
   if ([state, copy, old].every((place) => fs.existsSync(place))) throw recreatedStoreError(state);
   // The old files were never moved, so they must have been removed manually after the process was killed. The copy may
   // therefore be incomplete.
@@ -132,7 +132,7 @@ function recreatedStoreError(state: string): ParleyError {
   );
 }
 
-/** Rewrites an error about the copy, which no longer exists, as an error about the store. */
+/** Rewrites an error message to refer to the store instead of the copy, which no longer exists. */
 function toStoreError(state: string, error: ParleyError): ParleyError {
   const message = error.message.replaceAll(getMigrationPaths(state).copy, state);
   return new ParleyError(

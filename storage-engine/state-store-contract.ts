@@ -1,4 +1,4 @@
-/** Contract test cases that every StateStore must pass, both the real store and the simulated one. */
+/** Contract tests that every StateStore implementation must pass, both real and simulated. */
 import assert from 'node:assert/strict';
 import { ParleyError } from '../core/errors.ts';
 import { InvariantViolation } from '../core/invariant.ts';
@@ -11,9 +11,9 @@ export interface ContractCase {
 
 /** A fixture for opening and closing stores. Written data persists across `close` and `open`. */
 export interface StateStoreFixture {
-  /** Returns a new, unopened store on the same medium. */
+  /** Returns a new, unopened store backed by the same storage. */
   create(): StateStore;
-  /** Corrupts the stored value of a key while no store is open. */
+  /** Corrupts the stored value of a key. Must only be called while the store is closed. */
   corrupt(key: Uint8Array): Promise<void>;
   dispose(): Promise<void>;
 }

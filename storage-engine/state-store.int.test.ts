@@ -126,7 +126,10 @@ describe('rocks state store: damage that RocksDB would hide', () => {
       await bench.dispose();
     }
   };
-  /** Writes 200 single-value batches. They stay in the log, as after a kill, or are flushed to tables. */
+  /**
+   * Writes 200 single-value batches. They are either left in the log, as if the process had been killed, or flushed to
+   * tables.
+   */
   const filled = async (
     bench: RocksBench,
     { inLog = false, valueBytes = 4096 }: { inLog?: boolean; valueBytes?: number } = {},
@@ -315,8 +318,8 @@ describe('rocks state store: damage that RocksDB would hide', () => {
 
   it('leaves no deleted or replaced value, small or large, in any file after compaction', () =>
     withBench(async (bench) => {
-      // The data is unencrypted so that the files can be searched. There is enough for two tables, whose large values
-      // share one separate file.
+      // Leave the data unencrypted so that the files can be searched. Write enough for two tables, whose large values
+      // share a separate file.
       const rocks = openRocks(path.join(bench.path, 'state'), { cacheBytes: 8 << 20 });
       const keyOf = (i: number): Buffer => Buffer.from(`j${String(i).padStart(6, '0')}`);
       const marked = (i: number): Buffer =>

@@ -1,8 +1,8 @@
-/** This module's errors. Each has one reason, one problem, and a message that explains what to do. */
+/** Errors thrown by the storage engine. Each has a reason, a problem type, and a message that explains what to do. */
 import { ParleyError, type ErrorDetails } from '../core/errors.ts';
 import type { StorageProblem } from './contract.ts';
 
-/** CORRUPT_ENTRY for `corrupt`, BACKEND_UNAVAILABLE for everything else. */
+/** The reason is CORRUPT_ENTRY if the problem is `corrupt`, and BACKEND_UNAVAILABLE otherwise. */
 export function storageError(
   problem: StorageProblem,
   message: string,
@@ -17,7 +17,7 @@ export function storageError(
   );
 }
 
-/** Converts an operating system error on `path` at the point where it is caught. */
+/** Converts an operating system error for `path` to a storage error. Call this where the error is caught. */
 export function diskError(operation: string, path: string, cause: unknown): ParleyError {
   if (cause instanceof ParleyError) return cause;
   const code = getErrno(cause);

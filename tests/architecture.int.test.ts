@@ -1,6 +1,7 @@
 /**
- * Checks the import rules (docs/contribute/style.md §2), the absence of cycles and default exports, the purity of the
- * pure modules, and that references in comments resolve. Any import that is not in the table is forbidden.
+ * Enforces the import rules (docs/contribute/style.md §2), and checks that there are no import cycles or default
+ * exports, that the pure modules stay pure, and that references in comments resolve. Any import that is not in the
+ * table is forbidden.
  */
 import assert from 'node:assert/strict';
 import { readFileSync, readdirSync } from 'node:fs';
@@ -109,11 +110,11 @@ const SERVICE_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   backup: ['admin', 'consumers', 'database', 'events', 'identity', 'system', 'webhooks'],
 };
 
-/** The modules that single services may import in addition to core and proto. */
+/** The modules that individual services may import in addition to core and proto. */
 const SERVICE_MAY_IMPORT_MODULES: Readonly<Record<string, readonly Module[]>> = {
   // Copies and truncates the files of a store.
   backup: ['storage-engine'],
-  // Validates and sends imported messages like any others, and serves exports over HTTP.
+  // Validates and sends imported messages the same way as regular messages, and serves exports over HTTP.
   history: ['broker/conversation', 'gateways/api', 'gateways'],
   // Serves files over HTTP.
   media: ['gateways'],
@@ -130,7 +131,7 @@ const SERVER_LOOSE_FILES_MAX = 15;
 /** These files pass a filtered environment on to child processes. */
 const FORWARDS_ENVIRONMENT = /^services\/system\/(launcher-client|isolated-process)\.ts$/;
 
-/** tools/ generates documents from the tables that server/, services/ and gateways/ own. */
+/** tools/ generates documentation from tables that are defined in server/, services/ and gateways/. */
 const EXCEPTIONS: ReadonlySet<string> = new Set([
   'tools → server',
   'tools → services',
@@ -147,7 +148,7 @@ const FILE_IN_COMMENT = /[\w@./*{},<>-]+\.(?:tsx?|mjs|md)\b/g;
 /** Matches requirement, case and invariant numbers, and references to document sections without a file name. */
 /** S3 is excluded because it is also the name of the storage API. */
 const CODE_IN_COMMENT = /\b(?:R\d{3}|S(?!3\b)\d{1,2}|cases? \d+|[A-Z]{5,} §)/g;
-/** These files use those numbers to measure and list what has been verified. */
+/** These files are allowed to cite those numbers, because they measure and list what has been verified. */
 const MAY_CITE = /^(bench\/|tools\/(citations|rows)\.ts$)/;
 
 interface Import {
@@ -353,7 +354,7 @@ function moduleOf(path: string): Module {
   return found;
 }
 
-/** Returns the folder below the top-level one, or '.' for a file directly in the top-level folder. */
+/** Returns the second-level folder of the path, or '.' for a file directly in a top-level folder. */
 function folderOf(path: string): string {
   return /^[^/]+\/([^/]+)\//.exec(path)?.[1] ?? '.';
 }
@@ -429,7 +430,7 @@ function withoutComments(text: string): string {
   return text.replace(/\/\*[\s\S]*?\*\//g, '').replace(/(^|[^:'"`])\/\/.*$/gm, '$1');
 }
 
-/** Returns each cycle once as a path, using depth-first search. */
+/** Finds cycles using depth-first search. Each cycle is returned once, as a path. */
 function cycles(graph: ReadonlyMap<string, readonly string[]>): string[] {
   const done = new Set<string>();
   const found: string[] = [];

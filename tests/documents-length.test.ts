@@ -14,7 +14,7 @@ const GENERATED = /^reference\/(configuration|errors|api|cli|metrics)\.md$/;
 const MANUAL_WORDS_MAX = 45_000;
 const PAGE_WORDS_MAX = 2000;
 
-/** Counts the tokens with a letter or digit, excluding fenced code, HTML comments and link targets. */
+/** Counts the tokens that contain a letter or digit, ignoring fenced code, HTML comments and link targets. */
 function countWords(markdown: string): number {
   return markdown
     .replaceAll(/^ *```[\s\S]*?^ *```/gm, '')

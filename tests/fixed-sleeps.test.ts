@@ -9,7 +9,7 @@ import { parseSync, Visitor, type Argument, type CallExpression } from 'oxc-pars
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const LIMIT_MS = 200;
 const TEST_CODE = /^tests\/|\.test\.tsx?$|-contract\.ts$|\/(test|testing|test-kit)(\/|\.ts$)/;
-/** The test runner, the two helpers that replace sleeps, and benchmarks. */
+/** The test runner, the two wait helpers and the benchmarks are allowed to sleep. */
 const EXEMPT =
   /^tools\/test\/mocha-process\.ts$|^core\/testing\/(wait-for|deliberate-pause)\.ts$|bench\.ts$/;
 
@@ -48,7 +48,7 @@ describe('fixed sleeps', () => {
   });
 });
 
-/** Returns the source text of each sleep that is not provably shorter than the limit. */
+/** Returns the source text of every sleep, except those that are known to be shorter than the limit. */
 function longSleeps(path: string, text: string): string[] {
   if (!/setTimeout|waitForTimeout/.test(text)) return [];
   const { program, module } = parseSync(path, text);

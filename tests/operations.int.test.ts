@@ -12,7 +12,7 @@ import { loadConfig } from '../server/config/config.ts';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const ROOMS = ['server', 'storage-engine', 'broker', 'gateways', 'services', 'core'];
-/** Fragments between two ellipses that are shorter than this are too short to check. */
+/** The minimum length of a fragment between two ellipses. Shorter fragments are not checked. */
 const PIECE_CHARACTERS_MIN = 6;
 
 function sourcesOf(room: string): string[] {

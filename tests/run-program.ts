@@ -1,10 +1,10 @@
-/** Lets tests run the programs that are started manually with `npm run sim`, `fuzz`, `nemesis` and `conformance`. */
+/** Lets tests run the programs that are normally started by hand with `npm run sim`, `fuzz`, `nemesis` and `conformance`. */
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
 const OUTPUT_BYTES_MAX = 64 << 20;
 
-/** Runs `tests/<path>` and returns its output. Rejects with the output unless the program exits with 0. */
+/** Runs `tests/<path>` and returns its output. If the program does not exit with code 0, rejects with the output. */
 export function runProgram(path: string, flags: string): Promise<string> {
   const args = [fileURLToPath(new URL(path, import.meta.url)), ...flags.split(' ')];
   return new Promise((resolve, reject) => {

@@ -1,6 +1,7 @@
 /**
- * Collects the descriptions for the API spec (`/v1/openapi.json`). Methods, messages and fields are described by their
- * comments in proto/, and the responses of the plain API by the table in docs/build/rest-api.md.
+ * Collects the descriptions for the API spec (`/v1/openapi.json`). Descriptions of methods, messages and fields come
+ * from their comments in proto/. Descriptions of the plain API's responses come from the table in
+ * docs/build/rest-api.md.
  */
 import { readFileSync } from 'node:fs';
 import type { ProtoComments } from './references/proto-comments.ts';
@@ -26,7 +27,7 @@ export const API_TEXTS: ReadonlyMap<string, string> = new Map(
 
 type Description = readonly [name: string, text: string];
 
-/** Returns the first paragraph, without a final sentence that introduces a table. */
+/** Returns the first paragraph, dropping its last sentence if that sentence introduces a table. */
 function summarize([name, comment]: Description): Description {
   const [paragraph = ''] = comment.split('\n\n');
   return [name, toOneLine(paragraph).replace(/ ?[^.]*:$/, '')];
@@ -40,7 +41,7 @@ function readPlainCallDocs(): Description[] {
   );
 }
 
-/** Links point to other pages, so text that consists only of a link is dropped. */
+/** Drops any sentence or parenthetical that is just a link, because the links point to other pages. */
 function toOneLine(markdown: string): string {
   return markdown
     .replaceAll(/\s+/g, ' ')

@@ -1,6 +1,6 @@
 /**
- * `npm run check`: the static checks, which CI runs before any test. Every step runs, two at a time,
- * and the last line names the steps that failed.
+ * `npm run check` runs the static checks, which CI runs before any tests. All steps are run, two at a time, and the
+ * last line of output lists the ones that failed.
  */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -19,7 +19,7 @@ const KNIP_FLAGS: readonly string[] = ['--no-progress', '--no-config-hints'];
 type Check = () => Promise<string>;
 type Step = readonly [name: string, check: Check];
 
-/** Type-aware lint reads the declarations that `tsc` writes, so these two run in order. */
+/** Type-aware linting reads the declarations that `tsc` writes, so these two steps must run in order. */
 const TYPED_STEPS: readonly Step[] = [
   ['types', () => runBinary('tsc', ['-b'])],
   ['lint', () => runBinary('oxlint', ['--type-aware', '--deny-warnings'])],
@@ -51,10 +51,10 @@ async function checkGeneratedCode(folder: string): Promise<string> {
   return lines.length === 0 ? '' : `${lines.join('')}Run: npm run generate`;
 }
 
-/** Deployed clients were built from the latest release, so its contract must not break. */
+/** Deployed clients were built from the latest release, so we must not break that release's contract. */
 async function checkBreakingChanges(folder: string): Promise<string> {
   const release = RELEASES.at(-1) ?? '';
-  // An archive also works in linked worktrees, where .git is not a folder.
+  // Use an archive because it also works in linked worktrees, where .git is not a directory.
   const archive = join(folder, 'contract.tar');
   const problems = await run('git', ['archive', '--output', archive, release, 'buf.yaml', 'proto']);
   if (problems !== '')

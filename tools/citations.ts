@@ -1,8 +1,8 @@
 /**
- * Extracts the citations that state what each test proves. Tests cite numbers from docs/contribute/requirements.md
- * (`R016`), the conformance cases (`case 17`, `cases 1, 2`), the web client's acceptance cases (`web case 5`, or `case
- * 5` in a browser test) and the SDK's invariants (`S4`). tools/rows.ts names the documents that define
- * them. A citation appears in a test's title or in a comment above the test.
+ * Extracts the citations that say what each test covers. Tests can cite requirements from
+ * docs/contribute/requirements.md (`R016`), conformance cases (`case 17`, `cases 1, 2`), the web client's acceptance
+ * cases (`web case 5`, or `case 5` in a browser test) and the SDK's invariants (`S4`). tools/rows.ts lists the
+ * documents that define them. A citation can appear in a test's title or in a comment above the test.
  */
 
 interface Citation {
@@ -26,7 +26,10 @@ const TITLE =
   /\b(?:it|describe|context)(?:\.\w+)?\(\s*(?:'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|`((?:[^`\\]|\\.)*)`)/g;
 const COMMENT = /\/\*[\s\S]*?\*\/|(?<![:'"`])\/\/[^\n]*/g;
 
-/** Whether a file's titles and comments are scanned: tests, shared test suites, simulations and benchmarks. */
+/**
+ * Returns true if the file should be scanned for citations. This applies to tests, shared test suites, simulations and
+ * benchmarks.
+ */
 export function shouldScan(path: string): boolean {
   return (
     /(\.test|\.sim|contract)\.tsx?$/.test(path) ||
@@ -35,7 +38,7 @@ export function shouldScan(path: string): boolean {
   );
 }
 
-/** Returns all citations in one file, in order, with each pair of number and title listed once. */
+/** Returns all citations in a file, in order. Duplicates with the same number and title are removed. */
 export function findCitations(path: string, text: string): readonly Citation[] {
   const titles = [...text.matchAll(TITLE)].map((match) => ({
     at: match.index,

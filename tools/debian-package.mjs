@@ -26,7 +26,7 @@ const ARCHITECTURES = { 'linux-x64': 'amd64', 'linux-arm64': 'arm64' };
 const PLATFORM = `${process.platform}-${process.arch}`;
 const SOURCES = join(ROOT, 'deploy/debian');
 const SETTINGS = 'etc/parley/parley.env';
-/** The install locations of the files in deploy/debian. */
+/** Where each of the files in deploy/debian is installed. */
 const PLACES = {
   'parley.cjs': 'usr/lib/parley/bin/parley.cjs',
   'parley.env': SETTINGS,
@@ -76,7 +76,7 @@ function addPackages() {
   cpSync(join(ROOT, 'package-lock.json'), join(program, 'package-lock.json'));
   const quietly = ['--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
   run(NPM, ['install', '--include=optional', '--prefer-offline', ...quietly], program);
-  // These files record which registry this machine uses.
+  // Remove the lock files, because they reveal which registry the build machine uses.
   for (const lock of ['package-lock.json', 'node_modules/.package-lock.json'])
     rmSync(join(program, lock));
   // Create the symlinks for PostgreSQL's libraries now, because the service account would not be able to.

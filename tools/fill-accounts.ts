@@ -77,7 +77,7 @@ try {
       Array.from({ length }, (_, i) => first + i),
     );
   }
-  // The database would have done this automatically if the accounts had been created by real sign-ups.
+  // If the accounts had been created by real sign-ups, the database would have done this automatically by now.
   await database.session((session) => session.run('vacuum analyze'));
 } finally {
   await database.stop();

@@ -27,7 +27,7 @@ export function readFolder(folder: string): ReadonlyMap<string, string> {
   return found;
 }
 
-/** Returns the changes needed to make `committed` equal to `made`, sorted by path. */
+/** Returns the changes needed to make `committed` match `made`, sorted by path. */
 export function diffContents(
   made: ReadonlyMap<string, string>,
   committed: ReadonlyMap<string, string>,

@@ -1,6 +1,6 @@
 /**
- * Runs all code generation: the TypeScript descriptors (buf), the table of reasons, the OpenAPI descriptions, the
- * clients' copies of shared code, and the references for the API, errors, configuration, CLI and metrics. With
+ * Runs all code generation: the TypeScript descriptors (buf), the table of error reasons, the OpenAPI descriptions, the
+ * clients' copies of shared code, and the reference pages for the API, errors, configuration, CLI and metrics. With
  * `--check`, it does not write anything, and fails if the committed output is out of date.
  */
 import { execFileSync } from 'node:child_process';
@@ -19,7 +19,8 @@ const HEADER = 'Generated from proto/parley/v1/errors.proto by `npm run generate
 
 function generateReasonsModule(rules: readonly ReasonRule[]): string {
   const codes = [...new Set(rules.map((rule) => rule.code))];
-  // Web clients load this table with their first page, and function calls are half as long as object literals.
+  // Use function calls, which are half the size of object literals, because web clients download this table on the
+  // initial page load.
   const rows = rules.map(({ reason, code, http, retry, close }) => {
     const closes = close === 0 ? '' : `, ${close}`;
     return `  ${reason}: rule('${code}', ${http}, '${retry}'${closes}),`;
@@ -55,7 +56,7 @@ function rule(code: Code, http: number, retry: Retry, close = 0): ReasonRule {
 `;
 }
 
-/** The clients do not import any server code, but must process names and text the same way. */
+/** The clients do not import any server code, but they must handle names and text in the same way as the server. */
 function generateCopy(path: string): string {
   return `// Copied from ${path} by \`npm run generate\`; do not edit.\n${readFileSync(path, 'utf8')}`;
 }
@@ -88,7 +89,7 @@ ${rows.join('\n')}
 async function main(): Promise<void> {
   const check = process.argv.includes('--check');
   if (!check) execFileSync('node_modules/.bin/buf', ['generate'], { stdio: 'inherit' });
-  // Imported here because buf has only just generated the descriptors.
+  // Import these dynamically, because buf has only just generated the descriptors.
   const { file_parley_v1_errors } = await import('../proto/gen/parley/v1/errors_pb.ts');
   const { apiDocument } = await import('./references/api.ts');
   const { createProgram } = await import('../cli/program.ts');

@@ -1,9 +1,12 @@
 /**
  * The Node versions that can run Parley. They must be able to run TypeScript sources and load the store's native
- * binding. On Node 23, npm does not install the binding's binary.
+ * binding. Node 23 is excluded because npm does not install the binding's binary for it.
  */
 export const NODE_NEEDED = '22.18, or 24 or newer';
-/** The version installed on machines without a suitable Node. It is the newest release that npm has for every platform. */
+/**
+ * The version to install on machines that do not have a suitable Node. It is the newest release that is available on
+ * npm for every platform.
+ */
 export const NODE_BROUGHT = '24.23.0';
 
 export function canRunParley(version) {

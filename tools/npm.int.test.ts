@@ -18,7 +18,7 @@ describe('npm during setup', () => {
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   it('has a cache when the home directory is not writable', () => {
-    // Nothing can be created under a regular file, even by root.
+    // Make the home directory a regular file, so that not even root can create anything under it.
     const home = join(folder, 'home');
     writeFileSync(home, '');
     const { [CACHE]: cache = '' } = environment({ HOME: home });

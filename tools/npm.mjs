@@ -1,4 +1,7 @@
-/** Runs npm during setup, on arbitrary machines and networks. Written in plain JavaScript so that it runs on old Node versions. */
+/**
+ * Runs npm during setup, which has to work on any machine and network. Written in plain JavaScript so that it runs on
+ * old Node versions.
+ */
 import { execFileSync } from 'node:child_process';
 import { accessSync, constants, existsSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
@@ -20,22 +23,22 @@ const OUTER =
   /^npm_config_(dry_run|global|location|workspaces?|include_workspace_root|package_lock_only|omit|json)$/i;
 
 /**
- * Setup may itself be run by npm, which puts its options in the environment. Options that apply to the outer command
- * are removed, because `npm pack --dry-run` would otherwise prevent anything from being installed here. If the home
- * directory is read-only, or `sudo npm` left the cache owned by root, the temporary directory is used for the cache so
- * that the first start still works.
+ * Setup may itself be run by npm, which passes its options through the environment. We remove the options that were
+ * meant for the outer command. Otherwise `npm pack --dry-run`, for example, would prevent anything from being installed
+ * here. If the home directory is read-only, or `sudo npm` left the cache owned by root, we put the cache in the
+ * temporary directory so that the first start still works.
  */
 export function npmEnvironment() {
   const kept = Object.entries(process.env).filter(([name]) => !OUTER.test(name));
   const env = Object.fromEntries(kept);
   const cache = env.npm_config_cache ?? join(homedir(), '.npm');
   if (isUsable(cache)) return env;
-  // Use the numeric ID, because an account in a container may not have a name.
+  // Use the numeric user ID, because a user in a container may not have a name.
   const own = join(tmpdir(), `parley-npm-cache-${process.getuid?.() ?? 'own'}`);
   return { ...env, npm_config_cache: own };
 }
 
-/** npm creates missing directories under the nearest existing one. */
+/** npm creates missing directories itself, so check the nearest ancestor that exists. */
 function isUsable(folder) {
   if (!existsSync(folder)) return folder !== dirname(folder) && isUsable(dirname(folder));
   try {
@@ -47,7 +50,7 @@ function isUsable(folder) {
   }
 }
 
-/** If the registry is unreachable, npm silently retries each package for minutes. */
+/** Warns if the registry is unreachable, because npm would silently retry each package for minutes. */
 export function warnOfLostRegistry(env, cwd) {
   try {
     const once = ['--fetch-retries=0', `--fetch-timeout=${REGISTRY_ANSWER_MS}`];

@@ -1,7 +1,7 @@
 /**
- * Builds `dist/package/`, the contents of the published package. It contains the server and the operator command
- * compiled to JavaScript, plus the contract files and the web client at the same paths as in the sources. npm runs this
- * for `npm pack`, for `npm install` in a clone, and for an installation from git.
+ * Builds `dist/package/`, which holds the contents of the published package: the server and the operator CLI compiled
+ * to JavaScript, plus the contract files and the web client at the same paths as in the source tree. npm runs this for
+ * `npm pack`, for `npm install` in a clone, and when installing from git.
  */
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

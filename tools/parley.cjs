@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 /**
- * The `parley` entry point of an installed package, in plain JavaScript that old Node versions can also parse. The
- * state store runs on libuv's thread pool, whose size is read when the first thread starts. That happens before the
- * first line of any ES module runs, which is why this file is CommonJS.
+ * The `parley` entry point for the installed package, written in plain JavaScript so that old Node versions can parse
+ * it. The state store runs on libuv's thread pool, whose size is read when the first thread starts. That happens before
+ * the first line of any ES module runs, so this file has to be CommonJS.
  */
 const fs = require('node:fs');
 const path = require('node:path');

@@ -1,2 +1,2 @@
-/** The released commits, oldest first. Their programs and data must remain compatible. */
+/** The commits that have been released, oldest first. We must stay compatible with their binaries and data. */
 export const RELEASES: readonly string[] = ['d9f5a09', 'aff3c3ec'];

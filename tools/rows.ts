@@ -1,6 +1,6 @@
 /**
- * `npm run rows` lists every requirement in docs/contribute/requirements.md and every case and invariant in the
- * design documents, along with the tests that cite them. It also lists the ones that no test cites. `--brief`
+ * `npm run rows` lists every requirement in docs/contribute/requirements.md and every case and invariant in the design
+ * documents, along with the tests that cite them. It also lists the ones that are not cited by any test. `--brief`
  * prints only the counts. It always exits with 0, because it reports coverage without enforcing it.
  */
 import { readFileSync, readdirSync } from 'node:fs';

@@ -1,7 +1,7 @@
 /**
- * Performs all setup on a machine that has only Node and npm: packages, the SDK and the web client. Each step is
- * skipped if its inputs have not changed, so a second start takes milliseconds. The server, tools and tests run
- * directly from their TypeScript sources.
+ * Sets up everything on a machine that only has Node and npm: installs the packages, and builds the SDK and the web
+ * client. Each step is skipped if its inputs have not changed, so subsequent starts take milliseconds. The server,
+ * tools and tests run directly from their TypeScript sources.
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -32,8 +32,8 @@ const MANIFESTS = [
 const DEV_MARKER = 'node_modules/mocha';
 
 /**
- * Installs and builds what the server needs. `dev` also installs the tools for tests, checks and generators.
- * `build: false` skips the SDK and the web client, for tools that must work while those do not compile.
+ * Installs and builds what the server needs. `dev` also installs the tools for tests, checks and generators. `build:
+ * false` skips the SDK and the web client, for tools that need to work even when those fail to compile.
  */
 export function setup({ dev = false, build = true, quiet = false } = {}) {
   const say = (text) => quiet || process.stderr.write(`${text}\n`);
@@ -67,7 +67,7 @@ function installPackages(dev, say) {
 function buildClients(say) {
   step('sdk', hashTree(['clients/sdk']), 'clients/sdk/dist', () => {
     say('Compiling the SDK ...');
-    // Otherwise stale output from an earlier source layout would also be packed.
+    // Clean the output directory first, so that stale files from an earlier source layout do not end up in the package.
     rmSync(join(ROOT, 'clients/sdk/dist'), { recursive: true, force: true });
     node('node_modules/typescript/bin/tsc', ['-b', 'clients/sdk']);
   });
@@ -95,12 +95,12 @@ function keepCompiled() {
   module.enableCompileCache(process.env.NODE_COMPILE_CACHE);
 }
 
-/** Runs `work` unless the stamp from the last successful run equals `hash` and its output still exists. */
+/** Runs `work`, unless the stamp from the last successful run matches `hash` and the output still exists. */
 function step(name, hash, product, work) {
   const stamp = join(ROOT, '.parley', `${name}.stamp`);
   if (existsSync(stamp) && existsSync(join(ROOT, product)) && readFileSync(stamp, 'utf8') === hash)
     return;
-  // An interrupted step must run again, even if its output already exists.
+  // Remove the stamp first, so that an interrupted step runs again even if its output already exists.
   rmSync(stamp, { force: true });
   work();
   writeFileSync(stamp, hash);
@@ -112,7 +112,7 @@ function hashFiles(paths) {
   return hash.digest('hex');
 }
 
-/** Hashes the name, size and time of every source file, which is cheap and enough to detect a change. */
+/** Hashes the name, size and modification time of every source file. This is cheap and is enough to detect changes. */
 function hashTree(roots) {
   const hash = createHash('sha256').update(process.version);
   for (const name of readdirSync(ROOT))
@@ -144,7 +144,7 @@ export function node(script, args, cwd = ROOT) {
 
 function run(command, args, cwd, env) {
   try {
-    // Stdout is reserved for the program that starts after setup.
+    // Send the output to stderr, because stdout is reserved for the program that runs after setup.
     execFileSync(command, args, { cwd, env, stdio: ['ignore', 2, 2] });
   } catch (error) {
     fail(

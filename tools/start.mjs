@@ -1,7 +1,7 @@
 /**
- * `npm start` runs setup and then the server in the same process, so that signals reach it. For the same reason,
- * package.json and tools/node.sh use `exec`. npm signals only its direct child, which must be this process and not a
- * shell.
+ * `npm start` runs setup and then the server in the same process, so that the server receives signals. package.json and
+ * tools/node.sh use `exec` for the same reason: npm only signals its direct child, so that child must be this process
+ * and not a shell.
  */
 import { setup } from './setup.mjs';
 

@@ -1,6 +1,6 @@
 /**
- * A device on a live connection. Handles pipelined sends with outbox numbers, commits, rows and delivery markers. Each
- * message's text starts with its send timestamp.
+ * A device with a live connection. Handles pipelined sends (with outbox numbers), commits, rows and delivery markers.
+ * The text of each message starts with the time it was sent.
  */
 import { clearInterval, setInterval } from 'k6/timers';
 import { ackMs, deliveries, disorder, duplicates, endToEndMs, refused, sends } from './metrics.ts';
@@ -51,7 +51,7 @@ export class Device {
     this.#transport.send({ id, send });
   }
 
-  /** Groups of 100 or more members send message bodies only to devices that have the group in focus. */
+  /** In groups of 100 or more members, the server only sends message bodies to devices that have the group in focus. */
   focus(conversation: string): void {
     this.#transport.send({ focus: { conversations: [conversation] } });
   }
@@ -87,7 +87,7 @@ export class Device {
     const sequence = Number(row.sequence ?? 0);
     const head = this.#heads.get(conversation) ?? 0;
     if (sequence <= head) duplicates.add(1);
-    // Sequences are contiguous within a conversation, so a jump without a gap frame means that rows were lost.
+    // Sequence numbers are contiguous within a conversation, so a jump without a gap frame means that rows were lost.
     else if (head > 0 && sequence !== head + 1) disorder.add(1);
     this.#heads.set(conversation, Math.max(head, sequence));
     this.#markers.set(conversation, sequence);

@@ -1,6 +1,6 @@
 /**
- * Each of STREAMS users sends messages of BYTES bytes sequentially, one request per message. At the end, the receivers
- * count the messages that they can read.
+ * Each of STREAMS users sends messages of BYTES bytes sequentially, one request per message. At the end, the recipients
+ * count how many messages they can read.
  */
 import exec from 'k6/execution';
 import http from 'k6/http';

@@ -1,7 +1,7 @@
 /** A transport-independent interface to the frames of a live connection. */
 
 export interface Row {
-  /** A string when k6 decodes protobuf, because protobuf JSON encodes 64-bit integers as strings. */
+  /** This is a string when k6 decodes protobuf, because protobuf JSON encodes 64-bit integers as strings. */
   readonly sequence?: number | string;
   readonly body?: { readonly message?: { readonly text?: { readonly body?: string } } };
 }

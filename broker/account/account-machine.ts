@@ -1,7 +1,7 @@
 /**
  * The account state machine builds a user's directory from their account log. It is pure, like the conversation state
- * machine. The conversation log takes precedence in any conflict, so duplicate or late commands from the courier have
- * no effect.
+ * machine. The conversation log takes precedence in any conflict, so duplicate or late commands from the dispatcher
+ * have no effect.
  */
 import { hex } from '../../core/bytes.ts';
 import { COMMAND_KIND } from '../../core/command.ts';
@@ -20,7 +20,10 @@ interface Account {
   readonly user: Uint8Array;
   readonly directory: Directory;
   pins: number;
-  /** `changed` holds the pages modified since the last flush. `taken` holds the pages in that flush that are not yet durable. */
+  /**
+   * `changed` holds the pages modified since the last flush. `taken` holds the pages that were handed to that flush but
+   * are not yet durable.
+   */
   readonly changed: Set<number>;
   readonly taken: Set<number>;
 }
@@ -41,7 +44,8 @@ export class DirectoryMachine implements AccountMachine {
 
   load(user: Uint8Array, pages: readonly DirectoryPage[]): void {
     const key = hex(user);
-    // Two loads of the same user may race. The resident copy is at least as recent.
+    // The same user may be loaded twice concurrently. Keep the copy that is already in memory, because it is at least
+    // as recent.
     if (this.#accounts.has(key)) return;
     const account = {
       user: user.slice(),
@@ -134,7 +138,7 @@ export class DirectoryMachine implements AccountMachine {
     this.#taken.clear();
   }
 
-  /** Returns the resident account and marks it as most recently used. */
+  /** Returns the in-memory account and marks it as most recently used. */
   #touch(user: Uint8Array): Account {
     const key = hex(user);
     const account = this.#accounts.get(key);

@@ -4,7 +4,7 @@
  * conflict, so applying commands is idempotent: the highest sequence number wins for each conversation.
  */
 
-/** A stored page of a user's directory (256 conversation ids) or its head. */
+/** A stored page of a user's directory: either the head page or a page of 256 conversation IDs. */
 export interface DirectoryPage {
   readonly page: number;
   readonly value: Uint8Array;
@@ -35,7 +35,7 @@ export interface DirectoryView {
   readonly accountSequence: number;
   /** Returns the concatenated raw IDs of the conversations that the user is currently a member of. */
   open(): Uint8Array;
-  /** Return the raw IDs of conversations left or joined after the given account sequence. */
+  /** These return the raw IDs of the conversations that the user left or joined after the given account sequence number. */
   leftSince(accountSequence: number): Uint8Array;
   joinedSince(accountSequence: number): Uint8Array;
   /** Returns the raw IDs of the 64 most recently revoked sessions. */
@@ -48,7 +48,7 @@ export interface AccountMachine {
   load(user: Uint8Array, pages: readonly DirectoryPage[]): void;
   evict(user: Uint8Array): boolean;
   forEachEvictable(each: (user: Uint8Array) => boolean): void;
-  /** Keeps a resident user in memory until `unpin` is called. In this state machine, `apply` does not unpin. */
+  /** Keeps a loaded user in memory until `unpin` is called. In this state machine, `apply` does not release the pin. */
   pin(user: Uint8Array): void;
   unpin(user: Uint8Array): void;
   /** Applies an account command (accountMembership, accountSessionRevoked, accountForgotten). */

@@ -9,7 +9,7 @@
  *
  * Entries never move after they are appended, so a change rewrites only one page and the head.
  *
- * LIMIT: finding an entry requires a search (30 µs for 10,000 entries), but memberships rarely change. Entries for
+ * Limitation: finding an entry requires a search (30 µs for 10,000 entries), but memberships rarely change. Entries for
  * conversations that the user has left are retained, so that a replayed older join is still recognized as stale.
  */
 import { EMPTY, readU53, toDataView, writeU53 } from '../../core/bytes.ts';
@@ -34,7 +34,7 @@ export class Directory implements DirectoryView {
   /** Oldest first. */
   #revoked: { readonly session: Uint8Array; readonly accountSequence: number }[] = [];
 
-  /** Reads stored pages. A user with an empty account log has no pages. */
+  /** Builds a directory from its stored pages. A user with an empty account log has no pages. */
   static fromPages(pages: readonly DirectoryPage[]): Directory {
     const directory = new Directory();
     const head = pages.find((page) => page.page === 0);
@@ -228,7 +228,7 @@ export class Directory implements DirectoryView {
   }
 }
 
-/** Compares starting from the last byte, where IDs differ most. */
+/** Compares from the last byte backward, because IDs are most likely to differ at the end. */
 function compareIds(bytes: Uint8Array, at: number, id: Uint8Array): number {
   for (let i = 15; i >= 0; i--) {
     const difference = (bytes[at + i] ?? 0) - (id[i] ?? 0);

@@ -22,7 +22,7 @@ function record(after: readonly [number, number], term: number, count = 1): Chai
   return { previous, term: term as Term, writer: 9, entries };
 }
 
-/** Returns a single voter whose log has a move at index 2, followed by entries with the given terms. */
+/** Returns a single-voter replica whose log has a move at index 2, followed by entries with the given terms. */
 function replica(terms: readonly number[], commit: number): Raft {
   const id = 1 as ReplicaId;
   const configuration = { voters: [id], outgoing: [], learners: [] };

@@ -22,7 +22,7 @@ export const ENTRY_HEADER_BYTES = 5;
 
 export interface ChainRecord {
   readonly previous: EntryId;
-  /** Greater than the term of `previous` in a claim, otherwise equal to it. */
+  /** In a claim, this is greater than the term of `previous`. In all other records, the two are equal. */
   readonly term: Term;
   /** A random ID that lets a replica recognize its own claim and distinguish it from a claim made before a restart. */
   readonly writer: number;
@@ -30,10 +30,13 @@ export interface ChainRecord {
   readonly entries: readonly Entry[];
 }
 
-/** continues: the record's entries come next in the log. gap: the record follows a committed entry that is missing locally. */
+/**
+ * `continues` means that the record's entries come next in the log. `gap` means that the record follows a committed
+ * entry that is missing locally.
+ */
 export type RecordFit = 'continues' | 'ignored' | 'gap';
 
-/** Encodes a record in the format that engines store, before encryption at rest. */
+/** Encodes a record in the format that engines store. Encryption at rest is applied afterward. */
 export function encodeRecord({ previous, term, writer, entries }: ChainRecord): Uint8Array {
   const bytes = entries.reduce((sum, { payload }) => sum + ENTRY_HEADER_BYTES + payload.length, 0);
   const out = new ByteWriter(HEAD_BYTES + bytes).u8(VERSION);
@@ -67,14 +70,14 @@ export function getLastIndex({ previous, entries }: ChainRecord): Index {
 }
 
 /**
- * Determines how a record from the engine's era relates to a log. The reader delivers records in engine order and has
- * not skipped any record that continues the committed part of this log.
+ * Determines where a record from the engine's era fits in the log. Assumes that the reader delivers records in the
+ * order the engine stored them and has not skipped any record that extends the committed part of this log.
  */
 export function classifyRecord(record: ChainRecord, log: RaftLog): RecordFit {
   const { previous, term } = record;
   const { commit } = log;
   if (previous.index > commit) {
-    // The first claim of an era proves that the move is committed, even if this replica has not learned that yet.
+    // The first claim in an era proves that the move was committed, even if this replica does not know that yet.
     const isFirst = getEra(previous.term) < getEra(term);
     return isFirst && log.termAt(previous.index) === previous.term ? 'continues' : 'gap';
   }

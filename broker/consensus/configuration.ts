@@ -31,7 +31,7 @@ export function getVoters(configuration: Configuration): ReplicaId[] {
   return [...new Set([...configuration.voters, ...configuration.outgoing])].sort((a, b) => a - b);
 }
 
-/** Returns true if the membership is valid: at least one voter, no duplicate IDs, and no ID of 0. */
+/** Returns true if the membership is valid: there is at least one voter, and all IDs are unique and nonzero. */
 export function isWellFormed(target: ConfigurationTarget): boolean {
   const all = [...target.voters, ...target.learners];
   return (
@@ -57,7 +57,7 @@ export function computeFirstStep(
   return { voters, outgoing: changes ? current.voters : [], learners: sortIds(target.learners) };
 }
 
-/** The configuration that follows a joint one. */
+/** Returns the final configuration that follows a joint configuration. */
 export function lastStep(joint: Configuration): Configuration {
   invariant(isJoint(joint), 'configuration.leaves-only-joint');
   return { voters: joint.voters, outgoing: [], learners: joint.learners };

@@ -35,9 +35,9 @@ export interface RaftLimits {
    */
   readonly appendBytesMax: number;
   /**
-   * The maximum uncommitted payload bytes on a leader. Above this limit, `propose` returns 'overloaded'. If too small,
-   * the leader rejects bursts that the disk could have absorbed. If too large, it uses more memory, and senders wait
-   * for a lost quorum instead of failing fast.
+   * The maximum total size of uncommitted payloads on a leader, in bytes. Above this limit, `propose` returns
+   * 'overloaded'. If too small, the leader rejects bursts that the disk could have absorbed. If too large, it uses more
+   * memory, and when quorum is lost, senders are left waiting instead of failing fast.
    */
   readonly uncommittedBytesMax: number;
   /**
@@ -50,14 +50,14 @@ export interface RaftLimits {
   readonly inflightBytesMax: number;
   /**
    * The maximum number of reads waiting for a quorum to confirm the leader. Above this limit, `readIndex` returns
-   * 'overloaded'. All reads in a round share its heartbeats, so a large value costs only memory. If too small, reads
-   * are rejected whenever a round is slow.
+   * 'overloaded'. All reads in a round share the same heartbeats, so a large value only costs memory. If too small,
+   * reads are rejected whenever a round is slow.
    */
   readonly pendingReadsMax: number;
   /**
-   * The maximum number of entries by which a learner can lag and still become a voter. If too large, the new voter
-   * counts toward quorums before it can respond, which delays commits. If too small, a learner is never promoted under
-   * heavy write load.
+   * How many entries a learner can be behind and still be promoted to voter. If too large, the new voter counts toward
+   * quorums before it can respond, which delays commits. If too small, a learner is never promoted under heavy write
+   * load.
    */
   readonly catchUpEntriesMax: number;
 }
@@ -73,7 +73,10 @@ export const RAFT_LIMITS: RaftLimits = Object.freeze({
 });
 
 export interface RaftSettings {
-  /** Positive and unique within a shard. A replica that loses its disk keeps its ID and is restored as suspect. */
+  /**
+   * Must be positive and unique within a shard. A replica that loses its disk keeps its ID and is marked as suspect
+   * when it is restored.
+   */
   readonly id: ReplicaId;
   /**
    * Returns a uniform random number in [0, 1), used to jitter election timeouts. If replicas drew the same numbers,
@@ -94,7 +97,7 @@ export interface RaftSettings {
    */
   readonly heartbeatTicks: number;
   readonly limits: RaftLimits;
-  /** The payload of the entry that this replica appends at the start of each term as leader. The core does not read it. */
+  /** The payload of the entry that this replica appends whenever it becomes leader. The core treats it as opaque. */
   readonly claimPayload: Uint8Array;
 }
 
@@ -107,18 +110,18 @@ export interface RestoredReplica {
   readonly hard: HardState;
   /** The log starts after the snapshot's index. An index of 0 means that the log starts at the very first entry. */
   readonly snapshot: SnapshotDescriptor;
-  /** Contiguous from snapshot.index + 1. All entries are durable. */
+  /** The log entries, starting at snapshot.index + 1 with no gaps. All of them are durable. */
   readonly entries: readonly Entry[];
   /** The highest index included in the durable state; snapshot.index <= applied <= last entry. */
   readonly applied: Index;
   /**
-   * True if the log or state may be missing data that this replica acknowledged. The replica never votes, campaigns or
-   * acknowledges again under this ID.
+   * True if the log or state may be missing data that this replica acknowledged. A suspect replica never votes,
+   * campaigns or acknowledges entries again under this ID.
    */
   readonly isSuspect: boolean;
 }
 
-/** Identifies the writes of one `take()` call. The runtime only passes it back, and never after a restart. */
+/** Identifies the writes from one `take()` call. The runtime just passes the token back, and must not do so after a restart. */
 export interface PersistToken {
   readonly number: number;
   readonly term: Term;
@@ -130,7 +133,7 @@ export interface PersistToken {
   readonly generation: number;
 }
 
-/** The reason that a replica's role, term or known leader changed. */
+/** Why a replica's role, term or known leader changed. */
 export type TransitionCause =
   /** The replica did not hear from a leader within an election timeout. */
   | 'election-timeout'
@@ -152,10 +155,13 @@ export type TransitionCause =
   | 'disk-stalled'
   /** The leader is no longer a voter in the shard. */
   | 'removed'
-  /** The engine that stores the log reported a claim or is unreachable, or the log has moved back from the engine. */
+  /**
+   * The storage engine that holds the log reported a leadership claim or is unreachable, or the log has been moved from
+   * the engine back to the replicas.
+   */
   | 'engine';
 
-/** A replica state change. The core reports these because it does no logging itself. */
+/** A change in a replica's state. The core reports transitions because it does not do any logging itself. */
 export interface Transition {
   readonly role: Role;
   readonly term: Term;
@@ -166,7 +172,7 @@ export interface Transition {
   readonly from: ReplicaId;
 }
 
-/** Identifies one entry in a shard. No two entries have the same term and index. */
+/** Identifies an entry in a shard's log. The term and index together are unique. */
 export interface EntryId {
   readonly term: Term;
   readonly index: Index;
@@ -219,7 +225,10 @@ export type ProposeConfResult =
       readonly why:
         | 'not_leader'
         | 'transferring'
-        /** The claim or an earlier change is not committed yet, or the configuration is joint. */
+        /**
+         * The claim entry or an earlier membership change has not been committed yet, or the shard is still in a joint
+         * configuration.
+         */
         | 'in_progress'
         | 'unchanged'
         /** The target has no voters, a duplicate ID, an ID of 0, or a voter that is also a learner. */
@@ -258,7 +267,7 @@ export interface Status {
   readonly leader: ReplicaId;
   /**
    * True if this replica is the leader and has applied the first entry of its term. Until then, the runtime must not
-   * respond, reject requests based on state, or serve reads.
+   * send responses, reject requests based on its state, or serve reads.
    */
   readonly isReady: boolean;
   readonly first: Index;
@@ -289,11 +298,14 @@ export interface RaftCore {
    * modified afterwards.
    */
   propose(payloads: readonly Uint8Array[]): ProposeResult;
-  /** Changes the membership. Adding voters goes through a joint configuration, which is exited automatically. */
+  /**
+   * Changes the shard's membership. New voters are added through a joint configuration, which the leader leaves
+   * automatically.
+   */
   proposeConf(target: ConfigurationTarget): ProposeConfResult;
   /**
-   * Requests the index at which a read sees everything acknowledged before this call. `context` is returned in `reads`
-   * or `refusedReads`.
+   * Requests an index at which a read is guaranteed to see everything that was acknowledged before this call. `context`
+   * is passed back in `reads` or `refusedReads`.
    */
   readIndex(context: number): ReadIndexResult;
   /** Transfers leadership to `to`. Proposals return 'transferring' until `to` becomes leader or an election timeout passes. */
@@ -310,8 +322,8 @@ export interface RaftCore {
   /** Reports that everything up to `index` is applied. An index lower than the previous one is ignored. */
   reportApplied(index: Index): void;
   /**
-   * Discards entries at or below `index`, which must be applied and durable locally. A follower that still needs them
-   * receives a snapshot.
+   * Discards entries up to and including `index`. They must already be applied and durable locally. A follower that
+   * still needs them receives a snapshot instead.
    */
   compact(index: Index): void;
   /** Reports whether a snapshot message reached the follower or failed to send. */
@@ -326,11 +338,11 @@ export interface RaftCore {
   forgetLog(follower: ReplicaId): Index;
   /** Returns all effects accumulated since the last call. */
   take(): Effects;
-  /** Returns true if `take()` would return any effects. This check is cheap. */
+  /** Returns true if `take()` would return any effects. Cheap to call. */
   hasEffects(): boolean;
   /** Returns a log entry. Requires first <= index <= last. */
   entry(index: Index): Entry;
-  /** The members as of an applied index. A newer configuration may still be truncated. */
+  /** Returns the membership as of an applied index. Newer configuration entries could still be truncated from the log. */
   configurationAt(index: Index): Configuration;
   status(): Status;
 }

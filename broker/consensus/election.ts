@@ -9,8 +9,8 @@ import type { Configuration, PreVoteRequest, VoteRequest } from './message.ts';
 import { type VoteOutcome, tallyVotes } from './quorum.ts';
 
 /**
- * When the leader's connection closes, all followers notice at the same time. They start elections this many ticks
- * apart, which is enough for the first candidate's vote round trip on a local network.
+ * When the leader's connection closes, all followers notice at the same time. They start their elections this many
+ * ticks apart, which gives the first candidate enough time to collect votes on a local network.
  */
 const STAGGER_TICKS = 2;
 
@@ -79,7 +79,7 @@ export class Election {
   }
 }
 
-/** The state that determines how this replica votes. */
+/** The state that this replica uses to decide whether to grant a vote. */
 interface VoterState {
   readonly term: Term;
   readonly vote: ReplicaId;

@@ -27,7 +27,7 @@ export class FollowerProgress {
   #inflightBytes = 0;
   /** True if the leader has heard from this follower since the last quorum check. */
   isActive: boolean;
-  /** The value of `isActive` for the previous check interval. */
+  /** The value of `isActive` during the previous check interval. */
   #wasActive: boolean;
 
   constructor(id: ReplicaId, next: Index, options: { limits: RaftLimits; isActive: boolean }) {
@@ -71,7 +71,7 @@ export class FollowerProgress {
     };
   }
 
-  /** Called after each quorum check by the leader. */
+  /** Called each time the leader finishes a quorum check. */
   onQuorumCheck(): void {
     this.#wasActive = this.isActive;
     this.isActive = false;
@@ -105,7 +105,7 @@ export class FollowerProgress {
     if (this.#next <= this.#match) this.#next = (this.#match + 1) as Index;
     this.#freeInflight(index);
     if (isNews || this.#state !== 'replicate') this.#isPaused = false;
-    // Once the follower's log reaches the leader's first entry, it no longer needs a snapshot.
+    // Once the follower has caught up to the start of the leader's log, it no longer needs a snapshot.
     const isReachable = this.#state !== 'snapshot' || this.#match + 1 >= first;
     if (this.#state !== 'replicate' && isReachable && index >= this.#match) this.#becomeReplicate();
     invariant(this.#match < this.#next, 'progress.match-below-next', () => ({ index }));
@@ -153,7 +153,7 @@ export class FollowerProgress {
     this.#isPaused = true;
   }
 
-  /** Called on a heartbeat response. Allows one more append, because all earlier appends may have been lost. */
+  /** Called on a heartbeat response. Allows one more append to be sent, in case all earlier appends were lost. */
   resume(): void {
     this.#isPaused = false;
   }

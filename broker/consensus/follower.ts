@@ -34,7 +34,8 @@ export function receiveAppend(log: RaftLog, append: AppendRequest): AppendReply 
 
 export function receiveHeartbeat(log: RaftLog, heartbeat: Heartbeat): HeartbeatReply {
   const { commit, round } = heartbeat;
-  // The leader only sends an index that this replica has acknowledged. If that entry is missing, the disk lost it.
+  // The leader only sends a commit index that this replica has already acknowledged. If that entry is missing, the disk
+  // must have lost it.
   invariant(commit <= log.last, 'replica.acknowledged-is-kept', () => ({ commit }));
   if (commit > log.commit) log.commitTo(commit);
   return { ...replyTo(heartbeat), kind: 'heartbeat-reply', round };
@@ -44,7 +45,7 @@ export function receiveSnapshot(log: RaftLog, message: SnapshotRequest): AppendR
   const { snapshot } = message;
   if (snapshot.index <= log.commit) return acknowledgement(message, log.commit);
   // Keep the log if it contains the snapshot's last entry, because later entries may already have been acknowledged. In
-  // that case the snapshot only shows that the entry is committed.
+  // that case, the snapshot only tells us that this entry is committed.
   if (log.termAt(snapshot.index) === snapshot.term) log.commitTo(snapshot.index);
   else log.install(snapshot);
   return acknowledgement(message, snapshot.index);

@@ -97,7 +97,10 @@ export class Leadership {
     return this.#reads.wantsRound;
   }
 
-  /** True once a configuration that excludes this replica is committed. Another replica must then take over as leader. */
+  /**
+   * True once a configuration that does not include this replica has been committed. Another replica must then take
+   * over as leader.
+   */
   get isRemoved(): boolean {
     const { commit, configuration, configurationIndex } = this.#log;
     const isSettled = configurationIndex <= commit && commit >= this.#claimIndex;
@@ -155,7 +158,7 @@ export class Leadership {
     if (this.#reads.wantsRound) this.#broadcastHeartbeat();
   }
 
-  /** Called on stepping down. Returns the contexts of the reads that this replica can no longer serve. */
+  /** Called when the leader steps down. Returns the contexts of the reads that it can no longer serve. */
   abandonReads(): readonly number[] {
     return this.#reads.abandon();
   }
@@ -191,7 +194,7 @@ export class Leadership {
     return index;
   }
 
-  /** Appends an entry that records the log's keeper. */
+  /** Appends an entry that records which system manages the log. */
   recordBackend(payload: Uint8Array): void {
     this.#append('claim', payload);
     this.#broadcast();
@@ -263,9 +266,10 @@ export class Leadership {
 
   /**
    * Commits the entries that a quorum has on disk, counting this replica only up to its persisted index. Entries from
-   * earlier terms only commit together with an entry from this term (Ongaro 2014 §3.6.2, Figure 8), because a majority
-   * alone does not prevent them from being overwritten. Followers learn the new commit index from the next append or
-   * heartbeat. A dedicated message and its response would double the number of messages needed per send.
+   * earlier terms are only committed together with an entry from this term (Ongaro 2014 §3.6.2, Figure 8), because they
+   * can still be overwritten even when a majority has stored them. Followers learn the new commit index from the next
+   * append or heartbeat. Sending it separately would take another request and response, doubling the number of messages
+   * per send.
    */
   #advanceCommit(): void {
     if (isEngineTerm(this.#term)) return;
@@ -360,12 +364,13 @@ export class Leadership {
         from: this.#id,
         to: follower.id,
         term: this.#term,
-        // Cap at the follower's match index, because its later entries may come from another leader.
+        // Cap the commit index at the follower's match index, because any entries it has beyond that may have come from
+        // another leader.
         commit: Math.min(follower.match, this.#log.commit) as Index,
         round: this.#reads.round,
       });
     }
-    // A single voter will not receive any responses, and its own confirmation is sufficient.
+    // If the leader is the only voter, no responses will arrive, and its own confirmation is enough.
     this.#releaseReads();
   }
 

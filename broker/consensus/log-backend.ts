@@ -1,8 +1,8 @@
 /**
- * Tracks the keeper of a shard's log, which is either the shard's own replicas or an externally operated engine. Terms
- * are grouped into eras, so the term identifies the keeper. In an even era, the replicas elect leaders and commit
- * entries by majority. In an odd era, the engine's chain makes those decisions (chain.ts). The entry that moves the log
- * to another keeper ends its era, so later entries with a term from that era are never committed.
+ * Tracks which system manages a shard's log: either the shard's own replicas or an external storage engine. Terms are
+ * grouped into eras, so the term number identifies the log manager. In even eras, the replicas elect leaders and commit
+ * entries by majority. In odd eras, the engine's chain makes those decisions (chain.ts). The entry that moves the log
+ * to another manager ends the current era, so any later entries with a term from that era are never committed.
  */
 import { ByteReader, ByteWriter } from '../../core/bytes.ts';
 import type { Index, Term } from '../../core/ids.ts';
@@ -10,11 +10,14 @@ import { invariant } from '../../core/invariant.ts';
 import type { Entry, LogBackend, SnapshotDescriptor } from './message.ts';
 
 const TERMS_PER_ERA = 1_000_000_000;
-/** A keeper entry looks like an ordinary claim entry to other code. The second byte distinguishes the two. */
+/**
+ * To the rest of the code, an entry that records the log manager looks like an ordinary claim entry. Only the second
+ * byte tells them apart.
+ */
 const CLAIM_BYTE = 0xc1;
 const BACKEND_BYTE = 1;
 
-/** The keeper of a log that has never been moved. */
+/** The default log manager, used for a log that has never been moved. */
 export const NATIVE_BACKEND: LogBackend = Object.freeze({ era: 0, url: '', position: 0 });
 
 export function getEra(term: number): number {
@@ -34,7 +37,7 @@ export function isEngineTerm(term: number): boolean {
   return term >= TERMS_PER_ERA && isEngineEra(getEra(term));
 }
 
-/** Encodes the payload of a move, or of a marker within an era. This is an on-disk format. */
+/** Encodes the payload of an entry that moves the log or acts as a marker within an era. This format is stored on disk. */
 export function encodeBackend({ era, url, position }: LogBackend): Uint8Array {
   const out = new ByteWriter(64).u8(CLAIM_BYTE).u8(BACKEND_BYTE);
   return out.u32(era).u53(position).text(url).finish();
@@ -51,7 +54,7 @@ interface Step {
   readonly keeper: LogBackend;
 }
 
-/** The keepers recorded in a log, oldest first. The first is the keeper at the log's base. */
+/** The history of a log's managers, oldest first. The first item is the manager as of the log's base index. */
 export class BackendHistory {
   readonly #steps: Step[];
 
@@ -59,12 +62,12 @@ export class BackendHistory {
     this.#steps = [{ index: base.index, keeper: base.keeper ?? NATIVE_BACKEND }];
   }
 
-  /** The latest keeper, which may not be committed yet. */
+  /** The most recent log manager. Its entry may not be committed yet. */
   get current(): LogBackend {
     return this.#steps.at(-1)?.keeper ?? NATIVE_BACKEND;
   }
 
-  /** The index of the entry that records the current keeper, or the log's base index. */
+  /** The index of the entry that recorded the current log manager, or else the log's base index. */
   get currentIndex(): number {
     return this.#steps.at(-1)?.index ?? 0;
   }
@@ -75,24 +78,25 @@ export class BackendHistory {
     return found.keeper;
   }
 
-  /** Returns the index of the move that ends this term's era, or Infinity if the log has no such move. */
+  /** Returns the index of the entry that moved the log and so ended this term's era, or Infinity if there is no such entry. */
   findEraEnd(term: number): number {
     if (this.current.era === 0) return Infinity;
     return this.#steps.find(({ keeper: backend }) => backend.era > getEra(term))?.index ?? Infinity;
   }
 
   /**
-   * A replica may campaign in an era only if it knows that the start of that era is committed. Earlier entries were not
-   * committed by majority, so a majority vote would not exclude a candidate that is missing entries.
+   * A replica may only campaign in an era if it knows that the start of that era is committed. Entries from before that
+   * point were not committed by a majority, so a candidate that is missing some of them could still win a majority
+   * vote.
    */
   canElect(term: number, commit: number): boolean {
     const { era } = this.at(commit);
     return era === getEra(term) && !isEngineEra(era);
   }
 
-  /** Accepts any entry of kind `claim`. */
+  /** May be called with any entry of kind `claim`. */
   append({ index, term, payload }: Entry): void {
-    // For a new log, the first entry determines the initial keeper, regardless of which keeper this replica expected.
+    // In a new log, the first entry determines the initial log manager, regardless of which one this replica expected.
     if (index === 1 && getEra(term) === 0)
       this.#steps[0] = { index: 0 as Index, keeper: NATIVE_BACKEND };
     if (payload[0] === CLAIM_BYTE && payload[1] === BACKEND_BYTE)

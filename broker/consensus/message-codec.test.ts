@@ -39,7 +39,10 @@ const EVERY_KIND: readonly Message[] = [
   { kind: 'stale-term', ...envelope },
 ];
 
-/** The bytes that the first multi-node version sends: the version, kind and flag, then the bytes after the envelope. */
+/**
+ * The bytes sent by the first multi-node release. Each pair holds the version, kind and flag, and then the bytes that
+ * follow the envelope.
+ */
 const FIRST_BYTES: readonly (readonly [string, string])[] = [
   ['010000', '09000000000000000600000000000000'],
   ['010101', ''],

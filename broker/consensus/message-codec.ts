@@ -14,7 +14,7 @@ const VERSION = 1;
 const ENVELOPE_BYTES = 27;
 const ENTRY_HEADER_BYTES = 21;
 
-/** These define the kind numbers on the wire. Never reuse a number for a different kind. */
+/** The order of this list determines each kind's number on the wire. Never reuse a number for a different kind. */
 const KINDS = [
   'pre-vote',
   'pre-vote-reply',
@@ -52,8 +52,8 @@ function writeMessage(message: Message, writer: ByteWriter): ByteWriter {
 }
 
 /**
- * Copies entries with `copy`, because the replica retains them long after the Link has reused the buffer. Throws
- * MALFORMED if the input is not a valid message for this version.
+ * Entries are copied with `copy`, because the replica holds on to them long after the Link has reused its buffer.
+ * Throws MALFORMED if the input is not a valid message for this version.
  */
 export function decodeMessage(bytes: Uint8Array, copy: Copy = (own) => own.slice()): Message {
   try {
@@ -204,7 +204,7 @@ function readBody(
 
 function readEntries(reader: ByteReader, copy: Copy): Entry[] {
   const count = reader.u32();
-  // Use a single copy for all entries, because they arrive together and are released together.
+  // Copy all the entries into one buffer, because they arrive together and are released together.
   const own = new ByteReader(copy(reader.rest()));
   const entries: Entry[] = [];
   for (let i = 0; i < count; i++) {

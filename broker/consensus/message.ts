@@ -8,8 +8,8 @@ import type { Index, ReplicaId, Term } from '../../core/ids.ts';
 export type EntryKind = 'claim' | 'command' | 'config';
 
 /**
- * One record in a shard's log. If two replicas have an entry with the same index and term, its payload and all
- * preceding entries are identical.
+ * An entry in a shard's log. If two replicas have an entry with the same index and term, then the payloads are
+ * identical, and so are all preceding entries.
  */
 export interface Entry {
   readonly term: Term;
@@ -32,11 +32,11 @@ export interface Configuration {
 
 /** Identifies the system that stores a shard's log (log-backend.ts). */
 export interface LogBackend {
-  /** Even: the shard's own replicas. Odd: an engine. */
+  /** An even number means that the shard's own replicas store the log. An odd number means that a storage engine does. */
   readonly era: number;
   /** The engine's URL, including the password. */
   readonly url: string;
-  /** All of the engine's records up to this position precede this keeper entry in the log. */
+  /** All of the engine's records up to this position come before this entry in the log. */
   readonly position: number;
 }
 
@@ -51,7 +51,7 @@ export interface SnapshotDescriptor {
 
 /**
  * The state that a replica must persist in addition to its log. `vote` is 0 if it has not voted in this term. `commit`
- * may lag.
+ * may be behind the actual commit index.
  */
 export interface HardState {
   readonly term: Term;
@@ -62,7 +62,7 @@ export interface HardState {
 interface Envelope {
   readonly from: ReplicaId;
   readonly to: ReplicaId;
-  /** The sender's term. For a pre-vote request or grant, this is the term that the candidate would start. */
+  /** The sender's term. For a pre-vote request or a granted pre-vote, this is the term in which the candidate would run. */
   readonly term: Term;
 }
 
@@ -149,7 +149,7 @@ export type Message =
   | TimeoutNow
   | StaleTerm;
 
-/** The fields that differ between vote requests, without the common fields. */
+/** The fields specific to each kind of vote request. Common fields are omitted. */
 export type Ballot =
   | Pick<VoteRequest, 'kind' | 'term' | 'isTransfer'>
   | Pick<PreVoteRequest, 'kind' | 'term'>;

@@ -16,7 +16,10 @@ export class OutgoingMessages {
     else this.#sendNow.push(message);
   }
 
-  /** Drops the pending promise messages when a term ends. The state that they depend on was never persisted, so they must not be sent. */
+  /**
+   * Drops queued messages that are still waiting for a write when the term ends. The state they depend on was never
+   * persisted, so they must not be sent.
+   */
   forgetPromises(): void {
     this.#sendAfterPersist = [];
   }
@@ -33,9 +36,9 @@ export class OutgoingMessages {
 }
 
 /**
- * A message is a promise if a crash could invalidate it. A promise is sent only after everything written so far is
- * durable. A vote request is also a promise because it describes the candidate's log. Otherwise, a candidate could
- * crash and then be elected on the basis of a log that no longer exists.
+ * A message counts as a promise if a crash could make it untrue. Promises are only sent once all earlier writes are
+ * durable. This includes vote requests, because they describe the candidate's log. Otherwise, a candidate could crash
+ * and then be elected based on a log that no longer exists.
  */
 function requiresPersist(message: Message): boolean {
   switch (message.kind) {

@@ -5,7 +5,7 @@ import type { Configuration } from './message.ts';
 
 export type VoteOutcome = 'won' | 'lost' | 'pending';
 
-/** Returns the highest value that a quorum has reached. `valueOf` returns the value for one voter. */
+/** Returns the highest value reached by a quorum of voters. `valueOf` returns a single voter's value. */
 export function computeQuorumValue(
   configuration: Configuration,
   valueOf: (id: ReplicaId) => number,
@@ -20,7 +20,7 @@ export function isQuorum(configuration: Configuration, has: (id: ReplicaId) => b
   return computeQuorumValue(configuration, (id) => (has(id) ? 1 : 0)) === 1;
 }
 
-/** An election is lost as soon as a quorum is impossible even with all outstanding votes. */
+/** An election is lost as soon as the candidate cannot reach a quorum even if it wins all the outstanding votes. */
 export function tallyVotes(
   configuration: Configuration,
   votes: ReadonlyMap<ReplicaId, boolean>,
@@ -34,8 +34,8 @@ function majorityValue(voters: readonly ReplicaId[], valueOf: (id: ReplicaId) =>
   invariant(first !== undefined, 'quorum.half-has-voters');
   if (voters.length === 1) return valueOf(first);
   const values = voters.map(valueOf).sort((a, b) => b - a);
-  // The values are in descending order, so the value at index n/2 has been reached by floor(n/2) + 1 voters, a
-  // majority.
+  // The values are sorted in descending order, so a majority of the voters (floor(n/2) + 1) have reached the value at
+  // index n/2.
   const reached = values[voters.length >> 1];
   invariant(reached !== undefined, 'quorum.majority-exists');
   return reached;

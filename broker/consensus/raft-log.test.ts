@@ -14,7 +14,7 @@ const entry = (index: number, term: number, bytes = 1): Entry => ({
 });
 const blank = createInitialState([1 as ReplicaId]);
 
-/** Returns a log with durable entries of these terms. */
+/** Returns a log of durable entries with the given terms. */
 function logOf(...terms: number[]): RaftLog {
   const entries = terms.map((term, i) => entry(i + 1, term));
   return new RaftLog({ ...blank, hard: { ...blank.hard, term: 99 as Term }, entries });

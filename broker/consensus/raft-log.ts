@@ -1,6 +1,6 @@
 /**
- * A replica's in-memory log: the entries above a base index, and the indexes up to which they are written, durable,
- * committed, handed out for applying, and applied.
+ * A replica's in-memory log. Holds the entries above a base index and tracks how far the log has been written,
+ * persisted, committed, handed to the state machine, and applied.
  *
  *     base <= applied <= handed <= min(commit, persisted)      commit <= last     persisted <= written
  *
@@ -95,15 +95,15 @@ export class RaftLog {
   }
 
   /**
-   * A replica that is being removed may be the leader until the configuration that excludes it is committed, because it
-   * may be the only replica that has that entry and can win an election (Ongaro 2014 §4.2.2).
+   * A replica that is being removed can still be the leader until its removal is committed, because it may be the only
+   * replica that has the new configuration entry and can win an election (Ongaro 2014 §4.2.2).
    */
   mayBeLedBy(id: ReplicaId): boolean {
     if (isVoter(this.configuration, id)) return true;
     return this.configurationIndex > this.#commit && isVoter(this.#configurations.previous, id);
   }
 
-  /** Returns undefined outside [base, last], where the entry has been compacted or does not exist yet. */
+  /** Returns undefined if the index is outside [base, last], meaning that the entry has been compacted or does not exist yet. */
   termAt(index: Index): Term | undefined {
     if (index === this.#base) return this.#baseTerm;
     return this.#entries[index - this.#base - 1]?.term;
@@ -116,7 +116,7 @@ export class RaftLog {
     return entry;
   }
 
-  /** Returns as many entries starting at `from` as fit in `bytesMax`, and at least one if any exist. */
+  /** Returns as many entries as fit in `bytesMax`, starting at `from`. Always returns at least one entry if there are any. */
   slice(from: Index, bytesMax: number): readonly Entry[] {
     invariant(from > this.#base, 'log.slice-above-base', () => ({ from, base: this.#base }));
     const start = from - this.#base - 1;
@@ -178,8 +178,8 @@ export class RaftLog {
   }
 
   /**
-   * Merges a leader's entries. The entry just before them is present in both logs. Matching entries are kept, along
-   * with the entries after them, because a stale message must not cause newer entries to be dropped.
+   * Merges entries from the leader. Both logs must contain the preceding entry. Entries that already match are kept,
+   * and so are the entries after them, because a stale message must not cause newer entries to be dropped.
    */
   merge(entries: readonly Entry[]): void {
     for (const entry of entries) {
@@ -200,7 +200,7 @@ export class RaftLog {
     this.#commit = index;
   }
 
-  /** Marks writes through `index` as durable, unless an entry has been replaced since they were issued. */
+  /** Marks writes up to and including `index` as durable, unless an entry was replaced after those writes were issued. */
   persistedTo(index: Index, generation: number): void {
     invariant(generation <= this.#generation, 'log.generation-known', () => ({ generation }));
     if (generation !== this.#generation) return;
@@ -209,8 +209,8 @@ export class RaftLog {
   }
 
   /**
-   * Returns the next range to apply, which is committed and locally durable. If the applied state were ahead of the
-   * local log, it could not be rebuilt after a crash.
+   * Returns the next range of entries to apply. They must be both committed and durable locally, because if the applied
+   * state got ahead of the local log, it could not be rebuilt after a crash.
    */
   takeCommitted(): { from: Index; to: Index } | undefined {
     const to = Math.min(this.#commit, this.#persisted) as Index;
@@ -264,7 +264,7 @@ export class RaftLog {
       'log.snapshot-keeps-matching-suffix',
       () => ({ at: snapshot.index }),
     );
-    // The old log matches the snapshot up to its commit index. Later entries are discarded.
+    // The old log is only known to match the snapshot up to the log's commit index. Later entries are discarded.
     this.#persisted = Math.min(this.#persisted, this.#commit) as Index;
     this.#entries = [];
     this.#base = snapshot.index;

@@ -16,7 +16,7 @@ export interface PendingRead {
 
 export class ReadIndexQueue {
   readonly #self: ReplicaId;
-  /** Reads requested since the latest round started. Together with the reads in `#rounds`, they are limited to pendingReadsMax. */
+  /** Reads requested since the latest round started. These and the reads in `#rounds` count toward the pendingReadsMax limit. */
   #waiting: PendingRead[] = [];
   #rounds: { round: number; reads: PendingRead[] }[] = [];
   #round = 0;
@@ -74,7 +74,7 @@ export class ReadIndexQueue {
     return released;
   }
 
-  /** Called when leadership ends. Returns the contexts of the reads that this replica can no longer serve. */
+  /** Called when this replica stops being the leader. Returns the contexts of the reads that it can no longer serve. */
   abandon(): number[] {
     const reads = [...this.#rounds.flatMap((round) => round.reads), ...this.#waiting];
     this.#rounds = [];

@@ -34,15 +34,18 @@ export interface ApplyContext {
 }
 
 /**
- * Returns the log time: the command's timestamp, but no earlier than the conversation's last timestamp. If the last
- * timestamp is far ahead, the clock that produced it has since been corrected, so the new timestamp is used. Otherwise
- * users would see wrong times until real time caught up.
+ * Returns the log time, which is the later of the command's timestamp and the conversation's last timestamp. If the
+ * last timestamp is far ahead, it came from a clock that has since been corrected, so the command's timestamp is used
+ * instead. Otherwise users would see wrong times until real time caught up.
  */
 export function computeLogTime(lastMs: number, stampMs: number): number {
   return lastMs - stampMs > CLOCK_CORRECTION_MS_MIN ? stampMs : Math.max(lastMs, stampMs);
 }
 
-/** Returns the log time of an imported event, clamped between the conversation's last row and the command's timestamp. */
+/**
+ * Returns the log time of an imported event, clamped between the timestamps of the conversation's last row and of the
+ * command.
+ */
 export function computeImportTime(lastMs: number, originMs: number, stampMs: number): number {
   return Math.max(lastMs, Math.min(originMs, stampMs));
 }
@@ -83,8 +86,8 @@ export function registerResult(applying: ApplyContext): CommandResult {
 
 /**
  * Assigns the next row's sequence number. This is the only place where sequence numbers are assigned. They have no
- * gaps, timestamps decrease only after a clock correction, and each countable row increments the ordinal so that counts
- * can be computed by subtraction.
+ * gaps, and timestamps only go backward after a clock correction. Each countable row increments the ordinal, so that
+ * counts can be computed by subtraction.
  */
 export function advanceHead(
   applying: ApplyContext,

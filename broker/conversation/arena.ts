@@ -112,7 +112,7 @@ function buildSizeClasses(smallest: number, largest: number): number[] {
   return sizes;
 }
 
-/** Returns the number of the smallest class that fits `bytes`, or undefined if no class is large enough. */
+/** Returns the index of the smallest size class that can hold `bytes`, or undefined if none is large enough. */
 function findSizeClass(bytes: number): number | undefined {
   const largest = SIZES[SIZES.length - 1] ?? 0;
   if (bytes > largest) return undefined;

@@ -47,7 +47,7 @@ describe('a duplicate group change', () => {
     shard.remove(id, BO, CEM);
     assert.equal(getSequence(shard.apply(add.slice())), sequence);
     assert.equal(shard.machine.view(id)?.getMembership(CEM), 'left');
-    // The same holds if the first attempt was a no-op.
+    // The same applies if the first attempt was a no-op.
     shard.add(id, ANA, [CEM]);
     const vain = named({ kind: COMMAND_KIND.addMembers, caller: ANA, users: [CEM], role: 0 }, 2);
     shard.apply(vain.slice());

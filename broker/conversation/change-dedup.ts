@@ -1,8 +1,8 @@
 /**
- * Deduplicates group changes. A gateway resends unacknowledged commands after its Link disconnects. If applied twice, a
- * change with an etag would conflict with itself, and a member who was removed between the two attempts would be added
- * again. Changes are recorded the same way as sends that have no outbox: in the same ring and in the shard's recent
- * IDs.
+ * Deduplicates group changes. A gateway resends unacknowledged commands after its Link disconnects. If a change with an
+ * etag were applied twice, it would conflict with itself. Likewise, a member who was removed between the two attempts
+ * would be added back. Changes are recorded like sends that do not use an outbox: in the same ring buffer and in the
+ * shard's recent IDs.
  */
 import { findChangeKeyOffset } from '../../core/change-key.ts';
 import { COMMAND_OFFSET } from '../../core/command.ts';
@@ -11,7 +11,10 @@ import type { CommandResult, ApplyResult } from './contract.ts';
 import { toRecentId } from './recent-ids.ts';
 import { lookupKey, recordKey, type KeyQuery } from './send-window.ts';
 
-/** Returns the earlier result of the change with this name, or undefined if the name is new or the caller was never a member. */
+/**
+ * Returns the previous result if a change with this name has already been applied. Returns undefined if the name is new
+ * or the caller was never a member.
+ */
 export function findEarlierChange(
   applying: ApplyContext,
   bytes: Uint8Array,
@@ -40,8 +43,8 @@ export function recordChange(
   if (live.sender.ref === 0) live.createSender(live.member.slot, live.member.user.slice());
   recordKey(live, question, answer);
   live.markSenderDirty();
-  // A full table must not prevent a member from being removed. If the table is full, the gateway's retries are
-  // deduplicated by the ring alone.
+  // Removing a member must still work when the table is full. In that case, only the ring buffer deduplicates the
+  // gateway's retries.
   if (recentIds?.isFull === false) recentIds.add(toRecentId(settings.hashKey, question), answer);
 }
 

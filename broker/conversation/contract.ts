@@ -8,13 +8,16 @@ import type { ShardSettings } from './shard-settings.ts';
 
 /** A stored piece of a conversation's live state: a header, member page or sender record. */
 export interface StateUnit {
-  /** 0 = header, 1 = member page, 2 = sender record. Under a shard's settings key: 0 = settings, 1 = page of recent IDs. */
+  /** 0 = header, 1 = member page, 2 = sender record. For a shard's settings key, 0 = settings and 1 = a page of recent IDs. */
   readonly kind: 0 | 1 | 2;
   /** The page number for member pages, otherwise 0. */
   readonly page: number;
   /** The sender for sender records, otherwise empty. */
   readonly user: Uint8Array;
-  /** The packed on-disk format, with a version byte. Empty in a dirty unit that must be deleted. */
+  /**
+   * The value in its packed on-disk format, including a version byte. An empty value in a dirty unit means that the
+   * unit must be deleted.
+   */
   readonly value: Uint8Array;
 }
 
@@ -22,7 +25,10 @@ export interface DirtyUnit extends StateUnit {
   readonly conversation: Uint8Array;
 }
 
-/** The current state of the earlier row that a control row targets, loaded from the tail or a block, plus its overlay. */
+/**
+ * The current state of the row targeted by a control row. Consists of the row, loaded from the tail or a block, and its
+ * overlay.
+ */
 export interface TargetRow {
   readonly sequence: number;
   readonly row: Uint8Array;
@@ -31,9 +37,9 @@ export interface TargetRow {
 }
 
 export interface Prerequisites {
-  /** The conversation's units must be loaded (or known not to exist). */
+  /** True if the conversation's units must be loaded (or confirmed not to exist). */
   readonly conversation: boolean;
-  /** The sequence of an earlier row that must be loaded, or 0 if none. */
+  /** The sequence number of an earlier row that must be loaded, or 0 if none. */
   readonly target: number;
 }
 
@@ -54,7 +60,7 @@ export type CommandResult =
 export interface MembershipChange {
   readonly user: Uint8Array;
   readonly joined: boolean;
-  /** Sequence of the row that changed the membership. */
+  /** The sequence number of the row that changed the membership. */
   readonly sequence: number;
 }
 
@@ -71,7 +77,7 @@ export interface RegisterChange {
 export interface ApplyResult {
   readonly conversation: Uint8Array;
   readonly answer: CommandResult;
-  /** The appended row, if one was appended (never on a replay). Owned by the receiver. */
+  /** The appended row, if any. Never set on a replay. The caller takes ownership of the buffer. */
   readonly row?: Uint8Array;
   /**
    * The new overlay of an earlier row. If `erased` is set, the row's stored body must be physically removed, along with
@@ -83,13 +89,13 @@ export interface ApplyResult {
     readonly erased: boolean;
     readonly editSequences?: readonly number[];
   };
-  /** If set, erased or trimmed content is preserved first (holds.ts). */
+  /** If true, the content must be preserved before it is erased or trimmed (holds.ts). */
   readonly isHeld?: boolean;
   /** True if the conversation now has its own retention period, false if it no longer has one. */
   readonly keeps?: boolean;
   /** The range of trimmed rows. Their content must not be retained. */
   readonly trimmed?: { readonly from: number; readonly through: number };
-  /** A message that is no longer scheduled to expire, and the time at which it was due. */
+  /** A message whose expiration was canceled, and the time at which it would have expired. */
   readonly notDue?: { readonly sequence: number; readonly dueMs: number };
   readonly members?: readonly MembershipChange[];
   readonly registers?: readonly RegisterChange[];
@@ -97,7 +103,7 @@ export interface ApplyResult {
   readonly resourceChanged?: boolean;
 }
 
-/** A member as visible to other users at the current head. */
+/** A member as seen by other users, as of the current head. */
 export interface MemberView {
   readonly user: Uint8Array;
   readonly role: number;
@@ -140,11 +146,11 @@ export interface InvitationView {
   readonly uses: number;
   readonly expireTimeMs: number;
   readonly createTimeMs: number;
-  /** The users who joined through this invitation without an account and are still members. */
+  /** The guests (users without an account) who joined through this invitation and are still members. */
   readonly guests: readonly Uint8Array[];
 }
 
-/** A 30-day bucket that contains rows of the conversation. Used to locate a sequence or time. */
+/** A 30-day bucket that contains some of the conversation's rows. Used to find a row by sequence number or time. */
 export interface BucketView {
   /** floor(row timestamp / 30 days). */
   readonly bucket: number;
@@ -169,9 +175,9 @@ export interface ReceiptSpan {
 
 export interface ReceiptCounter {
   /**
-   * The recipients of row n are the current members whose membership began before n, excluding the sender. Members who
-   * hide their read receipts are counted only as delivered, and a `viewer` who hides read receipts cannot see who has
-   * read the row.
+   * The recipients of row n are the current members who joined before row n, excluding the sender. Members who hide
+   * their read receipts are only counted as delivered, and a `viewer` who hides read receipts cannot see who has read
+   * the row.
    */
   counts(sequence: number, sender: Uint8Array, viewer: Uint8Array): ReceiptCounts;
 }
@@ -199,36 +205,36 @@ export interface ConversationView {
    */
   readonly keeping: { readonly keepMs: number; readonly byOperator: boolean };
   /**
-   * For end-to-end encrypted conversations: the latest row that changed keys or members, and the latest row that
-   * changed keys.
+   * Only set for end-to-end encrypted conversations. Identifies the latest row that changed either the keys or the
+   * members, and the latest row that changed the keys.
    */
   readonly keys: { readonly mlsEpoch: number; readonly mlsCommit: number } | undefined;
-  /** The row that turned on encryption, or 0 if the conversation was always encrypted or is not encrypted. */
+  /** The row at which encryption was enabled, or 0 if the conversation has always been encrypted or is not encrypted. */
   readonly encryptedFrom: number;
   /** True if either user in a direct conversation has blocked the other. */
   readonly blocked: boolean;
-  /** First sequence that still exists. */
+  /** The sequence number of the oldest row that still exists. */
   readonly firstKept: number;
-  /** The sequences of pinned messages, in the order they were pinned. */
+  /** The sequence numbers of pinned messages, in the order they were pinned. */
   readonly pins: readonly number[];
   /** The cluster's epoch, from the shard's settings entry. */
   readonly epoch: number;
   readonly head: number;
   /** The ordinal of the head, which is the number of countable rows so far. */
   readonly messageCount: number;
-  /** The sequence of the latest countable row, or 0 if none. */
+  /** The sequence number of the latest countable row, or 0 if none. */
   readonly lastMessageSequence: number;
   readonly createTimeMs: number;
   readonly lastTimeMs: number;
-  /** Shard index of the last entry that changed the conversation for all members. */
+  /** The shard log index of the last entry that changed the conversation for all members. */
   readonly lastIndex: number;
-  /** Returns the shard index of the user's last marker or settings change, or 0 if none. */
+  /** Returns the shard log index of the user's last marker or settings change, or 0 if none. */
   getUserChangeIndex(user: Uint8Array): number;
   /** The etag. Increases whenever a field that PATCH can modify changes. */
   readonly version: number;
   /** The number of earlier rows that have an overlay. If 0, reads can skip the overlay lookup. */
   readonly overlayCount: number;
-  /** Oldest first. Never empty. */
+  /** Sorted oldest first. There is always at least one bucket. */
   readonly buckets: readonly BucketView[];
   /** Returns undefined if the user was never a member, or `left` for a former member, who has no read access. */
   getMembership(user: Uint8Array): 'member' | 'left' | undefined;
@@ -247,13 +253,13 @@ export interface ConversationView {
   forEachMember(each: (user: Uint8Array, role: number) => boolean | undefined): void;
   /** Like `forEachMember`, but also reports whether the member's history includes the row. */
   forEachReader(sequence: number, each: (user: Uint8Array, mayRead: boolean) => void): void;
-  /** Oldest first. */
+  /** Returns the invitations, oldest first. */
   listInvitations(): readonly InvitationView[];
   /** Computes receipts for the rows in [from, through] in a single pass over the members. */
   computeReceipts(span: ReceiptSpan): ReceiptCounter;
 }
 
-/** Counts rows for a marker update. Only the fixed part of each row is needed. */
+/** Counts rows for a marker update. Only needs the fixed-size part of each row. */
 export interface RowTally {
   add(rows: readonly Uint8Array[]): void;
 }
@@ -262,12 +268,12 @@ export interface ConversationMachine {
   /** Returns true if the conversation's state is resident or the conversation is already known not to exist. */
   isResident(conversation: Uint8Array): boolean;
   /**
-   * Returns the users (16 bytes each) who may have a sender record in a stored conversation, in addition to the
-   * conversation's header. Returns undefined if there are too many users or they are stored in pages, in which case the
-   * units are found with a range scan.
+   * Given a stored conversation's header, returns the users (16 bytes each) who may have a sender record. Returns
+   * undefined if there are too many users or they are stored in pages, in which case the units have to be found with a
+   * range scan.
    */
   listSenders(header: Uint8Array): Uint8Array | undefined;
-  /** Makes the conversation resident. An empty `units` means that it does not exist. */
+  /** Makes the conversation resident. If `units` is empty, the conversation does not exist. */
   load(conversation: Uint8Array, units: readonly StateUnit[]): void;
   /** Evicts a resident conversation. Returns false, without evicting, if it is pinned or dirty. */
   evict(conversation: Uint8Array): boolean;
@@ -297,9 +303,9 @@ export interface ConversationMachine {
 
   /**
    * Returns the range of rows (from, to] that the leader must scan to complete a marker update before proposing it. The
-   * scan counts how many of the messages were sent by the member. If from = to, no rows are needed but the update must
-   * still be completed. If the result is undefined, the update can be applied as is. An incomplete update is rejected
-   * with OVERLOADED if its counts cannot be derived from the state when it is applied.
+   * scan counts how many of those messages the member sent. If from = to, no rows are needed, but the update must still
+   * be completed. Returns undefined if the update can be applied as is. An update that was not completed is rejected
+   * with OVERLOADED if its counts cannot be derived from the state at apply time.
    */
   getMarkerScanRange(
     command: Uint8Array,
@@ -315,21 +321,21 @@ export interface ConversationMachine {
   view(conversation: Uint8Array): ConversationView | undefined;
   /** Returns whether the resident conversation is on hold, which prevents permanent erasure (holds.ts). */
   isHeld(conversation: Uint8Array): boolean;
-  /** Current overlay of a row, if it is resident. */
+  /** Returns the row's current overlay, if it is resident. */
   getOverlay(conversation: Uint8Array, sequence: number): Uint8Array | undefined;
 
   /** Returns copies of all units changed since the last call. They are considered clean once `onFlushed` is called. */
   takeDirty(): readonly DirtyUnit[];
   /** Reports that the units from the last `takeDirty` are durable and may be evicted. */
   onFlushed(): void;
-  /** Running crc32 of all effects so far, compared between replicas. */
+  /** A running CRC-32 of all effects so far, which is compared across replicas. */
   readonly effectsChecksum: number;
   /** Returns the checksum and resets it. */
   takeEffectsChecksum(): number;
   /**
-   * The configuration from the shard's log, or the defaults until the first `shardSettings` entry. It is flushed as a
-   * header unit under that entry's key. At startup, `load(key, units)` restores it, along with the pages of recent IDs
-   * that follow it.
+   * The settings from the shard's log, or the defaults if no `shardSettings` entry has been applied yet. They are
+   * flushed as a header unit under that entry's key. At startup, `load(key, units)` restores them, along with the pages
+   * of recent IDs that follow the header.
    */
   readonly settings: ShardSettings;
 }

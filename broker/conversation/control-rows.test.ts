@@ -189,7 +189,7 @@ function reactionsOf(applied: ApplyResult, slot = -1): string[] {
   );
 }
 
-/** Returns a direct conversation on a shard whose replicas all support every kind. */
+/** Returns a direct conversation on a shard whose replicas all support every row kind. */
 function talking(): DirectFixture {
   const direct = new DirectFixture();
   direct.shard.settings({});
@@ -351,7 +351,7 @@ describe('kinds that are not enabled yet', () => {
     const known: readonly number[] = [BODY_KIND.message, BODY_KIND.edit, BODY_KIND.delete];
     assert.ok(!known.includes(kind), `${kind}`);
     for (let i = 0; i < 2; i++) {
-      // The reason must be the same, because replicas compare their results.
+      // The rejection reason must be the same on every version, because replicas compare their results.
       for (const target of [0, 99])
         assertRejected(direct.send(a, { expireAfterS: 30, target }), 'FEATURE_DISABLED');
       direct.send(a);

@@ -1,6 +1,6 @@
 /**
  * Edits, deletes and reactions are separate rows that modify an earlier row through its overlay. A delete erases the
- * content, edits and reactions, but keeps the tombstone with its fixed part and hash.
+ * content, edits and reactions, but leaves a tombstone that retains the row's fixed-size fields and hash.
  */
 import { COMMAND_OFFSET, SEND_FLAG } from '../../core/command.ts';
 import { ROLE } from '../../core/facts.ts';
@@ -90,7 +90,7 @@ function applyDelete(applying: ApplyContext, sending: SendContext): ApplyResult 
       applying,
       createRejection('ROLE_REQUIRED', 'only the sender or an admin can delete this message'),
     );
-  // A repeated delete succeeds without appending a row.
+  // Deleting an already deleted message succeeds without appending a row.
   if (target.overlay.deleted)
     return acceptUnchanged(applying, sending, getLastChange(target.overlay));
   const { row, sequence } = appendSent(applying, sending, target.sequence);
@@ -261,8 +261,8 @@ function resolveTarget(applying: ApplyContext, sending: SendContext): Target | R
         : 0;
   if (sequence < 1 || sequence > live.header.head || sequence < live.firstReadable) return unknown;
   const target = targets.get(live.resident, sequence);
-  // Either Needs.target was satisfied before the command was proposed, or the row was appended while the command was
-  // pending.
+  // The target row must be in memory: either Needs.target was satisfied before the command was proposed, or the row was
+  // appended while the command was pending.
   invariant(target !== undefined, 'control-rows.target-resident', { sequence });
   const row = new RowView(target.row);
   invariant(row.sequence === sequence, 'control-rows.target-is-the-row', { sequence });

@@ -3,7 +3,7 @@
  * count as unread. An unread count is the difference between two ordinals, and a delete does not change ordinals. The
  * header therefore lists the deleted messages, and the count excludes the ones after the member's read marker.
  *
- * A message stays in the list until all members have read past it. LIMIT: the list holds only the latest 256 messages.
+ * A message stays in the list until all members have read past it. Limitation: the list holds only the latest 256 messages.
  * If a member has more unread deleted messages than that, the older ones still count as unread.
  */
 import { ROW_FLAG, type RowView } from '../../core/row.ts';
@@ -42,7 +42,10 @@ export function recordDeleted(applying: ApplyContext, row: RowView): void {
   header.view.setUint16(at + 10, row.has(ROW_FLAG.mentionAll) ? MENTIONS_ALL : 0, true);
 }
 
-/** Counts the deleted messages from other users after a member's read marker, and how many of those messages mentioned everyone. */
+/**
+ * Counts how many messages from other users were deleted past a member's read marker, and how many of them mentioned
+ * everyone.
+ */
 export function countDeletedUnread(
   header: HeaderCursor,
   member: MemberCursor,
@@ -61,8 +64,8 @@ export function countDeletedUnread(
 
 interface SlowestReaders {
   /**
-   * The member who is furthest behind in reading, the ordinal of that member's read marker, and the same ordinal for
-   * the next slowest member.
+   * `slot` is the member whose read marker is furthest behind, and `ordinal` is the ordinal at that marker. `others` is
+   * the ordinal for the next slowest reader.
    */
   readonly slot: number;
   readonly ordinal: number;
@@ -83,12 +86,12 @@ function findSlowestReaders({ live }: ApplyContext): SlowestReaders {
   return slowest;
 }
 
-/** Returns the ordinal up to which all members except the sender have read. */
+/** Returns the highest ordinal that every member except the sender has read. */
 function getOthersReadOrdinal({ slot, ordinal, others }: SlowestReaders, sender: number): number {
   return sender === slot ? others : ordinal;
 }
 
-/** Drops the messages that all members except the sender have read. */
+/** Drops messages from the list once every member except the sender has read them. */
 function pruneRead(applying: ApplyContext, readers: SlowestReaders): void {
   const { header } = applying.live;
   for (let i = header.deletedCount - 1; i >= 0; i--) {

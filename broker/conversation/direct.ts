@@ -1,7 +1,8 @@
 /**
  * Direct conversations between two users (or between a user and themselves). The conversation ID is derived from the
- * user IDs. The first message creates the conversation, so concurrent first messages end up in the same conversation. A
- * user can block the other before any message is sent, in which case the conversation is not yet visible to anyone.
+ * user IDs. The conversation is created by its first message, and if both users send one at the same time, both
+ * messages end up in the same conversation. A user can block the other before any message is sent, in which case the
+ * conversation is not yet visible to anyone.
  */
 import { compareBytes, sameBytes } from '../../core/bytes.ts';
 import type { SetBlockCommand } from '../../core/command.ts';
@@ -14,7 +15,7 @@ import { FEATURE_LEVEL } from './features.ts';
 import { freezeMarkers, unfreezeMarkers } from './frozen-markers.ts';
 import { HEADER_FLAG, HEADER_KIND } from './header.ts';
 
-/** Opens both memberships before the first row. In a direct conversation, all markers start at 0. */
+/** Adds both users as members before the first row is appended. In a direct conversation, all markers start at 0. */
 export function createDirect(
   applying: ApplyContext,
   caller: Uint8Array,
@@ -39,8 +40,8 @@ export function createDirect(
 }
 
 /**
- * Blocks or unblocks the other user. This updates a register without appending a row. The block is invisible, but sends
- * are rejected in both directions and neither user sees the other's new markers.
+ * Blocks or unblocks the other user. This updates a register and does not append a row. The block itself is not
+ * visible, but sends are rejected in both directions and neither user sees the other's marker updates.
  */
 export function applyBlock(applying: ApplyContext, command: SetBlockCommand): ApplyResult {
   const { live } = applying;
@@ -74,7 +75,10 @@ export function applyBlock(applying: ApplyContext, command: SetBlockCommand): Ap
   return { conversation, answer, registers };
 }
 
-/** Called when the first block starts or the last block ends. Returns the users whose markers the other user has not yet seen. */
+/**
+ * Called when the conversation becomes blocked or is fully unblocked. Returns the users whose markers moved while they
+ * were frozen.
+ */
 function toggleMarkerFreeze({ live, settings, index }: ApplyContext): readonly Uint8Array[] {
   const { header } = live;
   if (!header.isBlocked) {

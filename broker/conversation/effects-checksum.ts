@@ -1,6 +1,6 @@
 /**
- * A running crc32 of the effects of all applied entries. Replicas that have applied the same entries have the same
- * checksum, so a replica with a different checksum is suspect.
+ * A running crc32 over the effects of all applied entries. Replicas that have applied the same entries should have the
+ * same checksum, so a mismatch suggests that a replica has diverged.
  */
 import { writeU48 } from './packed.ts';
 

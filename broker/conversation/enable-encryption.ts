@@ -1,6 +1,6 @@
 /**
- * Permanently enables end-to-end encryption in an existing conversation. The change is a row in the log, so every send
- * either precedes that row and stays readable, or follows it and must be encrypted.
+ * Permanently enables end-to-end encryption in an existing conversation. The change is recorded as a row in the log, so
+ * every message either comes before that row and stays readable, or comes after it and must be encrypted.
  */
 import type { UpdateConversationCommand } from '../../core/command.ts';
 import { ROLE } from '../../core/facts.ts';
@@ -23,7 +23,7 @@ export function applyEnableEncryption(
   command: UpdateConversationCommand,
 ): ApplyResult {
   const { live, conversation, settings } = applying;
-  // Older replicas ignore the flag and leave the state unchanged, so this replica must do the same.
+  // Older replicas ignore the flag and leave the state unchanged, so this replica must not change the state either.
   if (settings.featureLevel < FEATURE_LEVEL.hardening)
     return reject(
       applying,
@@ -53,7 +53,7 @@ function authorize(applying: ApplyContext, caller: Uint8Array): Rejection | unde
     : undefined;
 }
 
-/** The gateway checks the members too, but a user can join between its check and this command. */
+/** The gateway also checks the members, but a user could join between that check and this command. */
 function checkMembers({ live, settings }: ApplyContext): Rejection | undefined {
   if (live.header.isDirect) return undefined;
   const membersMax = getMembersMax(settings, true);

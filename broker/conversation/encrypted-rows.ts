@@ -37,15 +37,15 @@ export function checkEncryption(applying: ApplyContext, send: SendView): Rejecti
 }
 
 /**
- * The equivalent check for the first row of a direct conversation. A commit creates the conversation, which then stays
- * encrypted permanently.
+ * The same check for the first row of a direct conversation. If that row is an MLS commit, the conversation is created
+ * as encrypted and stays that way permanently.
  */
 export function checkFirstEncrypted(applying: ApplyContext, send: SendView): Rejection | undefined {
   if (!supportsEncryption(applying)) return featureDisabledError();
   return send.has(SEND_FLAG.mlsCommit) && send.target === 0 ? undefined : encryptionMismatchError();
 }
 
-/** Replicas running older versions reject encrypted sends as an unknown kind. */
+/** Replicas running older versions do not recognize encrypted sends and reject them. */
 function supportsEncryption({ settings }: ApplyContext): boolean {
   return settings.featureLevel >= FEATURE_LEVEL.sealed;
 }

@@ -1,8 +1,8 @@
 /**
- * Features that a shard enables only once all its replicas support them. The feature level is a shard setting, so it is
- * stored as a log entry. It increases once the leader has confirmed that every replica runs a version that supports the
- * new level, and it never decreases. Until then, commands that require the new level are rejected, so that replicas on
- * different versions behave identically.
+ * Features that a shard enables only once all of its replicas support them. The feature level is a shard setting, so it
+ * is stored as a log entry. The leader raises it after confirming that every replica is running a version that supports
+ * the new level, and it is never lowered. Until it is raised, commands that require the new level are rejected, so that
+ * replicas on different versions behave identically.
  */
 export const FEATURE_LEVEL = {
   first: 1,
@@ -10,9 +10,9 @@ export const FEATURE_LEVEL = {
   rows: 2,
   /** Invitations, guests, descriptions, and messages hidden for a single member. */
   groups: 3,
-  /** Markers that appear frozen to the other user in a blocked direct conversation. */
+  /** Freezing each user's markers, as seen by the other user, while a direct conversation is blocked. */
   people: 4,
-  /** Commands that carry the original time of an imported event. */
+  /** Commands that include the original timestamp of an imported event. */
   imports: 5,
   /** End-to-end encrypted conversations. */
   sealed: 6,

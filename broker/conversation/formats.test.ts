@@ -185,7 +185,7 @@ describe('disk formats of a conversation', () => {
     direct.send(direct.a);
     direct.shard.hide(direct.id, direct.b, 1);
     const { header } = readStoredHeader(direct.shard.flush()[0]?.value ?? assert.fail());
-    // The entry is for slot 1, is hidden, and still counts as a message.
+    // The entry belongs to slot 1. It is hidden but still counts as a message.
     assert.equal(hex(header.subarray(header.length - 8)), '01c0010000000000');
   });
 

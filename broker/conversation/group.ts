@@ -18,10 +18,10 @@ import { FEATURE_LEVEL } from './features.ts';
 import { HEADER_FLAG, HEADER_KIND, encodeSettingsByte } from './header.ts';
 import { getMembersMax, encryptionMismatchError } from './encrypted-rows.ts';
 
-/** Limits the header size. Gateways limit a name to 100 code points, which take at most this many bytes. */
+/** Keeps the header small. Gateways limit names to 100 code points, so a valid name never exceeds this many bytes. */
 export const NAME_BYTES_MAX = 400;
 
-/** Repeating a create request has no effect, even much later, because the group ID identifies the creator and the request. */
+/** Retrying a create request is a no-op, even much later, because the group ID is derived from the creator and the request ID. */
 export function applyCreateGroup(applying: ApplyContext, command: CreateGroupCommand): ApplyResult {
   const { live, nowMs, conversation } = applying;
   const { caller, requestId } = command;
@@ -36,7 +36,7 @@ export function applyCreateGroup(applying: ApplyContext, command: CreateGroupCom
   }
   // The creator of an imported group may no longer be a member, so the first member becomes the owner.
   const users = dedupeUsers(applying.isImported ? command.members : [caller, ...command.members]);
-  // An import starts with an empty group if the owner joined later (applyImportedJoin).
+  // An imported group starts out empty if its owner joined later (applyImportedJoin).
   if (users.length === 0 && applying.settings.featureLevel < FEATURE_LEVEL.hardening)
     return reject(
       applying,
@@ -115,8 +115,8 @@ export function checkMembership(applying: ApplyContext, caller: Uint8Array): Rej
 }
 
 /**
- * Rejects a change with a stale etag. Call this after the membership check, because the etag must not be revealed to
- * non-members. Call it before all other checks, because a stale change is rejected even if it would be a no-op.
+ * Rejects a change with a stale etag. Call this after the membership check, so that the etag is not revealed to
+ * non-members, but before all other checks, because a stale change must be rejected even if it would be a no-op.
  */
 export function checkVersion(
   applying: ApplyContext,

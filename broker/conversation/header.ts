@@ -54,10 +54,10 @@ export const HEADER_KIND = { direct: 1, group: 2, shardSettings: 3 } as const;
 
 export const HEADER_FLAG = {
   closed: 1,
-  /** In a direct conversation, the user in this slot has blocked the other user. */
+  /** In a direct conversation, set if the user in this slot has blocked the other user. */
   blockedBySlot0: 2,
   blockedBySlot1: 4,
-  /** Members are stored in pages, which implies that sender records are stored separately. */
+  /** Set if members are stored in pages. This implies that sender records are stored separately. */
   paged: 8,
   /** Sender records are stored under their own keys instead of after the header. */
   sendersApart: 16,
@@ -200,7 +200,7 @@ export class HeaderCursor {
   set memberCount(value: number) {
     this.view.setUint32(this.at + 88, value, true);
   }
-  /** The number of current and former members. A slot belongs to its user permanently. */
+  /** The number of current and former members. Slots are never reassigned to another user. */
   get slotCount(): number {
     return this.view.getUint32(this.at + 92, true);
   }
@@ -254,7 +254,7 @@ export class HeaderCursor {
   set pinCount(value: number) {
     this.view.setUint16(this.at + this.moreOffset + 6, value, true);
   }
-  /** Rows below this sequence have been trimmed. 0 if nothing has been trimmed. */
+  /** Rows below this sequence number have been trimmed. 0 if nothing has been trimmed. */
   get firstKept(): number {
     return this.hasMore ? readU48(this.view, this.at + this.moreOffset) : 0;
   }

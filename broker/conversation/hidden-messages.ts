@@ -1,6 +1,6 @@
 /**
- * Messages that are hidden for a single member. They are stored in a per-member list (mentions.ts) rather than as rows,
- * so other members cannot see what is hidden. A hidden message no longer counts as unread.
+ * Messages that a member has hidden from their own view. They are stored in a per-member list (mentions.ts) rather than
+ * as rows, so other members cannot see what is hidden. A hidden message no longer counts as unread.
  */
 import type { HideMessageCommand } from '../../core/command.ts';
 import { isMessage, ROW_FLAG, RowView } from '../../core/row.ts';
@@ -15,7 +15,10 @@ import type { ApplyResult } from './contract.ts';
 import { checkMembership } from './group.ts';
 import { decodeOverlay } from './overlay.ts';
 
-/** LIMIT: to hide more messages, a user can clear the history up to a given message, which hides any number of messages at once. */
+/**
+ * Limitation: to hide more messages than this, a user can clear the history up to a given message, which works for any
+ * number of messages.
+ */
 export const HIDDEN_MAX = 1000;
 
 export function applyHide(

@@ -1,6 +1,7 @@
 /**
- * Data on hold is never permanently erased. It appears deleted to users, but the store preserves it (runtime/flush). A
- * hold applies either to one conversation or to every conversation that a given user is or was a member of.
+ * Data that is under a hold is never permanently erased. Users see it as deleted, but the store preserves it
+ * (runtime/flush). A hold applies either to one conversation or to every conversation that a given user is or was a
+ * member of.
  */
 import type { LiveConversation } from './live-conversation.ts';
 import { isSameIdAt } from './packed.ts';

@@ -1,7 +1,7 @@
 /**
- * An open-addressing hash table from (16-byte ID, scope) to a number, backed by typed arrays. Entries are not JS
- * objects, so even a million add no garbage collection cost. Removal shifts entries back instead of leaving tombstones,
- * so lookups never degrade.
+ * An open-addressing hash table that maps (16-byte ID, scope) to a number, backed by typed arrays. Entries are not JS
+ * objects, so even a million of them do not add any GC overhead. Removal shifts entries back instead of leaving
+ * tombstones, so lookups never degrade.
  */
 import { invariant } from '../../core/invariant.ts';
 import type { IdWords } from './packed.ts';

@@ -85,7 +85,7 @@ export function dropInvitation(live: LiveConversation, i: number): void {
   live.markHeaderDirty();
 }
 
-/** Keeps the invitation listed but prevents further use. It must have been used at least once. */
+/** Keeps the invitation in the list but prevents further use. The invitation must have been used at least once. */
 export function exhaustInvitation(live: LiveConversation, i: number): void {
   const { view } = live.header;
   const at = getEntryOffset(live.header, i);

@@ -98,7 +98,7 @@ describe('a group invitation', () => {
     const secret = testId(2, 5).slice(8);
     shard.invite(id, OWNER, { invite: testId(2, 5), secret, target: ANN });
     assert.equal(getSequence(shard.accept(id, ANN, { secret })), 6);
-    // After being removed again and then re-added by someone, the user can use the open invitation again.
+    // If the user is removed again and someone adds them back, they can use the open invitation again.
     shard.remove(id, OWNER, ANN);
     shard.add(id, OWNER, [ANN]);
     shard.remove(id, ANN, ANN);
@@ -152,7 +152,10 @@ describe('invitations after a membership ends', () => {
   });
   const [OWN, OPEN, PERSONAL, UNRELATED] = [named(2), named(3), named(4), named(5)];
 
-  /** MEMBER is an admin with an invitation to themselves and an open link. The owner has created two more. */
+  /**
+   * MEMBER is an admin who has created an invitation for themselves and an open link. The owner has created two more
+   * invitations.
+   */
   function invited(featureLevel: number): { shard: Shard; id: Uint8Array } {
     const shard = new Shard();
     shard.settings({ featureLevel });

@@ -37,7 +37,7 @@ import {
 import { MEMBER_FLAG } from './member.ts';
 import { getMembersMax, encryptionMismatchError } from './encrypted-rows.ts';
 
-/** Any member who may add members may also invite them. */
+/** Any member who is allowed to add members is also allowed to create invitations. */
 export function applyCreateInvite(
   applying: ApplyContext,
   command: CreateInviteCommand,
@@ -123,7 +123,7 @@ export function applyAcceptInvite(
   const forbidden = authorizeAccept(applying, caller, invitation, wasHere);
   if (forbidden !== undefined || invitation === undefined)
     return reject(applying, forbidden ?? unknownInviteError());
-  // A guest has no account and therefore no keys.
+  // Guests do not have accounts, so they do not have encryption keys either.
   if (isGuest && live.header.isSealed) return reject(applying, encryptionMismatchError());
   const role = isGuest ? ROLE.guest : ROLE.member;
   const facts = { is: 'member', change: 'joined', role, by: caller, users: [caller] } as const;
@@ -143,8 +143,9 @@ export function applyAcceptInvite(
 }
 
 /**
- * Call this after a user leaves, is removed or changes role. It invalidates the user's invitations if the user is no
- * longer allowed to invite, as well as invitations addressed to a former member. Moves the member cursor.
+ * Call this after a user leaves, is removed or changes role. If the user is no longer allowed to invite, this
+ * invalidates the invitations that they created. If they are no longer a member, it also invalidates invitations
+ * addressed to them. Moves the member cursor.
  */
 export function endUserInvitations({ live, settings }: ApplyContext, user: Uint8Array): void {
   if (settings.featureLevel < FEATURE_LEVEL.hardening || live.header.invitationCount === 0) return;
@@ -155,7 +156,8 @@ export function endUserInvitations({ live, settings }: ApplyContext, user: Uint8
   const newestFirst = [...readInvitations(live.header).entries()].reverse();
   for (const [i, { makerSlot, target, number }] of newestFirst) {
     if (makerSlot !== slot && (isPresent || !sameBytes(target, user))) continue;
-    // The invitation's guests stay in the group, and an admin can still remove them all by revoking it.
+    // Guests who joined through the invitation stay in the group. An admin can still remove them all by revoking the
+    // invitation.
     if (guests.has(number)) exhaustInvitation(live, i);
     else dropInvitation(live, i);
   }

@@ -31,7 +31,7 @@ import type { Residents } from './residents.ts';
 import { SENDER_FIXED_BYTES, SENDER_VERSION, SenderCursor } from './sender-record.ts';
 import { UNIT_KIND, UNIT_PREFIX_BYTES } from './units.ts';
 
-/** The initial values of a membership. */
+/** The initial values for a new membership. */
 interface JoinOptions {
   /** The row at which the membership starts. 0 in a direct conversation. */
   readonly sequence: number;
@@ -40,7 +40,7 @@ interface JoinOptions {
   /** The slot of the member who added this member, or -1 if none. */
   readonly inviterSlot: number;
   readonly historyFrom: number;
-  /** The number of the accepted invitation. */
+  /** The number of the invitation that the member accepted. */
   readonly invitation?: number;
 }
 
@@ -71,12 +71,12 @@ export class LiveConversation {
     return this;
   }
 
-  /** Whether the conversation is visible to users, which requires a first row. */
+  /** Whether the conversation is visible to users, which is only the case once it has at least one row. */
   get isCreated(): boolean {
     return this.isKnown && this.header.head > 0;
   }
 
-  /** The first sequence that the selected member may read. */
+  /** The lowest sequence number that the selected member is allowed to read. */
   get firstReadable(): number {
     return Math.max(this.member.historyFrom, this.header.firstKept);
   }
@@ -228,8 +228,8 @@ export class LiveConversation {
   }
 
   /**
-   * Opens a slot's membership and moves the cursor to it. Markers start at the join row, so earlier rows do not count
-   * as unread. Settings from an earlier membership are kept.
+   * Starts the membership for a slot and moves the cursor to that slot. Markers start at the join row, so earlier rows
+   * do not count as unread. Settings from a previous membership are preserved.
    */
   join(slot: number, joining: JoinOptions): void {
     this.openSender(slot);
@@ -260,7 +260,7 @@ export class LiveConversation {
     this.markMemberDirty(slot);
   }
 
-  /** Closes the membership of the selected slot. */
+  /** Ends the membership of the member in the selected slot. */
   leave(sequence: number): void {
     const member = this.member;
     invariant(member.isPresent, 'conversation.leaves-once', { slot: member.slot });
@@ -322,8 +322,8 @@ export class LiveConversation {
     invariant(header.kind === HEADER_KIND.group, 'conversation.only-groups-grow');
     const from = header.at + HEADER_FIXED_BYTES;
     const slots = header.bytes.slice(from, from + INLINE_SLOTS_MAX * MEMBER_BYTES);
-    // Mentions refer to slots within their unit, and slots 0–15 keep their numbers in page 0, so the mentions move
-    // unchanged.
+    // Mentions use slot numbers relative to their unit, and slots 0–15 keep the same numbers in page 0, so the mentions
+    // can be moved as is.
     const mentions = this.mentions.takeFromHeader();
     this.spliceHeader(HEADER_FIXED_BYTES, slots.length, 0);
     this.header.flags |= HEADER_FLAG.paged;

@@ -14,7 +14,7 @@ import type { ModelCommand, Settings } from './reference-commands.ts';
 import { listReactors, tallyReactions } from './reactions.ts';
 import { testId, buildMarkCommand, buildSendCommand, Shard } from './test-kit.ts';
 
-/** Enough for a group whose members are stored in pages. */
+/** Enough users to make a group store its members in pages. */
 const USERS: readonly string[] = Array.from({ length: 24 }, (_, i) => String(i));
 const DAY_MS = 24 * 3_600_000;
 /** Small enough that a burst reaches this limit. */
@@ -47,7 +47,7 @@ function direct(a: string, b: string): Place {
   return { id: directConversationRaw(user(a), user(b)), pair, request: 0 };
 }
 
-/** Raw random choices. Their meaning depends on the state at the time they are used. */
+/** Raw random values, which are interpreted based on the state at the time the step runs. */
 interface Step {
   readonly place: number;
   readonly by: number;
@@ -274,7 +274,7 @@ function encodeOrder(
   return order.veto ? withBody(command, 'MEDIA_UNKNOWN') : command;
 }
 
-/** A veto has the number and hash of the send that it replaces, and the reason as its body. */
+/** A veto has the same number and hash as the send that it replaces, and its body is the rejection reason. */
 function withBody(command: Uint8Array, body: string): Uint8Array {
   const mentions = new DataView(command.buffer, command.byteOffset).getUint16(58, true);
   const text = new TextEncoder().encode(body);
@@ -322,7 +322,7 @@ class Trio {
     this.#propose({ place, model, by }, order, step.chore);
     if (order.do !== 'send' || order.outbox !== '' || order.kind !== 'message' || step.chore > 3)
       return;
-    // A service publishes more than the key ring holds. The IDs overlap with its earlier bursts.
+    // A service publishes more messages than the key ring can hold. The IDs overlap with those from its earlier bursts.
     for (let i = 0; i < BURST; i++)
       this.#propose({ place, model, by }, { ...order, clientSeq: step.c + i }, 9);
   }

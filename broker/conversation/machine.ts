@@ -76,7 +76,7 @@ import { applyTrim } from './trims.ts';
 import { applyUpdate } from './update-conversation.ts';
 
 export interface ConversationMachineOptions {
-  /** The value from which the running effects checksum resumes after a restart. */
+  /** The initial value of the running effects checksum, so that it can be resumed after a restart. */
   readonly effectsChecksum?: number;
   /** Allocates the chunks that rows and unit copies are sliced from. */
   readonly newChunk: ChunkAllocator;
@@ -95,7 +95,7 @@ export class PackedConversationMachine implements ConversationMachine {
   #settings: ShardSettings = DEFAULT_SETTINGS;
   #areSettingsDirty = false;
   readonly #recentIds: RecentIds;
-  /** The storage key for the settings and recent IDs. It is not known until the settings exist. */
+  /** The storage key for the settings and recent IDs. Not known until the shard has settings. */
   #shardKey: Uint8Array = EMPTY;
 
   constructor(options: ConversationMachineOptions) {
@@ -143,7 +143,8 @@ export class PackedConversationMachine implements ConversationMachine {
       this.#recentIds.load(units.slice(1));
       return;
     }
-    // Two loads of the same conversation may race. The resident copy is at least as recent as the one just loaded.
+    // Two loads of the same conversation can race. If a copy is already in memory, it is at least as recent as the one
+    // we just loaded.
     if (!this.isResident(conversation)) this.#residents.load(conversation, units);
   }
 
@@ -309,8 +310,8 @@ export class PackedConversationMachine implements ConversationMachine {
     let sequence = send.target;
     if (send.has(SEND_FLAG.targetIsClientSeq)) {
       if (!live.openSender(live.member.slot)) return 0;
-      // The timestamp is not known yet, so assume that none of the windows have expired. Loading an unneeded row is
-      // harmless.
+      // The timestamp is not known yet, so assume that none of the windows have expired. At worst, we load a row that
+      // we do not need.
       const question = { command: send.bytes, outboxAt: SEND_OFFSET.outbox, nowMs: 0 };
       sequence = findSequence(live.sender, question, send.target);
     }
@@ -366,7 +367,7 @@ export class PackedConversationMachine implements ConversationMachine {
     }
     checksum.addNumbers(index, answer.sequence);
     checksum.addNumbers(answer.timeMs, answer.replayed ? 1 : 0);
-    // The checksum covers sequence numbers, timestamps, ordinals and the hash, which is used in place of the body.
+    // The checksum covers sequence numbers, timestamps and ordinals. It includes the payload hash instead of the body.
     if (applied.row !== undefined) {
       checksum.addBytes(applied.row, ROW_AT.version, ROW_AT.sender);
       checksum.addBytes(applied.row, ROW_AT.payloadHash, ROW_AT.mentionCount);

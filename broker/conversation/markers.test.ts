@@ -401,7 +401,7 @@ describe('a message deleted before it was read', () => {
     for (let target = 1; target <= DELETED_UNREAD_MAX + 10; target++) take(target);
     assert.equal(shard.getMyView(id, b).unreadCount, 10);
     assert.ok(headerBytes() > before + DELETED_UNREAD_MAX * 10);
-    // The member who deletes does not need to have read anything.
+    // The member doing the deleting does not need to have read anything.
     shard.mark(id, b, { read: 1e6 });
     take(getSequence(direct.send(a)));
     assert.equal(shard.getMyView(id, b).unreadCount, 0);

@@ -1,9 +1,9 @@
 /**
- * Delivery and read markers record how far a member has received and read a conversation. Markers only move forward,
- * are clamped to the head, and read implies delivered. An unread count is the difference between the current ordinal
- * and the ordinal at the read marker, so a marker update needs the ordinals at its row and the number of rows that the
- * member sent. Before proposing the command, the leader completes it with these values. It derives them from state
- * where possible and otherwise reads the rows.
+ * Delivery and read markers record how far a member has received and read a conversation. Markers only move forward and
+ * are clamped to the head, and a read message is always considered delivered. An unread count is the difference between
+ * the current ordinal and the ordinal at the read marker, so a marker update needs the ordinals at its row and the
+ * number of rows that the member sent. The leader fills in these values before proposing the command. It derives them
+ * from the in-memory state where possible and otherwise reads the rows.
  *
  * A completed command has these fields after its original 16 bytes: u53 read-through, ordinal, own, mention-all
  * ordinal, own mention-all.
@@ -28,7 +28,7 @@ const MARK_BYTES: number = COMMAND_HEADER_BYTES + 16;
 const COMPLETED_BYTES: number = MARK_BYTES + 40;
 const ROWS_ALWAYS_COUNTED = 256;
 
-/** The ordinals up to and including a row, and how many of the counted rows the member sent. */
+/** The ordinals as of a given row (inclusive), and how many of the counted rows were sent by the member. */
 interface MarkerPoint {
   readonly readThrough: number;
   readonly ordinal: number;
@@ -65,8 +65,8 @@ export function applyMarker(applying: ApplyContext, command: Uint8Array): ApplyR
   }
   member.setFlag(MEMBER_FLAG.hidesReads, hidesReads);
   member.ownChangeIndex = applying.index;
-  // If read receipts are hidden, do not send anything to other users, because the timing of a push would reveal the
-  // read.
+  // If read receipts are hidden, do not send anything to other users, because the timing of a push would reveal when
+  // the message was read.
   const isSeen = (isDelivery || isHidingNew || !hidesReads) && !header.hasFrozen;
   // In a direct conversation, the peer sees the marker. In a group, authors only receive counts, and nothing else
   // changes.
@@ -125,7 +125,7 @@ export class MarkerTally {
     return this.#isDense;
   }
 
-  /** Adds the next rows, oldest first. Only their fixed parts are needed. */
+  /** Adds the next rows, oldest first. Only their fixed-size fields are needed. */
   add(rows: readonly Uint8Array[]): void {
     let { readThrough, ordinal, own, mentionAll, ownMentionAll } = this.#point;
     for (const bytes of rows) {
@@ -167,7 +167,7 @@ export function completeMarker(
   const { read } = readRequestedMarkers(live, command);
   if (read <= live.member.readThrough) return command;
   const point = derivePoint(live, read) ?? computeTallyPoint(live, tally);
-  // The rows were read for an earlier state. The command stays incomplete, and the client resends the marker.
+  // The state has changed since the rows were read. Leave the command incomplete; the client will resend the marker.
   if (point === undefined || point.readThrough > live.header.head) return command;
   const bytes = new Uint8Array(COMPLETED_BYTES);
   bytes.set(command.subarray(0, MARK_BYTES));
@@ -220,8 +220,8 @@ function readCompletedPoint(live: LiveConversation, command: Uint8Array): Marker
 }
 
 /**
- * Derives the ordinals at a row from state alone. This works at the head, or when all rows since the read marker are of
- * the same kind.
+ * Derives the ordinals at a row without reading any rows. This works at the head, or when all rows since the read
+ * marker are of the same kind.
  */
 function derivePoint(live: LiveConversation, read: number): MarkerPoint | undefined {
   const { header, member, sender } = live;
@@ -255,7 +255,7 @@ function deriveOrdinal(live: LiveConversation, read: number): number | undefined
 
 /**
  * Returns the ordinals at a row, based on the tally. If the member has not sent anything after that row, the member's
- * own counts are taken from state.
+ * own counts are taken from the current state.
  */
 function computeTallyPoint(
   live: LiveConversation,
@@ -263,7 +263,7 @@ function computeTallyPoint(
 ): MarkerPoint | undefined {
   if (tally === undefined) return undefined;
   const { point } = tally;
-  // The tally is empty because the rows were read for an earlier state.
+  // The tally is empty because the state has changed since the rows were read.
   if (point.readThrough <= live.member.readThrough) return undefined;
   const { sender } = live;
   const ownIsNow = sender.ref === 0 || sender.lastOwnSequence <= point.readThrough;

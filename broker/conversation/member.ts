@@ -26,7 +26,10 @@ export const MEMBER_FLAG = {
    * conversation that has no rows.
    */
   everJoined: 16,
-  /** As of the last marker update, the member hides read receipts from other users and cannot see their read receipts. */
+  /**
+   * Set if, as of the last marker update, the member hides their read receipts and therefore cannot see other users'
+   * receipts.
+   */
   hidesReads: 32,
   /** The member was removed and cannot rejoin through an open invitation. */
   removed: 64,

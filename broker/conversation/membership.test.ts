@@ -366,7 +366,7 @@ describe('group settings', () => {
     assertRejected(say(3), 'SLOW_MODE', { retryAfterMs: 5_999 });
     shard.aheadMs -= 6_000;
     getSequence(say(3));
-    // The timestamps drop back to the clock.
+    // Timestamps move back to match the clock.
     shard.nowMs -= shard.aheadMs;
     shard.aheadMs = 0;
     assertRejected(say(4), 'SLOW_MODE');

@@ -89,8 +89,9 @@ export function applyLaterMembers(
 }
 
 /**
- * Imports users who joined at this point in the history and cannot read earlier rows. Current and former members are
- * ignored, so an import can repeat the command. Proposed only at feature level `hardening`.
+ * Imports users who joined at this point in the history and therefore cannot read earlier rows. Current and former
+ * members are skipped, so an import can safely repeat the command. This command is only proposed at feature level
+ * `hardening`.
  */
 export function applyImportedJoin(applying: ApplyContext, command: AddMembersCommand): ApplyResult {
   const { live } = applying;
@@ -272,8 +273,8 @@ function directMembersError(): Rejection {
 }
 
 /**
- * Replays the response that the member received on leaving. It omits the current time, because former members have no
- * read access.
+ * Replays the response that the member received when they left. It omits the current time, because former members do
+ * not have read access.
  */
 function replayLeave({ live }: ApplyContext): CommandResult {
   return { is: 'commit', sequence: live.member.leftSequence, timeMs: 0, replayed: true };

@@ -18,7 +18,7 @@ export const MENTIONS_MAX = 256;
 const HIDDEN = 0x8000;
 const HIDDEN_COUNTS = 0x4000;
 const HIDDEN_MENTIONS_ALL = 0x2000;
-/** The mask for an entry's owner and kind. */
+/** Mask that extracts an entry's owner and kind. */
 const OWNER: number = HIDDEN | 0xff;
 
 export interface HiddenRow {
@@ -28,7 +28,7 @@ export interface HiddenRow {
   readonly mentionAll: boolean;
 }
 
-/** The conversation whose units hold the entries. */
+/** The conversation in which the entries are stored. */
 interface MentionHost {
   readonly residents: Residents;
   readonly resident: number;
@@ -45,7 +45,7 @@ export class MentionList {
   #localSlot = 0;
   #view: DataView = EMPTY_CHUNK.view;
   #bytes: Uint8Array = EMPTY_CHUNK.bytes;
-  /** The position of the first entry, within the unit and in memory. */
+  /** The offset of the first entry, relative to the unit (`#offset`) and to the underlying buffer (`#at`). */
   #offset = 0;
   #at = 0;
   #count = 0;
@@ -60,13 +60,13 @@ export class MentionList {
     this.#append(sequence, 0);
   }
 
-  /** Drops the entries at or below a sequence. Called when the read marker moves to that sequence. */
+  /** Drops all entries up to and including the given sequence number. Called when the read marker advances to that position. */
   drop(slot: number, through: number): void {
     this.#seek(slot);
     if (this.#count > 0) this.#remove(0, through);
   }
 
-  /** Drops the mention of a deleted row. */
+  /** Drops the mention entry for a row that was deleted. */
   dropOne(slot: number, sequence: number): void {
     this.#seek(slot);
     if (this.#count > 0) this.#remove(sequence, sequence);
@@ -103,8 +103,8 @@ export class MentionList {
   }
 
   /**
-   * Stops subtracting a hidden message from the counts. Called when the message is deleted for everyone, because the
-   * deleted-message list already excludes it.
+   * Stops subtracting a hidden message from the unread counts. Called when the message is deleted for everyone, because
+   * from then on the list of deleted messages excludes it from the counts.
    */
   uncountHidden(sequence: number): void {
     const { header, residents, resident } = this.#host;

@@ -1,9 +1,11 @@
 /**
- * The changes that control rows have made to an earlier row. This is version 1 of the on-disk format, protected by
- * golden tests.
+ * An overlay records the changes that control rows have made to an earlier row. This is version 1 of the on-disk
+ * format, which is covered by golden tests.
  *
- *  0 u8 version   1 u8 flags (1 deleted)   2 u16 edits   4 u53 change sequence   12 u53 its stamp
- * 20 u53 stamp of the last edit   28 u32 edit rows n, n × u53 sequence   u32 length, edited body
+ *  0 u8 version   1 u8 flags (1 = deleted)   2 u16 edit count
+ *  4 u53 sequence number of the last change   12 u53 timestamp of the last change
+ * 20 u53 timestamp of the last edit   28 u32 edit row count n, then n × u53 sequence number
+ *    u32 length, edited body
  *    then the reactions (reactions.ts), if there are any
  */
 import { ByteReader, ByteWriter, EMPTY } from '../../core/bytes.ts';
@@ -15,9 +17,9 @@ const DELETED = 1;
 export interface Overlay {
   readonly deleted: boolean;
   readonly editCount: number;
-  /** 0 = never edited. */
+  /** 0 if the message has never been edited. */
   readonly editTimeMs: number;
-  /** The sequence of the last row that changed the message. */
+  /** The sequence number of the last row that changed the message. */
   readonly changeSequence: number;
   readonly changeTimeMs: number;
   /** The sequence numbers of the edit rows, oldest first. Deleting the message also erases their bodies. */
@@ -103,7 +105,7 @@ export function withReactions(
   return { ...overlay, changeSequence, changeTimeMs, rest };
 }
 
-/** Erases the content, edits and reactions, but keeps the record of which rows edited the message. */
+/** Erases the content, edits and reactions, but keeps the list of rows that edited the message. */
 export function withDelete(overlay: Overlay, sequence: number, timeMs: number): Overlay {
   return {
     ...overlay,

@@ -1,6 +1,6 @@
 /**
- * Number encoding in packed units. Sequences, times and indexes take 48 bits ("u48"). A sequence needs at most 40 bits,
- * and a millisecond timestamp fits until the year 10889.
+ * Integer encoding for packed units. Sequence numbers, timestamps and indexes are stored in 48 bits ("u48"). A sequence
+ * number needs at most 40 bits, and 48 bits is enough for millisecond timestamps until the year 10889.
  */
 import { u32At } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';
@@ -59,5 +59,5 @@ export class IdWords {
   }
 }
 
-/** The target of a cursor before its first use. */
+/** Placeholder chunk that a cursor points to until it is first used. */
 export const EMPTY_CHUNK: Chunk = toChunk(new Uint8Array(0));

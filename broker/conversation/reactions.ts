@@ -1,11 +1,11 @@
 /**
- * The reactions to a message, stored as part of its overlay. The on-disk format is protected by golden tests:
+ * The reactions to a message, stored as part of its overlay. The on-disk format is covered by golden tests:
  *
- *   u8 part (1)   u8 kinds n, then n × (u8 emoji length, emoji, u32 first byte b, u32 length, bits)
+ *   u8 part (1)   u8 emoji count n, then n × (u8 emoji length, emoji, u32 first byte b, u32 length, bits)
  *
  * Bit s of the full bitmap represents the member in slot s. Only the bytes between the first and last set bits are
- * stored. Each kind therefore takes at most one bit per member, regardless of how many members react: 63 bytes in a
- * group of 500, and 1,250 bytes in a group of 10,000. A message has at most 20 kinds.
+ * stored. Each emoji therefore takes at most one bit per member, no matter how many members react: 63 bytes in a group
+ * of 500, and 1,250 bytes in a group of 10,000. A message can have at most 20 distinct emojis.
  */
 import { ByteReader, ByteWriter, EMPTY, sameBytes, text } from '../../core/bytes.ts';
 import { canonicalEmoji } from '../../core/emoji-forms.ts';
@@ -22,7 +22,7 @@ interface ReactionKind {
   readonly bits: Uint8Array;
 }
 
-/** The summary of one reaction kind that is returned to a reader. */
+/** The per-emoji reaction summary returned to a reader. */
 export interface ReactionTally {
   readonly emoji: string;
   readonly count: number;
@@ -37,7 +37,7 @@ export interface ReactionChange {
 
 /**
  * Returns the updated overlay part, `same` if nothing changes, or `full` if the message already has the maximum number
- * of kinds.
+ * of distinct emojis.
  */
 export function changeReactions(
   part: Uint8Array,
@@ -57,7 +57,7 @@ export function changeReactions(
   return encodeReactions(kinds, rest);
 }
 
-/** Returns the kinds in order of first use. `slot` is the reader's slot, or -1 if none. */
+/** Returns one tally per emoji, in order of first use. `slot` is the reader's slot, or -1 if the reader does not have one. */
 export function tallyReactions(part: Uint8Array, slot: number): readonly ReactionTally[] {
   if (part.length === 0) return [];
   return decodeReactions(part).kinds.map((kind) => ({
@@ -67,7 +67,7 @@ export function tallyReactions(part: Uint8Array, slot: number): readonly Reactio
   }));
 }
 
-/** Returns the emojis of each member who reacted, in slot order starting at `from`, for at most `limit` members. */
+/** Lists the members who reacted and the emojis they used, in slot order starting at `from`. Returns at most `limit` members. */
 export function listReactors(
   part: Uint8Array,
   { from, limit, emoji }: { readonly from: number; readonly limit: number; readonly emoji: string },
@@ -90,7 +90,7 @@ function hasBit(kind: ReactionKind | undefined, slot: number): boolean {
   return (((kind.bits[(slot >>> 3) - kind.begin] ?? 0) >>> (slot & 7)) & 1) === 1;
 }
 
-/** Returns the kind with one bit flipped. Empty `bits` means that no members remain. */
+/** Returns the reaction with the given slot's bit toggled. `bits` is empty if the last member has removed their reaction. */
 function flipBit({ emoji, begin, bits }: ReactionKind, slot: number): ReactionKind {
   const byte = slot >>> 3;
   const from = Math.min(begin, byte);

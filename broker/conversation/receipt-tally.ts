@@ -1,7 +1,7 @@
 /**
- * Counts how many members have received and read each row in a span, in one pass over the members. A member's markers
- * start at the row where they joined and only increase. Members who joined after a row would therefore be included in
- * its count, so they are subtracted.
+ * Counts how many members have received and read each row in a range, in a single pass over the members. A member's
+ * markers start at the row where they joined and only move forward, so members who joined after a row would appear to
+ * have received and read it. Those members are subtracted from the row's counts.
  */
 import { invariant } from '../../core/invariant.ts';
 import type { ReceiptCounter, ReceiptCounts, ReceiptSpan } from './contract.ts';
@@ -20,7 +20,7 @@ export class ReceiptTally implements ReceiptCounter {
   /** Members who are offline. */
   readonly #offlineDelivered: MarkerHistogram;
 
-  /** The tally is valid only as long as the view it was created for. */
+  /** The tally must not outlive the view it was created for. */
   constructor(live: LiveConversation, span: ReceiptSpan) {
     this.#live = live;
     this.#span = span;
@@ -71,7 +71,7 @@ export class ReceiptTally implements ReceiptCounter {
   }
 }
 
-/** Counts members by one of their markers. */
+/** Counts members by marker position. */
 class MarkerHistogram {
   readonly #from: number;
   /**
@@ -93,7 +93,10 @@ class MarkerHistogram {
     if (i >= 0) this.#counts[i] = (this.#counts[i] ?? 0) + 1;
   }
 
-  /** Returns the number of members whose marker is at or above the row. Nothing can be added after the first call. */
+  /**
+   * Returns the number of members whose marker is at or past the given row. Do not add more markers after calling this
+   * method.
+   */
   countAtLeast(sequence: number): number {
     if (!this.#isSummed) this.#sum();
     return this.#counts[sequence - this.#from] ?? 0;

@@ -1,12 +1,12 @@
 /**
- * An LRU list of numbers, implemented as a circular doubly linked list in typed arrays so that touching a number does
- * not allocate. Number 0 is the sentinel and is never a member.
+ * An LRU list of integers, implemented as a circular doubly linked list in typed arrays so that touching an entry does
+ * not allocate. 0 is reserved for the sentinel and is never in the list.
  */
 export class RecencyList {
   #newer: Int32Array = new Int32Array(64);
   #older: Int32Array = new Int32Array(64);
 
-  /** Adds a number as the most recently used. It must not already be in the list. */
+  /** Adds a number as the most recently used entry. The number must not already be in the list. */
   add(number: number): void {
     while (number >= this.#newer.length) this.#grow();
     const newest = this.#older[0] ?? 0;
@@ -30,7 +30,7 @@ export class RecencyList {
     this.add(number);
   }
 
-  /** Iterates from the oldest number until `each` returns false. `each` may remove the number passed to it. */
+  /** Iterates from oldest to newest until `each` returns false. It is safe for `each` to remove the current entry. */
   forEachOldest(each: (number: number) => boolean): void {
     for (let number = this.#newer[0] ?? 0; number !== 0; ) {
       const next = this.#newer[number] ?? 0;

@@ -52,7 +52,7 @@ function newShard(recentIdsMax = RECENT_IDS_MAX): Shard {
   return shard;
 }
 
-/** Advances time while other users write, as on a busy shard. */
+/** Advances time while other users keep sending messages, as on a busy shard. */
 function passTime(shard: Shard, durationMs: number): void {
   const other = new DirectFixture(shard);
   for (let leftMs = durationMs; leftMs > 0; leftMs -= 1000) {
@@ -178,7 +178,7 @@ describe('a shard that has no room for more recent ids', () => {
     const details = { limit: 'recentIds', retryAfterMs: TICK_MS - 140 };
     assertRejected(publisher.send(141), 'OVERLOADED', details);
     assertReplayed(publisher.send(1), first);
-    // There are no other writers, so the retries alone must cause ids to expire.
+    // Nobody else is writing, so the retries alone must be enough to expire old IDs.
     let retries = 0;
     for (let { answer } = publisher.send(141); answer.is === 'refused'; retries++) {
       assert.ok(retries <= RETAINED_TICKS);

@@ -1,16 +1,16 @@
 /**
- * The IDs and results of all sends without an outbox that a shard accepted in the last ten minutes. This is needed
- * because a sender's key ring holds only 64 IDs, and a client may retry any number of requests at once
- * (docs/decisions/0050-recent-ids-per-shard.md).
+ * Tracks the ID and result of every send that a shard accepted in the last ten minutes, except for sends that use an
+ * outbox. This is needed because a sender's key ring holds only 64 IDs, and a client may retry any number of requests
+ * at once (docs/decisions/0050-recent-ids-per-shard.md).
  *
- * Entries are appended to pages and expire a page at a time, so a flush writes only the pages that have new entries.
+ * Entries are appended to pages and expire a page at a time, so a flush only writes the pages that have new entries.
  * Age is measured in ticks. Applying a log entry advances the tick by at most one, so an outage or a clock jump
  * shortens the window by at most one tick.
  *
  * On-disk page format, version 1, covered by golden tests:
  *
  *    0 u8 version   1 u8 0 ×3   4 u48 tick   10 u48 timestamp at which the tick began
- *   16 entries (32 each): 12 bytes of keyed digest, 8 bytes of payload hash, u48 sequence, u48 time
+ *   16 entries (32 bytes each): 12-byte keyed digest, 8-byte payload hash, u48 sequence number, u48 timestamp
  */
 import { EMPTY, u32At } from '../../core/bytes.ts';
 import { COMMAND_OFFSET } from '../../core/command.ts';
@@ -65,7 +65,7 @@ export function toRecentId(hashKey: Uint8Array, question: KeyQuery): RecentId {
 
 export class RecentIds {
   readonly #countMax: number;
-  /** Oldest first, with consecutive numbers. The last page has the current tick, and may be empty. */
+  /** The pages, oldest first and numbered consecutively. The last page belongs to the current tick and may be empty. */
   #pages: Page[] = [];
   /**
    * For each bucket, the position of its newest entry: page number × PAGE_ENTRIES + index, or -1. A chain ends at the
@@ -121,7 +121,7 @@ export class RecentIds {
       const at = getEntryOffset(index);
       position = page.older[index] ?? -1;
       if (!hasBytesAt(page.bytes, at, digest, DIGEST_BYTES)) continue;
-      // An idle shard rarely ticks, but its IDs must still become reusable after a day.
+      // Ticks rarely advance on an idle shard, but its IDs must still become reusable after a day.
       if (this.#stampMs - page.tickStartMs > KEY_TTL_MS) return undefined;
       if (!hasBytesAt(page.bytes, at + ENTRY_AT.hash, command.subarray(hashAt), HASH_BYTES))
         return { is: 'conflict' };

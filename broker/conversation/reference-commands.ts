@@ -8,7 +8,7 @@ export type ModelCommand =
       /** Used only for encrypted sends, where `target` holds the mlsEpoch. */
       readonly isCommit: boolean;
       readonly text: string;
-      /** Only for reactions. `removes` is set if the reaction is being removed. */
+      /** Used only for reactions. `removes` is true if the reaction is being removed. */
       readonly emoji: string;
       readonly removes: boolean;
       readonly outbox: string;
@@ -50,7 +50,10 @@ export function getSendKey(order: { readonly clientSeq: number }): string {
   return `key ${order.clientSeq}`;
 }
 
-/** Without an outbox, the client message ID replaces the number and is part of the content. */
+/**
+ * For sends without an outbox, the client message ID takes the place of the client sequence number and is treated as
+ * part of the content.
+ */
 export function getSendContent(order: {
   readonly clientSeq: number;
   readonly text: string;

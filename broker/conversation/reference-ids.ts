@@ -1,4 +1,7 @@
-/** The reference model for deduplicating sends without an outbox: the key rings and the shard-wide recent IDs. For tests only. */
+/**
+ * The reference model for deduplicating sends that do not use an outbox. It covers the key rings and the shard-wide
+ * recent IDs. For tests only.
+ */
 import type { KeyEntry } from './reference-state.ts';
 
 const DAY_MS = 24 * 3_600_000;
@@ -12,7 +15,7 @@ interface RecentEntry extends KeyEntry {
 
 export class ModelIds {
   readonly #countMax: number;
-  /** Every id that was ever accepted. */
+  /** All IDs accepted so far. */
   readonly #all: RecentEntry[] = [];
   #recent: RecentEntry[] = [];
   #tick = 0;

@@ -18,13 +18,13 @@ const DAY_MS = 24 * 3_600_000;
 
 export class ModelConversation {
   readonly isDirect: boolean;
-  /** The two users of a direct conversation. Empty for a group. */
+  /** The two participants in a direct conversation. Empty for a group. */
   readonly pair: readonly string[];
   readonly rows: ModelRow[] = [];
   readonly members: Map<string, ModelMember> = new Map();
   readonly windows: Map<string, Window> = new Map();
   readonly changes: Map<number, Change> = new Map();
-  /** Pinned messages, with the row that pinned each. */
+  /** Maps each pinned message to the row that pinned it. */
   readonly pins: Map<number, { last: number; lastMs: number }> = new Map();
   readonly lastMessageMs: Map<string, number> = new Map();
   readonly blockedBy: Set<string> = new Set();
@@ -36,14 +36,17 @@ export class ModelConversation {
     addMembersToo: false,
     slowModeMs: 0,
   };
-  /** Rows before this sequence have been removed. */
+  /** Rows before this sequence number have been removed. */
   firstKept = 0;
   name = 'a group';
   mls: KeyState | undefined;
   isClosed = false;
   isKnown = false;
   lastMs = 0;
-  /** The leader's clock, used for slow mode. It may be behind the row timestamps, which then do not advance until the clock catches up. */
+  /**
+   * The leader's clock, used for slow mode. If it falls behind the row timestamps, those timestamps stop advancing
+   * until it catches up.
+   */
   #clockMs = 0;
   readonly #membersMax: number;
   readonly #ids: ModelIds;

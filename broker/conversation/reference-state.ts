@@ -23,8 +23,8 @@ export interface ModelRow {
 }
 
 /**
- * The key state of an encrypted conversation: the latest row that changed either the keys or the membership, and the
- * latest row that changed the keys.
+ * The encryption state of a conversation. `mlsEpoch` is the latest row that changed either the keys or the membership,
+ * and `mlsCommit` is the latest row that changed the keys.
  */
 export interface KeyState {
   mlsEpoch: number;

@@ -1,11 +1,11 @@
 /**
- * Tracks the resident conversations: which are in memory, where their units are stored, their pins, their LRU order,
- * and which units changed since the last flush. This module manages units and the links between them. It knows nothing
- * about command semantics.
+ * Tracks resident (in-memory) conversations: where their units are stored, their pin counts, their LRU order, and which
+ * units have changed since the last flush. This module only manages units and the links between them, and is not aware
+ * of command semantics.
  *
- * A resident is identified by a number that is stable while it stays in memory. Its units (units.ts) are addressed by
- * refs. A small conversation is stored as a single value, with the sender records after the header (stored-header.ts).
- * Other conversations store each unit under its own key.
+ * Each resident conversation is identified by a number that is stable for as long as it stays in memory. Its units
+ * (units.ts) are addressed by refs. A small conversation is stored as a single value, with the sender records after the
+ * header (stored-header.ts). Other conversations store each unit under its own key.
  */
 import { EMPTY, type ChunkAllocator } from '../../core/bytes.ts';
 import { NO_ID } from '../../core/command.ts';
@@ -34,17 +34,17 @@ import {
 import { UNIT_KIND, UNIT_PREFIX_BYTES, Units, type UnitLocation } from './units.ts';
 
 /**
- * Resident flags. The resident is in `#changed` if a unit changed, and in `#taken` if a flush has taken units that are
- * not yet durable.
+ * Per-conversation flags. A conversation is in `#changed` if any of its units has changed, and in `#taken` if a flush
+ * has picked up its units but they are not durable yet.
  */
 const IN_CHANGED = 1;
 const IN_TAKEN = 2;
 
-/** Additional state for a group that has more members than fit in its header. */
+/** Additional state for a group whose members do not fit in its header. */
 interface LargeGroup {
-  /** Refs by page number. */
+  /** Page refs, indexed by page number. */
   readonly pages: number[];
-  /** Refs by slot. 0 means that the member has never sent anything. */
+  /** Sender record refs, indexed by slot. 0 means that the member has never sent anything. */
   readonly senders: number[];
 }
 
@@ -84,7 +84,7 @@ export class Residents {
     return found < 0 ? 0 : found;
   }
 
-  /** Adds a resident with no units. The conversation is treated as nonexistent until a header is created. */
+  /** Adds an empty resident conversation. It is treated as nonexistent until its header is created. */
   admit(id: Uint8Array): number {
     const resident = this.#free.pop() ?? this.#next++;
     if (resident >= this.#headers.length) this.#grow();
@@ -98,7 +98,7 @@ export class Residents {
     return resident;
   }
 
-  /** Makes a stored conversation resident. An empty unit list means that the conversation does not exist. */
+  /** Loads a stored conversation into memory. An empty unit list means that the conversation does not exist. */
   load(id: Uint8Array, units: readonly StateUnit[]): number {
     const resident = this.admit(id);
     const header = units.find((unit) => unit.kind === UNIT_KIND.header);
@@ -121,7 +121,10 @@ export class Residents {
     return resident;
   }
 
-  /** Evicts a resident. Returns false, without evicting, if it is pinned or not yet durable. */
+  /**
+   * Evicts a conversation from memory. Does nothing and returns false if the conversation is pinned or has changes that
+   * are not durable yet.
+   */
   evict(resident: number): boolean {
     if (!this.isEvictable(resident)) return false;
     const group = this.#groups.get(resident);
@@ -139,7 +142,7 @@ export class Residents {
     return this.#pins[resident] === 0 && this.#flags[resident] === 0;
   }
 
-  /** Calls `each` with evictable residents, least recently used first, until it returns false. */
+  /** Calls `each` for every evictable conversation, least recently used first, until it returns false. */
   forEachEvictable(each: (resident: number) => boolean): void {
     this.#recency.forEachOldest((resident) => !this.isEvictable(resident) || each(resident));
   }
@@ -157,7 +160,7 @@ export class Residents {
     this.#pins[resident] = (this.#pins[resident] ?? 0) + 1;
   }
 
-  /** Replay applies commands without pinning, so unpinning an unpinned resident is a no-op. */
+  /** Replay applies commands without pinning, so unpinning a conversation that is not pinned is a no-op. */
   unpin(resident: number): void {
     const pins = this.#pins[resident] ?? 0;
     if (pins > 0) this.#pins[resident] = pins - 1;
@@ -184,7 +187,7 @@ export class Residents {
     return this.#groups.get(resident)?.pages.length ?? 0;
   }
 
-  /** Returns the ref of a member slot's sender record, or 0 if the member has never sent anything. */
+  /** Returns the ref of the sender record for the given slot, or 0 if that member has never sent anything. */
   getSenderRef(resident: number, slot: number): number {
     const group = this.#groups.get(resident);
     if (group !== undefined) return group.senders[slot] ?? 0;
@@ -207,7 +210,7 @@ export class Residents {
     return -1;
   }
 
-  /** Creates a zero-filled unit that starts out dirty. `place` is the page number or the sender's slot. */
+  /** Creates a zero-filled unit and marks it dirty. `place` is the page number or the sender's slot. */
   createUnit(
     resident: number,
     unit: UnitLocation & { readonly user: Uint8Array },
@@ -263,7 +266,7 @@ export class Residents {
     this.#senders[resident] = 0;
   }
 
-  /** Adds a large group's member to the lookup table. */
+  /** Adds a member of a large group to the lookup table. */
   indexSlot(resident: number, user: Uint8Array, slot: number): void {
     this.#slots.insert(this.#words.read(user, 0), resident, slot);
   }
@@ -287,7 +290,7 @@ export class Residents {
     return units;
   }
 
-  /** Called when the taken units are durable. Units that have changed again since then stay dirty. */
+  /** Called once the units returned by `takeChanged` are durable. Units that have changed again in the meantime stay dirty. */
   onFlushed(): void {
     for (const resident of this.#taken)
       this.#flags[resident] = (this.#flags[resident] ?? 0) & ~IN_TAKEN;
@@ -309,8 +312,8 @@ export class Residents {
   }
 
   /**
-   * Concatenates the header and the sender records in slot order, so that the bytes do not depend on the order in which
-   * members first wrote.
+   * Concatenates the header and the sender records. Records are sorted by slot so that the output does not depend on
+   * which member posted first.
    */
   #takeCombined(conversation: Uint8Array, resident: number): DirtyUnit {
     const header = this.getHeaderRef(resident);
@@ -358,7 +361,7 @@ export class Residents {
     this.#forEachSender(resident, each);
   }
 
-  /** Calls `each` with the sender records of a small conversation. */
+  /** Calls `each` for every sender record of a small conversation. */
   #forEachSender(resident: number, each: (ref: number) => void): void {
     for (let ref = this.#senders[resident] ?? 0; ref !== 0; ) {
       const next = this.#units.getNext(ref);

@@ -1,7 +1,8 @@
 /**
- * Allocates the byte buffers that are returned to callers: rows from sends and copies of units. Buffers are carved out
- * of 64 KiB chunks, because allocating a buffer per row would cost more than the rest of `apply`. A chunk is freed when
- * its last row is released. Chunks are short-lived because all rows in a chunk are written at about the same time.
+ * Allocates the byte buffers that are returned to callers, namely newly appended rows and copies of units. Buffers are
+ * carved out of 64 KiB chunks, because allocating a buffer per row would cost more than the rest of `apply`. A chunk is
+ * freed when its last row is released. Chunks are short-lived because all rows in a chunk are written at about the same
+ * time.
  */
 import type { ChunkAllocator } from '../../core/bytes.ts';
 import { toChunk, EMPTY_CHUNK, type Chunk } from './packed.ts';

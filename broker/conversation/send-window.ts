@@ -1,10 +1,11 @@
 /**
- * Send windows. Each outbox has a window that stores its last accepted number and its 32 most recent accepted sends, so
- * that a retried send returns its original result and each number is used at most once. Callers without an outbox use a
- * ring of the 64 most recent IDs, in addition to the shard's recent IDs (recent-ids.ts).
+ * Deduplication windows for sends. Each outbox has a window that stores the last accepted client sequence number and
+ * the 32 most recently accepted sends, so that a retry returns the original result and each client sequence number is
+ * used at most once. Callers without an outbox use a ring buffer of the 64 most recent IDs, in addition to the shard's
+ * recent IDs (recent-ids.ts).
  *
  * Hashes are truncated to 8 bytes. They are keyed, so the chance of an accidental collision is 1 in 2^64, and a sender
- * who found a collision could affect only their own sends.
+ * who found a collision could only affect their own sends.
  */
 import { readU53, writeU53 } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';
@@ -21,13 +22,13 @@ import {
 export const WINDOW_ENTRIES_MAX = 32;
 export const OUTBOXES_MAX = 64;
 export const KEYS_MAX = 64;
-/** Measured in log time. A window that has been idle for longer is treated as absent. */
+/** A window that has been idle for longer than this, measured in log time, is treated as if it did not exist. */
 const WINDOW_IDLE_MS: number = 90 * 24 * 3_600_000;
 export const KEY_TTL_MS: number = 24 * 3_600_000;
 const CAPACITY_AT_FIRST = 4;
 const HASH_BYTES = 8;
 
-/** The lookup result for a number that was already used or cannot be used now. */
+/** The result of looking up a client sequence number that has already been used or is not currently acceptable. */
 export type DedupResult =
   | { readonly is: 'hit'; readonly sequence: number; readonly timeMs: number }
   | { readonly is: 'conflict' }
@@ -51,7 +52,7 @@ export interface KeyQuery {
   readonly hashAt: number;
 }
 
-/** Looks up a number in an outbox's window. Returns undefined if the number is new and in order. */
+/** Looks up a client sequence number in an outbox's window. Returns undefined if the number is new and in order. */
 export function lookupWindow(sender: SenderCursor, question: WindowQuery): DedupResult | undefined {
   const { clientSeq, after } = question;
   const window = findLiveWindow(sender, question);
@@ -63,7 +64,7 @@ export function lookupWindow(sender: SenderCursor, question: WindowQuery): Dedup
   return after === lastAccepted ? undefined : { is: 'out-of-order', lastAccepted };
 }
 
-/** Records an accepted number as the latest for its outbox. */
+/** Records an accepted client sequence number as the latest for its outbox. */
 export function recordNumber(
   live: LiveConversation,
   question: WindowQuery,
@@ -95,7 +96,7 @@ export function recordNumber(
   bytes[window + 34] = next + 1 === WINDOW_ENTRIES_MAX ? 0 : next + 1;
 }
 
-/** Returns the sequence assigned to an outbox number, or 0 if the number is not in the window. */
+/** Returns the row sequence number that was assigned to `clientSeq`, or 0 if `clientSeq` is not in the window. */
 export function findSequence(
   sender: SenderCursor,
   question: Pick<WindowQuery, 'command' | 'outboxAt' | 'nowMs'>,
@@ -126,7 +127,7 @@ export function lookupKey(
   return undefined;
 }
 
-/** Whether the ring is full of ids accepted at or after this time. */
+/** Whether the ring is full and all of its IDs were accepted at or after the given time. */
 export function isRingFullSince(sender: SenderCursor, sinceMs: number): boolean {
   if (sender.ref === 0 || sender.keyCount < KEYS_MAX) return false;
   const oldest = sender.at + sender.keysOffset + sender.keyNext * KEY_ENTRY_BYTES;
@@ -212,7 +213,10 @@ function findEntry(sender: SenderCursor, window: number, clientSeq: number): num
   return -1;
 }
 
-/** Drops windows that have been idle for 90 days. If all 64 are still in use, drops the least recently used window. */
+/**
+ * Adds a window, first dropping any that have been idle for 90 days. If all 64 are still in use, evicts the least
+ * recently used window.
+ */
 function addWindow(live: LiveConversation, question: WindowQuery): number {
   const sender = live.sender;
   dropIdle(live, question.nowMs);

@@ -1,7 +1,7 @@
 /**
- * Applies a send. The order of the checks is part of the contract. A duplicate send gets its original result first,
- * even if it would now be forbidden. Ordering, permissions and the gateway's veto are checked next. A row is appended
- * only after all checks pass.
+ * Applies a send command. The order of the checks is part of the contract. Duplicates are detected first and return
+ * their original result, even if the send would no longer be allowed. Ordering, permissions and the gateway's veto are
+ * checked next. A row is appended only after all checks pass.
  */
 import { COMMAND_OFFSET, SEND_OFFSET, SEND_FLAG, type SendView } from '../../core/command.ts';
 import { isReason, type Reason } from '../../core/errors.ts';
@@ -76,8 +76,8 @@ export function applySend(applying: ApplyContext, send: SendView): ApplyResult {
 }
 
 /**
- * Assigns a non-member slot to a user who posted or reacted in an imported group, and moves the cursor to that slot.
- * Called when the caller was never a member.
+ * Handles a message or reaction in an imported group from a user who was never a member. Assigns the user a non-member
+ * slot and moves the cursor to it.
  */
 function admitAuthor(applying: ApplyContext, sending: SendContext): Rejection | undefined {
   const { live } = applying;
@@ -179,7 +179,10 @@ function applyMessage(
     : { conversation, answer, row, members };
 }
 
-/** Mentions count once per row, and only for current members other than the sender. */
+/**
+ * Records a row's mentions. Each user is counted at most once per row, and only if they are a current member other than
+ * the sender.
+ */
 function recordMentions(applying: ApplyContext, send: SendView, sequence: number): void {
   const { live } = applying;
   const sender = live.member.slot;
@@ -261,8 +264,8 @@ function authorize(applying: ApplyContext, send: SendView): Rejection | undefine
   if (header.isBlocked) return blockedError();
   const leads = member.role === ROLE.owner || member.role === ROLE.admin;
   if (leads) return undefined;
-  // Commits are exempt because they do not contain message content. Otherwise, a member who lost a device or all their
-  // keys would have to wait for an admin to notice.
+  // MLS commits are exempt because they do not contain message content. Otherwise, a member who lost a device or all
+  // their keys would have to wait for an admin to notice.
   if (header.isSealed && send.has(SEND_FLAG.mlsCommit)) return undefined;
   if ((header.settings & SETTINGS_BIT.sendAdminsOnly) !== 0)
     return createRejection('ROLE_REQUIRED', 'only owners and admins can send messages here');
@@ -295,8 +298,8 @@ function checkReplyTarget(applying: ApplyContext, send: SendView): Rejection | u
 }
 
 /**
- * Rejects an expiring message until all replicas support expiry. Older replicas reject the message as an unknown kind,
- * so this check must return the same reason.
+ * Rejects expiring messages until all replicas support expiry. Older replicas do not recognize these messages and
+ * reject them, so this check must return the same error reason as they do.
  */
 function checkExpirySupport({ settings }: ApplyContext, send: SendView): Rejection | undefined {
   return send.expireAfterS > 0 && settings.featureLevel < FEATURE_LEVEL.rows

@@ -2,13 +2,13 @@
  * The per-sender state in a conversation: the sender's own counters and send windows. On-disk format, version 1,
  * covered by golden tests.
  *
- *    0 u8 version   1 u8 windows   2 u8 key ring capacity   3 u8 keys   4 u8 next key   5 u8 0 ×3
- *    8 u53 own countable rows   16 u53 of those with mention-all   24 u53 newest own countable row
- *   32 u53 clock at the newest own message (slow mode)
+ *    0 u8 version   1 u8 window count   2 u8 key ring capacity   3 u8 key count   4 u8 next key   5 u8 0 ×3
+ *    8 u53 number of countable rows sent   16 u53 number of those that mention everyone
+ *   24 u53 the sender's latest countable row   32 u53 time of the sender's latest message (for slow mode)
  *   40 windows, one per outbox: 0 outbox (16)   16 u53 last accepted clientSeq   24 u53 its timestamp
- *      32 u8 capacity   33 u8 entries   34 u8 next entry   35 u8 0
- *      36 entries (28 each): u53 clientSeq, 8 bytes of hash, u48 sequence, u48 time
- *      then the key ring, entries (36 each): clientMessageId (16), 8 bytes of hash, u48 sequence, u48 time
+ *      32 u8 capacity   33 u8 entry count   34 u8 next entry   35 u8 0
+ *      36 entries (28 bytes each): u53 clientSeq, 8-byte hash, u48 sequence number, u48 timestamp
+ *      then the key ring (36 bytes per entry): clientMessageId (16), 8-byte hash, u48 sequence number, u48 timestamp
  *
  * The windows and the key ring are in-place ring buffers. Once a buffer is full, `next` is the position of its next
  * entry.
@@ -28,7 +28,7 @@ export class SenderCursor {
   view: DataView = EMPTY_CHUNK.view;
   bytes: Uint8Array = EMPTY_CHUNK.bytes;
   at = 0;
-  /** 0 if the user has no sender record. */
+  /** 0 if the user does not have a sender record. */
   ref = 0;
 
   seek(chunk: Chunk, at: number, ref: number): void {

@@ -1,4 +1,4 @@
-/** Appends the row for a send and records its number. */
+/** Appends the row for a send and records its client sequence number. */
 import {
   COMMAND_OFFSET,
   NO_ID,
@@ -18,11 +18,11 @@ export interface SendContext {
   readonly send: SendView;
   readonly question: WindowQuery;
   readonly hasOutbox: boolean;
-  /** Undefined if the send has an outbox or has no ID, or if the shard does not track recent IDs yet. */
+  /** Undefined if the send uses an outbox or does not have an ID, or if the shard does not track recent IDs yet. */
   readonly recentId: RecentId | undefined;
 }
 
-/** Records an accepted number. The sender record must be open. */
+/** Records the client sequence number of an accepted send. The sender record must already be open. */
 export function accept(
   applying: ApplyContext,
   sending: SendContext,
@@ -36,7 +36,7 @@ export function accept(
   live.markSenderDirty();
 }
 
-/** Appends the row of a send. `target` is a sequence. */
+/** Appends the row for a send. `target` is a row sequence number. */
 export function appendSent(
   applying: ApplyContext,
   sending: SendContext,
@@ -57,7 +57,7 @@ export function appendSent(
   // An imported message counts as read, but conversation lists still show it as the last message.
   if (applying.isImported && bodyKind === BODY_KIND.message)
     live.header.lastMessageSequence = sequence;
-  // A reaction's data in the mentions field is needed only by `apply`, so it is not copied to the row.
+  // Reactions carry data in the mentions field that only `apply` needs, so that field is not copied to the row.
   const isReaction = bodyKind === BODY_KIND.reaction;
   const restAt = isReaction ? send.bodyAt : SEND_OFFSET.mentions;
   const length = ROW_FIXED_BYTES + send.bytes.length - restAt;

@@ -20,11 +20,11 @@ export interface ShardSettings {
   readonly featureLevel: number;
   /** 32 bytes. */
   readonly hashKey: Uint8Array;
-  /** The concatenated raw IDs of users and conversations (holds.ts). */
+  /** The raw IDs of the users and conversations that are on hold, concatenated (holds.ts). */
   readonly held: Uint8Array;
 }
 
-/** The contract's defaults, which apply until a shard's first settings entry. */
+/** The defaults from the contract. They are used until the shard's first settings entry is applied. */
 export const DEFAULT_SETTINGS: ShardSettings = {
   clusterId: new Uint8Array(16),
   epoch: 0,

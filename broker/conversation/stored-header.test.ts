@@ -147,7 +147,8 @@ describe('a small conversation', () => {
     const value = direct.shard.flush()[0]?.value ?? new Uint8Array(0);
     const { header, senders } = readStoredHeader(value);
     assert.equal(senders.length, 2);
-    // Truncation at a record boundary looks like a conversation with fewer senders. Only the envelope can detect it.
+    // A value truncated at a record boundary just looks like a conversation with fewer senders. Only the envelope can
+    // detect that.
     const seams = new Set([header.length]);
     let seam = header.length;
     for (const sender of senders) seams.add((seam += 4 + sender.value.length));

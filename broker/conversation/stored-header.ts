@@ -5,8 +5,9 @@
  *   header (header.ts), then the sender records (sender-record.ts) in ascending slot order, each
  *   prefixed with u16 sender slot · u16 record length
  *
- * Sender records get their own keys if they total more than 2 KiB (enough for two full windows) or if the group's
- * members are stored in pages. A header flag indicates this. In version 1, all sender records had their own keys.
+ * Sender records are stored under their own keys if they add up to more than 2 KiB (enough for two full windows) or if
+ * the group's members are stored in pages. A flag in the header indicates when this is the case. In version 1, sender
+ * records were always stored under their own keys.
  */
 import { EMPTY, toDataView } from '../../core/bytes.ts';
 import { ID_BYTES } from '../../core/ids.ts';
@@ -22,7 +23,7 @@ export const INLINE_PREFIX_BYTES = 4;
 const VERSION_APART = 1;
 
 interface StoredHeader {
-  /** The header only, in the current version's format. */
+  /** Just the header, in the current format version. */
   readonly header: Uint8Array;
   readonly senders: readonly InlineSender[];
 }
@@ -52,8 +53,8 @@ export function readStoredHeader(value: Uint8Array): StoredHeader {
 }
 
 /**
- * Returns the users (16 bytes each) whose sender records may be stored separately from this header. The result is empty
- * if the records are inline, and undefined if the members are stored in pages.
+ * Returns the IDs (16 bytes each) of the users whose sender records may be stored separately from this header. The
+ * result is empty if the records are inline, and undefined if the members are stored in pages.
  */
 export function listSeparateSenders(value: Uint8Array): Uint8Array | undefined {
   const cursor = openCursor(value);

@@ -1,13 +1,16 @@
 /**
- * Caches the earlier rows that control rows modify, for as long as they are needed. A row is cached if it was loaded
- * for an in-flight command, if it was appended while such a command was waiting for an earlier send from the same
- * outbox, or if it has changes that are not yet durable. A cached row is newer than the stored version, so a load never
- * overwrites it.
+ * Caches the target rows of control rows (the earlier rows that they modify) for as long as they are needed. A row is
+ * cached if it was loaded for an in-flight command, if it was appended while such a command was waiting for an earlier
+ * send from the same outbox, or if it has changes that are not yet durable. The cached copy is newer than the stored
+ * one, so loading a row never overwrites it.
  */
 import { invariant } from '../../core/invariant.ts';
 import type { TargetRow } from './contract.ts';
 
-/** The maximum number of cached targets that are unchanged and not needed by any command. The oldest are dropped first. */
+/**
+ * The maximum number of idle targets to cache. A target is idle if it is unchanged and no command needs it. The oldest
+ * are evicted first.
+ */
 const IDLE_TARGETS_MAX = 4096;
 
 interface Target {
@@ -86,7 +89,10 @@ export class TargetCache {
     this.#conversations.delete(resident);
   }
 
-  /** Marks all changed overlays as taken. The flush that is being built reads the overlays from the effects of their log entries. */
+  /**
+   * Marks all changed overlays as included in the flush that is being built. The flush itself reads the overlays from
+   * the effects of their log entries.
+   */
   takeChanged(): void {
     for (const entry of this.#changed) {
       const target = entry[1];
@@ -122,7 +128,7 @@ export class TargetCache {
     return targeted;
   }
 
-  /** Drops targets until the count is half of the limit, so that this rarely needs to run. */
+  /** Evicts targets until the cache is half full, so that this rarely needs to run. */
   #dropIdle(): void {
     for (const [resident, targeted] of this.#conversations) {
       if (this.#count <= IDLE_TARGETS_MAX / 2) return;

@@ -1,4 +1,7 @@
-/** Shared test helpers for this module: a state machine with users, and commands encoded as gateways encode them. */
+/**
+ * Shared test helpers for this module: a state machine with some users, and commands encoded the same way that a
+ * gateway encodes them.
+ */
 import assert from 'node:assert/strict';
 import {
   COMMAND_KIND,
@@ -33,7 +36,7 @@ export const OPEN_GROUP: GroupSettings = {
   slowModeMs: 0,
 };
 
-/** A 16-byte id that is the same in every run. */
+/** Returns a deterministic 16-byte ID. */
 export function testId(number: number, space = 1): Uint8Array {
   const raw = new Uint8Array(16).fill(space);
   new DataView(raw.buffer).setUint32(12, number, false);
@@ -56,7 +59,7 @@ export interface SendOptions {
   readonly target?: number;
   readonly mentions?: readonly Uint8Array[];
   readonly expireAfterS?: number;
-  /** Only for reactions. */
+  /** Only used for reactions. */
   readonly emoji?: string;
 }
 
@@ -110,8 +113,8 @@ export function createConversationMachine(
 
 /**
  * A shard's state machine together with its stored units and rows, managed the same way as in the runtime. For each
- * command, it loads and pins the required state, assigns a timestamp, completes the command if it is a marker update,
- * and applies it.
+ * command, it loads and pins the required state, assigns a timestamp, fills in the remaining fields if the command is a
+ * marker update, and then applies the command.
  */
 export class Shard {
   machine: PackedConversationMachine;
@@ -135,7 +138,7 @@ export class Shard {
     return this.commit(this.propose(command));
   }
 
-  /** Runs every step before the log append, and returns the command as it would be appended. */
+  /** Runs all the steps that come before the log append, and returns the command in the form in which it would be appended. */
   propose(command: Uint8Array): Uint8Array {
     const key = commandKey(command);
     this.loadPrerequisites(command);
@@ -149,7 +152,7 @@ export class Shard {
     return entry;
   }
 
-  /** Supplies rows a few at a time, as a store does. */
+  /** Passes in the rows a few at a time, like a real store does. */
   #complete(
     command: Uint8Array,
     key: Uint8Array,
@@ -311,7 +314,7 @@ export class Shard {
     return this.apply(encodeCommand({ kind, timeMs: 0, key: id, caller, ...state }));
   }
 
-  /** Simulates the leader expiring one message, or all messages through a given sequence. */
+  /** Simulates the leader expiring a single message, or all messages up to a given sequence number. */
   trim(id: Uint8Array, trim: { deletes: boolean; from: number; through: number }): ApplyResult {
     const kind = COMMAND_KIND.trim;
     return this.apply(
@@ -420,7 +423,7 @@ export function buildMarkCommand(
   });
 }
 
-/** A direct conversation between two users, with a sender outbox that assigns numbers automatically. */
+/** A direct conversation between two users, with an outbox that numbers the sender's messages automatically. */
 export class DirectFixture {
   readonly shard: Shard;
   readonly a: Uint8Array = testId(1);

@@ -1,7 +1,7 @@
 /**
  * Removes expired messages. The leader finds them and proposes a trim, and this module decides the outcome
- * deterministically on every replica. A message that is still unread by at least one member is deleted individually, so
- * that unread counts stay exact. Rows that all members have read can be removed in bulk, and subsequent reads start
+ * deterministically on every replica. Messages that are still unread by at least one member are deleted one by one, so
+ * that unread counts stay accurate. Rows that all members have read can be removed in bulk, and subsequent reads start
  * after the removed range.
  */
 import { NO_ID, type TrimCommand } from '../../core/command.ts';

@@ -12,7 +12,7 @@ export const UNIT_KIND = { header: 0, page: 1, sender: 2 } as const;
 
 export interface UnitLocation {
   readonly kind: 0 | 1 | 2;
-  /** The page's number or the sender's slot. */
+  /** The page number or sender slot. */
   readonly place: number;
 }
 
@@ -74,7 +74,10 @@ export class Units {
     this.#getView(ref).setUint32(this.arena.getOffset(ref) + 8, next, true);
   }
 
-  /** Replaces `remove` bytes at the offset with `insert` zeros. If the returned ref is new, the caller must free the old ref. */
+  /**
+   * Replaces `remove` bytes at the offset with `insert` zero bytes. If this returns a different ref, the caller must
+   * free the old one.
+   */
   splice(
     ref: number,
     change: { readonly offset: number; readonly remove: number; readonly insert: number },

@@ -22,7 +22,7 @@ import { SETTINGS_BIT, encodeSettingsByte } from './header.ts';
 import { encryptionMismatchError } from './encrypted-rows.ts';
 
 const PICTURE_BYTES_MAX = 64;
-/** Enough for 500 code points. */
+/** Large enough for 500 code points. */
 const DESCRIPTION_BYTES_MAX = 2000;
 
 export function applyUpdate(
@@ -36,8 +36,8 @@ export function applyUpdate(
   const { header } = live;
   const stale = checkVersion(applying, command);
   if (stale !== undefined) return reject(applying, stale);
-  // In an encrypted group, the name and description are shared only between members. The avatar is served by the
-  // server, so it does not have to be hidden from the server.
+  // In an end-to-end encrypted group, only members can see the name and description. The avatar does not need to be
+  // hidden from the server, because the server is what serves it.
   const isDescribed = command.name !== undefined || command.description !== undefined;
   if (header.isSealed && isDescribed) return reject(applying, encryptionMismatchError());
   const name = command.name === undefined ? undefined : utf8(command.name);
@@ -82,7 +82,7 @@ export function applyUpdate(
   };
 }
 
-/** Moves the member cursor to the caller. If the operator makes the change, there is no caller. */
+/** Moves the member cursor to the caller's record. Changes made by the operator do not have a caller. */
 function authorizeUpdate(
   applying: ApplyContext,
   { caller, keepMs }: UpdateConversationCommand,
@@ -95,7 +95,7 @@ function authorizeUpdate(
   return createRejection('ROLE_REQUIRED', 'the retention period is set by the server operator');
 }
 
-/** Returns whether anything changed. */
+/** Returns true if anything changed. */
 function setRetention(
   { live }: ApplyContext,
   { caller, keepMs = 0 }: UpdateConversationCommand,

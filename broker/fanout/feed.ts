@@ -1,8 +1,8 @@
 /**
- * The feed for one gateway. For each shard, it tracks the index through which all data has been sent and whether any
- * data was missed. A new or lagging gateway receives `resync`, and its clients catch up from the log.
+ * The feed for one gateway. For each shard, it tracks how far the data has been sent without gaps and whether any data
+ * was skipped. A new or lagging gateway receives `resync`, and its clients catch up from the log.
  *
- * LIMIT: a feed does not retain the data that it has sent, so a new Link starts with a resync of every shard. This is
+ * Limitation: a feed does not retain the data that it has sent, so a new Link starts with a resync of every shard. This is
  * cheap on a single node, because a Link only disconnects when one side restarts.
  */
 import { invariant } from '../../core/invariant.ts';
@@ -10,13 +10,13 @@ import { RECORD, type SlabWriter } from '../../core/record.ts';
 
 export class Feed {
   readonly #out: SlabWriter;
-  /** The index last reported to the gateway, per shard. */
+  /** The last index reported to the gateway for each shard. */
   readonly #reported: Float64Array;
   readonly #missed: Uint8Array;
   readonly #isLeader: (shard: number) => boolean;
   #hasMissed = false;
 
-  /** `leads` returns whether this store is the leader of a shard. The feed does not send announcements for other shards. */
+  /** `leads` returns true if this store is the leader of the given shard. The feed only sends announcements for those shards. */
   constructor(out: SlabWriter, shards: number, leads: (shard: number) => boolean) {
     this.#out = out;
     this.#isLeader = leads;
@@ -39,7 +39,7 @@ export class Feed {
     this.#hasMissed = true;
   }
 
-  /** Sends `resync` for shards with missed data, once the Link accepts pushes again. */
+  /** Sends `resync` for each shard whose data the gateway missed, once the Link is writable again. */
   sendResyncs(isWritable: boolean): void {
     if (!this.#hasMissed || !isWritable) return;
     this.#hasMissed = false;
@@ -54,7 +54,7 @@ export class Feed {
     }
   }
 
-  /** Reports that everything in the shard through `index` has been written to the gateway. */
+  /** Reports that all of the shard's data up to and including `index` has been sent to the gateway. */
   reportProgress(shard: number, index: number): void {
     const reported = this.#reported[shard] ?? 0;
     invariant(index >= reported, 'feed.progress-never-falls', () => ({

@@ -28,13 +28,13 @@ interface PlannerOptions {
   readonly routes: Routes;
   readonly render: RenderConversation;
   /**
-   * Groups of at least this size are flagged as large. Clients that are not displaying such a group receive heads
-   * instead of rows.
+   * Groups with at least this many members are flagged as large. Clients that do not have a large group open only
+   * receive updates to its head, not the rows themselves.
    */
   readonly headsMembersMin: number;
 }
 
-/** The shard and epoch included in frames. */
+/** The shard and epoch to include in each frame. */
 export interface ShardEpoch {
   readonly shard: number;
   readonly epoch: number;
@@ -46,9 +46,9 @@ export class Planner {
   readonly #routes: Routes;
   readonly #render: RenderConversation;
   readonly #headsMembersMin: number;
-  /** Gateways that the current plan sends to. */
+  /** The gateways that will receive frames in the current plan. */
   readonly #outlets: Outlet[] = [];
-  /** The sender of the row being planned, who is not counted as queued. */
+  /** The sender of the row that is being fanned out. The sender is not included in the queued count. */
   #sender: Uint8Array = new Uint8Array(0);
   #queued = 0;
   readonly #gatherOne: (user: Uint8Array) => undefined;
@@ -63,8 +63,8 @@ export class Planner {
   }
 
   /**
-   * Gathers the recipients of a row: all current members, plus the sender's own devices. Returns the number of members,
-   * excluding the sender, who have no route. Must be followed by `deliver`.
+   * Collects the recipients of a row: all current members, plus the sender's own devices. Returns the number of
+   * members, other than the sender, who are not connected to any gateway. The caller must call `deliver` next.
    */
   gather(view: ConversationView, sender: Uint8Array): number {
     invariant(this.#outlets.length === 0, 'fanout.one-plan-at-a-time');
@@ -75,7 +75,7 @@ export class Planner {
     return this.#getQueuedCount(view);
   }
 
-  /** Sends the row to the gathered recipients, using one frame per gateway. */
+  /** Sends the row to the collected recipients, using one frame per gateway. */
   deliver(epoch: ShardEpoch, view: ConversationView, row: Uint8Array): void {
     if (row[ROW_AT.bodyKind] === BODY_KIND.edit) this.#deliverEdit(epoch, view, row);
     else this.#deliverRow(epoch, view, row);
@@ -126,7 +126,7 @@ export class Planner {
     this.#outlets.length = 0;
   }
 
-  /** Returns the number of current members, excluding the sender, who have no route. */
+  /** Returns the number of current members, other than the sender, who are not connected to any gateway. */
   countQueued(view: ConversationView, sender: Uint8Array): number {
     this.#sender = sender;
     this.#queued = 0;
@@ -134,7 +134,7 @@ export class Planner {
     return this.#getQueuedCount(view);
   }
 
-  /** While a block is in effect, do not reveal whether the other user is online. */
+  /** If the conversation is blocked, do not reveal whether the other user is online. */
   #getQueuedCount(view: ConversationView): number {
     return view.blocked ? view.memberCount - 1 : this.#queued;
   }
@@ -189,7 +189,10 @@ export class Planner {
     });
   }
 
-  /** Notifies a member's devices, and the peer in a direct conversation, of changed markers or settings. */
+  /**
+   * Notifies a member's devices when the member's markers or settings change. In a direct conversation, also notifies
+   * the other user.
+   */
   sendRegisterChange(epoch: ShardEpoch, view: ConversationView, change: RegisterChange): void {
     const { user } = change;
     if (change.what === 'settings') {
@@ -244,12 +247,12 @@ export class Planner {
     });
   }
 
-  /** Whether several gateways serve the user. */
+  /** Returns true if the user is connected to more than one gateway. */
   isShared(user: Uint8Array): boolean {
     return (this.#routes.get(user)?.length ?? 0) > 1;
   }
 
-  /** Notifies the user's gateways of a device connection's position in the arrival order. */
+  /** Tells the user's gateways the order in which a device's connection arrived relative to other connections. */
   sendArrival(epoch: ShardEpoch, user: Uint8Array, payload: Uint8Array): void {
     if (!this.isShared(user)) return;
     const routes = (this.#routes.get(user) ?? []).filter(({ outlet }) => outlet.takesArrivals);
@@ -317,7 +320,7 @@ export class Planner {
     }
   }
 
-  /** Sends the payload to the gathered recipients and ends the plan. */
+  /** Sends the payload to the collected recipients and clears the current plan. */
   #send(kind: RecordKind, epoch: ShardEpoch, id: Uint8Array, payload: Uint8Array): void {
     for (const outlet of this.#outlets) {
       const handles = outlet.planned;
@@ -353,7 +356,7 @@ export class Planner {
   }
 }
 
-/** Writes u32 n, u32 handle*. Returns the end offset. */
+/** Writes a u32 count followed by that many u32 handles. Returns the end offset. */
 function writeHandles(outlet: Outlet, start: number, handles: readonly number[]): number {
   // Records and their payloads are 4-byte aligned.
   const { words } = outlet.out.slab;

@@ -12,7 +12,7 @@ export interface Outlet {
   readonly isWritable: boolean;
   /** Records that some of the shard's data was not sent. The feed notifies the gateway later. */
   markMissed(shard: number): void;
-  /** The handles gathered by the current plan. Empty between plans. */
+  /** The recipient handles collected for the current plan. Empty when no plan is in progress. */
   readonly planned: number[];
   /** False for older gateways that do not support `arrival`. */
   readonly takesArrivals: boolean;
@@ -39,7 +39,7 @@ export class Routes {
   readonly #followed = new IdMap<Subscription>();
   readonly #following = new Map<Outlet, Set<Uint8Array>>();
 
-  /** The number of users served by at least one gateway. */
+  /** The number of users connected to at least one gateway. */
   get userCount(): number {
     return this.#users.size;
   }
@@ -93,7 +93,7 @@ export class Routes {
     if (followed.outlets.size === 0) this.#followed.delete(conversation);
   }
 
-  /** Returns the gateways that follow the conversation. Skips the lookup if no conversation is followed. */
+  /** Returns the gateways that are subscribed to the conversation. Skips the lookup if there are no subscriptions at all. */
   getFollowers(conversation: Uint8Array): ReadonlySet<Outlet> | undefined {
     return this.#followed.size === 0 ? undefined : this.#followed.get(conversation)?.outlets;
   }

@@ -1,9 +1,9 @@
 /**
- * The slots that a shard owns, and the fence of the leader that may write to them. Commands for other slots are
- * rejected with MOVED.
+ * Tracks the slots that a shard owns, and the fencing token of the leader that is allowed to write to them. Commands
+ * for other slots are rejected with MOVED.
  *
- * LIMIT: slots do not move between shards yet, so a shard owns the slots that it was assigned at creation. The fence is
- * the Raft term of the latest leader whose first entry has been applied.
+ * Limitation: slots cannot move between shards yet, so a shard always owns the slots that it was assigned at creation. The
+ * fencing token is the Raft term of the most recent leader whose first entry has been applied.
  */
 import { getSlot } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
@@ -20,7 +20,7 @@ export class Owner {
     this.#map = map;
   }
 
-  /** The highest applied claim. 0 means that there has been no claim, so writes are not allowed. */
+  /** The highest fencing token applied so far. 0 means that no leader has claimed the shard yet, so writes are not allowed. */
   get fence(): number {
     return this.#fence;
   }

@@ -41,8 +41,8 @@ export function placeShards({ shards, nodes, replicas }: PlacementOptions): read
 }
 
 /**
- * Returns the surviving node that takes over each shard when the other nodes are lost, or undefined if none of the
- * survivors has a replica of that shard.
+ * For each shard, returns the surviving node that takes it over when the other nodes are lost, or undefined if none of
+ * the survivors has a replica of that shard.
  */
 export function findSurvivors(
   places: readonly Placement[],

@@ -12,8 +12,8 @@ import { invariant } from '../../core/invariant.ts';
 export type ShardSettings = Omit<ShardSettingsCommand, 'kind' | 'timeMs' | 'key' | 'caller'>;
 
 /**
- * Returns the key of a shard's settings entry, and of the header unit that the settings are flushed to. The key is in a
- * slot that the shard owns and is otherwise all zeros, so it never matches a conversation ID.
+ * Returns the key for a shard's settings entry and for the header unit that the settings are flushed to. The key maps
+ * to a slot that the shard owns, and its other bytes are all zero, so it cannot collide with a conversation ID.
  */
 export function getSettingsKey(shard: number): Uint8Array {
   const key = new Uint8Array(ID_BYTES);
@@ -33,7 +33,7 @@ export function encodeSettingsCommand(shard: number, settings: ShardSettings): U
   });
 }
 
-/** Whether the shard's settings match the configuration. */
+/** Returns true if the shard's settings match the configuration. */
 export function isConfigured(wanted: ShardSettings, applied: ShardSettings): boolean {
   return (
     wanted.membersMax === applied.membersMax &&

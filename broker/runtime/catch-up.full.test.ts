@@ -8,7 +8,7 @@ import { DIRECT, buildMessage } from './testing/test-commands.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 import type { TestNode } from './testing/test-node.ts';
 
-/** The in-memory log is too small for everything that is sent while a store is down. */
+/** Make the in-memory log too small to hold everything that is sent while a store is down. */
 const LIMITS = { shards: 4, keptLogBytes: 64 * 1024 } as const;
 const MISSED = 120;
 const AT_ONCE = 30;

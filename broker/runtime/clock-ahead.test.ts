@@ -8,7 +8,7 @@ import { TestNode } from './testing/test-node.ts';
 const HOUR_MS = 3_600_000;
 const DAY_MS: number = 24 * HOUR_MS;
 
-/** Creates a node whose clock was ahead while the first messages were written, whether or not they were flushed. */
+/** Creates a node whose clock was ahead when the first messages were written. Those messages may or may not have been flushed. */
 async function afterwards(aheadMs: number): Promise<{
   readonly node: TestNode;
   send(from: number, count: number): Promise<void>;

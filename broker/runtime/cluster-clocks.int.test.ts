@@ -30,7 +30,7 @@ describe('clocks of several nodes', () => {
       const cluster = await TestCluster.create(3, { limits: LIMITS, log });
       await sendMessages(cluster, 1, 3);
       const wrong = leaderOf(cluster);
-      // The clock is trusted at startup, whereas a later jump would take a minute to be accepted.
+      // The clock is trusted immediately at startup, whereas a jump at runtime would take a minute to be accepted.
       cluster.node(wrong).time.wallOffsetMs = offMs;
       cluster.kill(wrong);
       await cluster.revive(wrong);

@@ -16,7 +16,7 @@ function leaderOf(cluster: TestCluster, raw: Uint8Array): TestNode {
   return cluster.node(leader);
 }
 
-/** Ana creates a group with all users. Returns as soon as the creation is acknowledged. */
+/** Has Ana create a group with all users. Returns as soon as the request is acknowledged. */
 async function group(cluster: TestCluster, number: number): Promise<Uint8Array> {
   const id = groupConversationRaw(ANA, testId(number, 6));
   const gateway = leaderOf(cluster, id).connectGateway();
@@ -75,7 +75,7 @@ describe('couriers of several stores', () => {
     cluster.kill(killed);
     await cluster.until(() => cluster.getLeaders().every((leader) => leader !== undefined));
     await cluster.advance(2000);
-    // New leaders claim their shards and record their couriers' progress.
+    // New leaders claim their shards and record their dispatchers' progress.
     assert.ok(entries() - before <= 2 * LIMITS.shards, `${entries() - before} entries`);
   });
 

@@ -15,7 +15,7 @@ import { ALL_ROWS, ANA, DIRECT, buildMessage } from './testing/test-commands.ts'
 import { TestCluster } from './testing/test-cluster.ts';
 
 const LIMITS = { shards: 1 } as const;
-/** When the flushed log is not kept on disk, this many long messages exceed what a leader retains. */
+/** If the flushed log is not kept on disk, this many long messages is more than a leader can retain. */
 const LONG = { text: 'x'.repeat(60_000) };
 const MANY = 120;
 const NO_OLD_LOG = { limits: LIMITS, walBytesMax: 0 } as const;
@@ -95,7 +95,7 @@ describe('state transfer between stores', () => {
     const [forgetful, third] = others(leader);
     const node = cluster.node(forgetful);
     const older = copyOf(node.disk);
-    // The third store receives entries, but its disk hangs, so the following messages are on only two disks.
+    // The third store receives entries but its disk hangs, so the next messages only reach two disks.
     const disk = cluster.node(third).holdSyncs();
     await sendMessages(cluster, 6, 10);
     cluster.kill(forgetful);
@@ -116,7 +116,7 @@ describe('state transfer between stores', () => {
   });
 });
 
-/** Copies the disk's log in its current state. */
+/** Returns a copy of the log that is currently on the disk. */
 function copyOf(disk: MemoryDisk): MemoryDisk {
   const copy = new MemoryDisk({ random: seededRandom(5) });
   copy.makeDirectory(WAL_DIRECTORY);
@@ -142,7 +142,7 @@ describe('a leader that cannot write', () => {
     await sendMessages(cluster, 6, 5);
     await cluster.advance(20_000);
     assert.notEqual(getDirectLeader(cluster), leader);
-    // When all disks are full, leadership must not be transferred endlessly.
+    // When all disks are full, leadership must not keep bouncing between stores.
     for (const { store } of cluster.nodes) store.loop.onSpaceChanged(true);
     await cluster.advance(3000);
     const last = getDirectLeader(cluster);
@@ -177,7 +177,7 @@ describe('a leader whose successor does not respond', () => {
     const node = cluster.node(leader);
     node.store.units[0]?.log.transferLeader(heir as ReplicaId);
     const gateway = node.connectGateway();
-    // Without an outbox, only arrival order determines which message is first.
+    // Without an outbox, messages are ordered purely by arrival.
     const requests = [6, 7, 8, 9].map((name) =>
       gateway.command(
         buildSendCommand({ to: DIRECT, from: ANA, clientMessageId: testId(name, 9) }),

@@ -15,17 +15,17 @@ export interface CurrentRow {
   readonly overlay: Uint8Array;
 }
 
-/** Returns the row's size in a page: the logged content plus any content that has since replaced it. */
+/** Returns the number of bytes that the row takes up in a page: its original content plus any replacement content. */
 export function getRowBytes({ row, overlay }: CurrentRow): number {
   return row.length + overlay.length;
 }
 
-/** A page of rows that were changed after being appended, in change order. */
+/** A page of rows that were modified after they were appended, in the order they were modified. */
 export interface ChangedRows {
   readonly rows: readonly CurrentRow[];
   /**
-   * The last changeSequence that was scanned. The next page starts after it. A row that changed again during the read
-   * may have a higher changeSequence, even though the changes in between were not scanned.
+   * The last changeSequence that was scanned. The next page starts after it. A row that was modified again during the
+   * read may have a higher changeSequence, but that does not mean the changes in between were scanned.
    */
   readonly through: number;
   /** True if there are no more changes. */
@@ -43,7 +43,10 @@ export interface RowRange {
 /** Selects the entries that a shard appended after `after`, the reader's current position. */
 export interface LogRange extends LogFilter {
   readonly after: number;
-  /** The epoch of the reader's position; 0 = any. If a later epoch has replaced entries, the replacements are also returned. */
+  /**
+   * The epoch of the reader's position, or 0 for any epoch. If entries were replaced in a later epoch, the replacements
+   * are also returned.
+   */
   readonly epoch: number;
 }
 
@@ -54,8 +57,8 @@ export interface StoreReads {
   readIndex(shard: number): Promise<number>;
   getAppliedIndex(shard: number): number;
   /**
-   * Returns an index higher than any index read from a previous leader of the shard. The value is constant while this
-   * node is the leader.
+   * Returns an index that is higher than any index read from a previous leader of the shard. The value does not change
+   * as long as this node remains the leader.
    */
   getLeaderStartIndex(shard: number): number;
   /** Returns the group's member limit. The group does not need to exist yet. */
@@ -67,18 +70,18 @@ export interface StoreReads {
    * current event loop iteration, so copy what you need before you await.
    */
   loadConversation(raw: Uint8Array): Promise<ConversationView | undefined>;
-  /** Loads several conversations together and calls `each` for them in the given order. */
+  /** Loads several conversations in one batch and calls `each` for every conversation, in the order given. */
   loadConversations(
     raws: readonly Uint8Array[],
     each: (i: number, view: ConversationView | undefined) => void,
   ): Promise<void>;
-  /** Oldest first. */
+  /** Returns the rows in the range, oldest first. */
   readRows(raw: Uint8Array, range: RowRange): Promise<readonly CurrentRow[]>;
   /** Like `rows`, but returns only messages. */
   readMessages(raw: Uint8Array, range: RowRange): Promise<readonly CurrentRow[]>;
   /**
-   * Returns the rows up to sequence `through` that were changed by a row after sequence `above`, in change order. The
-   * result is limited by `limit` and `bytesMax`, but the first row is always included.
+   * Returns the rows up to sequence number `through` that were modified by a row after sequence number `above`, in the
+   * order they were modified. The result is limited by `limit` and `bytesMax`, but the first row is always included.
    */
   changed(
     raw: Uint8Array,
@@ -89,11 +92,12 @@ export interface StoreReads {
       readonly bytesMax: number;
     },
   ): Promise<ChangedRows>;
-  /** Returns the sequence of the newest row at or before the given time, or 0 if there is none. */
+  /** Returns the sequence number of the newest row at or before the given time, or 0 if there is none. */
   findSequenceAt(raw: Uint8Array, timeMs: number): Promise<number>;
   /**
-   * Returns which of the given conversations in one shard changed for the user after `sinceIndex`, and when. Served
-   * from memory for recent indexes, and otherwise from the headers.
+   * Checks the given conversations, all in one shard, and returns the ones that changed for the user after
+   * `sinceIndex`, along with when they changed. Recent indexes are served from memory, and older ones from the
+   * conversation headers.
    */
   findChangedConversations(question: {
     readonly shard: number;
@@ -113,14 +117,17 @@ export interface StoreReads {
   loadDirectory(user: Uint8Array): Promise<DirectoryView | undefined>;
   /** Returns the shard's conversations that changed after the given index, for readers that maintain their own cursor. */
   readChanges(shard: number, after: number): Promise<JournalChanges>;
-  /** If the range starts before the oldest value in the journal, the page starts at that value instead. */
+  /** If the range starts before the oldest record in the journal, the page starts at that record instead. */
   readLog(shard: number, range: LogRange): Promise<LogPage>;
   /**
    * Whether the conversation is on hold, which prevents its data from being permanently erased. Must be called in the
    * same event loop iteration in which the conversation was read.
    */
   isHeld(raw: Uint8Array): boolean;
-  /** Returns the original content of rows after the given sequence that were erased while on hold, oldest first. */
+  /**
+   * Returns the original content of the rows that were erased while the conversation was on hold, oldest first,
+   * starting after the given sequence number.
+   */
   readHeldRows(
     raw: Uint8Array,
     range: { readonly above: number; readonly limit: number },
@@ -133,11 +140,11 @@ export interface StoreReads {
     shard: number,
     after: Uint8Array,
   ): Promise<{ readonly conversations: readonly Uint8Array[]; readonly through: number }>;
-  /** Returns the number of members, excluding the sender, who have no connected device. */
+  /** Returns the number of members, excluding the sender, who do not have a connected device. */
   countQueued(view: ConversationView, sender: Uint8Array): number;
   /** Whether the user is connected to more than one gateway. */
   isShared(user: Uint8Array): boolean;
-  /** Notifies the user's gateways of the order in which a device's connection arrived. */
+  /** Notifies the user's gateways of where a device's connection falls in the arrival order. */
   notifyArrival(user: Uint8Array, device: Uint8Array, arrival: Arrival): void;
 }
 
@@ -152,7 +159,7 @@ export interface Query {
 
 /** Must be called exactly once, in any later event loop iteration. */
 export interface QueryReply {
-  /** `position` is the shard index at which the response was read, or 0 if the response spans several shards. */
+  /** `position` is the shard's log index at the time of the read, or 0 if the response spans several shards. */
   result(payload: Uint8Array, position: number): void;
   error(error: ErrorFields): void;
 }

@@ -1,4 +1,4 @@
-/** Golden bytes. This module's disk formats may change only with a decision record. */
+/** Golden tests for this module's on-disk formats, which must not change without a decision record. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { hex } from '../../core/bytes.ts';

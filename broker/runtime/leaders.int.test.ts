@@ -4,7 +4,7 @@ import type { ReplicaId } from '../../core/ids.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 
 const LIMITS = { shards: 4 } as const;
-/** Longer than a balanced cluster needs to move a shard back. */
+/** Longer than it takes for leader balancing to move a shard back. */
 const SETTLED_MS = 30_000;
 
 const led = (cluster: TestCluster, replica: number): number =>
@@ -12,7 +12,7 @@ const led = (cluster: TestCluster, replica: number): number =>
 
 async function transfer(cluster: TestCluster, shard: number, to: number): Promise<void> {
   const leader = cluster.getLeaders()[shard] ?? 0;
-  // A replica has the same number as its node.
+  // Replica IDs are the same as node numbers.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const moved = cluster.node(leader).store.transferShard(shard, to as ReplicaId);
   let isOver = false;

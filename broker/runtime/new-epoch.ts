@@ -2,13 +2,15 @@
  * Starts a new epoch from one store's data while no server is running. Two entries are appended to each shard's log:
  * one makes this replica the only member, and the other records the new epoch in the settings. On the next start, this
  * replica is the leader and only member of every shard, and everything in its log takes effect, including entries that
- * never reached a majority. All entries are written in one log frame, so the change is atomic across shards.
+ * were never replicated to a majority. All entries are written in one log frame, so the change is atomic across shards.
  *
- * If no single store has every shard, several stores start the same epoch, and a shared list determines which store
- * starts each shard. A store drops its copies of the other stores' shards and receives them again from those stores.
+ * If no single store has every shard, several stores start the same epoch, and a shared list determines which store is
+ * responsible for each shard. Each store drops its copies of the shards assigned to other stores and fetches them again
+ * from those stores.
  *
  * Replicas may have stopped at different positions, so a membership change that one shard's log records as delivered
- * may be missing from an account log in another shard. Couriers therefore redeliver everything in the journals.
+ * may be missing from an account log in another shard. To cover this case, the dispatchers redeliver everything in the
+ * journals.
  */
 import { readU53, toDataView } from '../../core/bytes.ts';
 import { COMMAND_OFFSET, COMMAND_KIND, commandKind, stampCommand } from '../../core/command.ts';
@@ -36,7 +38,7 @@ import { loadSettings, recoverShards, restoreShard, type StoredShard } from './s
 
 export interface NewEpochOptions {
   readonly storage: StoreStorage;
-  /** The store that starts each shard, indexed by shard. */
+  /** The store responsible for starting each shard in the new epoch, indexed by shard number. */
   readonly beginners: readonly ReplicaId[];
   readonly replica: ReplicaId;
   /** Must be higher than every previous epoch. */
@@ -44,7 +46,7 @@ export interface NewEpochOptions {
   /** True if the other replicas are permanently lost. Any data that existed only on those replicas is abandoned. */
   readonly isForced: boolean;
   readonly createMachine: () => ConversationMachine;
-  /** Called before anything is changed. */
+  /** Called before any changes are made. */
   readonly onBegin: () => void;
 }
 
@@ -54,7 +56,7 @@ export interface NewEpochResult {
 }
 
 /**
- * When this resolves, the new epoch is durable and the storage is closed. Rejects without changing anything if another
+ * Resolves once the new epoch is durable and the storage is closed. Rejects without changing anything if another
  * replica is a voter and `isForced` is not set, or if this store is missing a shard's state.
  */
 export async function beginEpoch(options: NewEpochOptions): Promise<NewEpochResult> {
@@ -116,7 +118,7 @@ function appendEpochEntries(
 ): Index {
   const restored = moveOffEngine(frame, shard, found);
   const last = restored.entries.at(-1)?.index ?? restored.snapshot.index;
-  // Higher than any term in which another replica may have been the leader.
+  // Pick a term higher than any in which another replica could have been the leader.
   const term = (restored.hard.term + 1) as Term;
   const configuration = { voters: [replica], outgoing: [], learners: [] };
   const append: Entry[] = [
@@ -139,7 +141,7 @@ function appendEpochEntries(
 }
 
 /**
- * If the log has ever been moved, starts a new era in which the log is stored on its own replica. The engine's chain
+ * If the log has ever been moved, starts a new era in which the replica stores the log itself. The chain in the engine
  * belongs to the previous epoch, which may still be running if this store was restored from a backup.
  */
 function moveOffEngine(
@@ -151,7 +153,7 @@ function moveOffEngine(
   const keepers = new BackendHistory(snapshot);
   const entries: Entry[] = [];
   for (const entry of restored.entries) {
-    // Entries from the previous era that follow a move could never have committed.
+    // Once the log has moved, any later entries from the previous era can't have been committed.
     if (getEra(entry.term) < keepers.current.era) break;
     entries.push(entry);
     if (entry.kind === 'claim') keepers.append(entry);
@@ -199,7 +201,7 @@ async function readSettings(
   });
 }
 
-/** Timestamps must not decrease. */
+/** Returns the shard's highest timestamp so far, since timestamps must never go backward. */
 function getLatestStamp(
   found: readonly StoredShard[],
   shard: number,

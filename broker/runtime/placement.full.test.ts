@@ -10,7 +10,7 @@ import { TestCluster } from './testing/test-cluster.ts';
 import type { TestNode } from './testing/test-node.ts';
 
 const LIMITS = { shards: 8 } as const;
-/** Ana writes to each of these users. */
+/** Ana sends messages to each of these users. */
 const PEERS = Array.from({ length: 16 }, (_, i) => testId(100 + i));
 const SETTLED_MS = 120_000;
 const EPOCH = 1_800_000_000;
@@ -32,7 +32,7 @@ async function sendToAll(cluster: TestCluster, number: number): Promise<void> {
   for (const peer of PEERS) assert.equal(await sendMessage(cluster, peer, number), number);
 }
 
-/** Retries while the shard changes leader, as gateways do. */
+/** Retries during leader changes, like a gateway would. */
 async function sendMessage(
   cluster: TestCluster,
   peer: Uint8Array,
@@ -69,7 +69,7 @@ interface Stored {
   readonly entries: number;
 }
 
-/** Returns what a node's disk holds for each shard. */
+/** Returns what is stored on a node's disk for each shard. */
 async function storedOf(node: TestNode): Promise<readonly Stored[]> {
   const { store } = node;
   const { state } = store.options.storage;
@@ -149,7 +149,7 @@ function withFourth(cluster: TestCluster, ...leaders: readonly number[]): number
 }
 
 describe('five stores', () => {
-  // Minutes of virtual time take seconds to run.
+  // These tests simulate minutes of virtual time, which takes seconds to run.
 
   it('hold three replicas of each shard and tolerate the loss of any one store', async () => {
     const cluster = await TestCluster.create(5, { limits: LIMITS });

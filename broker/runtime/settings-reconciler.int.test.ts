@@ -5,7 +5,7 @@ import { TestNode } from './testing/test-node.ts';
 
 const LIMITS = { shards: 4 } as const;
 
-/** Returns the distinct group limits across the shards of all stores. */
+/** Returns the distinct group size limits across all shards on all stores. */
 function limits(nodes: readonly TestNode[]): number[] {
   const all = nodes.flatMap(({ store }) =>
     store.units.map(({ machine }) => machine.settings.membersMax),
@@ -46,7 +46,7 @@ describe('settings from the configuration', () => {
     await cluster.advance(3000);
     await restart(cluster, 2, 700);
     assert.deepEqual(limits(cluster.nodes), [700]);
-    // The other nodes' files still specify 500, which does not count as a change.
+    // The other nodes' config files still say 500, which does not count as a change.
     await restartAll(cluster, [500, 700, 500]);
     assert.deepEqual(limits(cluster.nodes), [700]);
     await restart(cluster, 3, 200);

@@ -42,7 +42,7 @@ interface SettingsReconcilerOptions {
 }
 
 const STEP_MS = 1000;
-/** After this many steps, a follower has applied everything that was committed before startup. */
+/** By this step, a follower will have applied everything that was committed before it started. */
 const COMPARED_AT_STEP = 10;
 /** The marker applies to the whole store but is stored under the first shard's key. */
 const MARK_KEY: Uint8Array = shardKey(0, SHARD_PART.configured);
@@ -63,8 +63,8 @@ export class SettingsReconciler {
   }
 
   /**
-   * If `isAlone` is set and there is no marker, the single node's configuration takes effect, as it did before markers
-   * were introduced.
+   * If `isAlone` is set and no marker is stored, this node's configuration takes effect. This matches how a single node
+   * behaved before markers were introduced.
    */
   async start(isAlone: boolean): Promise<void> {
     const { settings: wanted, state, timers } = this.#options;
@@ -79,8 +79,8 @@ export class SettingsReconciler {
   }
 
   /**
-   * Called when this node leads the shard. Gives a new shard its initial settings and brings an existing shard's
-   * settings up to date.
+   * Called when this node is the shard's leader. Initializes the settings of a new shard, or brings those of an
+   * existing shard up to date.
    */
   onLeadership(shard: number): void {
     const unit = this.#options.units[shard];
@@ -100,7 +100,10 @@ export class SettingsReconciler {
     });
   }
 
-  /** Handles a configuration change reported by any node. The leader adopts the configured values and keeps the remaining settings. */
+  /**
+   * Handles a configuration change reported by any node. The leader adopts the configured values and leaves the other
+   * settings unchanged.
+   */
   handleChange(shard: number, command: Uint8Array, from: SimpleResponder, request: number): void {
     const unit = this.#options.units[shard];
     const wanted = decodeCommand(command);
@@ -117,7 +120,7 @@ export class SettingsReconciler {
     else unit.shard.propose(encodeSettingsCommand(shard, next), withRequestId(from, request));
   }
 
-  /** Records which configuration was adopted. Called while the state store has no other writer. */
+  /** Records which configuration was adopted. Only called when nothing else is writing to the state store. */
   async recordAdopted(): Promise<void> {
     if (this.#isRecorded || this.#isChanged) return;
     const { state, settings: wanted } = this.#options;

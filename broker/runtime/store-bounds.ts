@@ -1,15 +1,21 @@
 /** Store limits and timeouts that are not configurable. */
 
-/** The maximum number of concurrent background tasks per store: loads, reads for commands, flushes and journal scans. */
+/**
+ * The maximum number of concurrent background tasks per store. These include loads, reads on behalf of commands,
+ * flushes and journal scans.
+ */
 export const TASKS_MAX = 4096;
-/** Sends are rejected when the unflushed data reaches this multiple of `flushBytesMax`. */
+/** Sends are rejected once the amount of unflushed data reaches this multiple of `flushBytesMax`. */
 export const UNFLUSHED_FACTOR_MAX = 2;
-/** How often gateways receive a progress update with the index up to which everything has been sent. */
+/** How often to send gateways a progress update, which tells them the index up to which everything has been sent. */
 export const PROGRESS_MS = 200;
 export const COUNTS_EVERY_PROGRESS = 5;
 /** How long shutdown waits for in-flight work. */
 export const DRAIN_MS = 5000;
-/** How long shutdown waits for flushing after draining. Unflushed data is still in the log, and the server must exit within 10 s. */
+/**
+ * How long shutdown waits for the final flush after draining. Any unflushed data is still in the log, and the server
+ * has to exit within 10 s.
+ */
 export const FLUSH_AT_STOP_MS = 3000;
 /** How long shutdown waits for the state store to close after flushing. All essential data is durable by then. */
 export const CLOSE_MS = 1000;

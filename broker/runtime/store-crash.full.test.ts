@@ -1,6 +1,6 @@
 /**
- * Random single-node histories with a power failure at any point: during a sync, a flush, a load or startup. The model
- * is the set of responses that clients received.
+ * Runs random single-node histories in which the power can fail at any point: during a sync, a flush, a load or
+ * startup. The responses that clients received serve as the model.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
@@ -23,7 +23,7 @@ interface Sent {
   readonly kind: 'message' | 'delete';
   readonly text: string;
   readonly target: number;
-  /** The acknowledged sequence, or 0 if unknown. */
+  /** The acknowledged sequence number, or 0 if unknown. */
   sequence: number;
 }
 

@@ -32,7 +32,7 @@ interface StoreLoopOptions {
 
 export class StoreLoop implements WalListener {
   readonly #options: StoreLoopOptions;
-  /** Log syncs (`disk`) and loop stalls (`store`) that were slow enough for users to notice. */
+  /** Tracks log syncs (`disk`) and event loop stalls (`store`) that were slow enough for users to notice. */
   readonly slow: SlowLog;
   readonly #frame = new FrameWriter();
   readonly #flushes: (() => void)[] = [];
@@ -45,7 +45,7 @@ export class StoreLoop implements WalListener {
   #isStopped = false;
   #submittedMs = 0;
   #tickedMs = 0;
-  // Exported as metrics. Sums and counts accumulate from startup. The maximum is reset each time it is read.
+  // Exported as metrics. Sums and counts are cumulative since startup. The maximum is reset each time it is read.
   frames = 0;
   syncMs = 0;
   syncLongestMs = 0;
@@ -180,7 +180,7 @@ export class StoreLoop implements WalListener {
     if (isAny) this.#options.onApplied();
   }
 
-  /** Sends everything that was packed in this loop iteration. */
+  /** Sends everything that was buffered during this loop iteration. */
   readonly flush: () => void = (): void => {
     this.#isFlushArmed = false;
     if (this.#flushes.length === 0) return;

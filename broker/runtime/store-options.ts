@@ -26,20 +26,20 @@ export interface StoreLimits {
   readonly replicas: number;
   readonly flushIntervalMs: number;
   readonly flushBytesMax: number;
-  /** The limit on in-memory conversation state across all shards. */
+  /** The maximum size of in-memory conversation state across all shards. */
   readonly residentBytesMax: number;
-  /** The limit on in-memory rows. Unflushed rows are retained even above this limit. */
+  /** The maximum size of the rows held in memory. Unflushed rows are never evicted, even if they exceed this limit. */
   readonly hotTailBytesMax: number;
-  /** The limit on decoded blocks cached for readers. */
+  /** The maximum size of the cache of decoded blocks used for reads. */
   readonly blockCacheBytesMax: number;
   readonly uncommittedShardBytesMax: number;
   readonly uncommittedStoreBytesMax: number;
   /**
-   * How much of the flushed log each shard keeps in memory for lagging replicas. A replica that lags further is served
-   * from disk.
+   * How much of the flushed log each shard keeps in memory for lagging replicas. Replicas that are further behind are
+   * served from disk.
    */
   readonly keptLogBytes: number;
-  /** For groups of at least this size, clients that do not have the group in focus receive only head updates. */
+  /** In groups with at least this many members, clients only receive head updates unless they have the group open. */
   readonly groupHeadsMembersMin: number;
   /** Messages older than this are deleted. 0 disables the limit. */
   readonly historyMs: number;
@@ -52,12 +52,12 @@ export interface StoreLimits {
 
 export const RETAINED_LOG_BYTES: number = 4 * 1024 * 1024;
 
-/** Raft timing for replicas on the same network: heartbeats every 50 ms, elections after 250 ms or more. */
+/** Raft timing for replicas on the same network: a heartbeat every 50 ms and an election timeout of at least 250 ms. */
 export const LAN_TICKS = { tickMs: 25, electionTicks: 10, heartbeatTicks: 2 } as const;
 
 /** A store's disk layer, created by server/ or faked in tests. */
 export interface StoreStorage {
-  /** Not opened yet. */
+  /** The state store, which has not been opened yet. */
   readonly state: StateStore;
   /** Reads the WAL, starting after these durable indexes. The state store is already open when this is called. */
   recover(
@@ -65,9 +65,9 @@ export interface StoreStorage {
     /** Shards whose state came from another store. */
     replaced: ReadonlySet<number>,
   ): WalRecovery | Promise<WalRecovery>;
-  /** Opens the WAL to continue where recovery ended. */
+  /** Opens the WAL for writing at the point where recovery ended. */
   openWal(recovery: WalRecovery, listener: WalListener): Wal | Promise<Wal>;
-  /** Opens the active log for rereading, starting after these indexes. */
+  /** Opens the active log so that it can be read again, starting after the given indexes. */
   openLog(after: ReadonlyMap<number, number>): Promise<CommittedLog>;
 }
 
@@ -82,14 +82,14 @@ export interface StoreOptions {
   readonly replica: ReplicaId;
   /** All stores in the cluster, including this one. */
   readonly nodes: readonly ReplicaId[];
-  /** Creates a Link to the store that holds another replica. It may throw, in which case it is retried. */
+  /** Creates a Link to the store that holds another replica. If it throws, the connection is retried. */
   readonly connectPeer: PeerLinksOptions['connect'];
   /**
    * True if this store is new or has lost its disk, and its shards exist on other stores. The store must not vote until
    * it has received the shards' state, because it may have voted before.
    */
   readonly isJoining: boolean;
-  /** The initial settings in a new shard's log. Shards on this store never exceed this feature level. */
+  /** The initial settings for a new shard's log. Shards on this store never go above the feature level set here. */
   readonly settings: ShardSettings;
   /** If omitted, this store cannot keep its logs on an engine. */
   readonly engines?: EngineOptions | undefined;
@@ -101,7 +101,10 @@ export interface StoreOptions {
   readonly createAccounts: () => AccountMachine;
   readonly render: RenderConversation;
   readonly createQueryHandler: (reads: StoreReads) => QueryHandler;
-  /** Called when state has arrived from other stores. This store must be stopped and a new one started on the same storage. */
+  /**
+   * Called once state has been received from other stores. The callback must stop this store and start a new one on the
+   * same storage.
+   */
   readonly restart: () => void;
   /** Called once if the WAL or the state store fails. The process must exit. */
   readonly onFatal: (error: Error) => void;

@@ -130,7 +130,7 @@ describe('store reads', () => {
     assert.ok(storedBytes(node).includes('harmless'));
     await node.restart();
     await check();
-    // Old files still contain the text, and a marker stored with the state records that.
+    // Old files still contain the text, which is recorded by a marker stored with the state.
     const lists = [...node.medium.getContents().keys()].filter(
       (key) => key.startsWith('s') && key.endsWith(String.fromCodePoint(SHARD_PART.erased)),
     );

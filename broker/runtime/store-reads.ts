@@ -43,10 +43,10 @@ const SCAN_ROWS_MAX = 128;
 const SCAN_ROWS_MORE = 4;
 /** The maximum number of row reads waiting for the state store. Additional reads would miss their deadline. */
 export const STORED_READS_MAX = 4096;
-/** The maximum number of pending conversation and account loads. They are batched, so even a large number completes quickly. */
+/** The maximum number of pending conversation and account loads. Loads are batched, so even a long queue drains quickly. */
 export const PENDING_LOADS_MAX = 262_144;
 
-/** The shard components used for reads. */
+/** The parts of a shard that are needed to serve reads. */
 interface ReadableShard {
   readonly shard: Shard;
   readonly machine: ConversationMachine;
@@ -147,7 +147,7 @@ export class LocalStoreReads implements StoreReads {
     const low = Math.max(1, range.from);
     const high = Math.min(extent.head, range.through);
     const found: CurrentRow[] = [];
-    // A preview needs one message, and the latest row is usually a message, so the first step reads only a few rows.
+    // A preview only needs one message, and the latest row is usually a message, so start by reading just a few rows.
     let span = Math.min(range.limit + SCAN_ROWS_MORE, SCAN_ROWS_MAX);
     if (range.newest) {
       for (let at = high; at >= low && found.length < range.limit; at -= span) {
@@ -190,7 +190,7 @@ export class LocalStoreReads implements StoreReads {
     return { rows, through: reached, isWhole: isWhole && changes.length <= limit };
   }
 
-  /** Returns the changes after `above`, in order. Returns at least `limit` changes if that many exist. */
+  /** Returns the changes after `above`, in order. The result contains at least `limit` changes, if there are that many. */
   async #readRowChanges(
     extent: Extent,
     raw: Uint8Array,
@@ -222,7 +222,8 @@ export class LocalStoreReads implements StoreReads {
     const extent = await this.#loadExtent(raw);
     if (extent === undefined) return 0;
     const { buckets } = extent;
-    // Timestamps increase except after a clock correction, in which case the search finds one of several matching rows.
+    // Timestamps always increase, except after a clock correction. In that case several rows may match, and the search
+    // returns one of them.
     const bucket = buckets.findLastIndex(({ firstTimeMs }) => firstTimeMs <= timeMs);
     if (bucket < 0) return 0;
     let low = buckets[bucket]?.firstSequence ?? 0;
@@ -323,7 +324,7 @@ export class LocalStoreReads implements StoreReads {
     if (extent === undefined) return [];
     const { held, erasures } = this.#getShardById(raw);
     const found = new Map<number, Uint8Array>();
-    // Rows that have not been preserved by a flush yet are either in memory or still in their original block.
+    // Rows on hold that have not been saved by a flush yet are either in memory or still in their original block.
     for (const { conversation, sequence, row } of held.listPending())
       if (sameBytes(conversation, raw)) found.set(sequence, row);
     for (const sequence of erasures.listHeld(raw)) {
@@ -371,13 +372,14 @@ export class LocalStoreReads implements StoreReads {
     if (from > through) return [];
     const { reads } = this.#deps;
     const { conversation } = extent;
-    // A flush may finish and discard its erasures while a block that predates it is still being read.
+    // Get the erasures first, because a flush may finish and discard them while we are still reading a block from
+    // before that flush.
     const erased = this.#getShardById(conversation).erasures.getPending(conversation);
     const rows =
       reads.peekRows(extent, from, through) ??
       (await this.#readStored(() => reads.readRows(extent, from, through)));
     const { overlays, machine, erasures } = this.#getShardById(conversation);
-    // Read again, because a row may have changed while the rows were loading.
+    // Get the overlay count again, because a row may have changed while we were loading.
     const overlayCount = machine.view(conversation)?.overlayCount ?? extent.overlayCount;
     if (overlayCount === 0)
       return rows.map((row, i) => ({ sequence: from + i, row, overlay: EMPTY }));
@@ -435,8 +437,8 @@ export class LocalStoreReads implements StoreReads {
   }
 
   /**
-   * Checked when the response is built. A stopped shard may have a partially applied entry, and a non-leader may not
-   * know yet that a member was removed.
+   * Called just before building the response. A stopped shard may have a partially applied entry, and a replica that is
+   * not the leader may not know yet that a member was removed.
    */
   #assertServing(shard: Shard): void {
     if (shard.isLeading && !shard.isStopped) return;
@@ -452,7 +454,7 @@ function clamp(extent: Extent, range: RowRange): { from: number; through: number
     : { from, through: Math.min(through, from + range.limit - 1) };
 }
 
-/** Keeps sent messages, including deleted ones, and drops all other rows. */
+/** Adds the row to the results if it is a message, even a deleted one. Other rows are skipped. */
 function collectMessage(found: CurrentRow[], standing: CurrentRow | undefined): void {
   if (standing === undefined) return;
   const row = new RowView(standing.row);

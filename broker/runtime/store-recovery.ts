@@ -1,5 +1,5 @@
 /**
- * Recovers the shards at startup. Their applied index, settings and courier cursors come from the state store, and
+ * Recovers the shards at startup. Their applied index, settings and dispatcher cursors come from the state store, and
  * later entries come from the WAL.
  */
 import { EMPTY } from '../../core/bytes.ts';
@@ -29,23 +29,23 @@ import type { StoreOptions } from './store-options.ts';
 export interface StoredShard {
   readonly applied: AppliedMeta;
   readonly couriers: Float64Array | undefined;
-  /** The courier redelivers changes up to this entry. 0 means no redelivery. */
+  /** The dispatcher redelivers changes up to this entry. 0 means that nothing is redelivered. */
   readonly epochStart: number;
-  /** Older files may still hold erased bodies (flush/compaction.ts). */
+  /** True if older files may still contain erased message bodies (flush/compaction.ts). */
   readonly isErased: boolean;
-  /** Set if the shard's state came from another store or has yet to arrive. */
+  /** Set if the shard's state was received from another store, or has not been received yet. */
   readonly replaced: ReplacedMeta | undefined;
 }
 
-/** An empty list of state sources, used for shards that are not assigned to this store. */
+/** An empty list of stores to fetch state from, used for shards that are not assigned to this store. */
 const NO_SOURCES: readonly ReplicaId[] = [];
 
 interface RecoveredShards {
   readonly found: readonly StoredShard[];
   readonly recovery: WalRecovery;
   /**
-   * Shards without local state, either because it has yet to arrive from another store or because the shard is not
-   * assigned to this store.
+   * Shards that do not have local state, either because it has not been received from another store yet or because the
+   * shard is not assigned to this store.
    */
   readonly lacking: ReadonlyMap<number, ReplacedMeta>;
 }
@@ -84,7 +84,7 @@ function collectReplaced(found: readonly StoredShard[]): Map<number, ReplacedMet
   return replaced;
 }
 
-/** On a joining store, marks every shard that has no local record as missing its state. */
+/** When a store joins the cluster, marks each shard that it does not have a record of as missing its state. */
 async function markMissing({ storage, places, replica, nodes }: RecoveryOptions): Promise<void> {
   const { state } = storage;
   const known = new Set<number>();
@@ -149,7 +149,7 @@ async function readStoredShards(
   }));
 }
 
-/** Returns the durable index of each flushed shard. For a shard without state, everything in the log is ignored. */
+/** Returns the durable index of each flushed shard. If a shard does not have any state, all of its log entries are ignored. */
 function getAppliedIndexes(found: readonly StoredShard[]): Map<ShardId, Index> {
   const indexes = new Map<ShardId, Index>();
   for (const [shard, { applied, replaced }] of found.entries())
@@ -158,12 +158,12 @@ function getAppliedIndexes(found: readonly StoredShard[]): Map<ShardId, Index> {
   return indexes;
 }
 
-/** Restores the replica from its stored state and the log after it. */
+/** Restores the replica from its stored state and the log entries that follow it. */
 export function restoreShard(
   shard: number,
   found: StoredShard,
   recovery: WalRecovery,
-  /** New shards start on this engine. */
+  /** The engine on which new shards are created. */
   engineUrl?: string,
 ): RestoredReplica {
   const restored = restoreReplica(found.applied.at, recovery.shards.get(shard as ShardId));
@@ -177,9 +177,8 @@ export function restoreShard(
 }
 
 /**
- * Adjusts the recovered log for shards whose state was replaced. If the state is complete, the log restarts after the
- * state's index, unless an earlier startup has already recorded that restart. If the state is missing, only the vote is
- * kept.
+ * Adjusts the recovered log for shards whose state was replaced. If the state is complete, the log is reset to start
+ * after the state's index, unless an earlier startup already did this. If the state is missing, only the vote is kept.
  */
 function withReplaced(recovery: WalRecovery, found: readonly StoredShard[]): WalRecovery {
   const shards = new Map(recovery.shards);
@@ -198,7 +197,7 @@ function withReplaced(recovery: WalRecovery, found: readonly StoredShard[]): Wal
   return { ...recovery, shards, tail: { ...recovery.tail, carried: [...carried.values()] } };
 }
 
-/** Whether the log already continues after the received state. */
+/** Returns true if the log has already been reset to start after the received state. */
 function isInLog(replaced: ReplacedMeta, remains: RecoveredShard | undefined): boolean {
   return replaced.index > 0 && remains?.snapshot?.index === replaced.index;
 }

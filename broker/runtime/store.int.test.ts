@@ -89,7 +89,7 @@ describe('a single-node store', () => {
     await node.waitForFlush();
     await node.restart();
     const cold = node.connectGateway();
-    // No state is in memory, so all of these commands queue behind the load.
+    // Nothing is in memory yet, so all of these commands have to wait for the state to load.
     const requests = [
       cold.command(buildMessage(4)),
       cold.command(buildMessage(5, { bodyKind: BODY_KIND.edit, target: 2, text: 'edited' })),
@@ -113,8 +113,8 @@ describe('a single-node store', () => {
     for (const jump of [0, 31 * day, -day / 24, 0, 60 * day, 0]) {
       node.time.wallOffsetMs = jump;
       await node.restart();
-      // Use a new conversation, because it does not have an earlier timestamp that would keep its timestamps from going
-      // backwards.
+      // Use a new conversation each time. In an existing one, the previous message's timestamp would already stop time
+      // from going backwards.
       const peer = testId(50 + ++peers);
       const gateway = node.connectGateway();
       const to = directConversationRaw(ANA, peer);

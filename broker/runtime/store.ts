@@ -135,8 +135,9 @@ export class Store implements Metered {
   }
 
   /**
-   * Opens the state store, whose lock prevents other processes from accessing this data. `start` also does this, but
-   * callers that need the lock to protect files next to the store can call this method earlier. Idempotent.
+   * Opens the state store, which takes a lock that prevents other processes from accessing the data. `start` also does
+   * this, but you can call this method earlier if you need the lock to protect other files stored alongside it.
+   * Idempotent.
    */
   async open(): Promise<void> {
     this.#opening ??= this.options.storage.state.open();
@@ -157,8 +158,8 @@ export class Store implements Metered {
   }
 
   /**
-   * Opens and recovers the store, then joins its shards' elections. Rejects without changing anything if storage
-   * returns an error. A shard may remain leaderless while a majority of its replicas are unavailable.
+   * Opens and recovers the store, then starts taking part in its shards' elections. Rejects without changing anything
+   * if storage returns an error. A shard may remain leaderless while a majority of its replicas are unavailable.
    */
   async recover(): Promise<void> {
     const { storage, log } = this.options;
@@ -252,12 +253,12 @@ export class Store implements Metered {
     return this.#peers.report();
   }
 
-  /** A drained store does not lead any shard that another store can lead. */
+  /** While a store is drained, it gives up leadership of every shard that another store can lead. */
   drain(isDrained: boolean): void {
     this.#peers.drain(isDrained);
   }
 
-  /** Transfers leadership of a locally led shard to another replica. Rejects if that replica does not take over. */
+  /** Transfers leadership of a shard from this store to another replica. Rejects if that replica does not take over. */
   transferShard(shard: number, to: ReplicaId): Promise<void> {
     return this.#peers.transfer(shard, to);
   }
@@ -464,12 +465,12 @@ export class Store implements Metered {
     this.gateways.reportProgress();
     const counts = this.#counts;
     if (++this.#progressRuns % COUNTS_EVERY_PROGRESS !== 0 || counts === undefined) return;
-    // Keep the clock checks running while there are no writes, so that the clock is correct for the next message.
+    // Keep checking the clock even when there are no writes, so that the next message gets a correct timestamp.
     this.#stamps.now();
     try {
       this.#tasks.run('store.receipt-counts', () => counts.sweep());
     } catch {
-      // Too many tasks are running, so leave the counts to the next sweep.
+      // Too many tasks are running, so skip this sweep. The next one will update the counts.
     }
   }
 

@@ -1,20 +1,20 @@
 /**
- * Read access control for conversations. Members can read from their historyFrom to the head, and former members cannot
- * read anything. For everyone else, an existing conversation is indistinguishable from a missing one.
+ * Read access control for conversations. Members can read from their historyFrom up to the head, and former members
+ * cannot read anything. Other users cannot tell whether the conversation exists.
  */
 import { isZero } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { ConversationView, MyView } from '../conversation/contract.ts';
 import { parseConversationRef, type ReadContext } from './read-context.ts';
 
-/** The conversation data that a read needs. `view` is valid until the read's next await. */
+/** The conversation data that a read needs. `view` is only valid until the next await. */
 export interface ReadableConversation {
   readonly raw: Uint8Array;
   /** The caller's member slot, or -1 if there is none. Reactions identify members by slot. */
   readonly slot: number;
   readonly view: ConversationView;
   readonly head: number;
-  /** The first readable sequence. */
+  /** The sequence number of the first row that the caller can read. */
   readonly first: number;
   /** The messages after `first` that the caller has hidden. */
   readonly hidden: ReadonlySet<number>;
@@ -41,8 +41,8 @@ export async function openReadable(
 }
 
 /**
- * Returns the range that the caller may read and the messages that they have hidden. A zero ID denotes an internal
- * service, which can read every conversation in full because its gateway has checked the `broker` scope.
+ * Returns the range that the caller may read and the messages that they have hidden. An all-zero ID means an internal
+ * service. Services can read every conversation in full, because the gateway has already checked the `broker` scope.
  */
 function getVisibility(
   view: ConversationView,

@@ -1,8 +1,9 @@
 /**
- * Assigns each device connection a position in arrival order, and notifies the user's other gateways. Nothing is
- * stored, because gateways know the positions of their own connections. A position has two parts. The first is the log
- * index at which the leader took over, which orders a new leader's positions after all earlier ones. The second is the
- * leader's time, from which the gateway subtracts how long the connection had waited.
+ * Assigns each device connection a position that reflects the order in which connections arrived, and notifies the
+ * user's other gateways. Nothing is stored, because each gateway knows the positions of its own connections. A position
+ * has two parts. The first is the log index at which the leader took over, so that positions from a new leader sort
+ * after all earlier ones. The second is a timestamp from the leader, from which the gateway subtracts the time that the
+ * connection spent waiting.
  */
 import type { Clock } from '../../core/clock.ts';
 import { ARRIVALS_PER_MS } from '../../core/link-payload.ts';
@@ -40,7 +41,7 @@ export class Arrivals {
     return { response: { places }, index: now };
   };
 
-  /** Returns a timestamp that is unique even within one millisecond. */
+  /** Returns a unique timestamp, even when called more than once in the same millisecond. */
   #nextTimestamp(): number {
     this.#count = (this.#count + 1) % ARRIVALS_PER_MS;
     return Math.floor(this.#clock.monotonicMs()) * ARRIVALS_PER_MS + this.#count;

@@ -44,7 +44,7 @@ function users(from: number, count: number): Uint8Array[] {
   return Array.from({ length: count }, (_, i) => testId(from + i));
 }
 
-/** Returns the store's rejection for this many members, or undefined if they fit. */
+/** Returns the error that the store reports for this number of members, or undefined if they all fit. */
 function queryCapacity(
   node: TestNode,
   question: {

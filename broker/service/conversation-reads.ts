@@ -33,7 +33,10 @@ import { parseConversationRef, type ReadContext, type ReadResult } from './read-
 import { toConversationFields, renderMember, renderMessage } from './render.ts';
 
 const VIEWS_MAX = 200;
-/** The number of latest messages to read per batch. If messages are large, any that do not fit in the page are read unnecessarily. */
+/**
+ * The number of conversations whose latest message is read in each batch. If the messages are large, some of them may
+ * not fit in the page, and those reads are wasted.
+ */
 const LAST_AT_ONCE = 64;
 
 export async function getConversation(
@@ -121,9 +124,9 @@ export async function readMembers(
 }
 
 /**
- * Checks, before the command is sent, whether the users fit in a group. The log makes the final decision, and only the
- * size limit is checked here. Creating a group that already exists is a no-op, so it always fits. Current members who
- * are added again are not counted.
+ * Checks whether the users fit in a group before the command is sent. This only checks the size limit, and the final
+ * decision is made when the command is applied. Creating a group that already exists is a no-op, so it always passes.
+ * Users who are already members are not counted again.
  */
 export async function checkCapacity(
   context: ReadContext,
@@ -162,8 +165,8 @@ function canAddMembers(view: ConversationView, user: Uint8Array, ifVersion: numb
 }
 
 /**
- * Returns conversations as the caller sees them, with previews, in request order. The result contains at least one
- * conversation and at most one page.
+ * Returns conversations as the caller sees them, including previews, in the order requested. The result contains at
+ * least one conversation and is limited to one page.
  */
 export async function readViews(
   context: ReadContext,
@@ -201,7 +204,7 @@ const NOTHING_WANTED: {
   readonly hidden: ReadonlySet<number>;
 } = { sequence: 0, first: 1, hidden: new Set() };
 
-/** Returns the newest message of each conversation, until the page is full. */
+/** Returns the latest message in each conversation, stopping once the page is full. */
 async function readNewestMessages(
   context: ReadContext,
   raws: readonly Uint8Array[],
@@ -243,7 +246,7 @@ async function readRecentMessages(
   for (const [place, raw] of raws.entries()) {
     const conversationId = encodeId('cnv', raw);
     const readable = await openReadable(context, conversationId).catch((error: unknown) => {
-      // The caller has left the conversation since the list was built, so omit it.
+      // The caller has left the conversation since the list was built, so skip it.
       if (error instanceof ParleyError) return undefined;
       throw error;
     });
@@ -260,7 +263,7 @@ async function readRecentMessages(
   return all;
 }
 
-/** Splits a list of raw ids. */
+/** Splits a buffer of concatenated raw IDs. */
 function splitIds(bytes: Uint8Array): Uint8Array[] {
   if (bytes.length % 16 !== 0)
     throw new ParleyError('MALFORMED', 'an ID list has an invalid length');

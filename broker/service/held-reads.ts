@@ -1,4 +1,4 @@
-/** Reads content that was erased while on hold, for export by the operator. */
+/** Reads content that was deleted while on hold, so that the operator can export it. */
 import { EMPTY } from '../../core/bytes.ts';
 import { RowView } from '../../core/row.ts';
 import type { Plain } from '../../proto/codec.ts';

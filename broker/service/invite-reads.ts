@@ -1,6 +1,6 @@
 /**
- * Reads a group's invitations, for members and for link holders. Also reads the feature level that all replicas of a
- * shard support.
+ * Reads a group's invitations on behalf of members and users who have an invitation link. Also reads the feature level
+ * that all replicas of a shard support.
  */
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, encodeInviteCode, parseId } from '../../core/ids.ts';
@@ -53,8 +53,8 @@ function renderInvite(conversation: Uint8Array, invitation: InvitationView): Fie
 }
 
 /**
- * Returns the group details that an invitation reveals to anyone with the code. For gateways, it also returns the users
- * whose sessions end when the invitation is revoked.
+ * Returns the group details that are visible to anyone with the invitation code. For gateways, it also returns the
+ * users whose sessions must be ended if the invitation is revoked.
  */
 export async function readInvite(
   { reads }: ReadContext,
@@ -92,9 +92,9 @@ export async function readInvite(
 }
 
 /**
- * Returns whether all replicas of the conversation's shard support a feature level. Once true, this stays true, so a
- * command that needs the level can then be sent to any leader. A replica running an older version could not parse such
- * a command and would stop.
+ * Returns whether all replicas of the conversation's shard support a feature level. Once this is true it stays true, so
+ * a command that requires that level can safely be sent to any leader. A replica running an older version would be
+ * unable to parse the command and would halt.
  */
 export async function checkFeatureLevel(
   { reads, caller }: ReadContext,

@@ -1,6 +1,6 @@
 /**
- * Reads a shard's appended entries for the topics that other services consume (services/events). Returns full rows and
- * current markers.
+ * Reads the entries appended to a shard, so that they can be published to the topics that other services consume
+ * (services/events). Returns full rows and current markers.
  */
 import { IdMap } from '../../core/id-map.ts';
 import { BODY_KIND, redactRow, RowView } from '../../core/row.ts';
@@ -143,7 +143,7 @@ class LogResponseBuilder {
   }
 }
 
-/** A placeholder viewer who is not a member. It sees the same markers as a user who does not hide their own. */
+/** A placeholder viewer who is not a member. It sees the same markers as a user who has not hidden their own markers. */
 const NO_VIEWER = new Uint8Array(16);
 
 function toLoggedConversation(

@@ -41,7 +41,7 @@ const conversationId: string = encodeId('cnv', DIRECT);
 const LARGE = 60_000;
 const COUNT = 40;
 const EPOCH = 1_700_000_000;
-/** The last changed message that fits in a page. */
+/** The last edited message that still fits in a page. */
 const LAST_OF_PAGE: number = Math.floor(PAGE_BYTES_MAX / LARGE);
 const contents = getCodec(ContentSchema);
 const text = (bytes: number): { text: { body: string } } => ({ text: { body: 'x'.repeat(bytes) } });

@@ -1,4 +1,4 @@
-/** Implements Messages.List, .ListRows and .ListReceipts, which return pages of a conversation as visible to one member. */
+/** Implements Messages.List, .ListRows and .ListReceipts, which return pages of a conversation as seen by a given member. */
 import { compareBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { BODY_KIND, ROW_FLAG, RowView } from '../../core/row.ts';
@@ -23,11 +23,14 @@ import { isErased, renderReceipt, renderRow, isTimelineRow } from './render.ts';
 const PAGE_DEFAULT = 50;
 export const PAGE_MAX = 200;
 /**
- * The maximum size of a page's rows. 200 maximum-size messages would take 12 MiB. A JSON page can be three times this
- * limit, which still fits in a connection's send queue.
+ * The maximum total size of the rows in a page. Without this limit, 200 maximum-size messages would take 12 MiB.
+ * Encoded as JSON, a page can be three times this size, which still fits in a connection's send queue.
  */
 export const PAGE_BYTES_MAX: number = 512 * 1024;
-/** The number of rows to read per batch. If messages are large, any that do not fit in the page are read unnecessarily. */
+/**
+ * The number of rows to read per batch. If the messages are large, some of them may not fit in the page, and those
+ * reads are wasted.
+ */
 const ROWS_AT_ONCE = 50;
 const SAMPLES_MAX = 64;
 const MESSAGES_FIELD = 1;
@@ -41,7 +44,7 @@ export interface PageLimits {
 export interface Page {
   /** Oldest first. */
   readonly rows: readonly CurrentRow[];
-  /** True if more rows exist but would have made the page too large. */
+  /** True if there are more rows, but including them would have made the page too large. */
   readonly isCut: boolean;
 }
 
@@ -122,7 +125,7 @@ export async function readRow(
   return row;
 }
 
-/** Returns the message at a sequence. Control rows do not count as messages. */
+/** Returns the message with the given sequence number. Control rows do not count as messages. */
 export async function readMessage(
   reads: StoreReads,
   at: ReadableConversation,
@@ -137,7 +140,7 @@ export async function readMessage(
   return row;
 }
 
-/** Whether the row appears in the caller's timeline. */
+/** Returns true if the row appears in the caller's timeline. */
 export function isVisible(
   { hidden }: ReadableConversation,
   { sequence, row }: CurrentRow,
@@ -167,7 +170,10 @@ export async function findNewestVisible(
   return undefined;
 }
 
-/** Returns the newest messages at or below `through`, oldest first. Returns at least one if any exist. */
+/**
+ * Returns the newest messages up to and including `through`, oldest first. Always returns at least one message if there
+ * are any.
+ */
 export async function readMessagesBefore(
   reads: StoreReads,
   at: ReadableConversation,
@@ -226,7 +232,10 @@ export async function readRowsAfter(
   return { rows: found.rows, isCut: found.isCut };
 }
 
-/** Collects a page's rows in read order, up to the page limits. The first row is always included, regardless of size. */
+/**
+ * Collects the rows for a page in the order they are read, up to the page limits. The first row is always included,
+ * regardless of size.
+ */
 class PageBuilder {
   readonly rows: CurrentRow[] = [];
   isCut = false;
@@ -250,7 +259,7 @@ class PageBuilder {
   }
 }
 
-/** Returns evenly spaced (sequence, time) pairs across the readable range, for a client's scrollbar. */
+/** Returns (sequence number, time) pairs spaced evenly across the readable range. Clients use them to draw the scrollbar. */
 async function sampleTimeline(
   reads: StoreReads,
   at: ReadableConversation,
@@ -320,9 +329,9 @@ async function hasReadableBody(
 }
 
 /**
- * Returns a cursor's sequence. Reading starts at the first row if the cursor is missing or has neither an epoch nor a
- * sequence (protobuf clients send such empty cursors). If the cursor has been invalidated, the error includes the
- * position to restart from.
+ * Returns a cursor's sequence number. Reading starts at the first row if the cursor is missing or has neither an epoch
+ * nor a sequence number (protobuf clients send empty cursors like this). If the cursor has been invalidated, the error
+ * includes the position to restart from.
  */
 export function resolveCursor(
   at: ReadableConversation,

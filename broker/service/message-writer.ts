@@ -32,7 +32,7 @@ const VARINT = 0;
 const BYTES = 2;
 const ID_TEXT_BYTES = 30;
 const UUID_TEXT_BYTES = 36;
-/** An upper bound on the size of a message without its body. */
+/** An upper bound on the size of a message, excluding its body. */
 const HEAD_BYTES_MAX = 320;
 const HYPHEN = 45;
 const ALPHABET = new Uint8Array(32);
@@ -56,7 +56,8 @@ const SCRATCH = new Uint8Array(SCRATCH_BYTES);
 
 /**
  * Encodes the rows as `repeated Message` with the given field number, and appends `rest`. The result is only valid
- * until the next call. The buffer is reused because per-page buffers made up most of a store's garbage.
+ * until the next call. The buffer is reused because allocating one per page accounted for most of a store's GC
+ * pressure.
  */
 export function encodeMessages(
   field: number,
@@ -101,7 +102,7 @@ class PageWriter {
     this.#copy(value);
   }
 
-  /** The overlay must contain only reactions. */
+  /** The overlay must not contain anything other than reactions. */
   message(field: number, reader: Reader, row: RowView, overlay: Overlay): void {
     const body = row.has(ROW_FLAG.redacted) ? undefined : row.body;
     this.#reserve((body?.length ?? 0) + HEAD_BYTES_MAX);

@@ -1,6 +1,6 @@
 /**
- * Reads used to maintain a copy of the data outside the broker, for example in database tables. They return the items
- * that changed and their current state.
+ * Queries for keeping an external copy of the data in sync, for example in database tables. They return the items that
+ * changed, along with their current state.
  */
 import { isZero } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -63,7 +63,7 @@ export async function readCurrentState(
   const readable = await openReadable(context, encodeId('cnv', request.conversation));
   if (readable === undefined) throw unknownConversationError();
   const page = await readStatePage(context, readable, request);
-  // Read the view last, so that members and markers are not older than the rows.
+  // Read the view last, so that members and markers are at least as recent as the rows.
   const view = await reads.loadConversation(readable.raw);
   if (view === undefined) throw unknownConversationError();
   const members = listMemberIds(view).flatMap((user) => view.member(user, caller.user) ?? []);
@@ -147,8 +147,8 @@ function toMemberState(view: ConversationView, member: MemberView): Sparse<Stand
 }
 
 /**
- * A message counts as received by everyone once every member except its sender has received it. Rows from before a
- * member joined the group count as received by that member, even if the member hides their read status.
+ * A message counts as received by everyone once every member except the sender has received it. A member is treated as
+ * having received all rows from before they joined the group, even if they hide their read status.
  */
 function findLowestMarkers(
   view: ConversationView,
@@ -171,7 +171,7 @@ function findLowestMarkers(
   return { all, last, others };
 }
 
-/** Only the server itself can send a zero ID, because gateways fill in the signed-in user's ID. */
+/** Only the server itself can send a zero ID, because gateways always fill in the signed-in user's ID. */
 export function requireServerCaller({ caller }: ReadContext): void {
   if (!isZero(caller.user)) throw new ParleyError('PROTOCOL_UNSUPPORTED', 'unsupported query');
 }

@@ -1,6 +1,6 @@
 /**
- * Reads the data needed to notify inactive users: the new messages in changed conversations, and each member's read
- * position. The push notification service makes its decisions from this data (services/push).
+ * Reads the data needed to notify inactive users: the new messages in each changed conversation, and each member's read
+ * position. The push notification service uses this data to decide what to send (services/push).
  */
 import { ParleyError } from '../../core/errors.ts';
 import { BODY_KIND, ROW_FLAG, RowView } from '../../core/row.ts';
@@ -25,7 +25,7 @@ const ROWS_MAX = 64;
 const MESSAGES_MAX = 16;
 const MESSAGE_BYTES_MAX = 128 * 1024;
 const MEMBER_BYTES = 48;
-/** LIMIT: if more messages changed than fit in these pages, the later deletions are not reported. */
+/** Limitation: if the changed messages do not fit in this many pages, the remaining deletions are not reported. */
 const CHANGED_PAGES_MAX = 16;
 const CHANGED_PAGE = 256;
 

@@ -1,10 +1,10 @@
 /**
- * Tracks presence, as reported by gateways, for the users whose shards this store leads. All state is in memory. A
- * gateway resends its state every 30 s, and immediately if a different process responds, so the state recovers
- * automatically after a crash on either side.
+ * Tracks presence, as reported by gateways, for users on the shards that this store leads. All state is in memory. Each
+ * gateway resends its state every 30 s, and immediately if it gets a response from a different process, so presence
+ * recovers automatically after a crash on either side.
  *
- * Invariants: a user is online if a gateway has reported them as online within the last 60 s. Among the reported
- * statuses, the one with the highest account version wins. No change is published when an invisible or hidden user goes
+ * Invariants: a user is online if a gateway has reported them as online within the last 60 s. If reported statuses
+ * conflict, the one with the highest account version wins. No change is published when an invisible or hidden user goes
  * offline.
  */
 import { hex } from '../../core/bytes.ts';
@@ -44,7 +44,7 @@ export class PresenceTracker {
   /** The latest report from each gateway for each user, oldest first. */
   readonly #heartbeats = new Map<string, Heartbeat>();
   #changes: State[] = [];
-  /** The number of the last change. A new process starts with a higher number. */
+  /** The sequence number of the last change. After a restart, numbering resumes from a higher value. */
   #lastChange: number;
 
   constructor(clock: Clock) {

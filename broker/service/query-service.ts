@@ -36,7 +36,7 @@ import { readJournal, readCurrentState, listStored } from './mirror-reads.ts';
 import { catchUp, readChanged, readDirectory, syncConversation } from './sync-reads.ts';
 
 interface QueryResult {
-  /** Encodes the response. The bytes are valid until the next response is encoded. */
+  /** Encodes the response. The returned bytes are only valid until the next response is encoded. */
   readonly encode: () => Uint8Array;
   /** The shard index at which the response was read, or 0 if it spans several shards. */
   readonly index: number;
@@ -53,7 +53,7 @@ class QueryService {
     this.#handlers = new Map([...createApiHandlers(), ...createLinkHandlers(clock)]);
   }
 
-  /** Rejects with ParleyError. Any other error is an internal failure of this process. */
+  /** Rejects with a ParleyError. Any other error type indicates an internal failure in this process. */
   async handle(method: number, caller: Caller, request: Uint8Array): Promise<QueryResult> {
     const handler = this.#handlers.get(method as QueryNumber);
     if (handler === undefined)
@@ -62,7 +62,7 @@ class QueryService {
   }
 }
 
-/** Adapts the service to the interface that a store calls. Logs any error that is not a request rejection. */
+/** Adapts the service to the interface that the store expects. Logs any error other than an ordinary rejected request. */
 export function createQueryHandler(reads: StoreReads, log: Logger, clock: Clock): QueryHandler {
   const service = new QueryService(reads, clock);
   return {

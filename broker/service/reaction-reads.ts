@@ -1,4 +1,4 @@
-/** Implements Messages.ListReactions, which lists the users who reacted to a message and their reactions. */
+/** Implements Messages.ListReactions, which lists the users who reacted to a message along with their reactions. */
 import { ByteReader, ByteWriter } from '../../core/bytes.ts';
 import { encodeId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
@@ -13,7 +13,7 @@ import type { ReadContext, ReadResult } from './read-context.ts';
 import { readMessage, clampPageSize } from './message-reads.ts';
 import { decodePageToken, encodePageToken } from './page-token.ts';
 
-/** A page position is the slot of the next member. */
+/** The page cursor is the slot number of the next member. */
 const PLACE_BYTES = 4;
 
 export async function listReactions(

@@ -1,4 +1,4 @@
-/** The input and output types of every read, and the ways in which a caller can identify a conversation. */
+/** The input and output types shared by all reads, and the ways that a caller can identify a conversation. */
 import { directConversationRaw, parseId } from '../../core/ids.ts';
 import type { Sparse } from '../../proto/codec.ts';
 import type { StoreReads } from '../runtime/contract.ts';

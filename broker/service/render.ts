@@ -1,6 +1,6 @@
 /**
- * Renders rows, messages and conversations as public API resources. Bodies are copied as logged. Only edits are
- * decoded, to build a message from the new text.
+ * Renders rows, messages and conversations as public API resources. Bodies are copied from the log as is. Only edits
+ * are decoded, so that the message can be rebuilt with the new text.
  */
 import { encodeId, encodeUuid, messageIdRaw, type IdPrefix } from '../../core/ids.ts';
 import { ROLES } from '../../core/facts.ts';
@@ -48,9 +48,9 @@ export function isErased(standing: CurrentRow): boolean {
 }
 
 /**
- * Returns the body to use for an erased row. An encrypted row that did not count as a message, such as an edit, becomes
- * a delete without a target. Clients cannot tell what kind of row it was, and would otherwise show it as a deleted
- * message.
+ * Returns the body to use for an erased row. An encrypted row that did not count as a message, such as an edit, is
+ * rendered as a delete without a target. Clients cannot tell what kind of row it was, and would otherwise show it as a
+ * deleted message.
  */
 function getErasedBody(row: RowView): Uint8Array | undefined {
   const isUncounted = row.bodyKind === BODY_KIND.sealed && !row.has(ROW_FLAG.countable);
@@ -78,10 +78,10 @@ function getLoggedBody(row: RowView): Uint8Array {
   return contentCodec.encode(content);
 }
 
-/** The conversation, and the slot that identifies the reader in its reactions. */
+/** The conversation, and the member slot that identifies the reader in that conversation's reactions. */
 export interface Reader {
   readonly raw: Uint8Array;
-  /** -1 if the reader was never a member, for example an internal service. */
+  /** -1 if the reader was never a member, as is the case for internal services. */
   readonly slot: number;
 }
 

@@ -186,7 +186,7 @@ export async function readChanged(
   return { response: { shards }, index: 0 };
 }
 
-/** Returns the rows that a resuming client is missing, or the start of its gap if there are too many. */
+/** Returns the rows that a resuming client is missing or, if there are too many, the position where the gap starts. */
 export async function catchUp(
   context: ReadContext,
   request: Plain<CatchUpQuery>,

@@ -1,4 +1,4 @@
-/** The real runs on one, two and three nodes from which costs are derived. */
+/** Runs real load tests on one, two and three nodes. The costs are derived from the results. */
 import { availableParallelism, cpus } from 'node:os';
 import { CONFIG_TABLE } from '../../server/config/config-table.ts';
 import { computeUtilization, type Run, type Runs } from './fit.ts';
@@ -8,16 +8,16 @@ import { trialError } from './trial-device.ts';
 import type { TrialContext } from './trial-nodes.ts';
 
 const SECONDS = 4;
-/** Saturated nodes use at least this share of a thread or of the CPU. */
+/** A saturated node is expected to use at least this fraction of a thread or of the CPU. */
 const FULL_SHARE_MIN = 0.5;
 /**
- * An unmeasured warm-up, because code is JIT-compiled as the nodes run. The warm-up is paced, because saturated nodes
- * run few event loop iterations and their code stays cold.
+ * An unmeasured warm-up that gives the JIT time to compile the code. It runs at a fixed rate, because a saturated node
+ * goes through few event loop iterations, so its code stays cold.
  */
 const WARMING: Step = { messagesPerSecond: 600, groupShare: 0.1, marks: 1, seconds: 9 };
 /**
- * The steps vary one factor at a time to isolate its cost. The steps that saturate the nodes come last, because their
- * unflushed data would delay messages in the lighter steps.
+ * Each step varies one factor to isolate its cost. The steps that saturate the nodes run last, because the unflushed
+ * data they leave behind would delay messages in the lighter steps.
  */
 const STEPS: readonly Step[] = [
   { messagesPerSecond: 1200, groupShare: 0, marks: 0, seconds: SECONDS },

@@ -196,8 +196,8 @@ describe('a capacity plan', () => {
   });
 
   it('grows batches with the number of Links, so that many Links alone do not saturate a node', () => {
-    // The leader of the first shard has 254 Links. With 16 ms per iteration, their slabs would exceed its thread's
-    // capacity.
+    // The leader of the first shard has 254 Links. At 16 ms per loop iteration, they would produce more slabs than its
+    // thread can handle.
     const store = { seconds: 9000, slabs: 40, messages: 30 };
     const costs = { ...COSTS, unitUs: { ...mapParts(() => ({})), store } };
     const most = (nodes: number, furtherNodeMs: number): number =>

@@ -6,17 +6,23 @@ import { HEARTBEAT_MS, PARTS, UNITS, mapParts, sumBy, type Part, type Units } fr
 export interface Costs {
   /** The CPU that the costs were measured on. */
   readonly machine: string;
-  /** While a node has spare capacity, work that arrives within this window shares one event loop iteration and one slab. */
+  /**
+   * As long as a node has spare capacity, work that arrives within this window is batched into one event loop iteration
+   * and one slab.
+   */
   readonly gatherMs: number;
-  /** The same window on a single saturated node, where event loop iterations are longer and batch more work. */
+  /** The batching window on a single saturated node, where event loop iterations are longer and handle more work. */
   readonly fullGatherMs: number;
-  /** How much each additional node extends that window, because every event loop iteration serves all Links. */
+  /** How much each additional node extends the batching window, because every event loop iteration has to service all Links. */
   readonly furtherNodeMs: number;
   /** CPU time per unit. */
   readonly unitUs: Readonly<Record<Part, Units>>;
-  /** The extra cost of the search index: `seconds` for each shard that it follows, and `messages`. */
+  /** The extra cost of the search index: `seconds` is charged for each shard that it follows, and `messages` for each message. */
   readonly searchUs: Readonly<Record<Part, Units>>;
-  /** Sender-to-receiver latency on one node when it is idle, when it has no spare time left, and when it is saturated. */
+  /**
+   * End-to-end latency on a single node when it is idle, when it has just run out of spare capacity, and when it is
+   * saturated.
+   */
   readonly p99Ms: Readonly<Record<'calm' | 'busy' | 'full', number>>;
 }
 
@@ -34,7 +40,10 @@ export function maxIterationMs({ fullGatherMs, furtherNodeMs }: Costs, nodes: nu
   return Math.max(fullGatherMs, Math.min(HEARTBEAT_MS, fullGatherMs + (nodes - 1) * furtherNodeMs));
 }
 
-/** In a cluster, a message also waits for a follower and for Links, so it waits twice as long as on a single node. */
+/**
+ * In a cluster, a message also has to wait for a follower and for the Links, so the wait is twice as long as on a
+ * single node.
+ */
 export function countWaits(nodes: number): number {
   return nodes === 1 ? 1 : 2;
 }

@@ -1,4 +1,4 @@
-/** Finds the costs that make the simulation best fit the real runs. */
+/** Fits the costs so that the simulation matches the real runs as closely as possible. */
 import { computeCores, countWaits, type Costs } from './costs.ts';
 import type { MessageMix } from './usage-profile.ts';
 import { simulateTraffic, type Topology } from './traffic.ts';
@@ -15,7 +15,7 @@ import {
   type Work,
 } from './work.ts';
 
-/** A load test on real nodes that share one machine, and the resources that it used. */
+/** A load test against real nodes on a single machine, along with its resource usage. */
 export interface Run {
   readonly shape: Topology;
   readonly mix: MessageMix;
@@ -35,7 +35,7 @@ export interface Run {
 
 export interface Runs {
   readonly machine: string;
-  /** Runs without search. */
+  /** The runs that had search disabled. */
   readonly runs: readonly Run[];
   readonly withSearch: readonly Run[];
 }
@@ -75,7 +75,7 @@ export function fitCosts({ machine, runs, withSearch }: Runs): Costs {
   };
 }
 
-/** Simulates the work of an average node in a run, using the run's actual batch sizes. */
+/** Simulates the work done by an average node in a run, using the batch sizes observed in that run. */
 function simulateRun(run: Run): { run: Run; gatherMs: number; work: Work } {
   const traffic = simulateTraffic(run.shape, run.mix);
   const held = sumBy(traffic.stores, ({ held: { messages, marks } }) => messages + marks);
@@ -105,8 +105,8 @@ function fitP99(runs: readonly Run[]): Costs['p99Ms'] {
 }
 
 /**
- * Fits a line with a non-negative slope. Uses medians (Siegel's repeated median), because a single disk stall
- * multiplies a run's latencies.
+ * Fits a line with a non-negative slope. Uses Siegel's repeated median, because a single disk stall can inflate a run's
+ * latencies several times over.
  */
 function fitLine(points: readonly { readonly x: number; readonly y: number }[]): {
   readonly atZero: number;
@@ -159,7 +159,7 @@ export function computeUtilization({ shape, cores, coresLeft }: Run): number {
   return Math.max(all / coresLeft, ...THREADS.map((thread) => cores[thread]));
 }
 
-/** Rounds to three significant digits. No figure here is more precise than that. */
+/** Rounds to three significant digits, since none of these figures are more precise than that. */
 export function roundSignificant(value: number): number {
   return Number(value.toPrecision(3));
 }

@@ -1,6 +1,6 @@
 /**
- * Measures how many users this machine can support, without using a model. Messages are sent to a trial server at an
- * increasing rate, and the result is the highest rate that the server sustained with headroom.
+ * Measures how many users this machine can support, without using a model. Sends messages to a trial server at an
+ * increasing rate, and reports the highest rate that the server sustained with headroom to spare.
  */
 import { readFileSync, statfsSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
@@ -45,22 +45,22 @@ export interface StepResult {
 export interface MachineCapacity {
   readonly users: number;
   readonly limit: MachineLimit;
-  /** The number of users that each limit allows on its own, lowest first. */
+  /** The number of users that each limit would allow if it were the only one, lowest first. */
   readonly limits: readonly { readonly limit: MachineLimit; readonly users: number }[];
-  /** Null if no rate was sustained. */
+  /** Null if the server could not sustain any of the rates. */
   readonly carried: StepResult | null;
   readonly tried: readonly StepResult[];
   readonly machine: MachineInfo;
 }
 
-/** The maximum sender-to-receiver latency. */
+/** The maximum acceptable end-to-end latency. */
 const P99_MS_MAX = 100;
 const FIRST_RATE = 200;
 const STEPS_MAX = 6;
 const STEP_SECONDS = 3;
-/** Warm-up time, during which code is compiled and the index processes the first messages of all conversations. */
+/** Warm-up time, during which code is JIT-compiled and the search index processes the first message of each conversation. */
 const WARM_SECONDS = 5;
-/** The search stops when the sustained rate and the failed rate are within this ratio. */
+/** Stop searching once the highest sustained rate and the lowest failed rate are within this ratio of each other. */
 const CLOSE_ENOUGH = 1.15;
 const GROWTH_MAX = 4;
 /** File descriptors reserved for the store, the database and the program itself. */
@@ -116,7 +116,7 @@ export function evaluateRun(
   ];
   const [busiest, share] = shares.reduce((most, one) => (one[1] > most[1] ? one : most));
   const isBehind = messagesPerSecond * CLOSE_ENOUGH < offeredPerSecond || !run.isPaced;
-  // A saturated CPU is the root cause of late messages, so it is reported first.
+  // If the CPU is saturated, report that as the limit, because it is the root cause of any late messages.
   const isLate = share <= 1 && (isBehind || p99Ms > P99_MS_MAX);
   const [limit, used] = isLate ? (['delay', CLOSE_ENOUGH] as const) : [busiest, share];
   return { offeredPerSecond, messagesPerSecond, p99Ms, cores: roundSignificant(all), limit, used };
@@ -133,7 +133,8 @@ export async function rampUp(
     tried.push(one);
     if (one.used <= 1) carried = next;
     else tooMuch = next;
-    // The cost per message drops as the rate rises, so the rate can grow by more than the remaining headroom.
+    // The cost per message drops as the rate rises, so we can increase the rate by more than the remaining headroom
+    // suggests.
     const growth = Math.min(GROWTH_MAX, Math.max(CLOSE_ENOUGH, one.used ** -2));
     next = Math.ceil(tooMuch === Infinity ? next * growth : (carried + tooMuch) / 2);
   }

@@ -1,6 +1,6 @@
 /**
- * Estimates the utilization of a cluster for a given size and user count, and finds the smallest cluster that can
- * support that many users.
+ * Estimates the utilization of a cluster of a given size for a given number of users, and finds the smallest cluster
+ * that can support that many users.
  */
 import { SHARDS_MAX } from '../../broker/placement/shard-map.ts';
 import { CONFIG_TABLE } from '../../server/config/config-table.ts';
@@ -30,7 +30,7 @@ import {
 export interface Machine {
   readonly cores: number;
   readonly memoryBytes: number;
-  /** Undefined means as large as needed. */
+  /** If undefined, the disk is assumed to be as large as needed. */
   readonly diskBytes: number | undefined;
   readonly connectionsMax: number;
   /** The round-trip time between two nodes. */
@@ -60,14 +60,14 @@ export interface Plan extends Topology, Demand {
   /** True if a cluster of this size can be built and no limit is exceeded. */
   readonly fits: boolean;
   readonly canBeBuilt: boolean;
-  /** The utilization of each limit, on the node where it is highest. A value above 1 means the limit is exceeded. */
+  /** The utilization of each resource on its most heavily loaded node. A value above 1 means the limit is exceeded. */
   readonly used: Readonly<Record<Limit, number>>;
   /** The first limit reached as the number of users grows, and the user count at which it is reached. */
   readonly limit: Limit;
   readonly usersMax: number;
-  /** The rate at which a thread or the CPU becomes saturated on any node, leaving no headroom. */
+  /** The message rate at which a thread or the CPU is saturated on at least one node, with no headroom. */
   readonly messagesPerSecondMax: number;
-  /** Sender-to-receiver latency. Null if messages arrive faster than they can be processed. */
+  /** End-to-end latency. Null if messages arrive faster than they can be processed. */
   readonly p99Ms: number | null;
   /** Average per node. */
   readonly nodeCores: number;
@@ -79,12 +79,12 @@ export interface Plan extends Topology, Demand {
   readonly leadingNothing: number;
 }
 
-/** Settings and connection ids use one byte for the node number. */
+/** Node numbers must fit in one byte in settings and connection IDs. */
 export const NODES_MAX: number = CONFIG_TABLE.nodeId.max;
 export const SIMULATED_NODES_MAX = 1000;
 /** Two is skipped, because a two-node cluster is no more fault-tolerant than a single node. */
 const SIZES_TRIED = [1, 3, 4, 5, 6, 8, 12, 16, 24, 32, 48, 64, 96, 128, 192, NODES_MAX];
-/** With fewer shards per node, some nodes lead far more shards than others. */
+/** With fewer shards per node than this, some nodes would lead far more shards than others. */
 const SHARDS_EACH = 4;
 /** Gateway to leader, leader to follower and back, leader to gateway. */
 const ROUND_TRIPS = 2;
@@ -153,7 +153,7 @@ function computePlan(question: PlanRequest, nodes: number): Plan {
   };
 }
 
-/** On a saturated node, event loop iterations get longer until the node keeps up. Returns the increase in iteration time. */
+/** On a saturated node, event loop iterations get longer until the node can keep up. Returns how much longer they get. */
 function estimateIterationMs(question: PlanRequest, traffic: Traffic, demand: Demand): number {
   const { costs } = question;
   const mostMs = maxIterationMs(costs, traffic.shape.nodes) - costs.gatherMs;
@@ -189,11 +189,12 @@ function computeLoad(question: PlanRequest, traffic: Traffic, users: number): Lo
   const { habits, machine } = question;
   const connections = users * habits.onlineShare;
   const demand = { messagesPerSecond: users * peakRatePerUser(habits), connections };
-  // A node spends its spare capacity on small batches. That capacity is reclaimed under load, so it is not counted.
+  // A lightly loaded node uses its spare capacity to process smaller batches. That capacity becomes available again
+  // under load, so we do not count it as used.
   const gatherMs = maxIterationMs(question.costs, traffic.shape.nodes);
   const cores = computeCoreUsage(question, traffic, demand, gatherMs);
   const connectionsEach = connections / traffic.stores.length;
-  // Gateways announce all their users to all stores, so adding nodes does not reduce the number of routes.
+  // Every gateway registers all of its users with every store, so adding nodes does not reduce the number of routes.
   const routeBytes = connections * SIZES.routeBytes;
   const memoryBytes =
     SIZES.nodeBytes + (connectionsEach * SIZES.connectionBytes + routeBytes) / UTILIZATION_MAX;
@@ -215,7 +216,7 @@ function computeLoad(question: PlanRequest, traffic: Traffic, users: number): Lo
 }
 
 interface CoreUsage {
-  /** The usage of each component, on the node where it is highest. */
+  /** The CPU usage of each component on its most heavily loaded node. */
   readonly most: Readonly<Record<Part, number>>;
   /** Totals for a whole node. */
   readonly busiest: number;

@@ -1,6 +1,6 @@
 /**
- * Computes how the work for a message is distributed in a cluster of any size. Instead of duplicating the rules, this
- * module runs the production code for placement, routing and fan-out, and counts the records that the code writes.
+ * Computes how the work for a message is distributed across a cluster of any size. Rather than reimplementing
+ * placement, routing and fan-out, this module runs the production code and counts the records that it writes.
  */
 import { createHash } from 'node:crypto';
 import type { ConversationView } from '../../broker/conversation/contract.ts';
@@ -45,7 +45,10 @@ export interface Traffic {
   readonly deliveries: number;
 }
 
-/** The size of the largest group. Users are assigned to gateways at random, so more users would not change any average. */
+/**
+ * The number of simulated users, equal to the size of the largest group. Users are assigned to gateways at random, so
+ * adding more would not change the averages.
+ */
 const PEOPLE = 10_000;
 /** The maximum number of member lookups. With large groups, fewer slots are sampled, with the same number from each shard. */
 const LOOKUPS_MAX = 200_000;
@@ -177,7 +180,7 @@ class SimulatedUsers {
       () => this.#ids[this.#next++ % PEOPLE] as Uint8Array,
     );
     const [sender = NOTHING, reader = NOTHING] = members;
-    // The planner needs only these parts of a conversation for a row and a marker.
+    // These are the only conversation fields that the planner needs to handle a row and a marker.
     const view = {
       conversation: sender,
       kind,

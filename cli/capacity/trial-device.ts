@@ -1,6 +1,6 @@
 /**
- * One user in a trial: signs up, connects, sends messages, and sends markers for incoming messages. It does not store
- * anything or retry.
+ * A simulated user in a trial. Signs up, connects, sends messages, and sends markers for incoming messages. It does not
+ * store anything or retry.
  */
 import { randomUUID } from 'node:crypto';
 import { BinaryReader } from '@bufbuild/protobuf/wire';
@@ -55,7 +55,7 @@ export class TrialDevice {
     });
     this.#socket = socket;
     socket.on('message', (bytes: Buffer) => this.#read(bytes));
-    // The close event that follows an error settles all pending requests.
+    // An error is always followed by a close event, which settles all pending requests.
     socket.on('error', () => undefined);
     socket.on('close', (code) => {
       for (const id of [...this.#pending.keys()]) this.#completePending(id, `close code ${code}`);
@@ -116,7 +116,7 @@ export class TrialDevice {
     const reader = new BinaryReader(bytes);
     while (reader.pos < reader.len) {
       const one = reader.bytes();
-      // Most frames are receipts and commits, for which only the frame type is needed.
+      // Most frames are receipts and commits, and for those we only need the frame type.
       const { id, ready, commit, error, ping, rows } = serverFrames.open(one);
       if (ready !== undefined || commit !== undefined) this.#completePending(id, '');
       else if (ping !== undefined) this.#write({ pong: {} });

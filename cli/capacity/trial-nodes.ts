@@ -1,6 +1,6 @@
 /**
- * Real nodes for a trial, on loopback, with their own database, key and folder. They do not read the settings of any
- * server on this machine, so they cannot reach its data or services.
+ * Runs real nodes for a trial on the loopback interface, with their own database, key and directory. They do not read
+ * the settings of any server on this machine, so they cannot access its data or services.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -58,7 +58,7 @@ const START_MS_MAX = 180_000;
 const ANSWER_MS_MAX = 30_000;
 const STOP_MS = 6000;
 const POLL_MS = 50;
-/** A thread that is too busy to report is omitted from the metrics page. */
+/** Threads that are too busy to report their metrics are left out of the metrics page. */
 const READINGS_MAX = 10;
 const TICKS_PER_SECOND = 100;
 

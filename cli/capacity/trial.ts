@@ -29,7 +29,7 @@ export interface TrialRun extends Run {
 
 /** Also the maximum group size in a trial. */
 export const TRIAL_USERS = 200;
-/** The number of conversations is high enough that few messages share a marker or a storage block, as with real users. */
+/** Use enough conversations that messages rarely share a marker or a storage block, which matches real traffic. */
 const DIRECTS_EACH = 10;
 const GROUPS_EACH = 10;
 const AT_ONCE = 16;
@@ -92,7 +92,7 @@ class Trial {
     this.#groupMembers = groupMembers;
   }
 
-  /** Sends the first message in every conversation, which costs several times as much as a later one. */
+  /** Sends the first message in every conversation up front, because it is several times as expensive as later ones. */
   async prepare(): Promise<void> {
     const { addresses } = this.#nodes;
     const devices = this.#devices;
@@ -243,8 +243,8 @@ class Trial {
         next = count;
       }
     };
-    // Wait for all lanes to finish before reporting a failure, so that a lane cannot connect after the devices are
-    // closed.
+    // Wait for all workers to finish before reporting a failure, so that none of them can open a connection after the
+    // devices are closed.
     for (const ended of await Promise.allSettled(Array.from({ length: atOnce }, lane)))
       if (ended.status === 'rejected') throw ended.reason;
   }

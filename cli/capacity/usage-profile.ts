@@ -1,12 +1,12 @@
-/** Assumptions about user behavior, memory and disk. They are printed in both of the command's reports. */
+/** Assumptions about user behavior, memory and disk usage. Both of the command's reports list them. */
 import { KIB, MIB, GIB } from '../../core/units.ts';
 
-/** The work that a message triggers. */
+/** Describes how much work a message causes. */
 export interface MessageMix {
   /** The share of messages sent to groups. The rest are direct messages. */
   readonly groupShare: number;
   readonly groupMembers: number;
-  /** Markers that a recipient sends per message (2 = delivered, then read). Each marker is a log entry. */
+  /** The number of markers that a recipient sends per message (2 = delivered, then read). Each marker is a log entry. */
   readonly marks: number;
 }
 
@@ -38,9 +38,9 @@ export const DEFAULT_USAGE: UsageProfile = {
 /** The maximum utilization of a thread, the CPU, memory and disk. The rest is headroom for flushes, bursts and compaction. */
 export const UTILIZATION_MAX = 0.7;
 
-/** Sizes that a short trial cannot measure. */
+/** Sizes that cannot be measured in a short trial run. */
 export const SIZES = {
-  /** The memory of a node under load, excluding connections. */
+  /** The memory usage of a node under load, excluding connections. */
   nodeBytes: 1.5e9,
   connectionBytes: 6000,
   /** The size of one online user's route in each store, regardless of which node the user is connected to. */
@@ -53,17 +53,17 @@ export const SIZES = {
 
 /** The size of the write-ahead log and its reserve with default settings. */
 export const LOG_BYTES: number = GIB + 256 * MIB;
-/** The message size used to measure CPU time. Shorter messages do not cost more. */
+/** The message size that CPU time is measured with. Shorter messages cost the same or less. */
 export const TRIAL_MESSAGE_BYTES: number = KIB;
 
 const DAY_SECONDS = 86_400;
 
-/** Messages per second that one user adds at peak. */
+/** The number of messages per second that each user contributes at peak. */
 export function peakRatePerUser({ messagesEach, peak }: UsageProfile): number {
   return (messagesEach * peak) / DAY_SECONDS;
 }
 
-/** The bytes that one user adds to one full replica of the data. */
+/** The number of bytes that each user adds to a single full copy of the data. */
 export function storedBytesPerUser({ messagesEach, days, messageBytes }: UsageProfile): number {
   return messagesEach * days * (messageBytes + SIZES.rowBytes);
 }

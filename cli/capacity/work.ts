@@ -1,15 +1,18 @@
 /**
- * Models the work that each part of a node does per second, in units that have a known cost (costs.ts).
+ * Models how much work each part of a node does per second, in units that have a known cost (costs.ts).
  *
- * Waking a thread costs more than processing a message, and records that arrive close together share one event loop
- * iteration and one slab. A message is therefore cheaper on a busy node, and more expensive when the same traffic is
- * spread over more Links.
+ * Waking a thread costs more than processing a message, and records that arrive close together are handled in a single
+ * event loop iteration and a single slab. As a result, each message is cheaper on a busy node, and more expensive when
+ * the same traffic is spread over more Links.
  */
 import { LAN_TICKS } from '../../broker/runtime/store-options.ts';
 import type { Topology, StoreTraffic, Traffic } from './traffic.ts';
 import { CONFIG_TABLE } from '../../server/config/config-table.ts';
 
-/** A node has one of each thread, so each can use at most one core. `nodes` runs the Links to other nodes. */
+/**
+ * A node runs one instance of each of these threads, so each can use at most one core. The `nodes` thread handles the
+ * Links to other nodes.
+ */
 export const THREADS = ['gateway', 'store', 'nodes', 'main'] as const;
 /** `rest`: the sync thread, RocksDB and the garbage collector. `database`: the node's share of PostgreSQL. */
 export const PARTS: readonly [...typeof THREADS, 'rest', 'database'] = [
@@ -19,7 +22,10 @@ export const PARTS: readonly [...typeof THREADS, 'rest', 'database'] = [
 ];
 export type Part = (typeof PARTS)[number];
 
-/** `seconds`: a part's fixed idle cost. `copies`: entry copies, split evenly between the two ends of their Link. */
+/**
+ * `seconds` is the fixed cost of a part when it is idle. `copies` counts replicated entries, and their cost is split
+ * evenly between the two ends of the Link.
+ */
 export const UNITS = [
   'seconds',
   'turns',
@@ -41,7 +47,10 @@ export interface Demand {
 }
 
 export const HEARTBEAT_MS: number = LAN_TICKS.tickMs * LAN_TICKS.heartbeatTicks;
-/** A heartbeat and its response between two stores that share a shard. The heartbeats of all shards are batched. */
+/**
+ * Counts both the heartbeat and its response for each pair of stores that share a shard. Heartbeats are batched across
+ * shards.
+ */
 const HEARTBEATS_PER_SECOND = 2000 / HEARTBEAT_MS;
 /** Every pair of stores exchanges clock readings. */
 const CLOCKS_PER_SECOND = 2;
@@ -58,7 +67,7 @@ export function sumBy<T>(items: Iterable<T>, of: (item: T) => number): number {
   return sum;
 }
 
-/** Returns the work for each node. Records that arrive within `gatherMs` of a record are batched with it. */
+/** Returns the work that each node does. Records that arrive within `gatherMs` of the first one are batched together. */
 export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number): readonly Work[] {
   const { stores } = traffic;
   const rate = demand.messagesPerSecond;
@@ -79,7 +88,8 @@ export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number):
     turns: gathered(records + pings),
     slabs,
     messages: rows,
-    // Pings and pongs were not measured. They are assumed to cost the same as a delivery and a marker.
+    // Pings and pongs were not measured. We assume that a ping costs as much as a delivery, and a pong as much as a
+    // marker.
     deliveries: (rate * traffic.deliveries) / nodes + pings,
     marks: marks + pings,
   };
@@ -94,7 +104,7 @@ export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number):
     const markCopies = (rate * sumBy(peers, (one) => one.marks)) / 2;
     const own = recordsOf(store);
     const turns = gathered(nodes * own + peerRecords);
-    // Cross-node traffic: this gateway with other stores, and this store with other gateways.
+    // Cross-node traffic, both between this gateway and other stores and between this store and other gateways.
     const crossing = (all: number, ofStore: number): number => all + (nodes - 2) * ofStore;
     const links = {
       seconds: 1,
@@ -128,7 +138,7 @@ export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number):
   });
 }
 
-/** Returns one node's search work. The shards that the search index follows are divided among the nodes. */
+/** Returns the search workload for one node. The indexed shards are divided among the nodes. */
 export function computeSearchWork(
   { shards, nodes }: Topology,
   { messagesPerSecond }: Demand,

@@ -22,7 +22,7 @@ export default defineConfig({
         [WORKER]: join(import.meta.dirname, `src/worker/${WORKER}.ts`),
       },
       output: {
-        // The service worker's URL must be stable and at the root, so that all pages are in its scope.
+        // The service worker needs a stable URL at the root, so that its scope covers all pages.
         entryFileNames: ({ name }) => (name === WORKER ? '[name].js' : 'assets/[name]-[hash].js'),
       },
     },

@@ -12,7 +12,7 @@ import { PRESENCE } from './presence.ts';
 import { REQUESTS } from './requests.ts';
 import { SENDING } from './sending.ts';
 
-/** When a server starts advertising a feature, its cases move from this list to the ones that are run. */
+/** Once a server starts advertising a feature, move its cases from this list to the list of cases that are run. */
 const LATER: readonly FutureCase[] = [
   {
     number: 60,

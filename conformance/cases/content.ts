@@ -1,4 +1,4 @@
-/** Cases for message content validation and handling. */
+/** Tests for message content validation and handling. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { ConversationsService } from '../../proto/gen/parley/client/v1/conversations_pb.ts';

@@ -1,6 +1,6 @@
 /**
- * Cases for end-to-end encrypted conversations. The ciphertext here is random data, which a server cannot tell from
- * real ciphertext.
+ * Tests for end-to-end encrypted conversations. The ciphertext here is just random data, which a server cannot
+ * distinguish from real ciphertext.
  */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
@@ -25,7 +25,7 @@ const encryptedBody = (mlsEpoch: number): Json => ({
   sealed: { ...SCHEME, kind: 'app', mlsEpoch, ciphertext: WELCOME, countable: true },
 });
 
-/** Creates Ann's conversation with Bob, with her commit at sequence 1. */
+/** Creates a conversation between Ann and Bob, with Ann's commit at sequence number 1. */
 async function createEncryptedDirect(ann: TestClient, bob: TestClient): Promise<string> {
   const { conversationId, sequence } = await ann.sendBody(`direct:${bob.userId}`, commitBody(0));
   assert.equal(sequence, 1);

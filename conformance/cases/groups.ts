@@ -1,4 +1,4 @@
-/** Cases for invitations, guests, messages that users hide for themselves, and features that the operator has disabled. */
+/** Tests for invitations, guests, messages that users hide from their own view, and features that the operator has disabled. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -26,7 +26,7 @@ const SCOPE = 'SCOPE_REQUIRED';
 
 /**
  * For each feature, a request that the server must reject if the feature is disabled. The request targets a
- * notes-to-self conversation that has a message at sequence 2.
+ * note-to-self conversation that has a message at sequence number 2.
  */
 const SWITCHED: Readonly<Record<string, readonly [DescMethodUnary, (to: string) => Json]>> = {
   edit: [send, (to) => buildSend(to, { edit: { target: { sequence: 2 }, ...textBody('x') } })],

@@ -1,4 +1,4 @@
-/** IDs computed as described in docs/build/protocol.md. */
+/** Computes IDs as described in docs/build/protocol.md. */
 import { createHash } from 'node:crypto';
 
 const ALPHABET = '0123456789abcdefghjkmnpqrstvwxyz';

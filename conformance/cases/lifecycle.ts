@@ -1,4 +1,4 @@
-/** Cases for the connection lifecycle: opening, delivery, closing and resuming elsewhere. */
+/** Tests for the connection lifecycle: opening, delivery, closing, and resuming on another node or transport. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -30,7 +30,7 @@ interface PollResponse {
   readonly last: number;
 }
 
-/** If the transport reports a close code, it must be the code for this reason. */
+/** If the transport reports a close code, it must match the reason. */
 function assertClosedWith({ code, reason }: CloseInfo, wanted: string, wantedCode: number): void {
   assert.equal(reason, wanted);
   if (code !== 0) assert.equal(code, wantedCode);
@@ -107,7 +107,8 @@ export const LIFECYCLE: readonly Case[] = [
       stage.requireLive();
       const ann = await one(stage.getUsers(1));
       const first = await ann.online();
-      // Sync first, as every client does. The order of two simultaneous connections to different nodes is undefined.
+      // Sync first, like a real client. If two connections to different nodes are opened at the same time, their order
+      // is undefined.
       await first.request({ call: { method: 'Sync.ListConversations', request: {} } });
       const second = await ann.online();
       assertClosedWith(await first.waitForClose(), 'REPLACED', 4505);
@@ -244,7 +245,7 @@ export const LIFECYCLE: readonly Case[] = [
   },
 ];
 
-/** A device loses its connection while another user is sending, and resumes as a different speaker. */
+/** A device loses its connection while another user is sending messages, and then resumes on a different node or transport. */
 async function checkResume(
   fixture: CaseFixture,
   as: (ann: TestClient) => TestClient,

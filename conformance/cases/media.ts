@@ -1,4 +1,4 @@
-/** Cases for files, which are uploaded in parts and downloaded through tamper-proof links. */
+/** Tests for files, which are uploaded in parts and downloaded through tamper-proof links. */
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import type { Plain } from '../../proto/codec.ts';

@@ -1,4 +1,4 @@
-/** Cases for receipts, members and typing indicators. */
+/** Tests for receipts, members and typing indicators. */
 import assert from 'node:assert/strict';
 import { ConversationsService } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts';

@@ -1,4 +1,4 @@
-/** Cases for consistent ordering, complete lists, and what a member may read. */
+/** Tests for consistent ordering, list completeness, and what a member is allowed to read. */
 import assert from 'node:assert/strict';
 import { ConversationsService } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import { MessagesService } from '../../proto/gen/parley/client/v1/messages_pb.ts';

@@ -1,4 +1,4 @@
-/** Cases for presence as seen by watchers. */
+/** Tests for presence updates sent to watchers. */
 import type { Case } from '../case.ts';
 import type { Connection } from '../connection.ts';
 import { two } from './reading.ts';

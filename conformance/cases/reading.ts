@@ -23,7 +23,7 @@ export async function readBodies(
   }
 }
 
-/** Every row, in order. */
+/** Returns every row, in order. */
 export async function readRows(reader: TestClient, conversationId: string): Promise<Plain<Row>[]> {
   const all: Plain<Row>[] = [];
   let page = await reader.call(listRows, { conversationId, limit: PAGE });
@@ -34,7 +34,7 @@ export async function readRows(reader: TestClient, conversationId: string): Prom
   return all;
 }
 
-/** Returns a fixed number of speakers, asserting that each exists. */
+/** Returns the test users as a fixed-size tuple, asserting that each one exists. */
 export async function two(
   coming: Promise<readonly TestClient[]>,
 ): Promise<[TestClient, TestClient]> {

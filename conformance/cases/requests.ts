@@ -1,4 +1,4 @@
-/** Cases for tokens, limits, the plain API, and errors that are the same on every transport. */
+/** Tests for tokens, limits, the plain API, and errors that are the same on every transport. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -90,7 +90,7 @@ export const REQUESTS: readonly Case[] = [
         const seconds = Number(refused.headers.get('retry-after'));
         assert.ok(seconds > 0 && seconds <= 60);
         await sleep(seconds * 1000);
-        // The token may have expired by now. The rate limit applies per user.
+        // The token may have expired by now, so get a new one. This does not affect the rate limit, which is per user.
         const { token } = await stage.addDevice(ann);
         assert.equal((await stage.http({ ...request, token })).status, 200);
         return;

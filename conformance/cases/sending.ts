@@ -1,4 +1,4 @@
-/** Cases for creating conversations and for ordering, retrying and rejecting sends. */
+/** Tests for creating conversations and for ordering, retrying and rejecting sends. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { ConversationsService } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
@@ -23,7 +23,7 @@ interface OutboxSend extends Json {
   readonly body: Json;
 }
 
-/** Builds the nth send of an outbox, following the previous send. */
+/** Builds the nth send from an outbox, chained to the previous send. */
 function buildNthSend(to: string, outboxId: string, n: number, after: number = n - 1): OutboxSend {
   const clientMessageId = randomUUID();
   return { to, outboxId, clientSeq: n, after, clientMessageId, body: textBody(`text ${n}`) };
@@ -228,7 +228,7 @@ export const SENDING: readonly Case[] = [
       const sent = buildNthSend(conversationId, randomUUID(), 1);
       if (stage.transport.open === undefined) await bob.call(send, sent);
       else {
-        // Do not wait for the commit. The connection is dropped once the other members have the row.
+        // Do not wait for the commit. Drop the connection as soon as the other members have received the row.
         const [live, reader] = [await bob.online(), await ann.online()];
         live.send({ id: 99, send: sent });
         await reader.waitForRow(conversationId, 2);

@@ -1,4 +1,4 @@
-/** Cases for relationships between users: friends, blocks and reports. */
+/** Tests for relationships between users: friends, blocks and reports. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { ConversationsService } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
@@ -16,7 +16,7 @@ const { send, report } = MessagesService.method;
 const { create, get: getConversation } = ConversationsService.method;
 const { get, setContact, listContacts, updateMe } = UsersService.method;
 const { create: createReport } = ReportsService.method;
-/** The time within which a change must be visible on other devices and other nodes. */
+/** How long a change may take to become visible on other devices and nodes. */
 const SOON_MS = 10_000;
 
 function requireFeatures(fixture: CaseFixture, ...wanted: readonly string[]): void {

@@ -1,7 +1,7 @@
 /**
- * Converts messages between the form used in the cases and the protocol's two encodings. Like a client in any other
- * language, it depends only on the generated types and a protobuf library (@bufbuild/protobuf). Using the server's own
- * codec would hide bugs in that codec.
+ * Converts messages between the form used in the test cases and the protocol's two encodings. Like a client written in
+ * any other language, it depends only on the generated types and a protobuf library (@bufbuild/protobuf). Using the
+ * server's own codec would hide bugs in that codec.
  */
 import {
   create,
@@ -70,7 +70,7 @@ const METHODS: ReadonlyMap<string, DescMethodUnary> = new Map(
   ),
 );
 
-/** Clients ignore unknown fields, because a newer server may send more. */
+/** Clients ignore unknown fields, because a newer server may have added some. */
 const LENIENT = { ignoreUnknownFields: true };
 
 export function toMessage<D extends DescMessage>(type: D, value: Json): MessageShape<D> {
@@ -115,7 +115,7 @@ export function decodeResponse<D extends DescMessage>(
   return toPlain(message) as Plain<MessageShape<D>>;
 }
 
-/** Returns a copy in which 64-bit integers are numbers. */
+/** Returns a copy with 64-bit integers converted to numbers. */
 export function toPlain<T extends object>(message: T): Plain<T> {
   return toPlainValue(message) as Plain<T>;
 }

@@ -1,6 +1,6 @@
 /**
- * Clients generated from proto/ for Connect, gRPC and gRPC-Web. Calls use the methods directly. The live protocol is
- * one bidirectional stream over HTTP/2, and otherwise a server stream plus Submit.
+ * Clients generated from proto/ for Connect, gRPC and gRPC-Web. Unary calls invoke the methods directly. The live
+ * protocol uses a single bidirectional stream over HTTP/2, or a server stream plus Submit otherwise.
  */
 import {
   Code,

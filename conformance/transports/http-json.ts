@@ -1,4 +1,4 @@
-/** JSON over HTTP, including error responses. */
+/** Helpers for JSON over HTTP, including error responses. */
 import type { Json, Rejection } from './transport.ts';
 
 export interface HttpReply {

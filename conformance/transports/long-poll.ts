@@ -1,4 +1,4 @@
-/** The live protocol over plain requests: frames are sent with `submit` and fetched with `poll`. */
+/** Implements the live protocol over plain HTTP requests. Frames are sent with `submit` and fetched with `poll`. */
 import type { ClientTransport, Json, Line, OpenOptions } from './transport.ts';
 import { parseJsonFrame } from './encoding.ts';
 import { fetchJson, parseRejection } from './http-json.ts';

@@ -1,4 +1,4 @@
-/** The transport interface that the cases use: unary requests, and connections that carry frames. */
+/** The transport interface used by the test cases. It covers unary requests and connections that carry frames. */
 import type { DescMethodUnary, DescService } from '@bufbuild/protobuf';
 import type { Plain } from '../../proto/codec.ts';
 import type { ServerFrame } from '../../proto/gen/parley/client/v1/session_pb.ts';
@@ -30,7 +30,7 @@ export interface Call {
 }
 
 export interface CloseInfo {
-  /** 0 if the transport reports only the reason. */
+  /** 0 if the transport only reports the reason. */
   readonly code: number;
   readonly reason: string;
 }
@@ -44,7 +44,7 @@ export interface Listener {
 /** The client side of one live connection. */
 export interface Line {
   send(frame: Json): void;
-  /** Drops the connection without closing it, like a phone that loses its network. */
+  /** Drops the connection without a clean close, like a phone that loses its signal. */
   drop(): void;
 }
 
@@ -59,7 +59,7 @@ export interface ClientTransport {
   readonly name: string;
   /** Absent if calls are sent as frames on a live connection. */
   readonly call?: (call: Call) => Promise<CallResult>;
-  /** Absent if the transport has no live connection. */
+  /** Absent if the transport does not support live connections. */
   readonly open?: (opening: OpenOptions) => Line;
   /**
    * True if the connection is established before `hello` is sent. The server must then reject a connection whose first

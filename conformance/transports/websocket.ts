@@ -1,4 +1,4 @@
-/** The live protocol over WebSocket, in either subprotocol. Calls are ordinary frames. */
+/** Implements the live protocol over WebSocket, using either subprotocol. Calls are sent as ordinary frames. */
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
 import { WebSocket, type RawData } from 'ws';

@@ -10,11 +10,14 @@ type Json = Readonly<Record<string, unknown>>;
 /** Mattermost uses Slack's attachment format, with Markdown in the text fields. */
 type TextSyntax = 'mrkdwn' | 'markdown';
 
-/** LIMIT: blocks nested deeper than this are omitted. */
+/** Limitation: blocks nested deeper than this are omitted. */
 const DEPTH_MAX = 8;
 const INDENT_MAX = 8;
 const STYLES = ['bold', 'italic', 'strike', 'code'] as const;
-/** The fields of a block that hold text or other blocks, in display order. This list also applies to future block types. */
+/**
+ * The fields of a block that hold text or other blocks, in display order. The same list is used for any block types
+ * added in the future.
+ */
 const BLOCK_PARTS = [
   ...['title', 'subtitle', 'label', 'text', 'body', 'description', 'details', 'output', 'fields'],
   ...['elements', 'blocks', 'child_blocks', 'tasks', 'accessory', 'actions'],
@@ -39,18 +42,18 @@ export function convertBlocks(holder: Json, names: NameResolver): FormattedText 
   return out.build();
 }
 
-/** Scripts also send numbers, booleans and lists where Slack expects a string. */
+/** Some scripts send numbers, booleans or arrays where Slack expects a string. */
 export function asString(value: unknown): string {
   if (typeof value === 'string') return value;
   try {
     return value === undefined || value === null ? '' : JSON.stringify(value);
   } catch {
-    // The value is nested too deeply for the stack.
+    // The value is so deeply nested that it overflowed the stack.
     return '…';
   }
 }
 
-/** A single object counts as a list of one. */
+/** A single object is treated as a one-element array. */
 export function asObjects(value: unknown): readonly Json[] {
   return (Array.isArray(value) ? value : [value]).filter(isObject);
 }
@@ -261,7 +264,7 @@ class BlockWriter {
   }
 }
 
-/** The text of a text object, or the value itself. */
+/** Returns the text of a text object. Any other value is converted to a string. */
 function getLabel(value: unknown): string {
   return asString(isObject(value) ? value['text'] : value);
 }

@@ -1,4 +1,4 @@
-/** Converts Slack's mrkdwn and Mattermost's Markdown: their links, mentions and emoji names. */
+/** Converts Slack's mrkdwn and Mattermost's Markdown, including their links, mentions and emoji names. */
 import { normalizeLineEnds } from '../text-cleanup.ts';
 import type { EmojiNames } from './emoji-names.ts';
 import { matchAt, writeInline, writeMarkup, type Syntax, type Token } from './parser.ts';
@@ -26,7 +26,7 @@ const MARKDOWN_LINK =
 const AUTOLINK = /<(https?:\/\/[^\s<>]+)>/iy;
 /** Excludes `git@host`, `@scope/package` and `@user@server`. */
 const AT_NAME = /(?<![\p{sc=Latn}\d_@])@([a-z\d._-]{1,100})(?![\p{sc=Latn}\d._@-]|\/\w)/iuy;
-/** Mattermost's /shrug command writes this. */
+/** The text that Mattermost's /shrug command produces. */
 const SHRUG = '¯\\\\\\_(ツ)\\_/¯';
 
 export function convertMrkdwn(source: string, names: NameResolver): FormattedText {
@@ -94,7 +94,10 @@ export class DialectWriter {
     this.#scan(text, (at) => this.#referenceAt(text, at) ?? this.#emojiAt(text, at));
   }
 
-  /** Without a label, the URL is used as the label. A URL that cannot be linked is written in parentheses after its label. */
+  /**
+   * If there is no label, the URL is used instead. A URL that cannot be turned into a link is written in parentheses
+   * after its label.
+   */
   link(target: string, writeLabel?: () => void): void {
     const out = this.#out;
     const shown = target.trim();
@@ -139,7 +142,7 @@ export class DialectWriter {
     this.#out.write(unescapeEntities(text.slice(from)));
   }
 
-  /** Slack also rewrites URLs and mentions inside code. In code, they are converted back to the text that the author typed. */
+  /** Slack rewrites URLs and mentions even inside code, so there they are converted back to the text that the author typed. */
   #referenceAt(text: string, at: number, isCode = false): Token | undefined {
     const [source, escaped = '', rawLabel = ''] = matchAt(REFERENCE, text, at) ?? [];
     if (source === undefined) return undefined;
@@ -173,7 +176,8 @@ export class DialectWriter {
     if (isJoined && /^(?:\d+|[a-z]{1,2})$/i.test(first[1] ?? '')) return undefined;
     let emoji = '';
     let end = at;
-    // The limit prevents a rejected run from being rescanned at each of its names.
+    // Cap the length of the run. Otherwise, a long run that is rejected would be rescanned in full from every name in
+    // it.
     for (let count = 0; count < 64; count++) {
       const [source = '', name = ''] = matchAt(EMOJI, text, end) ?? [];
       const found = this.#names.emoji.resolve(name);

@@ -5,13 +5,13 @@ import { SLACK_NAMES } from './emoji-table.ts';
 
 const TONES = ['🏻', '🏼', '🏽', '🏾', '🏿'];
 const TONE_NAMES = ['light', 'medium_light', 'medium', 'medium_dark', 'dark'];
-/** `wave::skin-tone-3`, and `handshake::skin-tone-2-5` for two people. */
+/** Matches names like `wave::skin-tone-3`, or `handshake::skin-tone-2-5` for two people. */
 const SLACK_TONES = /^(.+)::skin-tone-([2-6])(?:-([2-6]))?$/;
-/** `wave_medium_light_skin_tone`, and `handshake_light_skin_tone_dark_skin_tone` for two people. */
+/** Matches names like `wave_medium_light_skin_tone`, or `handshake_light_skin_tone_dark_skin_tone` for two people. */
 const MATTERMOST_TONES = new RegExp(
   `^(.+?)_(${TONE_NAMES.join('|')})_skin_tone(?:_(${TONE_NAMES.join('|')})_skin_tone)?$`,
 );
-/** The sequences that Unicode uses for these emoji when their two people have different skin tones. */
+/** The Unicode sequences used for these emoji when the two people have different skin tones. */
 const PAIRS: Readonly<Record<string, string>> = {
   '🤝': '🫱\u200d🫲',
   '👫': '👩\u200d🤝\u200d👨',

@@ -15,9 +15,9 @@ export interface FormattedText {
   readonly entities: readonly TextEntity[];
 }
 
-/** A part is split at the end of a line or word if there is one within this distance of the limit. */
+/** Text is split at a line or word boundary if there is one within this distance of the limit. */
 const BREAK_DISTANCE_MAX = 1000;
-/** Together with 8,000 characters of text, this limit keeps a part below the 64 KiB message size limit. */
+/** Leaves room for 8,000 characters of text while keeping each part under the 64 KiB message size limit. */
 const ENTITY_BYTES_MAX = 36_000;
 const ENTITY_OVERHEAD_BYTES = 24;
 const USER_ID_BYTES = 32;
@@ -44,7 +44,7 @@ export class TextWriter {
     if (!this.#endsLine && this.#separator !== '\n') this.#separator = separator;
   }
 
-  /** Applies the entity to the text that `write` adds, if it adds any. */
+  /** Applies the entity to any text that `write` adds. */
   within(entity: Pick<TextEntity, 'type' | 'person' | 'url'>, write: () => void): void {
     const offset = this.#body.length + this.#separator.length;
     const place = this.#entities.length;
@@ -59,7 +59,7 @@ export class TextWriter {
   }
 }
 
-/** Joins texts with line breaks, and omits empty texts. */
+/** Joins texts with line breaks, skipping empty ones. */
 export function joinLines(texts: readonly FormattedText[]): FormattedText {
   const parts = texts.filter(({ body }) => body !== '');
   let start = 0;

@@ -1,7 +1,7 @@
 /**
- * Ports for programs that start listening some time after the port is chosen, or that restart on the same port. An
- * OS-assigned port could be taken by another listener in the meantime, so these ports are below both the ephemeral
- * range and the range of `parley cluster`. Each process has its own block.
+ * Allocates ports for programs that start listening some time after the port is chosen, or that restart on the same
+ * port. An OS-assigned port could be taken by another listener in the meantime, so these ports are below both the
+ * ephemeral range and the range used by `parley cluster`. Each process gets its own block of ports.
  */
 import { createServer, type Server } from 'node:net';
 
@@ -27,7 +27,7 @@ export async function findFreePort(): Promise<number> {
   throw new TypeError(`no port is free among the ${BLOCK} from ${first}`);
 }
 
-/** A block belongs to the process that listens on its first port. */
+/** A process claims a block by listening on its first port. */
 async function takeBlock(): Promise<number> {
   for (let first = FIRST; first < END; first += BLOCK)
     if ((await listening(first))?.unref() !== undefined) return first;

@@ -1,7 +1,7 @@
-/** For tests: small files with a GPS position, laid out as cameras and phones write them. */
+/** Test fixtures: small files with GPS coordinates, in the layouts that cameras and phones produce. */
 import { crc32 } from 'node:zlib';
 
-/** The seconds of the latitude in Exif. The bytes spell a word, so that a test can search for them. */
+/** The seconds component of the Exif latitude. The bytes spell a word so that tests can search for them. */
 export const EXIF_POSITION = 'HERE';
 export const ISO_POSITION = '+48.8584+002.2945/';
 

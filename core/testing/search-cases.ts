@@ -1,4 +1,4 @@
-/** Test cases for the matcher and the index: queries, each with texts that it must and must not match. */
+/** Test cases for the matcher and the index. Each has a query, the texts it must match and the texts it must not match. */
 import type { SearchableMessage } from '../search-normalization.ts';
 
 type SearchCase = readonly [query: string, matches: readonly string[], others?: readonly string[]];

@@ -1,4 +1,4 @@
-/** A TCP listener on loopback that accepts connections and never completes a response. */
+/** A TCP listener on the loopback interface that accepts connections but never sends a complete response. */
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 

@@ -6,7 +6,7 @@ interface Waiting {
   readonly periodMs: number | undefined;
 }
 
-/** A clock that advances only when a test moves it. The simulator has its own multi-process version (tests/sim). */
+/** A clock that only advances when a test tells it to. The simulator has its own multi-process version (tests/sim). */
 export class VirtualTime implements Clock, Timers {
   readonly #startMs: number;
   #nowMs = 0;
@@ -53,7 +53,7 @@ export class VirtualTime implements Clock, Timers {
     }
   }
 
-  /** Advances time from one timer to the next, letting everything settle at each. */
+  /** Advances time one timer at a time, letting everything settle after each one. */
   async advance(ms: number): Promise<void> {
     const untilMs = this.#nowMs + ms;
     await this.settle();
@@ -64,7 +64,7 @@ export class VirtualTime implements Clock, Timers {
     this.#nowMs = untilMs;
   }
 
-  /** A synchronous version of `advance`, for code without promises. */
+  /** A synchronous version of `advance`, for code that does not use promises. */
   advanceSync(ms: number): void {
     const untilMs = this.#nowMs + ms;
     this.#runSoon();

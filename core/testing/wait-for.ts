@@ -1,7 +1,7 @@
 /** The shared polling helper for tests. Wait for a condition instead of sleeping for a fixed time. */
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Generous, because it only matters when a test fails and CI machines stall for seconds. */
+/** The timeout is generous because it only matters when a test fails, and because CI machines can stall for several seconds. */
 const TIMEOUT_MS = 30_000;
 const FIRST_INTERVAL_MS = 2;
 /** Long enough that checks can make requests without hitting the default rate limit of ten per second. */
@@ -12,7 +12,7 @@ type Falsy = false | 0 | '' | null | undefined;
 
 export interface WaitOptions {
   readonly timeoutMs?: number;
-  /** A fixed pause between checks. The default grows from 2 to 200 ms, and is longer after a slow check. */
+  /** A fixed interval between checks. By default, the interval grows from 2 to 200 ms, and is longer after a slow check. */
   readonly intervalMs?: number;
 }
 
@@ -28,7 +28,7 @@ export async function waitFor<T>(
 ): Promise<T> {
   const deadline = performance.now() + timeoutMs;
   for (let pauseMs = FIRST_INTERVAL_MS; ; pauseMs = Math.min(2 * pauseMs, INTERVAL_MS_MAX)) {
-    // Read the clock first, so that the condition gets one more check after a long stall.
+    // Read the clock before the check, so that the condition is checked once more after a long stall.
     const checkBegan = performance.now();
     const isLastCheck = checkBegan >= deadline;
     const value = await check();

@@ -1,6 +1,6 @@
 /**
- * Callers address a conversation by ID, or a direct conversation as `direct:usr_x`. That form can be used anywhere in
- * place of the derived ID, even before the conversation exists.
+ * Callers address a conversation by its ID, or use `direct:usr_x` for a direct conversation. The `direct:` form is
+ * accepted anywhere the derived ID is, even before the conversation exists.
  */
 import { ParleyError } from '../../core/errors.ts';
 import { directConversationRaw, encodeId, parseId } from '../../core/ids.ts';
@@ -11,7 +11,10 @@ import { badField } from './field-errors.ts';
 export interface Address {
   readonly conversation: Uint8Array;
   readonly conversationId: string;
-  /** The other user, if the address used the direct form. The caller's own ID means notes to self. */
+  /**
+   * The other user, if the address used the `direct:` form. If this is the caller's own ID, the address refers to their
+   * note-to-self conversation.
+   */
   readonly peer?: Uint8Array;
 }
 

@@ -1,7 +1,7 @@
 /**
- * User interactions with bots other than messages: button presses and hidden commands. The bot is notified through an
- * event row in its notes-to-self conversation. The event is therefore delivered in order and exactly once over any of
- * the bot's connections, and is queued while the bot is offline.
+ * Handles user interactions with bots other than messages, namely button presses and hidden commands. The bot is
+ * notified through an event row in its note-to-self conversation. That way, the event is delivered in order and exactly
+ * once over any of the bot's connections, and is queued while the bot is offline.
  */
 import { NO_ID } from '../../core/command.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -27,7 +27,7 @@ type Event = NonNullable<NonNullable<Content['message']>['event']>;
 interface BotNotification {
   readonly bot: string;
   readonly event: Event;
-  /** The text for clients that do not support events. */
+  /** Fallback text for clients that do not support events. */
   readonly words: string;
   readonly requestId: string;
 }
@@ -111,7 +111,7 @@ function* notifyBot(
     clientMessageId: notification.requestId,
     body: buildEventContent(notification),
   };
-  // The features offered to users do not restrict what the server itself may write.
+  // Enable all features here, because disabling a feature for users does not restrict what the server itself can write.
   const send = prepareSend(request, bot, { ...surroundings, features: FEATURES });
   yield* runCommand(send.command());
 }

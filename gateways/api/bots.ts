@@ -1,4 +1,4 @@
-/** Permissions of bot tokens: a subset of what users may do, plus a few bot-only actions. */
+/** Permissions for bot tokens: a subset of what users can do, plus a few bot-only actions. */
 import { ParleyError } from '../../core/errors.ts';
 import type { Caller } from './caller.ts';
 import type { Content } from './contract.ts';
@@ -9,7 +9,7 @@ export const BOT = 'bot';
 const CHAT = 'chat';
 /** An incoming webhook. */
 const HOOK = 'hook';
-/** The scope of the server itself when it notifies a bot of user actions. */
+/** The scope that the server itself uses when it notifies a bot of user actions. */
 export const EVENTS = 'events';
 
 /** The methods available to a write-only bot. */
@@ -24,7 +24,7 @@ export function isBot({ scopes }: Pick<Caller, 'scopes'>): boolean {
   return scopes.includes(BOT);
 }
 
-/** Bots belong to the operator, while webhooks are created by users. */
+/** Whether the caller is a user or a user-created webhook, as opposed to a bot, which belongs to the operator. */
 export function isUserTraffic(caller: Pick<Caller, 'scopes'>): boolean {
   return !isBot(caller) || caller.scopes.includes(HOOK);
 }
@@ -35,8 +35,8 @@ export function authorizeBotCall(caller: Caller, method: MethodName): void {
 }
 
 /**
- * Throws SCOPE_REQUIRED for a write-only bot. Call it on paths that do not go through a method. `what` names the
- * request in the error.
+ * Throws SCOPE_REQUIRED for a write-only bot. Use this on code paths that bypass the per-method check. `what`
+ * identifies the request in the error.
  */
 export function authorizeRead(caller: Caller, what: string): void {
   if (isWriteOnlyBot(caller))

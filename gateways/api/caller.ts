@@ -1,4 +1,4 @@
-/** The caller of a request, and the outcome of a write. */
+/** Types that describe the caller of a request and the outcome of a write. */
 
 /** The user, device and session that a verified token represents. */
 export interface Caller {
@@ -13,7 +13,7 @@ export interface Caller {
   readonly expiresAtMs: number;
 }
 
-/** The sender's acknowledgment of a durable write. */
+/** The acknowledgment that a sender receives once its write is durable. */
 export interface Commit {
   readonly sequence: number;
   readonly timeMs: number;

@@ -1,7 +1,7 @@
 /**
- * Computes what has changed for a user since a position. Hello, ListConversations(since), resyncs and the five-minute
- * check all use this routine. For a live connection, the gateway sends its routes first, so any concurrent change is
- * either included in the result or pushed.
+ * Computes what has changed for a user since a given position. Hello, ListConversations(since), resyncs and the
+ * five-minute check all use this routine. For a live connection, the gateway registers its routes first, so any
+ * concurrent change is either included in the result or pushed.
  */
 import { compareBytes } from '../../core/bytes.ts';
 import { encodeId, getSlot } from '../../core/ids.ts';
@@ -20,8 +20,8 @@ export interface ChangedConversation {
   readonly conversation: Uint8Array;
   readonly timeMs: number;
   /**
-   * True if the conversation was added to the user's directory since that position. A connection opened in the meantime
-   * may not have been notified.
+   * True if the conversation was added to the user's directory after the given position. A connection that was opened
+   * in the meantime may not have been notified.
    */
   readonly isJoined: boolean;
 }
@@ -31,7 +31,7 @@ interface Changes {
   readonly changed: readonly ChangedConversation[];
   /** The raw IDs of conversations removed from the directory. Call `filterStillLeft` before reporting them to a client. */
   readonly left: readonly Uint8Array[];
-  /** Every change at or below this position is listed above. */
+  /** The lists above include every change at or below this position. */
   readonly position: SyncPosition;
 }
 
@@ -124,7 +124,7 @@ function buildViewsQuery(
   };
 }
 
-/** A store running an earlier version responds for all conversations and leaves `answered` at 0. */
+/** A store running an older version always responds for all conversations and leaves `answered` at 0. */
 function countReturned(
   { answered }: { readonly answered: number },
   queriedIndex: readonly unknown[],
@@ -133,8 +133,9 @@ function countReturned(
 }
 
 /**
- * Returns the given conversations that the caller is still not a member of. The caller may have been re-added and
- * notified since the directory was read, and a stale removal sent afterwards would never be corrected.
+ * Filters the given conversations down to those that the caller is still not a member of. The caller may have been
+ * re-added (and notified) since the directory was read, and if we sent a stale removal after that, it would never be
+ * corrected.
  */
 export function* filterStillLeft(caller: Caller, left: readonly Uint8Array[]): Routine<string[]> {
   const gone: string[] = [];

@@ -1,9 +1,9 @@
 import type { BodyKind } from '../../core/row.ts';
 
-/** The facts that the store needs about a send's content. */
+/** The metadata that the store needs about a send's content. */
 export interface ContentFacts {
   readonly bodyKind: BodyKind;
-  /** Bits of SEND_FLAG. */
+  /** A bitmask of SEND_FLAG values. */
   readonly flags: number;
   readonly target: number;
   /** The message expires after this many seconds. */

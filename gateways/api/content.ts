@@ -1,6 +1,6 @@
 /**
- * Validation rules for content. A gateway decodes the content once, validates it here, and attaches the facts that the
- * store needs to apply the send, because the broker never decodes content.
+ * Validation rules for content. The broker never decodes content, so the gateway decodes it once, validates it here,
+ * and attaches the metadata that the store needs to apply the send.
  */
 import { EMPTY, utf8 } from '../../core/bytes.ts';
 import { SEND_FLAG } from '../../core/command.ts';
@@ -48,7 +48,7 @@ const KINDS = ['message', 'edit', 'delete', 'reaction', 'pin', 'sealed'] as cons
 const SERVER_KINDS = ['created', 'member', 'update', 'trim'] as const;
 const SCHEMA = /^[a-z0-9-]+(\.[a-z0-9-]+)+\/[0-9A-Za-z.-]{1,32}$/;
 const SCHEMA_CHARS_MAX = 200;
-/** Rejects content that violates a rule, with that rule's reason. The size has already been checked. */
+/** Rejects content that violates a rule, using the error reason for that rule. The size has already been checked. */
 export function checkContent(content: Content | undefined): ContentFacts {
   if (content === undefined) throw badField('body', 'is required');
   for (const kind of SERVER_KINDS)
@@ -74,7 +74,7 @@ function getMessageFacts(message: TextMessage): ContentFacts {
     SEND_FLAG.countable |
     (message.silent ? SEND_FLAG.silent : 0) |
     (mentions.all ? SEND_FLAG.mentionAll : 0);
-  // Only the log can determine whether the message being replied to exists.
+  // Whether the message being replied to exists can only be checked against the log.
   const target = message.replyTo;
   const facts = { bodyKind: BODY_KIND.message, flags, target, mentions: mentions.users };
   const expireAfterS = Math.ceil(message.expireAfterMs / 1000);
@@ -99,7 +99,7 @@ function getEditFacts(edit: NonNullable<Content['edit']>): ContentFacts {
   if (edit.message.origin !== undefined) throw unknownField('body.edit.message.origin');
   const facts = getTargetFacts(BODY_KIND.edit, edit.target, 'body.edit.target');
   const media = getMediaFacts(edit.message);
-  // A message that references files is later looked up by its sequence.
+  // A message that references files is later looked up by its sequence number.
   if (media.mediaIds !== undefined && (edit.target?.clientSeq ?? 0) > 0)
     throw badField('body.edit.target', 'requires a sequence if the edit has attachments');
   return { ...facts, ...getForwardFacts(edit.message), ...media };

@@ -18,7 +18,7 @@ export interface GatewayContext {
   readonly featureLevel: number;
   readonly features: readonly string[];
   readonly shardCount: number;
-  /** True if user messages are checked against the operator's rules before they are sent. */
+  /** True if user messages are checked against the operator's moderation rules before they are sent. */
   readonly judgesMessages: boolean;
   epoch(): number;
   wallMs(): number;
@@ -30,7 +30,10 @@ export interface GatewayContext {
   newUuid(): Uint8Array;
   /** Reads a call's request in the connection's encoding. */
   readRequest(method: MethodName, request: unknown): unknown;
-  /** Counts a request against the user's limit across all connections and, with shared counts, across all nodes. */
+  /**
+   * Counts a request against the user's rate limit. The limit applies across all connections, and across all nodes if
+   * counters are shared.
+   */
   takeRequest(
     limit: 'live' | 'requests',
     userId: string,
@@ -44,13 +47,13 @@ export interface GatewayContext {
   readonly quality: QualityObserver;
 }
 
-/** Service quality events observed by connections. */
+/** Callbacks through which connections report quality-of-service events. */
 export interface QualityObserver {
   /** Called when a reconnecting device has caught up. */
   onSynced(tookMs: number): void;
-  /** A check found conversations with changes that had not been pushed. */
+  /** Called when a check finds conversations with changes that were not pushed. */
   onMissedPushes(conversations: number): void;
-  /** A device has messages that are missing from the log. */
+  /** Called when a device has messages that are missing from the log. */
   onLostMessages(count: number): void;
   /** Records how long the client spent trying to connect before this connection was established. */
   outage(ms: number): void;

@@ -13,7 +13,7 @@ function userIds(count: number): string[] {
   return Array.from({ length: count }, () => encodeId('usr', newRawId(30)));
 }
 
-/** Returns calls that add `count` members to a group. */
+/** Returns the calls that add `count` members to a group. */
 function calls(count: number): { method: string; request: object }[] {
   const users = userIds(count);
   return [
@@ -25,7 +25,7 @@ function calls(count: number): { method: string; request: object }[] {
   ];
 }
 
-/** Returns the request that a call is waiting on. */
+/** Returns the request that the call is waiting on. */
 function getPendingRequest(script: ScriptedProtocol): string {
   const [ask] = script.running[0]?.asks ?? [];
   return ask?.ask === 'query' ? ask.method : (ask?.ask ?? '');

@@ -1,6 +1,6 @@
 /**
- * Calls that modify a conversation. Each becomes one command in the conversation's log, after which the conversation is
- * read to build the response.
+ * Calls that modify a conversation. Each call is turned into a single command in the conversation's log, and the
+ * conversation is then read back to build the response.
  */
 import { COMMAND_KIND, type GroupSettings } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
@@ -111,7 +111,7 @@ export function* updateConversation(
 ): Routine<WriteResult> {
   const { conversation } = parseAddress(request.conversationId, caller.user, 'conversationId');
   const given = request.conversation;
-  // Only an explicit mask turns on encryption, because the change is permanent.
+  // Turning on encryption is permanent, so it has to be requested explicitly in the update mask.
   if (request.updateMask.includes('encryption')) {
     const ifVersion = parseEtag(request.ifMatch);
     const { replayed } = yield* enableEncryption(request, { key: conversation, ifVersion }, caller);
@@ -293,7 +293,7 @@ export function* getConversation(key: Uint8Array, caller: Caller): Routine<Uint8
   return yield* rawQuery({ method: 'Conversations.Get', key, caller, request });
 }
 
-/** Sends one command per message. If one is rejected, the earlier messages stay hidden. */
+/** Sends one command per message. If a command is rejected, the messages before it stay hidden. */
 function* hideMessages(
   key: Uint8Array,
   sequences: readonly number[],
@@ -329,8 +329,8 @@ function* buildMembersResponse(
 }
 
 /**
- * First checks with the store that the group has room for the new members. Looking them up in the accounts database is
- * more expensive, and would be wasted if the call were then rejected.
+ * Checks with the store up front that the group has room for the new members. Looking them up in the accounts database
+ * is more expensive, and that work would be wasted if the call were then rejected.
  */
 function* requireCapacity(
   key: Uint8Array,
@@ -422,7 +422,7 @@ function parseFullSettings(settings: Plain<ConversationSettings> | undefined): G
   return parseSettings(settings);
 }
 
-/** Returns the fields to update: those in the mask or, without a mask, those that are set. */
+/** Returns the fields to update: those listed in the mask, or all fields that are set if there is no mask. */
 function resolveFieldMask<F extends string>(
   mask: readonly string[],
   known: readonly F[],

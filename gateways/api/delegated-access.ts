@@ -1,7 +1,7 @@
 /**
- * Invitations and incoming webhooks act with their creator's permissions, so every use checks that the creator still
- * has them. Checking at the time of use covers every way of losing access, works on every node, and cannot be left
- * incomplete by a crash.
+ * Invitations and incoming webhooks act with their creator's permissions, so we check on every use that the creator
+ * still has those permissions. Checking at the time of use covers every way of losing access, works on every node, and
+ * cannot be left half-done by a crash.
  */
 import { isZero, sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -20,12 +20,12 @@ interface HookCreator {
   readonly creatorId: string;
 }
 
-/** An erased member receives CONVERSATION_UNKNOWN. */
+/** A member whose account has been erased gets CONVERSATION_UNKNOWN. */
 const FORMER_MEMBER: ReadonlySet<string> = new Set(['NOT_A_MEMBER', 'CONVERSATION_UNKNOWN']);
 
 /**
- * Returns whether the account that created an invitation still authorizes it. The conversation's log checks the
- * creator's membership and role. `invitee` is undefined for a caller without an account.
+ * Returns whether an invitation is still authorized by the account that created it. The creator's membership and role
+ * are checked separately, in the conversation's log. `invitee` is undefined if the caller does not have an account.
  */
 export function* isInviteAuthorized(
   { creator, target }: Plain<InviteAnswer>,

@@ -57,13 +57,16 @@ import type { SyncPosition } from './sync-token.ts';
 
 export interface CallOutcome {
   readonly response: Response;
-  /** True if the write had already been performed. */
+  /** True if this is a replay of a write that was already performed. */
   readonly replayed: boolean;
-  /** The device's sync position once it has stored the response. Set only on the last page of ListConversations. */
+  /**
+   * The sync position that the device will be at once it has stored the response. Only set on the last page of
+   * ListConversations.
+   */
   readonly position?: SyncPosition;
 }
 
-/** Returns the routine for a call. The request has been decoded with the method's own type. */
+/** Returns the routine that handles a call. The request must already be decoded as the method's request type. */
 export function dispatch(
   method: MethodName,
   request: unknown,
@@ -143,9 +146,9 @@ function dispatchWrite(
 }
 
 /**
- * Whether the method returns a page of messages or vault entries. A client may request many pages at once, and each
- * page is sent once the client has read most of the earlier ones. Other responses are not delayed, because newer pushes
- * could overtake them. Messages include their own version, so they are safe to delay.
+ * Returns true if the method returns a page of messages or vault entries. A client may request many pages at once, so
+ * each page is held until the client has read most of the earlier ones. Other responses are not delayed, because newer
+ * pushes could overtake them. Messages carry their own version, so they are safe to delay.
  */
 export function isPagedMethod(method: MethodName): boolean {
   return method === 'Messages.List' || method === 'Messages.ListRows' || method === 'Keys.GetVault';
@@ -184,7 +187,7 @@ function withoutUnsetZeros(request: ReadRequest): ReadRequest {
   return { ...request, ...left };
 }
 
-/** Reads from one conversation. A direct conversation without messages is treated as empty rather than unknown. */
+/** Reads from one conversation. A direct conversation that has no messages is treated as empty rather than not found. */
 function* dispatchRead(
   method: ReadMethod,
   given: ReadRequest,
@@ -292,7 +295,7 @@ function* handleReport(
 
 const IGNORED_OF_MARKS: ReadonlySet<string> = new Set(['NOT_A_MEMBER', 'CONVERSATION_UNKNOWN']);
 
-/** Returns this epoch's markers, one per conversation. Throws BAD_ID or BAD_FIELD. */
+/** Returns the markers for the current epoch, one per conversation. Throws BAD_ID or BAD_FIELD if the report is invalid. */
 export function parseReport(
   report: Pick<Plain<ReportRequest>, 'delivered' | 'read'>,
   caller: Caller,

@@ -37,7 +37,10 @@ export function* enableEncryption(
   );
 }
 
-/** One member without keys would prevent everyone from sending, because no commit could add that member. */
+/**
+ * If even one member has no keys, nobody can send messages, because it would be impossible to create a commit that adds
+ * that member.
+ */
 function* checkMembers(
   key: Uint8Array,
   { kind, peerUserId, memberCount, me }: Plain<Conversation>,

@@ -15,7 +15,7 @@ const USERS_AT_ONCE = 200;
 
 /**
  * Rejects a commit with BAD_FIELD if it does not introduce a new secret. A member removed by such a commit could keep
- * reading messages, regardless of which client created it, so the check cannot be left to clients.
+ * reading messages. This is true no matter which client created the commit, so the check cannot be left to clients.
  */
 export function* requireKeyUpdate({ ciphertext, welcome }: Sealed): Routine<void> {
   const messages = welcome.length === 0 ? [ciphertext] : [ciphertext, welcome];

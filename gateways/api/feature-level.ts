@@ -1,6 +1,7 @@
 /**
- * Guards commands that older replicas cannot parse and that would halt them. Before sending such a command, the gateway
- * checks with the leader that all replicas support the feature level. Once a level is supported, it stays supported.
+ * Guards against sending commands that older replicas cannot parse, which would halt those replicas. Before sending
+ * such a command, the gateway checks with the leader that all replicas support the feature level. Once a level is
+ * supported, it stays supported.
  */
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId } from '../../core/ids.ts';
@@ -19,7 +20,7 @@ export const LEVEL = {
   hardening: 8,
 } as const;
 
-/** Rejects with FEATURE_DISABLED while any node runs an older version. */
+/** Rejects with FEATURE_DISABLED if any node is still running an older version. */
 export function* requireFeatureLevel(
   conversation: Uint8Array,
   caller: Caller,

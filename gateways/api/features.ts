@@ -1,9 +1,9 @@
-/** Features that the operator has disabled are rejected consistently on all transports, and `features` reflects them. */
+/** Ensures that features disabled by the operator are rejected consistently on all transports and are reflected in `features`. */
 import { ParleyError, type Reason } from '../../core/errors.ts';
 import type { Content, GatewayContext } from './contract.ts';
 import type { MethodName } from './method-names.ts';
 
-/** All features of this version. `GET /v1/meta` and `ready` list them, except those that the operator has disabled. */
+/** All features that this version supports. `GET /v1/meta` and `ready` list the ones that the operator has not disabled. */
 export const FEATURES: readonly string[] = [
   'edit',
   'delete',
@@ -69,7 +69,7 @@ const FEATURE_OF: Partial<Record<MethodName, string>> = {
 /** Private settings that are not part of a user's public profile. */
 const NO_PROFILE = /^(privacy(\..*)?|quietHours)$/;
 
-/** Throws FEATURE_DISABLED. */
+/** Throws FEATURE_DISABLED if the request needs a feature that is disabled. */
 export function assertFeatureEnabled(
   method: MethodName,
   request: unknown,
@@ -90,7 +90,7 @@ export function isEncryptionEnabled(features: readonly string[]): boolean {
   return features.includes('encryption') || features.includes('optionalEncryption');
 }
 
-/** Additional features that some requests to a method require. */
+/** Additional features that a method may require, depending on the request. */
 const MORE_OF: Partial<Record<MethodName, (request: never) => string | undefined>> = {
   'Users.UpdateMe': (request: ProfileChange) => (changesProfile(request) ? 'profiles' : undefined),
   'Users.DeleteMe': ({ messages }: { readonly messages: string }) =>
@@ -146,8 +146,8 @@ function findEncryptedVeto(
 }
 
 /**
- * Typing frames are normally not acknowledged, and older clients send them even if the feature is disabled. A frame is
- * therefore rejected only if it requests a response.
+ * Typing frames are normally not acknowledged, and older clients send them even if the feature is disabled, so only
+ * return an error if the frame asks for a response.
  */
 export function checkTypingEnabled({ features }: EnabledFeatures, id: number): boolean {
   const isOffered = features.includes('typing');

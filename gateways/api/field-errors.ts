@@ -1,4 +1,4 @@
-/** Errors for malformed requests. Each identifies the field. */
+/** Errors for malformed requests. Each error identifies the offending field. */
 import { ParleyError } from '../../core/errors.ts';
 
 export function badField(field: string, why: string): ParleyError {

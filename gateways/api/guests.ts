@@ -1,6 +1,7 @@
 /**
- * Guests join a single group through a link, without an account. They cannot be added to another conversation, because
- * they appear to others as unknown users. This module prevents guests from accessing other conversations on their own.
+ * Guests join a single group through a link, without an account. Other users cannot add them to another conversation,
+ * because a guest looks like an unknown user to them. This module prevents guests from accessing other conversations on
+ * their own.
  */
 import { ParleyError } from '../../core/errors.ts';
 import type { Caller } from './caller.ts';
@@ -10,7 +11,7 @@ import type { Routine } from './routine.ts';
 /** The scope of a guest's tokens. */
 const GUEST = 'guest';
 
-/** All other methods require an account. */
+/** The methods that guests can call. All others require an account. */
 const FOR_GUESTS: ReadonlySet<MethodName> = new Set<MethodName>([
   'Messages.List',
   'Messages.ListRows',
@@ -48,7 +49,10 @@ export function isGuest({ scopes }: Pick<Caller, 'scopes'>): boolean {
   return scopes.includes(GUEST);
 }
 
-/** Rejects a guest's call with SCOPE_REQUIRED. A guest can look up members' names by ID but cannot search for other users. */
+/**
+ * Throws SCOPE_REQUIRED if a guest is not allowed to make this call. Guests can look up members' names by ID but cannot
+ * search for other users.
+ */
 export function authorizeGuestCall(caller: Caller, method: MethodName, request: unknown): void {
   if (!isGuest(caller)) return;
   const searches =
@@ -62,15 +66,15 @@ export function authorizeGuestSend(caller: Caller, peer: Uint8Array | undefined)
 }
 
 /**
- * Guests who have left their group can no longer do anything, so a failure here is harmless. Their sessions then expire
- * on their own.
+ * A failure here is harmless, because guests can't do anything once they have left their group, and their sessions
+ * eventually expire.
  */
 export function* revokeGuests(users: readonly Uint8Array[]): Routine<void> {
   if (users.length === 0) return;
   try {
     yield [{ ask: 'end-guests', users }];
   } catch {
-    // The group change still applies.
+    // Ignore the error. The group change still applies.
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Incoming webhooks, which are created by a group's owners and admins. The URL is stored with the accounts. Each
- * webhook posts as a member in the log, so everyone can see who posts in the group, and removing that member also
+ * Incoming webhooks, which are created by a group's owners and admins. The URL is stored with the account data. Each
+ * webhook is recorded in the log as a group member, so everyone can see who is posting, and removing that member also
  * disables the webhook.
  */
 import { ParleyError } from '../../core/errors.ts';
@@ -26,7 +26,7 @@ export function isHookMethod(method: MethodName): method is HookMethod {
   );
 }
 
-/** The request has been decoded with the method's own type. */
+/** The request must already be decoded as the method's request type. */
 export function handleHookCall(
   method: HookMethod,
   request: unknown,

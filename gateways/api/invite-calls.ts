@@ -1,4 +1,4 @@
-/** Group invitations, and joining through them with an account or as a guest. */
+/** Handles group invitations, including accepting one with an account or as a guest. */
 import { isZero } from '../../core/bytes.ts';
 import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
@@ -139,13 +139,16 @@ function* getImageUrl(mediaId: string): Routine<string> {
   }
 }
 
-/** Creates the guest first, so that a group never has a member without a name. A guest who is not admitted does not receive tokens. */
+/**
+ * Creates the guest before adding them to the group, so that the group never has a member without a name. If the guest
+ * is not admitted, they do not receive any tokens.
+ */
 export function* createGuest(
   request: Plain<CreateGuestRequest>,
   context: GatewayContext,
 ): Routine<WriteResult> {
   const displayName = normalizeName(request.displayName, 'displayName');
-  // A retry may come from the caller who used up the invitation.
+  // Allow an invitation that is used up, since this may be a retry from the caller who used it last.
   yield* requireUsableInvite(request.inviteCode, context, request.requestId !== '');
   const { conversation, secret } = parseInviteCode(request.inviteCode);
   const guestRequest = { ...request, displayName };
@@ -154,8 +157,8 @@ export function* createGuest(
   ];
   const response = answer as Plain<AuthResponse>;
   const user = decodeId('usr', response.tokens?.userId ?? '') ?? NO_ID;
-  // On failure, the tokens never leave this gateway. Revoking them would also invalidate the request ID, which a retry
-  // needs.
+  // If this fails, the tokens never leave this gateway. Don't revoke them, because that would also invalidate the
+  // request ID, which is needed for a retry.
   const caller = { ...ANONYMOUS, user };
   const { replayed } = yield* submitAccept({ conversation, secret, caller, isGuest: true });
   return { response, replayed };

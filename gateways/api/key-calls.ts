@@ -1,7 +1,7 @@
 /**
- * Calls for end-to-end encryption keys. They are available to users with an account and to bots that read messages. The
- * identity service handles the requests. This module limits how many of other users' key packages a caller can claim,
- * because each package can be used for only one conversation.
+ * Handles calls for end-to-end encryption keys. These are available to users with an account and to bots that read
+ * messages. The identity service does the actual work. This module limits how many key packages a caller can claim from
+ * other users, because each package can only be used for one conversation.
  */
 import type { Plain } from '../../proto/codec.ts';
 import type { ClaimKeysRequest } from '../../proto/gen/parley/client/v1/keys_pb.ts';
@@ -21,7 +21,7 @@ export function isKeyMethod(method: MethodName): method is KeyMethod {
   return method.startsWith('Keys.');
 }
 
-/** The request has been decoded with the method's own type. */
+/** The request must already be decoded as the method's request type. */
 export function* handleKeyCall(
   method: KeyMethod,
   request: object,

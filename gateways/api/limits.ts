@@ -2,12 +2,12 @@
 
 export const FRAME_BYTES_MAX: number = 256 * 1024;
 export const CONTENT_BYTES_MAX: number = 64 * 1024;
-/** The size limit for content that changes an encrypted conversation's keys, which includes data for every member. */
+/** The maximum size of a commit that changes an encrypted conversation's keys. Such a commit includes data for every member. */
 export const COMMIT_BYTES_MAX: number = 128 * 1024;
 export const BODY_CODE_POINTS_MAX = 8000;
 export const NAME_CODE_POINTS_MAX = 100;
 export const DESCRIPTION_CODE_POINTS_MAX = 500;
-/** The bounds of a conversation's retention period. */
+/** The minimum and maximum retention period for a conversation. */
 export const RETENTION_MS_MIN: number = 3_600_000;
 export const RETENTION_MS_MAX: number = 100 * 365 * 24 * 3_600_000;
 /** The maximum number of messages that one call can hide. */
@@ -48,12 +48,15 @@ export const EARLY_FRAMES_MAX = 64;
 export const GAPS_MAX = 1000;
 
 /**
- * The maximum number of in-flight pages of messages and rows per connection, up to 512 KiB each. A page is in flight
- * while it is being read from the store or is waiting for the client to read earlier pages. All in-flight pages fit in
- * the socket buffer together.
+ * The maximum number of in-flight pages of messages and rows per connection. Each page can be up to 512 KiB. A page is
+ * in flight while it is being read from the store or is waiting for the client to read earlier pages. The socket buffer
+ * is large enough to hold all in-flight pages at once.
  */
 export const PAGES_IN_FLIGHT_MAX = 8;
-/** How long a page waits for the client to read, in addition to the time needed to send the preceding bytes at the minimum rate. */
+/**
+ * How long a page can wait for the client to catch up, on top of the time needed to send the preceding bytes at the
+ * minimum rate.
+ */
 export const SPACE_WAIT_MS = 30_000;
 export const READ_BYTES_PER_SECOND_MIN: number = 32 * 1024;
 
@@ -63,17 +66,17 @@ export const MARKER_INTERVAL_MS = 200;
 export const MARKER_INTERVAL_LARGE_MS = 2000;
 export const TOKEN_INTERVAL_MS = 10_000;
 export const CHECK_INTERVAL_MS: number = 5 * 60_000;
-/** Gateways spread the resending of different users' markers over this period. */
+/** Gateways stagger marker resends for different users over this period. */
 export const MARKER_RESEND_SPREAD_MS = 60_000;
 export const AUTH_WARNING_MS = 60_000;
-/** How long a connection may outlive its token while new tokens cannot be verified. */
+/** How long a connection can stay open after its token expires if new tokens cannot be verified. */
 export const AUTH_GRACE_MS: number = 60 * 60_000;
 /**
- * The interval at which connection deadlines are checked. Clients that are told to move at the same time add their own
- * jitter.
+ * How often connection deadlines are checked. Clients that are told to reconnect elsewhere at the same time add their
+ * own jitter.
  */
 export const DRAIN_STEP_MS = 100;
-/** How long a connection stays open after its client has been told to move. */
+/** How long a connection stays open after the client has been told to reconnect elsewhere. */
 export const DRAIN_CLOSE_MS = 5000;
 export const FLOW_INTERVAL_MS = 1000;
 export const RECONNECT = { baseMs: 500, maxMs: 30_000 } as const;
@@ -96,7 +99,7 @@ export interface ConnectionLimits {
   readonly syncTokenTtlMs: number;
 }
 
-/** Grants `rate` tokens per second, and up to `burst` at once. The current time is passed to `take`. */
+/** Refills at `rate` tokens per second, up to a maximum of `burst`. The caller passes the current time to `take`. */
 export class TokenBucket {
   readonly #rate: number;
   readonly #burst: number;
@@ -110,7 +113,7 @@ export class TokenBucket {
     this.#atMs = nowMs;
   }
 
-  /** Takes tokens. Returns 0 if they were granted, or otherwise the milliseconds until enough are available. */
+  /** Tries to take tokens. Returns 0 on success, or the number of milliseconds until enough tokens will be available. */
   take(nowMs: number, count = 1): number {
     const refilled = this.#tokens + ((nowMs - this.#atMs) * this.#rate) / 1000;
     this.#tokens = Math.min(this.#burst, refilled);

@@ -108,8 +108,8 @@ function parseSince(
   return position;
 }
 
-// u8 version, u53 issued at, 8 bytes caller, u32 arguments, u53 time and 16-byte ID of the last conversation, u53
-// account sequence, indexes.
+// Layout: version (u8), issue time (u53), caller (8 bytes), arguments hash (u32), the last conversation's time (u53)
+// and ID (16 bytes), account sequence number (u53), indexes.
 function encodePageToken(
   page: PageCursor,
   request: ListRequest,

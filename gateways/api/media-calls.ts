@@ -1,7 +1,7 @@
 /**
  * Access control for viewing and referencing files. A file is visible to its uploader and to anyone who, according to
- * the log, can currently read a message that references it. A file therefore becomes inaccessible together with its
- * message.
+ * the log, can currently read a message that references it. This means that users who lose access to the message also
+ * lose access to the file.
  */
 import type { Reason } from '../../core/errors.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -19,7 +19,7 @@ import { checkPageUrl } from './reference-rules.ts';
 import { badField } from './field-errors.ts';
 import { callMedia, type Routine } from './routine.ts';
 
-/** Used in place of a message sequence when a group's picture has changed. */
+/** Used in place of a message sequence number when a group's picture has changed. */
 const PICTURES = SEQUENCE_MAX;
 
 interface CallResponse {
@@ -107,7 +107,7 @@ function* isReferencedAt(
   return getMediaIds(message?.content).includes(mediaId);
 }
 
-/** Retains the files for the message, or returns the reason that the message cannot be sent. */
+/** Retains the files that the message references, or returns the reason that the message cannot be sent. */
 export function* retainMedia(send: MediaSend, caller: Caller): Routine<Reason | undefined> {
   const { conversation, clientMessageId, mediaIds, changes: sequence } = send;
   const naming = { conversation, clientMessageId, mediaIds, sequence };
@@ -127,7 +127,7 @@ export function* retainMedia(send: MediaSend, caller: Caller): Routine<Reason | 
   return isLate ? 'MEDIA_NOT_READY' : 'MEDIA_UNKNOWN';
 }
 
-/** Retains a file as a group's picture. Rejects the file if the caller is not allowed to read it. */
+/** Retains a file for use as a group's picture. Throws if the caller is not allowed to read the file. */
 export function* retainGroupImage(
   conversation: Uint8Array,
   mediaId: string,

@@ -100,7 +100,7 @@ const MEDIA = [
 export type ReadMethod = (typeof READS)[number];
 export type WriteMethod = (typeof WRITES)[number];
 export type IdentityMethod = (typeof IDENTITY)[number];
-/** Returns the public preview for an invitation link. */
+/** The method that returns the public preview for an invitation link. */
 const GET_INVITE = 'Conversations.GetInvite';
 export type MediaMethod = (typeof MEDIA)[number];
 export type MethodName =
@@ -132,7 +132,7 @@ export const PUBLIC_METHODS: ReadonlySet<string> = new Set([
   GET_INVITE,
 ]);
 
-/** Methods for other services only. They require a service token and are available over REST, Connect and gRPC. */
+/** Methods that only other services can call. They require a service token and are available over REST, Connect and gRPC. */
 const SERVICE_METHODS: ReadonlySet<string> = new Set([
   'Notify.Send',
   'Topics.List',
@@ -151,7 +151,7 @@ export function getAccessLevel(method: MethodName): 'all' | 'signed-in' | 'servi
   return PUBLIC_METHODS.has(method) ? 'all' : 'signed-in';
 }
 
-/** Returns the method with this name. Throws PROTOCOL_UNSUPPORTED. */
+/** Returns the method with the given name. Throws PROTOCOL_UNSUPPORTED if there is no such method. */
 export function parseMethod(name: string): MethodName {
   if (isMethod(name)) return name;
   throw new ParleyError('PROTOCOL_UNSUPPORTED', 'method not found', { method: name });

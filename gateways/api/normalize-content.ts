@@ -1,4 +1,4 @@
-/** Converts Windows and classic Mac line endings to line feeds, and shifts the entities that follow them. */
+/** Converts Windows and classic Mac line endings to line feeds, and adjusts entity offsets to match. */
 import { normalizeFileName } from '../../core/file-name.ts';
 import { remapRanges, normalizeLineEnds } from '../../core/text-cleanup.ts';
 import type { Content } from './contract.ts';
@@ -22,7 +22,7 @@ function normalizeMessage(message: TextMessage): TextMessage {
   const body = normalizeLineEnds(text?.body ?? '');
   const keptFallback = normalizeLineEnds(fallback);
   const names = attachments.map(({ name }) => normalizeFileName(name));
-  // Imported messages are not new, so they are silent.
+  // Imported messages are not new, so mark them as silent.
   const silent = message.silent || message.origin !== undefined;
   const isAsItWas =
     silent === message.silent &&

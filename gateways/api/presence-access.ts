@@ -1,6 +1,6 @@
 /**
- * Determines who may see a user's presence: the other user in a direct conversation, and fellow members of a
- * conversation that the requester has in focus.
+ * Determines whose presence a user is allowed to see: users they have a direct conversation with, and the other members
+ * of any conversation they have in focus.
  */
 import { hex } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -28,7 +28,7 @@ export function parseUsers(ids: readonly string[], field: string): readonly Uint
   return [...users.values()];
 }
 
-/** Returns the given users whose presence the caller may see. */
+/** Filters the given users down to those whose presence the caller is allowed to see. */
 export function* findVisibleUsers(
   { users, conversations }: PresenceScope,
   caller: Caller,
@@ -84,7 +84,7 @@ function* findDirectPeers(
     request: { shards },
   });
   const known = new Set([hex(caller.user)]);
-  // A conversation that does not exist has no change time.
+  // A conversation that does not exist will not have a change time.
   for (const { changed, changeTimeMs } of answer.shards)
     for (const [i, direct] of splitIds(changed).entries())
       if ((changeTimeMs[i] ?? 0) > 0) known.add(directs.get(hex(direct)) ?? '');

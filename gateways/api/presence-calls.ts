@@ -1,4 +1,4 @@
-/** Presence.Get and Presence.Set. */
+/** Handlers for Presence.Get and Presence.Set. */
 import type { Plain } from '../../proto/codec.ts';
 import type {
   GetPresenceRequest,

@@ -1,6 +1,6 @@
 /**
- * Stores reactions in their canonical form. Replicas compare reactions byte by byte, so the gateway chooses the form
- * before it proposes the command, and replicas of any version agree.
+ * Converts reactions to their canonical form for storage. Replicas compare reactions byte by byte, so the gateway picks
+ * the form before proposing the command. That way, all replicas agree regardless of which version they run.
  */
 import { canonicalEmoji, chooseReactionForm } from '../../core/emoji-forms.ts';
 import type { Caller } from './caller.ts';
@@ -8,7 +8,7 @@ import type { Content } from './contract.ts';
 import { readMessageAt } from './read-message.ts';
 import type { Routine } from './routine.ts';
 
-/** Returns undefined unless the content is a reaction in a non-canonical form. */
+/** Returns the canonicalized content, or undefined if the content is not a reaction or is already canonical. */
 export function canonicalizeReaction(content: Content | undefined): Content | undefined {
   const emoji = content?.reaction?.emoji;
   if (emoji === undefined || canonicalEmoji(emoji) === emoji) return undefined;

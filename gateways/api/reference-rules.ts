@@ -26,7 +26,7 @@ export function checkLink(url: string, field: string): void {
     throw badField(field, 'is not a link to a web page');
 }
 
-/** Accepts only the URL of a web page. */
+/** Throws unless the URL is a web page URL. */
 export function checkPageUrl(url: string, field: string): void {
   checkText(url, { field, max: limits.URL_CODE_POINTS_MAX });
   if (!PAGE.test(url)) throw badField(field, 'must be an http or https URL');

@@ -14,7 +14,7 @@ function sealedRow(sequence: number, sender = BOB): object {
   return { sequence, timeMs: 5, senderUserId: sender, clientMessageId: KEY, content };
 }
 
-/** Reports message 3 with the content that a device displays. The resulting reads return `rows` in order. */
+/** Reports message 3, using the content displayed on the device. The reads that this triggers return `rows` in order. */
 function reported(
   said: unknown,
   rows: readonly object[],

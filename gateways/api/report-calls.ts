@@ -1,6 +1,6 @@
 /**
- * Implements Reports.Create. The reported item is read on the caller's behalf, so that the operator receives its
- * current state.
+ * Implements Reports.Create. The reported item is read on the caller's behalf, so that the operator sees it as it
+ * currently is.
  */
 import { text as textFrom } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';

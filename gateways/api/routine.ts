@@ -24,13 +24,13 @@ export type RoutineRequest =
       readonly users: readonly Uint8Array[];
       readonly caller: Caller;
     }
-  /** Counts an invitation lookup against the requesting address. Fails with RATE_LIMITED. */
+  /** Counts an invitation lookup against the client address's rate limit. Fails with RATE_LIMITED if the limit is exceeded. */
   | { readonly ask: 'look' }
-  /** Counts the caller's claims of other users' key packages against the rate limit. Fails with RATE_LIMITED. */
+  /** Counts key package claims against the caller's rate limit. Fails with RATE_LIMITED if the limit is exceeded. */
   | { readonly ask: 'claim'; readonly count: number; readonly caller: Caller }
-  /** Ends the sessions of the guests among these users. */
+  /** Ends the sessions of any of these users who are guests. */
   | { readonly ask: 'end-guests'; readonly users: readonly Uint8Array[] }
-  /** Completes when most of the pushed data has been sent to the client. Fails if the client is gone. */
+  /** Completes when most of the pushed data has been sent to the client. Fails if the client has disconnected. */
   | { readonly ask: 'space' }
   /** Returns the subset of `users` who are disabled or erased. The result is never cached. */
   | { readonly ask: 'disabled-users'; readonly users: readonly Uint8Array[] }
@@ -41,10 +41,13 @@ export type RoutineRequest =
       readonly caller: Caller | undefined;
       readonly request: object;
     }
-  /** Returns the current presence of users that the caller may see. The caller's own status comes from the account. */
+  /**
+   * Returns the current presence of the users that the caller is allowed to see. The caller's own status is read from
+   * their account.
+   */
   | { readonly ask: 'presence'; readonly users: readonly Uint8Array[]; readonly caller: Caller }
   | { readonly ask: 'set-status'; readonly status: string; readonly caller: Caller }
-  /** Returns the conversation parts that may contain the words (SearchPort in ports.ts). */
+  /** Returns the conversation parts that may contain the search terms (SearchPort in ports.ts). */
   | { readonly ask: 'search'; readonly wanted: IndexQuery }
   /** Returns an MlsForm for each of these MLSMessages. */
   | { readonly ask: 'mls-forms'; readonly messages: readonly Uint8Array[] }
@@ -56,7 +59,7 @@ export type RoutineRequest =
   | { readonly ask: 'friends'; readonly users: readonly Uint8Array[]; readonly caller: Caller }
   | { readonly ask: 'report'; readonly matter: ReportSubject; readonly caller: Caller };
 
-/** The subject of a report, with the current state of the messages. */
+/** The item being reported, including the current state of the messages. */
 export interface ReportSubject {
   readonly requestId: string;
   readonly userId: string;
@@ -94,7 +97,7 @@ export interface ModeratedMessage {
   readonly attachments: readonly { readonly name: string; readonly mimeType: string }[];
 }
 
-/** `commit` means a commit in a PublicMessage with an update path, so that it produces a new secret. */
+/** `commit` means a commit that is wrapped in a PublicMessage and has an update path, and therefore produces a new secret. */
 export type MlsForm = 'commit' | 'welcome' | 'other';
 
 /** `later` means that the rules service is unreachable. Messages cannot be sent until it is available again. */
@@ -138,7 +141,7 @@ export function* runCommand(bytes: Uint8Array): Routine<Commit> {
   return answer as Commit;
 }
 
-/** Waits between two pushed pages until a slow client has read most of the first. */
+/** Called between two pushed pages. Waits until a slow client has read most of the first page. */
 export function* waitForSpace(): Routine<void> {
   yield [{ ask: 'space' }];
 }

@@ -41,7 +41,7 @@ interface StoredMessage {
   content: { message: object } | undefined;
 }
 
-/** The caller's conversations as held by a store, and an index that may be stale. */
+/** A fake store that holds the caller's conversations, and a search index that may be stale. */
 class World {
   readonly #messages = new Map<string, StoredMessage[]>();
   readonly #parts: (SearchPart & { readonly hashes: ReadonlySet<number> })[] = [];

@@ -1,7 +1,7 @@
 /**
  * Implements Messages.Search. The index returns conversation parts that may contain the search terms. These parts are
- * read with the caller's permissions, newest first, and matched against the actual text. Results therefore immediately
- * reflect group departures, deletes, edits and expiry, no matter how stale the index is.
+ * read with the caller's permissions, newest first, and matched against the actual text. As a result, leaving a group
+ * and deleting, editing or expiring a message all take effect immediately, no matter how stale the index is.
  */
 import { ByteReader, ByteWriter, sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -60,7 +60,7 @@ interface SearchCriteria {
 type Page = Plain<ListMessagesResponse>;
 
 /**
- * The position where the next page starts: in `part`, at the messages preceding sequence `before`. If `before` is 0,
+ * Where the next page starts: at the messages in `part` that come before sequence number `before`. If `before` is 0,
  * the page starts with the next part.
  */
 interface SearchCursor {
@@ -71,10 +71,13 @@ interface SearchCursor {
 const QUERY_UNITS_MAX = 400;
 const PAGE_DEFAULT = 20;
 const PAGE_MAX = 100;
-/** A common word fills a page from the first part alone. If the page is not full, the next read covers twice as many parts. */
+/**
+ * For a common word, the first part is enough to fill a page. If the page is not full yet, each subsequent read covers
+ * twice as many parts.
+ */
 const PARTS_FIRST = 1;
 const PARTS_AT_ONCE_MAX = 16;
-/** The index scans all of the caller's parts, no matter how few are requested. */
+/** Request many parts at once, because the index scans all of the caller's parts no matter how few are requested. */
 const PARTS_NAMED = 256;
 const MESSAGES_MAX = 200;
 /** A part has at most 64 messages, so one call reads at most about 16,000. */
@@ -203,7 +206,7 @@ function parseCriteria(request: SearchRequest): SearchCriteria {
   return { text, terms, labels, senderUserId, kind, fromTimeMs, untilTimeMs };
 }
 
-/** Returns concatenated raw IDs. */
+/** Returns the raw IDs of the caller's conversations, concatenated. */
 function* listConversationIds(caller: Caller): Routine<Uint8Array> {
   const { open } = yield* query<Plain<DirectoryAnswer>>({
     method: 'Link.Directory',
@@ -337,7 +340,8 @@ function isSameHit(one: Hit, other: Hit): boolean {
   return one.sequence === other.sequence && one.conversationId === other.conversationId;
 }
 
-// u8 version, 8 bytes caller, u32 arguments, then the part: 16 bytes conversation, u53 first, last, time; u53 before.
+// Layout: version (u8), caller (8 bytes), arguments hash (u32), the part's conversation (16 bytes), its first, last and
+// time (u53 each), and `before` (u53).
 function encodePageToken(
   { part, before }: SearchCursor,
   request: SearchRequest,

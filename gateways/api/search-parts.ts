@@ -1,4 +1,4 @@
-/** A query to the message index for conversation ranges that may contain the words. */
+/** A query that asks the message index for conversation ranges that may contain the search terms. */
 
 export interface SearchPart {
   readonly conversation: Uint8Array;
@@ -18,7 +18,7 @@ export interface IndexQuery {
   readonly fromTimeMs: number;
   /** 0 means up to the present. */
   readonly untilTimeMs: number;
-  /** Returns only the parts after this one. */
+  /** If set, only parts after this one are returned. */
   readonly after: SearchPart | undefined;
   readonly limit: number;
 }

@@ -1,7 +1,7 @@
 /**
  * Runs all checks on a send before it is proposed: first the checks that the log cannot perform, then the operator's
- * custom rules, if any. A rejection by those rules is also sent as a veto, so that a retry of an earlier send still
- * returns its original result.
+ * custom rules, if any. If those rules reject the message, the rejection is also passed to the log as a veto, so that
+ * retrying an earlier send still returns its original result.
  */
 import { ParleyError, type Reason } from '../../core/errors.ts';
 import { encodeUuid } from '../../core/ids.ts';
@@ -74,7 +74,7 @@ export function* checkSend(
   }
 }
 
-/** Returns all readable parts of the message, since the sender controls all of them. */
+/** Returns every human-readable part of the message, since the sender controls all of them. */
 function getReadableText({
   text,
   fallback,
@@ -111,8 +111,8 @@ export function toSenderError(
 }
 
 /**
- * The sending device still shows the original text, so an edit is sent to update it and all other devices with the
- * changed text. LIMIT: a device that edits a message by its outbox number is not notified.
+ * The sending device still shows the original text, so send an edit with the changed text to update it and all other
+ * devices. Limitation: a device that edits a message by its outbox number is not notified.
  */
 export function* notifySender(
   { content, conversation, conversationId }: PreparedSend,
@@ -131,7 +131,8 @@ export function* notifySender(
   if (message === undefined || content === undefined) return;
   const target = content.edit?.target ?? { sequence: commit.sequence, clientSeq: 0 };
   if (target.sequence === 0) return;
-  // This may be a retried send whose sender has since edited the message. Keep that edit.
+  // This could be a retry, and the sender may have edited the message since the first attempt. Don't overwrite that
+  // edit.
   const now = yield* readMessageAt(conversation, target.sequence, caller);
   if (now?.editTimeMs !== (content.edit === undefined ? 0 : commit.timeMs)) return;
   const body = {
@@ -151,7 +152,7 @@ function toEditMessage(message: TextMessage): TextMessage {
   return { ...message, expireAfterMs: 0 };
 }
 
-/** Keeps formatting and mentions if the new text has the same length as the old, as when words are masked. */
+/** Keeps formatting and mentions if the new text is the same length as the old text, for example when words are masked. */
 function replaceText(content: Content | undefined, body: string): Content {
   const change = (message: TextMessage): TextMessage => {
     const isAsLong = message.text?.body.length === body.length;

@@ -1,7 +1,7 @@
 /**
- * Checks on a send that the log cannot perform: whether the other user of a direct conversation exists, whether the
- * sender may read the forwarded message, and whether the referenced files exist. The result is included in the command
- * as a veto, so that a retried send still gets its original commit.
+ * Checks on a send that the log cannot perform: whether the other user in a direct conversation exists, whether the
+ * sender is allowed to read the forwarded message, and whether the referenced files exist. The result is included in
+ * the command as a veto, so that a retried send still returns its original commit.
  */
 import { sameBytes } from '../../core/bytes.ts';
 import type { Reason } from '../../core/errors.ts';
@@ -29,8 +29,8 @@ export function* findVeto(send: VetoInput, caller: Caller): Routine<Reason | und
 type VetoInput = Pick<PreparedSend, 'peer' | 'forwardOf' | 'mediaIds' | 'commit'> & MediaSend;
 
 /**
- * If the user lookup is unavailable, the send proceeds, as it does on a live connection. At worst, the log holds a
- * direct conversation that no one reads.
+ * If the user lookup is unavailable, the send goes ahead, as it does on a live connection. At worst, we end up with a
+ * direct conversation that nobody reads.
  */
 function* isConfirmedUnknown(user: Uint8Array): Routine<boolean> {
   try {
@@ -53,8 +53,8 @@ function* hasConfirmedNonHuman(users: readonly Uint8Array[], caller: Caller): Ro
 }
 
 /**
- * A message ID contains the message's sequence and a suffix of its conversation's ID, so only a few of the caller's
- * conversations can match.
+ * A message ID contains the message's sequence number and a suffix of the conversation ID, so only a few of the
+ * caller's conversations can match.
  */
 function* findForwardVeto(message: Uint8Array, caller: Caller): Routine<Reason | undefined> {
   const { timeMs, sequence } = readMessageId(message);
@@ -68,7 +68,7 @@ function* findForwardVeto(message: Uint8Array, caller: Caller): Routine<Reason |
     const key = open.slice(at, at + ID_BYTES);
     if (!sameBytes(messageIdRaw(timeMs, sequence, key), message)) continue;
     const found = yield* readMessageAt(key, sequence, caller);
-    // A reader may forward an encrypted message as plaintext.
+    // A user who can read an encrypted message is allowed to forward it as plaintext.
     const { message: plaintext, sealed } = found?.content ?? {};
     const isMessage = plaintext !== undefined || sealed?.countable === true;
     if (found?.timeMs !== timeMs || (!found.deleted && !isMessage)) continue;

@@ -1,7 +1,7 @@
 /**
- * Converts a client's send into a log command. Everything that can be validated without the log is validated here.
- * Other rejections, such as an unknown user, are included in the command as a veto, so that a retried send still gets
- * its original commit.
+ * Converts a client's send request into a log command. Everything that can be validated without the log is validated
+ * here. Other errors, such as an unknown user, are attached to the command as a veto instead of being returned
+ * directly, so that a retry of a send that was already committed still receives its original result.
  */
 import { isZero, utf8 } from '../../core/bytes.ts';
 import { encodeSend, NO_ID, SEND_FLAG } from '../../core/command.ts';
@@ -30,24 +30,27 @@ export type SendRequest = Plain<SendRequestMessage>;
 export interface PreparedSend {
   readonly conversation: Uint8Array;
   readonly conversationId: string;
-  /** The other user of a direct conversation, who must exist. Undefined if the conversation was addressed by ID. */
+  /** The other user in a direct conversation. This user must exist. Undefined if the conversation was addressed by ID. */
   readonly peer: Uint8Array | undefined;
   /** The message being forwarded, which the sender must be able to read. */
   readonly forwardOf: Uint8Array | undefined;
   /** The files that the send references. */
   readonly mediaIds: readonly string[];
-  /** The sequence of the message that the send edits or deletes, otherwise 0. */
+  /** The sequence number of the message being edited or deleted, or 0 for any other kind of send. */
   readonly changes: number;
   readonly clientMessageId: Uint8Array;
   /** The content in its stored form. */
   readonly content: Content | undefined;
-  /** Undefined if the caller has no outbox. */
+  /** Undefined if the caller does not use an outbox. */
   readonly outbox: Uint8Array | undefined;
-  /** Set if the send changes the keys of an encrypted conversation or creates one. */
+  /** Set if the send creates an encrypted conversation or changes its keys. */
   readonly commit: Sealed | undefined;
   /** True for an imported message. All replicas of the conversation must support imports. */
   readonly isImported: boolean;
-  /** True for a reaction in a non-canonical form. `command` uses the canonical form unless it is given another. */
+  /**
+   * True if this is a reaction in a non-canonical form. `command` uses the canonical form unless the caller passes in
+   * different content.
+   */
   readonly isVariantReaction: boolean;
   /**
    * Builds the command. If a reason is given, the command carries it as a veto. If `changed` is given, it replaces the
@@ -64,8 +67,8 @@ export function prepareSend(
 ): PreparedSend {
   const address = parseAddress(request.to, caller.user, 'to');
   const content = request.body === undefined ? undefined : normalizeContent(request.body);
-  // Re-encode the decoded content, so that the same content has the same bytes regardless of its encoding (JSON or
-  // protobuf) and library. A retried send is recognized by the hash of these bytes.
+  // Re-encode the decoded content, so that the same content always produces the same bytes, regardless of the format
+  // (JSON or protobuf) or library that the client used. Retries are detected by hashing these bytes.
   const body = content === undefined ? undefined : surroundings.encodeContent(content);
   if (body !== undefined && body.length > CONTENT_BYTES_MAX) checkSize(body, content);
   const facts = checkContent(content);
@@ -134,7 +137,10 @@ function checkSize(body: Uint8Array, content: Content | undefined): void {
   if (body.length > bytesMax) throw tooLarge('body', bytesMax);
 }
 
-/** Imported messages cannot use an outbox, because outboxes rely on the clock and imported timestamps do not follow it. */
+/**
+ * Imported messages cannot use an outbox, because outboxes rely on timestamps coming from the clock, and imported
+ * messages bring their own.
+ */
 function assertCanImport({ scopes }: Caller, outbox: Uint8Array | undefined): void {
   if (!scopes.includes('import'))
     throw new ParleyError('SCOPE_REQUIRED', 'only an import can set the origin of a message', {

@@ -1,9 +1,10 @@
 /**
- * The sync token contains everything that a device needs to resume. It records how much of each shard's feed and of the
- * account log the device had received when the token was written. It is opaque to clients. It is not signed, because a
- * forged token only affects the user who presents it. Resuming from it may repeat changes but never omits any.
+ * The sync token contains everything that a device needs in order to resume. It records how much of each shard's feed
+ * and of the account log the device had received when the token was issued. It is opaque to clients. It is not signed,
+ * because a forged token only affects the user who presents it. A device that resumes from a token may receive some
+ * changes twice, but never misses any.
  *
- *   u8 version   u53 epoch   8 bytes user check   u53 timeMs   u53 account sequence
+ *   u8 version   u53 epoch   8 bytes user check   u53 timeMs   u53 account sequence number
  *   u16 count, then count × (u16 shard, u53 index); an omitted shard counts as 0
  */
 import { ByteReader, ByteWriter, sameBytes } from '../../core/bytes.ts';
@@ -13,7 +14,7 @@ const SYNC_TOKEN_VERSION = 1;
 export const SYNC_TOKEN_CHARS_MAX = 4096;
 const SHARDS_MAX = 256;
 
-/** How much a device has received. `indexes[shard]` is 0 if absent. */
+/** How far a device has synced. A shard that is missing from `indexes` is treated as 0. */
 export interface SyncPosition {
   readonly accountSequence: number;
   readonly indexes: readonly number[];
@@ -36,7 +37,7 @@ export function encodeSyncToken(token: SyncToken, user: Uint8Array): string {
   return toBase64Url(out.finish());
 }
 
-/** Returns undefined if the token belongs to another user or this version cannot read it. */
+/** Returns undefined if the token belongs to another user or is in a format that this version cannot read. */
 export function decodeSyncToken(text: string, user: Uint8Array): SyncToken | undefined {
   const bytes = text.length > SYNC_TOKEN_CHARS_MAX ? undefined : fromBase64Url(text);
   if (bytes === undefined || bytes.length < 35 || bytes[0] !== SYNC_TOKEN_VERSION) return undefined;

@@ -6,8 +6,8 @@ import { ParleyError } from '../../core/errors.ts';
 import { isBlank, toSingleLine } from '../../core/text-cleanup.ts';
 import { NAME_CODE_POINTS_MAX } from './limits.ts';
 
-// Matches all surrogates and all control characters except tab and newline. Text that does not match can skip further
-// checks.
+// Matches all surrogates and all control characters except tab and newline. If the text does not match, the remaining
+// checks can be skipped.
 // oxlint-disable-next-line no-control-regex
 const SUSPECT = /[\u0000-\u0008\u000b-\u001f\ud800-\udfff]/;
 
@@ -24,14 +24,14 @@ export function checkText(text: string, rule: TextRule): void {
   if (points > rule.max) throw badText(rule.field, `is longer than ${rule.max} code points`);
 }
 
-/** Normalizes a name to its stored form: one line with at least one visible character. */
+/** Normalizes a name for storage. The result is a single line with at least one visible character. */
 export function normalizeName(text: string, field: string): string {
   const name = toSingleLine(text);
   checkText(name, { field, max: NAME_CODE_POINTS_MAX });
   return name;
 }
 
-/** Whether cutting before `offset` (in UTF-16 units) would split a surrogate pair. */
+/** Returns true if cutting the text at `offset` (in UTF-16 code units) would split a surrogate pair. */
 export function splitsSurrogatePair(text: string, offset: number): boolean {
   if (offset <= 0 || offset >= text.length) return false;
   return isHighSurrogate(text.charCodeAt(offset - 1)) && isLowSurrogate(text.charCodeAt(offset));
@@ -61,7 +61,7 @@ function badText(field: string, what: string): ParleyError {
   return new ParleyError('BAD_TEXT', `${field} ${what}`, { field });
 }
 
-/** The error names the character, because it is invisible in the text. */
+/** Include the code point in the error, because the character itself is invisible. */
 function badCharacter(field: string, unit: number, what: string): ParleyError {
   const character = `U+${unit.toString(16).toUpperCase().padStart(4, '0')}`;
   return new ParleyError('BAD_TEXT', `${field} contains ${what}: ${character}`, {

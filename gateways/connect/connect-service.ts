@@ -1,6 +1,7 @@
 /**
  * Serves the API over Connect, gRPC and gRPC-Web on the edge port, for clients generated from proto/.
- * @connectrpc/connect implements the protocols, and the methods are the same as in REST and the live protocol.
+ * @connectrpc/connect implements the protocols. The methods are the same ones that are available over REST and the live
+ * protocol.
  */
 import type { Message } from '@bufbuild/protobuf';
 import type { GenMessage } from '@bufbuild/protobuf/codegenv2';
@@ -159,7 +160,7 @@ export class ConnectService implements HttpService {
     }
   }
 
-  /** Converts the error for the library. The edge logs the errors that it sends itself. */
+  /** Converts the error to the library's format. Errors that the edge sends itself are logged by the edge. */
   #reject({ passage }: ServedCall, thrown: unknown): ConnectError {
     const error = passage.reject(thrown);
     const { refusal: rejection, exchange } = passage;
@@ -175,7 +176,7 @@ export class ConnectService implements HttpService {
   #routerOptions(): ConnectRouterOptions {
     return {
       acceptCompression: [compressionGzip],
-      // Responses are sent uncompressed, as in REST, because proxies compress them.
+      // As with REST, responses are sent uncompressed, and compression is left to proxies.
       compressMinBytes: Number.MAX_SAFE_INTEGER,
       readMaxBytes: FRAME_BYTES_MAX,
       jsonOptions: JSON_OPTIONS,

@@ -1,9 +1,9 @@
 /**
  * Passes messages through @connectrpc/connect. The library handles the protocols: envelopes, trailers, compression and
- * deadlines. As on every other transport, the messages themselves are read and written by the contract's own codec, so
- * an unknown field or invalid text is rejected with the same reason everywhere. Each encoding therefore has a
- * pass-through type. For protobuf, this is a message with no declared fields, which preserves all fields as unknown
- * fields. For JSON, it is a string that holds the text.
+ * deadlines. As on every other transport, the messages themselves are encoded and decoded by the contract's own codec,
+ * so an unknown field or invalid text is rejected with the same reason everywhere. To make this work, each encoding has
+ * a pass-through type. For protobuf, it is a message with no declared fields, so every field is preserved as an unknown
+ * field. For JSON, it is a string that holds the raw text.
  */
 import {
   create,
@@ -23,15 +23,15 @@ import type { Codec } from '../../proto/codec.ts';
 import { parseJsonObject } from '../http/json-body.ts';
 import type { Format } from '../wire.ts';
 
-/** Messages of `type` are exchanged with the library and are opaque to all other code. */
+/** Messages of this `type` are only passed to and from the library. All other code treats them as opaque. */
 export interface Encoding {
   readonly format: Format;
   readonly type: DescMessage;
   /** Returns the message as received: a JSON value or protobuf bytes. */
   unwrap(carried: Message): unknown;
-  /** Throws the codec's errors. */
+  /** Propagates any errors thrown by the codec. */
   read(codec: Codec<Message>, carried: Message): object;
-  /** `message` is an object or its protobuf bytes. */
+  /** `message` can be either an object or its protobuf encoding. */
   write(codec: Codec<Message>, message: object): Message;
   /** Wraps an already encoded message: JSON text or protobuf bytes. */
   wrap(encoded: Buffer): Message;
@@ -59,10 +59,13 @@ function wrapText(value: string): Message {
   return create(StringValueSchema, { value });
 }
 
-/** Invalid UTF-8 is rejected, not replaced. */
+/** Throws on invalid UTF-8 instead of substituting replacement characters. */
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
-/** Converts between the library and the wire, so that the library's string value is the message's raw JSON text. */
+/**
+ * Converts to and from the wire format in such a way that the string value seen by the library is the message's raw
+ * JSON text.
+ */
 export const JSON_OPTIONS: Partial<JsonReadOptions> & {
   readonly textDecoder: { decode(bytes?: Uint8Array): string };
   readonly textEncoder: { encode(json?: string): Uint8Array };

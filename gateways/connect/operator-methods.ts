@@ -1,4 +1,4 @@
-/** Serves admin.v1 to operators who use an account or token instead of a command on the server's machine. */
+/** Serves admin.v1 to operators who authenticate with an account or token instead of running a command on the server itself. */
 import type { Message } from '@bufbuild/protobuf';
 import type { GenMessage } from '@bufbuild/protobuf/codegenv2';
 import { getCodec } from '../../proto/codec.ts';

@@ -1,6 +1,6 @@
 /**
- * The state of one request passing through @connectrpc/connect: the sender, the body read so far, and the original
- * error, because the library only has the error in its own format.
+ * The state of one request as it passes through @connectrpc/connect: the sender, the body read so far, and the original
+ * error. We keep the original error because the library only has it in its own format.
  */
 import { gunzipSync } from 'node:zlib';
 import { createContextKey, type ConnectError, type ContextKey } from '@connectrpc/connect';
@@ -14,7 +14,10 @@ import { FRAME_BYTES_MAX } from '../api/limits.ts';
 import type { CallerContext } from '../unary-calls.ts';
 import { toConnectError } from './connect-error.ts';
 
-/** The prefix of each message, except in unary Connect calls: one flags byte and a four-byte length. */
+/**
+ * The size of the prefix on each message: one byte of flags and a four-byte length. Unary Connect calls do not have
+ * this prefix.
+ */
 const ENVELOPE_BYTES = 5;
 
 export class RequestState {
@@ -46,7 +49,7 @@ export class RequestState {
     return this.#rejection;
   }
 
-  /** Records why the request is rejected, and returns the corresponding library error. */
+  /** Records why the request was rejected, and returns the equivalent error in the library's format. */
   reject(thrown: unknown): ConnectError {
     this.#rejection = toParleyError(thrown);
     return toConnectError(this.#rejection, this.exchange.requestId);
@@ -66,7 +69,7 @@ export class RequestState {
     }
   }
 
-  /** Diagnoses a message that the library could not parse. Returns undefined if no problem is found. */
+  /** Works out why the library could not parse a message. Returns undefined if it does not find a problem. */
   diagnose(codec: Codec<Message>): ParleyError | undefined {
     try {
       const bytes = this.#extractMessage();
@@ -79,7 +82,7 @@ export class RequestState {
     }
   }
 
-  /** Returns undefined if the message uses a compression that only the library can identify. */
+  /** Returns undefined if the message is compressed in a format that only the library recognizes. */
   #extractMessage(): Uint8Array | undefined {
     const { request, verb } = this.exchange;
     if (verb === 'GET') {

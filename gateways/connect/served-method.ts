@@ -1,9 +1,9 @@
-/** A method as served by the protocols in this directory. */
+/** Describes an API method that is served over the protocols in this directory. */
 import type { DescMethod, Message } from '@bufbuild/protobuf';
 import type { Encoding } from './message-encoding.ts';
 import type { RequestState } from './request-state.ts';
 
-/** A call whose messages the library has extracted from their envelopes. */
+/** A call whose messages have already been unwrapped from their envelopes by the library. */
 export interface ServedCall {
   readonly encoding: Encoding;
   readonly passage: RequestState;
@@ -13,7 +13,10 @@ export interface ServedCall {
 
 interface MethodSpec {
   readonly descriptor: DescMethod;
-  /** Who may call the method: anyone, callers with a token, other services, or callers that the method authorizes itself. */
+  /**
+   * The callers allowed to use the method: anyone, callers with a token, other services, or callers that the method
+   * authorizes itself.
+   */
   readonly admits: 'all' | 'signed-in' | 'services' | 'itself';
 }
 

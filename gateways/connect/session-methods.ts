@@ -1,6 +1,6 @@
 /**
- * The live protocol over SessionService. Frames use a server stream plus Submit (for browsers), one bidirectional
- * stream (for gRPC), or Poll.
+ * Implements the live protocol over SessionService. Frames can be sent over a server stream combined with Submit (for
+ * browsers), a single bidirectional stream (for gRPC), or Poll.
  */
 import type { Message } from '@bufbuild/protobuf';
 import { SessionService } from '../../proto/gen/parley/client/v1/session_pb.ts';
@@ -94,7 +94,10 @@ function toClaim(connectionId: string, { encoding, passage }: ServedCall): Sessi
   return { connectionId, format: encoding.format, address, token: readBearer(request) };
 }
 
-/** Unreadable input is passed on as an unreadable frame, so the session ends the same way as on a WebSocket. */
+/**
+ * Input that cannot be parsed is passed on as a malformed frame, so that the session ends the same way it would on a
+ * WebSocket.
+ */
 async function* unwrapRequests(
   requests: AsyncIterable<Message>,
   { encoding }: ServedCall,

@@ -1,4 +1,7 @@
-/** Streams topics to consuming services by issuing consecutive reads, each starting where the previous one ended. */
+/**
+ * Streams topics to the services that consume them by reading repeatedly, with each read starting where the previous
+ * one ended.
+ */
 import type { Message } from '@bufbuild/protobuf';
 import { getCodec, type Plain } from '../../proto/codec.ts';
 import {
@@ -12,7 +15,7 @@ import { toDecodeError } from '../methods.ts';
 import type { UnaryCalls } from '../unary-calls.ts';
 import type { ServedCall, ServedMethod } from './served-method.ts';
 
-/** A revoked token ends its streams within this time. */
+/** When a token is revoked, its streams are closed within this time. */
 const WAIT_MS = 2_000;
 /** Proxies close connections that are idle for longer than this. */
 const QUIET_MS = 20_000;

@@ -44,7 +44,10 @@ import { TokenStreams } from './token-streams.ts';
 const MESSAGE_BYTES_MAX = 1024 * 1024;
 const KEEPALIVE_TIMEOUT_MS = 10_000;
 const SHUTDOWN_MS = 2000;
-/** Tokens are rechecked at this interval, so that a revoked token fails everywhere within 2 s, including on open streams. */
+/**
+ * Tokens are rechecked at this interval, so that a revoked token stops working everywhere within 2 s, including on open
+ * streams.
+ */
 const TOKENS_CHECKED_MS = 1000;
 const SERVICE_NAME = 'parley.broker.v1.BrokerService';
 
@@ -56,11 +59,11 @@ export interface BrokerServerOptions extends PublishDependencies {
   readonly host: string;
   readonly port: number;
   /**
-   * The interval between keepalive pings. Load balancers silently drop idle connections (AWS after 60 s), so the pings
-   * either keep a subscription open or detect that it is gone.
+   * The interval between keepalive pings. Load balancers silently drop idle connections (after 60 s on AWS), so the
+   * pings either keep a subscription open or detect that it has been dropped.
    */
   readonly keepaliveMs: number;
-  /** The directory of the .proto files, used for reflection. */
+  /** The directory that contains the .proto files, used for reflection. */
   readonly protoDir: string;
 }
 

@@ -15,7 +15,10 @@ interface DisabledSendersOptions {
 }
 
 const POLL_MS = 1000;
-/** Polls overlap by this much, because node clocks differ and a change commits after its timestamp. */
+/**
+ * Consecutive polls overlap by this much, because clocks differ between nodes and a change is committed some time after
+ * it is timestamped.
+ */
 const OVERLAP_MS = 60_000;
 
 export class DisabledSenders {
@@ -30,7 +33,7 @@ export class DisabledSenders {
     this.#enabled = new KnownUsers({ findUnknownUsers: options.findDisabled }, options.timers);
   }
 
-  /** Calls back synchronously for a cached sender. Polling starts with the first call. */
+  /** Calls back synchronously if the sender is cached. The first call starts the polling. */
   isDisabled(user: Uint8Array, done: (outcome: boolean | ParleyError) => void): void {
     if (this.#timer === undefined) {
       this.#polledMs = this.#options.clock.nowMs();
@@ -55,7 +58,7 @@ export class DisabledSenders {
         this.#enabled.remove(user);
       this.#polledMs = nowMs;
     } catch {
-      // The next poll covers this period too.
+      // Ignore the error. The next poll will cover this period too.
     } finally {
       this.#isPolling = false;
     }

@@ -98,8 +98,8 @@ export function toRejection(error: unknown): ParleyError {
 }
 
 /**
- * Ends a streaming call with an error. grpc-js sends the status when `error` is emitted. If the stream were destroyed
- * instead, the caller would never see it end.
+ * Ends a streaming call with an error. grpc-js sends the status when `error` is emitted. If we destroyed the stream
+ * instead, the caller would never find out that the call had ended.
  */
 export function rejectStream(stream: EventEmitter, error: ParleyError): void {
   stream.emit('error', toServiceError(error));

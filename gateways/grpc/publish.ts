@@ -1,7 +1,7 @@
 /**
  * Implements Broker.Publish, which sends messages on behalf of users. Sends are proposed in request order, and each
- * receives exactly one response, in the same order. While PUBLISH_IN_FLIGHT sends are pending or have unread responses,
- * the stream is paused and HTTP/2 applies backpressure to the caller.
+ * receives exactly one response, in the same order. Once PUBLISH_IN_FLIGHT sends are pending or have responses that the
+ * caller has not read, the stream is paused and HTTP/2 applies backpressure to the caller.
  */
 import type { ServerDuplexStream } from '@grpc/grpc-js';
 import { ParleyError, toParleyError, type Reason } from '../../core/errors.ts';
@@ -43,7 +43,7 @@ export interface PublishDependencies {
     GatewayContext,
     'encodeContent' | 'hashPayload' | 'newUuid' | 'features'
   >;
-  /** Rejects until all replicas of the conversation support imported messages. */
+  /** Rejects unless all replicas of the conversation support imported messages. */
   readonly requireImportSupport: (conversation: Uint8Array) => Promise<void>;
   /** Absent if this server does not accept files. */
   readonly media?: Pick<MediaPort, 'nameMedia'> | undefined;
@@ -65,7 +65,7 @@ export function publish(
 ): void {
   // Responses wait here until all earlier responses have been sent.
   const order: ResponseSlot[] = [];
-  // The sends whose users are being looked up, and the sends queued behind them, in order.
+  // Sends that are waiting for a user lookup, plus any sends queued behind them, in request order.
   const lookups: { proposal: Proposal; isKnown: boolean }[] = [];
   let hasEnded = false;
   let isRefused = false;
@@ -202,7 +202,7 @@ async function computeVeto(
   return referenceFiles(send, caller, media);
 }
 
-/** A service may reference only files that its user uploaded. */
+/** A service can only reference files uploaded by the user it is sending as. */
 export async function referenceFiles(
   { conversation, clientMessageId, mediaIds, changes: sequence }: PreparedSend,
   caller: Caller,

@@ -16,7 +16,7 @@ const RAW = new Uint8Array(16).fill(0x83);
 
 type Answer = (outcome: ParleyError | { bytes: Uint8Array }) => void;
 
-/** A subscriber whose reads complete under the test's control. */
+/** A subscriber that lets the test decide when each read completes. */
 class Script extends EventEmitter {
   readonly said: { rows?: { rows: { sequence: number }[] }; caughtUp?: boolean }[] = [];
   readonly reads: { readonly from: number | undefined; readonly answer: Answer }[] = [];
@@ -47,7 +47,7 @@ class Script extends EventEmitter {
     this.subscriptions.onPush(RAW, head);
   }
 
-  /** Completes the oldest pending read with the state of the log at `head`. */
+  /** Completes the oldest pending read with the state of the log as of `head`. */
   log(head: number): void {
     const read = this.reads.shift();
     assert.ok(read !== undefined, 'nothing is being read');

@@ -1,7 +1,7 @@
 /**
  * Implements Broker.Subscribe, which streams the rows of the given conversations from a cursor, in order and without
  * gaps, for the duration of the call. A push only signals the log's new head, and the rows are then read from the log.
- * Rows are not read for a slow subscriber until it is ready for more, so nothing is queued here.
+ * We do not read rows for a slow subscriber until it is ready for more, so nothing is queued here.
  */
 import type { ServerWritableStream } from '@grpc/grpc-js';
 import { hex } from '../../core/bytes.ts';
@@ -33,9 +33,12 @@ interface FollowedConversation {
   readonly conversationId: string;
   readonly raw: Uint8Array;
   epoch: number;
-  /** The sequence of the last row sent. If undefined, the position is not known yet and the subscription starts at the head. */
+  /**
+   * The sequence number of the last row sent. If undefined, the position is not known yet and the subscription starts
+   * at the head.
+   */
   through: number | undefined;
-  /** The highest sequence known to exist. */
+  /** The highest sequence number known to exist. */
   head: number;
   isReading: boolean;
   /** True once the log has been read for the first time. */
@@ -77,7 +80,7 @@ export class Subscriptions {
       subscriber.advanceHead(conversation, head);
   }
 
-  /** Called on a new Link. Resubscribes and reads anything that was missed. */
+  /** Called when a new Link is established. Resubscribes and reads any rows that were missed. */
   resync(): void {
     const subscribers = new Set([...this.#subscribers.values()].flatMap((set) => [...set]));
     this.#stores.subscribe([...this.#subscribers.keys()].map(fromHex), true);

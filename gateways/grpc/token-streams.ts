@@ -1,6 +1,6 @@
 /**
- * Tracks open streams by service token, and ends a stream when its token is revoked. Each token is looked up once per
- * round, regardless of how many streams use it.
+ * Tracks open streams by service token, and ends a stream when its token is revoked. Each token is looked up only once
+ * per check, regardless of how many streams use it.
  */
 import type { EventEmitter } from 'node:events';
 import { toParleyError, type ParleyError } from '../../core/errors.ts';

@@ -20,7 +20,7 @@ interface AdmissionOptions {
   readonly onCaller: (caller: Caller) => void;
 }
 
-/** The prefix of service tokens. Access tokens never start with it. */
+/** The prefix that identifies service tokens. Access tokens never start with it. */
 const SERVICE_TOKEN = 'pst_';
 
 /** All HTTP protocols share one instance, so that their requests count toward the same limit. */
@@ -59,12 +59,12 @@ export class Admission {
     return { caller: undefined, serviceToken: token };
   }
 
-  /** Verifies a signed link. An invalid link counts as an invalid token, and a valid link always passes. */
+  /** Verifies a signed link. An invalid link is counted as a failed token attempt, but a valid link is always accepted. */
   admitSignedLink<T>({ address }: HttpExchange, check: () => Promise<T>): Promise<T> {
     return this.#options.tokens.verify({ token: '', address }, check);
   }
 
-  /** Rate-limits an unauthenticated request by its address. Throws RATE_LIMITED. */
+  /** Rate-limits an unauthenticated request by client address. Throws RATE_LIMITED. */
   admitAnonymous(exchange: HttpExchange): void {
     this.charge(exchange, `@${exchange.address}`);
   }

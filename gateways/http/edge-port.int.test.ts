@@ -4,7 +4,7 @@ import { connect, type Socket } from 'node:net';
 import { afterEach, describe, it } from 'mocha';
 import { ListeningFixture } from '../testing/listening-fixture.ts';
 
-/** The headers as Java's HTTP client sends them. */
+/** The headers that Java's HTTP client sends. */
 const H2C =
   'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAEAAEAAAAIAAAAB\r\n';
 

@@ -37,7 +37,7 @@ export interface PortTls {
 
 type ListenAddress = Parameters<typeof listenOn>[1];
 
-/** The maximum number of concurrent requests per HTTP/2 connection. The client queues any others. */
+/** The maximum number of concurrent requests per HTTP/2 connection. The client queues any additional requests. */
 const STREAMS_MAX = 256;
 const TLS_HANDSHAKE_MS = 20_000;
 /** How long shutdown waits for in-flight requests. */
@@ -93,8 +93,8 @@ export class EdgePort {
     this.#undetected.delete(socket);
     if (first === undefined) return;
     const protocol = detectProtocol(first);
-    // Node's HTTP/1.1 server closes its half of a connection itself. TLS and HTTP/2 leave that to the socket, and would
-    // otherwise not notice that a client has disconnected.
+    // Node's HTTP/1.1 server closes its half of a connection itself. The TLS and HTTP/2 servers rely on the socket to
+    // do that, and would not notice a client disconnect if the socket stayed half-open.
     socket.allowHalfOpen = protocol === 'http1';
     if (protocol === 'tls' && this.#tls !== undefined) {
       this.#rawTlsSockets.add(socket);
@@ -114,8 +114,8 @@ export class EdgePort {
     const beginsWebSocket = (request: IncomingMessage): boolean =>
       isWebSocket(request) && !this.#isPlaintext(request.socket);
     const options = { shouldUpgradeCallback: beginsWebSocket, keepAliveTimeout: idleTimeoutMs };
-    // Node has supported this option since 24.9. Older versions emit `upgrade` for every request that offers any
-    // upgrade.
+    // Node has supported this option since 24.9. Older versions emit `upgrade` for every request that asks for an
+    // upgrade, whatever the protocol.
     const http = createServer(options as ServerOptions, this.#buildListener());
     http.on('upgrade', (request: IncomingMessage, stream: Duplex, head: Buffer) => {
       if (beginsWebSocket(request)) {

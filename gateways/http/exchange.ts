@@ -8,7 +8,10 @@ export interface HttpRequest {
   readonly httpVersion: string;
   /** As sent by the client, such as `GET`. */
   readonly method: string;
-  /** Excludes the query, `..` and double slashes. Percent-encoded, except for colons and unreserved characters. */
+  /**
+   * The path without the query string, and with `..` and double slashes normalized away. It remains percent-encoded,
+   * except for colons and unreserved characters.
+   */
   readonly path: string;
   readonly query: URLSearchParams;
   /** Keyed by lowercase name. Repeated headers are joined with commas. */
@@ -45,7 +48,7 @@ export interface HttpResponse {
 
 export type HttpHandler = (request: HttpRequest) => Promise<HttpResponse>;
 
-/** A request passing through the edge, with the context that all HTTP protocols need. */
+/** A request passing through the HTTP edge, along with the context that all HTTP protocols need. */
 export interface HttpExchange {
   readonly request: HttpRequest;
   /** The request method. HEAD is reported as GET, and the body is dropped when the response is written. */
@@ -58,7 +61,7 @@ export interface HttpExchange {
   readonly headers: Map<string, string>;
 }
 
-/** An HTTP protocol, or a group of pages. */
+/** A handler for one HTTP-based protocol or for a group of pages. */
 export interface HttpService {
   /**
    * Returns the HTTP methods that this service accepts at a path, or an empty list if it does not own the path. The

@@ -1,5 +1,5 @@
 /**
- * The handling shared by all HTTP protocols: request IDs, CORS, unknown paths and methods, JSON errors and metrics.
+ * Request handling shared by all HTTP protocols: request IDs, CORS, unknown paths and methods, JSON errors and metrics.
  * Routes each request to the service that owns its path.
  */
 import type { Clock } from '../../core/clock.ts';
@@ -31,7 +31,7 @@ export interface HttpPages {
 interface HttpEdgeOptions {
   /** The first service that accepts the path and method handles the request. */
   readonly services: readonly HttpService[];
-  /** Undefined if this server has no web client. */
+  /** Undefined if this server does not serve the web client. */
   readonly pages: HttpPages | undefined;
   readonly origins: Origins;
   readonly addresses: ClientAddresses;

@@ -3,7 +3,7 @@ import { ParleyError, getReasonRule, type ErrorDetails, type Reason } from '../.
 import { toErrorDetails, toMetadata } from './error-details.ts';
 import type { HttpHeaders, HttpResponse } from './exchange.ts';
 
-/** An error with a custom status or headers, instead of those in the table of reasons. */
+/** An error that overrides the default HTTP status or headers for its reason. */
 export class HttpError extends ParleyError {
   readonly status: number;
   readonly headers: HttpHeaders;

@@ -30,8 +30,9 @@ export function createListener(handler: HttpHandler): NodeListener {
 }
 
 /**
- * Returns the path and query. Proxies send the full URL (RFC 9112 §3.2.2). Joining a path to a base URL that ends in a
- * slash gives two slashes, so `//readyz` means `/readyz` and must not be served by the web client.
+ * Returns the path and query. Proxies send the full URL (RFC 9112 §3.2.2). Repeated slashes are collapsed, because
+ * appending a path to a base URL that ends in a slash produces URLs like `//readyz`, which must be routed to `/readyz`
+ * rather than to the web client.
  */
 export function getRequestTarget({ url = '/' }: { readonly url?: string | undefined }): string {
   const [path = '', ...query] = url.replace(/^https?:\/\/[^/?]*/i, '').split('?');
@@ -74,7 +75,7 @@ class NodeRequest implements HttpRequest {
     this.headers = readHeaders(incoming);
     this.peerAddress = incoming.socket.remoteAddress ?? '';
     this.body = {
-      // The response still needs the connection even if the body is not read.
+      // Do not destroy the connection if the body is left unread, because we still need it for the response.
       [Symbol.asyncIterator]: () =>
         incoming.iterator({ destroyOnReturn: false }) as AsyncIterator<Uint8Array>,
     };
@@ -99,7 +100,7 @@ class NodeRequest implements HttpRequest {
   }
 
   abort(): void {
-    // The connection may already be carrying the next request.
+    // Do not abort a completed response, because the connection may already be in use for the next request.
     if (!isFlushed(this.#outgoing)) abortResponse(this.#outgoing);
   }
 }
@@ -160,7 +161,7 @@ function flushHeaders(outgoing: Outgoing): void {
   else outgoing.flushHeaders();
 }
 
-/** Returns false if the client must read before more is written. */
+/** Returns false if the caller should wait for the client to catch up before writing more. */
 function writeChunk(outgoing: Outgoing, chunk: Uint8Array): boolean {
   // Both response types accept this call, but their overload signatures are incompatible.
   return 'stream' in outgoing ? outgoing.write(chunk) : outgoing.write(chunk);
@@ -183,8 +184,8 @@ function waitForDrain(outgoing: Outgoing): Promise<void> {
 }
 
 /**
- * Many HTTP/1.1 clients read the response only after sending the whole request, and lose the response if the connection
- * closes early. The rest of the request body is therefore read and discarded first. An HTTP/2 stream is ended
+ * Many HTTP/1.1 clients only read the response after sending the whole request, and lose the response if the connection
+ * closes early. We therefore read and discard the rest of the request body first. An HTTP/2 stream is ended
  * immediately, because the trailers carry the call's outcome and must not be delayed by a client that has stopped
  * sending.
  */

@@ -9,7 +9,7 @@ import { getErrorCode, messageOf, ParleyError } from '../../core/errors.ts';
 import { gauge, type Logger, type Metered, type MetricSample } from '../../core/observe.ts';
 
 export interface CertificateFiles {
-  /** The prefix of the settings for these files, such as PARLEY_TLS. */
+  /** The common prefix of the settings that configure these files, such as PARLEY_TLS. */
   readonly settings: string;
   /** The certificate and its intermediates, in PEM format. */
   readonly certFile: string;
@@ -17,7 +17,10 @@ export interface CertificateFiles {
   readonly keyFile: string;
   /** The CAs that sign peer certificates, in PEM format. If absent, peers do not need a certificate. */
   readonly caFile?: string;
-  /** An additional check for a certificate that matches its key. Returns the reason why it is unusable, or undefined if it is usable. */
+  /**
+   * An additional validation step, run after the certificate has been matched to its key. Returns the reason why the
+   * certificate is unusable, or undefined if it is fine.
+   */
   readonly validate?: (found: PemBundle) => string | undefined;
 }
 

@@ -1,13 +1,13 @@
 /**
- * Some clients offer a protocol upgrade with every request. For example, Java's HTTP client always offers h2c. Such
- * requests are handled as if they had not made the offer (RFC 9110 §7.8).
+ * Some clients ask for a protocol upgrade with every request. For example, Java's HTTP client always offers h2c. We
+ * ignore the upgrade and handle these as ordinary requests (RFC 9110 §7.8).
  */
 import type { IncomingMessage } from 'node:http';
 
 const OFFERS: ReadonlySet<string> = new Set(['upgrade', 'http2-settings']);
 
 /**
- * Re-serializes the request without its upgrade offer. `head` contains the bytes after the headers: the body and
+ * Re-serializes the request without its upgrade headers. `head` contains the bytes after the headers: the body and
  * anything else that has arrived.
  */
 export function withoutUpgrade(request: IncomingMessage, head: Buffer): Buffer {

@@ -133,7 +133,7 @@ describe('long-polling', () => {
     gone.abort();
     await opening;
     assert.equal(gateway.connectionCount, 1);
-    // The first session still works. It would have been replaced if the aborted request had opened a newer one.
+    // The first session still works. If the aborted request had opened a new session, it would have replaced this one.
     assert.equal((await submit(ann, first, [{ id: 1, ping: {} }])).status, 200);
   });
 

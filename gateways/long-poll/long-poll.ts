@@ -1,6 +1,6 @@
 /**
- * Long-polling runs the live protocol over plain requests, for networks that block everything else. The requests are
- * those of `parley.client.v1.SessionService`, encoded as JSON or protobuf depending on their Content-Type.
+ * Long-polling runs the live protocol over plain HTTP requests, for networks that block everything else. It uses the
+ * `parley.client.v1.SessionService` methods, with requests encoded as JSON or protobuf depending on their Content-Type.
  */
 import { readBearer } from '../http/admission.ts';
 import {
@@ -51,7 +51,7 @@ export class LongPoll implements HttpService {
     return { status: 200, headers: { 'content-type': type }, ...(body && { body }) };
   }
 
-  /** The response is the `ready` frame, whose fields have the same names and numbers. */
+  /** The `ready` frame doubles as the response, because their fields have the same names and numbers. */
   #open({ request, address }: HttpExchange, given: messages.RawMessage): Promise<Buffer> {
     const { format } = given;
     const peer = { format, address, token: readBearer(request) };

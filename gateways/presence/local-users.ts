@@ -1,6 +1,6 @@
 /**
- * Tracks this gateway's users so that they can be reported to the leaders of their shards. A user who loses their last
- * connection stays online for 60 s after the last frame, so that presence does not flicker on a bad network. A user who
+ * Tracks the users on this gateway so that they can be reported to their shard leaders. When a user's last connection
+ * drops, they stay online for 60 s after their last frame, so that presence does not flap on a bad network. A user who
  * sends `bye` goes offline immediately.
  */
 import { hex } from '../../core/bytes.ts';
@@ -15,7 +15,7 @@ interface LocalUser {
   readonly user: Uint8Array;
   readonly shard: number;
   connections: number;
-  /** Undefined until the accounts service has returned it. The user is not reported before then. */
+  /** Undefined until the accounts service has returned the status. The user is not reported until then. */
   status: string | undefined;
   version: number;
   /** The time at which the next report to the leader is due. */

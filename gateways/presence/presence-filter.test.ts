@@ -121,7 +121,7 @@ describe('presence visibility (R050, R051)', () => {
     await fixture.time.advance(0);
     await watch();
     assert.deepEqual(fixture.told, ['online 0', 'online 0']);
-    // This time, watch again so quickly that the user is never unwatched.
+    // This time, resubscribe so quickly that the watch on the user is never dropped.
     fixture.shown.watch(fixture.bob, BOB, [newRawId(3)]);
     await watch();
     assert.deepEqual(fixture.told, ['online 0', 'online 0', 'online 0']);

@@ -1,7 +1,7 @@
 /**
- * Filters presence by what each client may see. If one user blocks another, each appears to the other as offline with a
- * hidden last-seen time. A user who shares presence only with friends appears that way to everyone else. A client is
- * not notified of changes that the filter hides.
+ * Filters presence according to what each client is allowed to see. If one user blocks another, each appears to the
+ * other as offline, with no last-seen time. A user who only shares presence with friends appears the same way to
+ * everyone else. Clients are not notified of changes that the filter hides.
  */
 import { hex } from '../../core/bytes.ts';
 import type { Timers } from '../../core/clock.ts';
@@ -35,8 +35,8 @@ export class PresenceFilter {
   }
 
   /**
-   * Replaces the list of users that this user's client watches. The client receives the state of newly added users (all
-   * users if `isAnew` is set), followed by changes.
+   * Replaces the list of users that this client is watching. The client receives the current state of the newly added
+   * users (or of all users if `isAnew` is set), and then any changes.
    */
   watch(client: Viewer, user: Uint8Array, users: readonly Uint8Array[], isReset = false): void {
     const view = this.#views.get(client) ?? this.#open(client, user);
@@ -50,7 +50,7 @@ export class PresenceFilter {
     if (others?.size === 0) this.#byUser.delete(hex(user));
   }
 
-  /** Reads the current presence of these users as visible to `user`. */
+  /** Reads the current presence of these users, as seen by `user`. */
   read(
     user: Uint8Array,
     users: readonly Uint8Array[],
@@ -85,7 +85,7 @@ export class PresenceFilter {
     return view;
   }
 
-  /** No presence is shown for a user until its visibility is known. */
+  /** A user's presence is not shown until we know whether the viewer is allowed to see it. */
   #loadRelationships(view: View, users: readonly Uint8Array[]): void {
     this.#deps.identity.getRelationships(view.user, users).then(
       (known) => this.#onRelationships(view, users, known),
@@ -143,17 +143,17 @@ class View implements Watcher {
     this.#sendChanges(requested.flatMap((userId) => this.#unfiltered.get(userId) ?? []));
   }
 
-  /** Causes all users to be sent to the client again. */
+  /** Forgets what was sent to the client, so that the presence of all users is sent again. */
   clearSent(): void {
     this.#sent.clear();
   }
 
-  /** The client has discarded its state for all other users, so that state is resent if the client requests them again. */
+  /** The client has discarded its state for all users except these, so the others are resent if it requests them again. */
   retainSent(users: readonly Uint8Array[]): void {
     retainOnly(this.#sent, users);
   }
 
-  /** Drops all other users. No more updates are sent for them. */
+  /** Stops watching all users except these. No more updates are sent for the others. */
   retainWatched(users: readonly Uint8Array[]): void {
     retainOnly(this.#unfiltered, users);
     retainOnly(this.#relationships, users);

@@ -156,7 +156,7 @@ describe('presence (R050, R053, R054, R055)', () => {
 
   it('ignores missed heartbeats reported by a store that has handed off the shard', async () => {
     const { cluster, near, far, bob } = createFixture();
-    // For this user's heartbeats, the gateway keeps querying the previous leader.
+    // This user's heartbeats make the gateway keep querying the previous leader.
     let other = BOB;
     while (shardOf(other) === shardOf(ANN)) other = newRawId(2);
     cluster.set(other, 'online', 1);

@@ -55,7 +55,7 @@ export class Presence {
   readonly #watched: WatchedUsers;
   /** For each shard, the store that received the most recent report and query. */
   readonly #leaders: number[];
-  /** For each store, the position up to which its changes are known. */
+  /** For each store, the position up to which its changes have been received. */
   readonly #through: number[] = [];
   readonly #inFlight = new Set<number>();
   readonly #pendingLookups = new Map<string, Uint8Array>();
@@ -91,7 +91,7 @@ export class Presence {
     if (this.#options.isOn && this.#local.onConnect(user)) this.#lookUp([user]);
   }
 
-  /** Called when a connection ends. Its last frame was `silentMs` ago. */
+  /** Called when a connection ends. `silentMs` is the time since its last frame. */
   left(user: Uint8Array, silentMs: number, isForGood: boolean): void {
     this.#local.onDisconnect(user, silentMs, isForGood);
   }
@@ -110,8 +110,8 @@ export class Presence {
   }
 
   /**
-   * Replaces the watcher's list of users. The watcher receives the state of newly added users (all users if `isAnew` is
-   * set), followed by changes.
+   * Replaces the list of users that the watcher is subscribed to. The watcher receives the current state of the newly
+   * added users (or of all users if `isAnew` is set), and then any changes.
    */
   watch(watcher: Watcher, users: readonly Uint8Array[], isReset = false): void {
     this.#lookUp(this.#watched.watch(watcher, users, isReset));
@@ -201,7 +201,7 @@ export class Presence {
       this.#inFlight.delete(store);
       if (outcome instanceof ParleyError) return this.#onQueryError(outcome, reports, users);
       this.#local.onReported(reports, true);
-      // The cast is safe because the codec is the one for this query's response type.
+      // The cast is safe because `output` is the codec for this query's response type.
       this.#onResponse(
         store,
         users,
@@ -221,7 +221,7 @@ export class Presence {
       this.#watched.setQueried(users, false);
       return;
     }
-    // The leader runs an older version. Reports and queries start over with the next leader.
+    // The leader is running an older version. Reporting and querying start over when there is a new leader.
     this.#local.onReported(reports, true);
     this.#markAbsent(users);
   }

@@ -37,7 +37,7 @@ interface WatchedUser {
   updateTimeMs: number;
 }
 
-/** The prefix of a friends-only status in messages between gateways and stores. */
+/** The prefix that marks a status as friends-only in messages between gateways and stores. */
 const FRIENDS = 'friends/';
 
 const RETOLD_MS = 2_000;
@@ -61,8 +61,8 @@ export class WatchedUsers {
   }
 
   /**
-   * Replaces the watcher's list of users. Returns the users whose last-seen time is not known yet. They are sent to the
-   * watcher once `lastSeen` provides it.
+   * Replaces the list of users that the watcher is subscribed to. Returns the users whose last-seen time is not known
+   * yet. Their presence is sent to the watcher once `lastSeen` has been called for them.
    */
   watch(watcher: Watcher, users: readonly Uint8Array[], isReset: boolean): readonly Uint8Array[] {
     const before = this.#watching.get(watcher);

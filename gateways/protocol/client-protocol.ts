@@ -1,10 +1,11 @@
 /**
- * The live protocol for one connection, implemented as a pure state machine that takes events and returns effects in
- * order. Any frame before hello closes the connection, and a verified hello admits it. After that, the protocol handles
- * requests, decides how much of each row the connection receives, and checks its deadlines in `tick`.
+ * The live protocol for one connection, implemented as a pure state machine that takes events and returns an ordered
+ * list of effects. Any frame that arrives before hello closes the connection, and a verified hello authenticates it.
+ * After that, the protocol handles requests, decides how much of each row the connection receives, and checks its
+ * deadlines in `tick`.
  *
  * Invariants: while the connection is open, each request with an ID receives exactly one reply. There are no further
- * effects after `close`. A sync token is written only after the frames that it covers.
+ * effects after `close`. A sync token is only written after the frames that it covers.
  */
 import { EMPTY } from '../../core/bytes.ts';
 import { ParleyError, toParleyError, type Reason } from '../../core/errors.ts';
@@ -34,7 +35,10 @@ type Hello = NonNullable<ClientFrame['hello']>;
 
 const PUSHES = ['full', 'heads'] as const;
 const TYPING_STATES = ['typing', 'stopped'] as const;
-/** The connection is closed once rate-limited frames outnumber subsequently accepted frames by this amount. */
+/**
+ * The connection is closed when its count of rate-limited frames reaches this limit. Each accepted frame reduces the
+ * count by one.
+ */
 const REFUSED_FRAMES_MAX = 1000;
 
 interface ClientProtocolOptions {
@@ -43,7 +47,7 @@ interface ClientProtocolOptions {
   readonly nowMs: number;
 }
 
-/** The connection state that exists only after the connection is admitted. */
+/** State that only exists once the connection has been authenticated. */
 interface AdmittedState {
   caller: Caller;
   readonly requests: Requests;
@@ -178,7 +182,7 @@ export class ClientProtocol {
     this.#focus?.check();
   }
 
-  /** Called when users in focus come online, go offline or change their status. */
+  /** Called when users in the client's focus come online, go offline or change their status. */
   onPresence(users: readonly VisiblePresence[]): void {
     if (this.#phase !== 'live') return;
     if (this.#isCongested) this.#focus?.markMissed();
@@ -333,7 +337,7 @@ export class ClientProtocol {
       nowMs,
       emit,
       isCongested: () => this.#isCongested,
-      // If the client cannot be caught up, close the connection so that it reconnects with its current token.
+      // If catch-up fails, close the connection so that the client reconnects with its current token.
       fail: (error) => this.close(error.code === 'internal' ? 'INVARIANT' : error.reason),
     });
     const requests = new Requests({

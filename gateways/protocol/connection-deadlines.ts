@@ -1,6 +1,6 @@
 /**
- * The deadlines that keep a connection alive or close it: hello, pings, token expiry and the end of a drain. Times use
- * the monotonic clock, and Infinity means not set.
+ * The timers that keep a connection alive or close it: the hello timeout, pings, token expiry and the drain deadline.
+ * Times are based on the monotonic clock, and Infinity means that a timer is not set.
  */
 import type { Reason } from '../../core/errors.ts';
 import {
@@ -72,7 +72,7 @@ export class ConnectionDeadlines {
     this.#moveDueMs = dueMs;
   }
 
-  /** Returns the events that are due. A close is never combined with other events. */
+  /** Returns the events that are due. A close event is always returned on its own. */
   takeDue(nowMs: number): readonly DeadlineEvent[] {
     const reason = this.#getCloseReason(nowMs);
     if (reason !== undefined) return [{ is: 'close', reason }];

@@ -62,5 +62,8 @@ export interface RowEvent {
   readonly clientMessageId: Uint8Array;
 }
 
-/** How much of a row a connection receives: nothing, all of it, everything but the body, or only the conversation's head. */
+/**
+ * How much of a row a connection receives: nothing, the full row, everything except the body, or only the
+ * conversation's latest position.
+ */
 export type RowVerdict = 'none' | 'full' | 'stub' | 'head';

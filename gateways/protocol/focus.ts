@@ -1,6 +1,6 @@
 /**
- * Tracks what a client is viewing. The client receives typing indicators and the full rows of large groups only for
- * these conversations. It receives presence for these users, if permitted.
+ * Tracks the conversations and users that a client is viewing. The client only receives typing indicators, and full
+ * rows in large groups, for these conversations. It receives presence for these users if it is allowed to see it.
  */
 import { ParleyError } from '../../core/errors.ts';
 import { findVisibleUsers, parseUsers } from '../api/presence-access.ts';
@@ -45,8 +45,8 @@ export class Focus {
     const people = parseUsers(users, 'focus.users');
     this.#conversations = new Set(ids);
     this.#users = surroundings.features.includes('presence') ? people : [];
-    // The result for the previous focus will be discarded, so resend all presence. Otherwise the client would never
-    // receive the presence of users that it dropped when it set that focus.
+    // The result of the check for the previous focus will be discarded, so resend presence for all users. Otherwise,
+    // the client would never get presence again for the users that it dropped when it set that focus.
     if (this.#isChecking) this.#hasMissed = true;
     this.check();
   }
@@ -73,12 +73,12 @@ export class Focus {
     if (this.#hasFailed) this.check();
   }
 
-  /** Called when changes were dropped because the client is not reading. */
+  /** Called when changes were dropped because the client is not reading from its socket. */
   markMissed(): void {
     this.#hasMissed = true;
   }
 
-  /** Called when the client is reading again. */
+  /** Called when the client starts reading from its socket again. */
   caughtUp(): void {
     if (this.#hasMissed) this.check();
   }

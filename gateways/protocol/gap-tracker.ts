@@ -34,8 +34,8 @@ export class GapTracker {
   }
 
   /**
-   * Returns and clears the gaps. Returns undefined if there were too many, in which case one gap must cover all
-   * conversations.
+   * Returns the gaps and clears them. Returns undefined if there were too many, in which case the caller must send a
+   * single gap that covers all conversations.
    */
   take(): readonly MissedRows[] | undefined {
     const missed = [...this.#missed.values()];

@@ -55,7 +55,8 @@ describe('limits', () => {
       const code = getCloseCode(reason as Reason);
       assert.equal(code, rule.close === 0 ? 4000 : rule.close);
       assert.ok(code >= 4000 && code <= 4999);
-      // If the client may retry automatically after an error, it may also do so after a close, and vice versa.
+      // If the client is allowed to retry automatically after an error, it must also be allowed to after the
+      // corresponding close code, and vice versa.
       if (rule.close !== 0 && ['backoff', 'wait'].includes(rule.retry))
         assert.ok(code < 4500, reason);
     }

@@ -1,8 +1,8 @@
 /**
- * Coalesces one connection's markers before they are sent to the log. Only the highest marker per conversation is sent,
- * at most once every 200 ms (2 s in large groups). Markers never decrease, so merging them is lossless and resending
- * them is harmless. Markers are not acknowledged, so all recent markers are resent periodically in case they were lost
- * in a Link failure or rejected by a busy store.
+ * Coalesces a connection's read and delivery markers before they are sent to the log. Only the highest marker per
+ * conversation is sent, at most once every 200 ms (2 s in large groups). Markers never decrease, so merging them is
+ * lossless and resending them is harmless. Markers are not acknowledged, so all recent markers are resent periodically
+ * in case they were lost in a Link failure or rejected by a busy store.
  */
 import { encodeMarkerCommand } from '../api/mark-command.ts';
 
@@ -20,7 +20,7 @@ interface MarkerState {
   isPending: boolean;
   /** When this conversation's next marker may be sent. */
   dueMs: number;
-  /** When its last marker was sent. */
+  /** When this conversation's last marker was sent. */
   toldMs: number;
 }
 
@@ -30,7 +30,7 @@ const REMEMBERED_MAX = 256;
 export class MarkerCoalescer {
   readonly #markers = new Map<string, MarkerState>();
   #nextDueMs = Infinity;
-  /** The size that triggers pruning, which is twice the size left after the last pruning. */
+  /** The size that triggers the next prune. It is set to twice the number of entries left after the previous one. */
   #pruneAt = REMEMBERED_MAX;
 
   /** When the next merged marker may be sent, or Infinity if none is pending. */
@@ -55,7 +55,7 @@ export class MarkerCoalescer {
     }
     if (mark.deliveredThrough <= known.delivered && mark.readThrough <= known.read) {
       if (known.isPending || nowMs < known.dueMs) return false;
-      // The client resends a marker after a disconnect, because the first may have been lost.
+      // Clients resend their markers after a disconnect, because the original may have been lost.
       known.dueMs = nowMs + intervalMs;
       known.toldMs = nowMs;
       return true;
@@ -96,8 +96,8 @@ export class MarkerCoalescer {
   }
 
   /**
-   * Returns commands that resend the markers sent since the given time. LIMIT: covers only conversations that are still
-   * tracked.
+   * Returns commands that resend all markers sent since the given time. Limitation: only covers conversations that are still
+   * being tracked.
    */
   getSentSince(sinceMs: number, caller: Uint8Array): Uint8Array[] {
     const commands: Uint8Array[] = [];

@@ -47,7 +47,7 @@ interface RequestsOptions {
 interface Lane {
   inFlight: number;
   /**
-   * Sends that are queued, in order, behind a check on an earlier send. If the check looked up the other user in a
+   * Sends that are queued, in order, while an earlier send is being checked. If the check looked up the other user in a
    * direct conversation, each callback receives the result as `isUnknown`.
    */
   waiting: ((isUnknown?: boolean) => void)[] | undefined;
@@ -64,17 +64,20 @@ export class Requests {
   readonly #onListed: (position: SyncPosition) => void;
   #inFlight = 0;
   #pagesInFlight = 0;
-  /** Page requests that are waiting for earlier page requests to complete. They count as in flight, which limits their number. */
+  /**
+   * Page requests that are waiting for earlier ones to complete. They count toward the in-flight limit, so this queue
+   * cannot grow indefinitely.
+   */
   #queuedPages: (() => void)[] | undefined;
   readonly #lanes = new Map<string, Lane>();
   #markers: MarkerCoalescer | undefined;
   #markerRate: bounds.TokenBucket | undefined;
-  /** The time at which to resend the markers that were sent since the last resend. */
+  /** When to next resend markers. Each resend covers the markers that were sent since the previous one. */
   #resendDueMs = Infinity;
   #resentMs = -Infinity;
   /** The outboxes that this connection sends from. Their rows are echoed without bodies. */
   readonly #outboxes: Uint8Array[] = [];
-  /** The IDs of sends without an outbox whose rows have not been pushed yet. */
+  /** The IDs of messages that were sent without an outbox and whose rows have not been pushed yet. */
   #ownMessageIds: Set<string> | undefined;
 
   constructor(options: RequestsOptions) {
@@ -204,7 +207,7 @@ export class Requests {
     return this.#ownMessageIds?.delete(hex(row.clientMessageId)) ?? false;
   }
 
-  /** Runs the checks that the log cannot perform, then proposes the send. Later sends wait in the meantime. */
+  /** Runs the checks that the log cannot perform, then proposes the message. Subsequent sends are queued in the meantime. */
   #beginSend(id: number, send: PreparedSend, lane: Lane, isUnknown: boolean | undefined): void {
     const { peer, forwardOf, mediaIds, commit } = send;
     const needsCheck = send.isVariantReaction || isModerated(this.#caller(), this.#context);
@@ -232,15 +235,15 @@ export class Requests {
     else this.#lookUpPeer(peer, lane, (isMissing) => this.#beginSend(id, send, lane, isMissing));
   }
 
-  /** The first send to a direct conversation checks whether the other user exists. */
+  /** On the first send to a direct conversation, checks whether the other user exists. */
   #lookUpPeer(peer: Uint8Array, lane: Lane, go: (isUnknown: boolean) => void): void {
     lane.waiting = [];
     this.#emit({
       is: 'unknown-users',
       users: [peer],
       done: (outcome) => {
-        // If the user lookup is unavailable, the send proceeds. At worst, the log holds a direct conversation with a
-        // nonexistent user.
+        // If the user lookup is unavailable, let the send proceed. At worst, the log ends up with a direct conversation
+        // with a nonexistent user.
         const isUnknown = !(outcome instanceof ParleyError) && outcome.length > 0;
         go(isUnknown);
         this.#resumeLane(lane, isUnknown);

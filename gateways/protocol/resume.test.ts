@@ -24,7 +24,10 @@ describe('client protocol: resume', () => {
   const changed = (index: number): object => ({
     shards: [{ shard, askedAtIndex: index, changed: CONVERSATION, changeTimeMs: [9] }],
   });
-  /** Returns a protocol that is requesting the rows after its cursor in a changed conversation. */
+  /**
+   * Returns a protocol instance that is in the middle of fetching the rows after its cursor in a conversation that has
+   * changed.
+   */
   const catchingUp = (): ScriptedProtocol => {
     const script = new ScriptedProtocol();
     const cursors = [{ conversationId: ID, epoch: SCRIPT_EPOCH, sequence: 2 }];
@@ -94,7 +97,7 @@ describe('client protocol: resume', () => {
   it('delivers the join row to a user who was re-added after a "not a member" response was read', () => {
     const script = catchingUp();
     const hidden = { rows: [], head: 0, epoch: SCRIPT_EPOCH, gapFrom: 0, notReadable: true };
-    // The store read happened before the user was added, and the row that added the user overtook the response.
+    // The store was read before the user was added, but the row that added the user arrived ahead of the response.
     script.run((protocol) => protocol.deliver(createRowEvent({ conversationId: ID, sequence: 9 })));
     script.running[0]?.respond(hidden);
     const [again] = script.running[0]?.asks ?? [];
@@ -375,7 +378,7 @@ describe('client protocol: resume', () => {
     script.connect({ resume: { syncToken: script.createResumeToken() } });
     script.running[0]?.respond(directory([]));
     script.frames.length = 0;
-    // The group's rows pass through this gateway to other members.
+    // This gateway is delivering the group's rows to other members.
     script.seen.set(ID, 9);
     script.advance(301_000);
     script.running[0]?.respond(directory([CONVERSATION], { joined: CONVERSATION }));

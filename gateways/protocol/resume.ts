@@ -34,7 +34,7 @@ export interface ResumeCursor {
 /** Receives the output of a resume. */
 export interface ResumeSink {
   push(frame: ServerFrame): void;
-  /** Returns the highest sequence held back for this conversation since its catch-up began, or 0 if none. */
+  /** Returns the highest sequence number that has been held back for this conversation since its catch-up began, or 0 if none. */
   heldThrough(conversationId: string): number;
   /** Resumes pushing this conversation's rows. */
   release(conversationId: string): void;
@@ -59,7 +59,7 @@ export function parseCursors(resume: HelloResume, caller: Caller): ResumeCursor[
   });
 }
 
-/** Pushes the changes since the position and returns the device's new position. */
+/** Pushes all changes since the given position and returns the device's new position. */
 export function* resume(
   sink: ResumeSink,
   caller: Caller,
@@ -83,8 +83,8 @@ export function* resume(
 }
 
 /**
- * Finds conversation changes that this connection was not notified of. If `isTrusted` is set, the pushes so far were
- * complete, so only changes after the latest push are missing. Otherwise every change is announced.
+ * Finds conversation changes that this connection was not notified of. If `isTrusted` is set, no pushes have been lost
+ * so far, so only changes after the latest push can be missing. Otherwise, every change is reported.
  */
 export function* verify(
   sink: ResumeSink,
@@ -98,7 +98,7 @@ export function* verify(
   const toPush = changes.changed.filter((entry) => entry.isJoined || isMissed(entry));
   const missed = toPush.filter(isMissed);
   if (from.isTrusted) context.quality.onMissedPushes(missed.length);
-  // Joins and leaves are resent, because a late courier may have delivered a join after the device listed its
+  // Resend joins and leaves, because a lagging dispatcher may have delivered a join after the device listed its
   // conversations.
   yield* pushDepartures(sink, caller, changes.left);
   yield* pushViews(sink, caller, toPush);

@@ -1,4 +1,4 @@
-/** Builds outgoing frames whose content comes from tables. */
+/** Builds the outgoing frames whose content comes from predefined tables. */
 import type { ParleyError } from '../../core/errors.ts';
 import {
   BODY_CODE_POINTS_MAX,

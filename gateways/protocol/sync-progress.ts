@@ -1,7 +1,7 @@
 /**
  * Tracks a connection's sync position. The base position comes from a resume, a listing or a check. Pushes advance the
- * position from there, unless the feed has a hole, which must be filled first. Invariant: a sync token covers only
- * frames that were sent before it, and tokens are not sent while there is a hole.
+ * position from there, unless there is a gap in the feed, which must be filled first. Invariant: a sync token only
+ * covers frames that were sent before it, and tokens are not sent while the feed has a gap.
  */
 import { ParleyError } from '../../core/errors.ts';
 import { CHECK_INTERVAL_MS, TOKEN_INTERVAL_MS } from '../api/limits.ts';
@@ -34,14 +34,17 @@ export class SyncProgress implements ResumeSink {
   readonly #fail: (error: ParleyError) => void;
   readonly #isCongested: () => boolean;
   readonly #startedMs: number;
-  /** Undefined until this device has resumed or listed everything. */
+  /** Undefined until this device has either resumed or completed a full listing. */
   #base: SyncPosition | undefined;
-  /** The conversations that are catching up, each with the highest sequence held back. Their live rows are delayed. */
+  /**
+   * The conversations that are catching up, each mapped to the highest sequence number that was held back. Live rows
+   * for these conversations are delayed.
+   */
   #held: Map<string, number> | undefined;
   #isCaughtUp = false;
   #isRunning = false;
   #hasHole = false;
-  /** True if a new hole appeared while an earlier one was being filled. */
+  /** True if a new gap appeared in the feed while an earlier one was being filled. */
   #hasNewHole = false;
   #hasWritten = false;
   #lastTokenMs = -Infinity;
@@ -62,7 +65,7 @@ export class SyncProgress implements ResumeSink {
     return Math.min(this.#tokenDueMs, this.#checkDueMs);
   }
 
-  /** Catches up a device that has a token. */
+  /** Brings a device up to date from its sync token. */
   resume(since: SyncPosition, cursors: readonly ResumeCursor[]): void {
     this.#base = since;
     if (cursors.length > 0)
@@ -95,7 +98,7 @@ export class SyncProgress implements ResumeSink {
     if (!isWhole) this.#scheduleToken();
   }
 
-  /** Called when the device has listed everything over this connection. Its tokens are valid from then on. */
+  /** Called when the device has completed a full listing over this connection. Its sync tokens are valid from then on. */
   onListed(position: SyncPosition): void {
     if (this.#base !== undefined || this.#hasHole) return;
     this.#base = position;
@@ -117,7 +120,7 @@ export class SyncProgress implements ResumeSink {
     this.#scheduleToken();
   }
 
-  /** Called when the feed has a hole, so this connection may have missed data. */
+  /** Called when there is a gap in the feed, which means that this connection may have missed data. */
   resync(nowMs: number): void {
     if (this.#base === undefined) {
       this.push({ gap: { scope: 'all', reason: 'RESYNC', epoch: this.#context.epoch() } });
@@ -187,7 +190,7 @@ export class SyncProgress implements ResumeSink {
     this.#tokenDueMs = this.#lastTokenMs + TOKEN_INTERVAL_MS;
   }
 
-  /** Without a base position, the token does not cover anything, and a device that uses it receives everything again. */
+  /** Without a base position, the token does not cover anything, so a device that uses it will receive everything again. */
   #buildToken(coversFeed: boolean): string {
     const feed = { accountSequence: 0, indexes: this.#context.feedPositions() };
     const base = this.#base ?? EMPTY_POSITION;

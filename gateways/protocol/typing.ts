@@ -1,6 +1,6 @@
 /**
- * Typing notices. A client may send one every 3 s per conversation. It is delivered to clients that have the
- * conversation in focus, and expires 6 s after the last notice.
+ * Typing notifications. A client may send one every 3 s per conversation. Notifications are delivered to clients that
+ * have the conversation in focus, and the typing indicator expires 6 s after the last one.
  */
 import { TYPING_INTERVAL_MS, TYPING_EXPIRY_MS } from '../api/limits.ts';
 
@@ -12,8 +12,8 @@ interface TypingUser {
 
 const TYPERS_MAX = 64;
 /**
- * The maximum number of conversations in which one user can type within TYPING_INTERVAL_MS. Notices for additional
- * conversations are dropped.
+ * The maximum number of conversations that one user can be typing in within TYPING_INTERVAL_MS. Notifications for any
+ * other conversations are dropped.
  */
 const SENT_MAX = 32;
 
@@ -22,7 +22,7 @@ export class TypingTracker {
   readonly #sent = new Map<string, { atMs: number; isTyping: boolean }>();
   readonly #typingUsers = new Map<string, TypingUser>();
 
-  /** Whether the client's own notice may be sent. */
+  /** Whether a typing notification from this client should be forwarded. */
   shouldSend(conversationId: string, isTyping: boolean, nowMs: number): boolean {
     const last = this.#sent.get(conversationId);
     if (!isTyping) {
@@ -61,7 +61,7 @@ export class TypingTracker {
     return true;
   }
 
-  /** Removes and returns the users whose notice has expired. */
+  /** Removes and returns the users whose typing indicator has expired. */
   takeExpired(nowMs: number): readonly { conversationId: string; userId: string }[] {
     const gone: { conversationId: string; userId: string }[] = [];
     for (const [key, typer] of this.#typingUsers) {

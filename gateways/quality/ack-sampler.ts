@@ -1,16 +1,16 @@
 /**
- * Samples deliveries to measure whether and when the device acknowledges them. A gateway with little traffic samples
- * all messages and a busy one samples a few per second, so the cost is independent of volume.
+ * Samples deliveries to measure whether and when devices acknowledge them. A gateway with little traffic samples every
+ * message and a busy one samples a few per second, so the overhead does not grow with volume.
  *
  * Only devices that send acknowledgments are measured, which excludes listen-only scripts. A device that disconnects
- * before acknowledging is not counted either, because it receives the message when it reconnects.
+ * before acknowledging is not counted either, because it will receive the message when it reconnects.
  */
 import { sameBytes } from '../../core/bytes.ts';
 
 /** A connection to a device. */
 export interface Recipient {
   readonly isOver: boolean;
-  /** True if the device has acknowledged anything. */
+  /** True if the device has ever sent an acknowledgment. */
   acknowledges: boolean;
   awaited: PendingAck | undefined;
 }
@@ -73,8 +73,8 @@ export class AckSampler {
   }
 
   /**
-   * Records that the device has received a conversation up to a given row. Returns the timestamp of the sampled message
-   * that this acknowledges.
+   * Records that the device has received a conversation's rows up to a given point. If that covers a sampled message,
+   * returns the message's timestamp.
    */
   recordAck(recipient: Recipient, mark: AckMarker): number | undefined {
     recipient.acknowledges = true;

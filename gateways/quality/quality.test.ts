@@ -103,7 +103,7 @@ describe('quality of service', () => {
     acknowledge(mute, 9, OTHER);
     assert.deepEqual([outcome('acknowledged'), outcome('overdue')], [1, 0]);
     pass(OVERDUE_MS);
-    // The script has never acknowledged anything because it only listens.
+    // `script` only listens and has never acknowledged anything, so it is not counted as overdue.
     assert.deepEqual([outcome('acknowledged'), outcome('overdue')], [1, 1]);
     const gone = recipient({ acknowledges: true, isOver: true });
     deliver(2, 5, [gone]);

@@ -22,7 +22,7 @@ type Reporter = Pick<Caller, 'user' | 'device'>;
 const DELIVERY = 'parley_gateway_delivery_seconds';
 const DELIVERY_HELP =
   'Message latency by stage: log = from send to commit; gateway = from the log timestamp to fan-out; device = until a device acknowledges the message (sampled)';
-/** Longer offline periods are not counted as connection outages. */
+/** Offline periods longer than this are not counted as connection outages. */
 const OUTAGE_MS_MAX = 600_000;
 
 export class QualityMetrics implements Metered, QualityObserver {
@@ -44,7 +44,7 @@ export class QualityMetrics implements Metered, QualityObserver {
   #openCount = 0;
   #startTimeSumMs = 0;
   #maxLoopDelayMs = 0;
-  /** The time for the current event loop iteration, read lazily. */
+  /** The current time, read lazily and cached for the rest of the event loop iteration. */
   #isTimeRead = false;
   #nowMs = 0;
   #monotonicMs = 0;
@@ -66,13 +66,13 @@ export class QualityMetrics implements Metered, QualityObserver {
 
   /** Records the commit of a send that arrived at `beganMs` and was submitted to the log `attempts` times. */
   committed(conversation: Uint8Array, commit: Commit, beganMs: number, attempts: number): void {
-    // A retried send receives its original response, which may be arbitrarily old.
+    // A retried send gets the original response back, and that may be arbitrarily old.
     if (commit.replayed) return;
     this.#readTime();
     const tookMs = this.#monotonicMs - beganMs;
     this.#toLog.observe(tookMs / 1000);
-    // The fields are spelled out here and below, because objects built by spreading do not share a hidden class, which
-    // costs microseconds.
+    // The fields are listed explicitly here and below, because objects built with spread syntax do not share a hidden
+    // class, which costs microseconds.
     this.hops.add({
       kind: 'committed',
       sequence: commit.sequence,

@@ -1,6 +1,7 @@
 /**
- * Traces recent messages at this gateway, to help diagnose delays. A record is written for every message, so the trace
- * is a ring buffer in a single allocation. Slow hops are stored in a separate ring, where they are retained for longer.
+ * Traces recent messages at this gateway, to help diagnose delays. Because a record is written for every message, the
+ * trace is a ring buffer backed by a single allocation. Slow hops go into a separate ring, so that they are retained
+ * for longer.
  */
 import { sameBytes } from '../../core/bytes.ts';
 import { NO_ID } from '../../core/command.ts';
@@ -11,19 +12,22 @@ export type HopKind = (typeof HOP_KINDS)[number];
 
 export interface Hop {
   /**
-   * committed: the log has stored a send from this gateway. arrived: the row reached this gateway for local users.
-   * acknowledged: a device has received it.
+   * `committed`: a send from this gateway was stored in the log. `arrived`: the row reached this gateway for delivery
+   * to local users. `acknowledged`: a device has received the row.
    */
   readonly kind: HopKind;
-  /** For an acknowledgment, the highest sequence acknowledged. */
+  /** For an acknowledgment, the highest sequence number acknowledged. */
   readonly sequence: number;
   /** Wall clock time. */
   readonly timeMs: number;
-  /** committed: the time since the send arrived. arrived: the time since the log's timestamp. */
+  /** For `committed`, the time since the send arrived. For `arrived`, the time since the row's log timestamp. */
   readonly tookMs: number;
-  /** committed: the number of submissions to the log. arrived: the number of connections written to. */
+  /**
+   * For `committed`, the number of times the send was submitted to the log. For `arrived`, the number of connections
+   * that the row was written to.
+   */
   readonly count: number;
-  /** The acknowledging user and device, otherwise zeros. */
+  /** The user and device that sent the acknowledgment. All zeros for other kinds of hop. */
   readonly user: Uint8Array;
   readonly device: Uint8Array;
 }
@@ -35,7 +39,7 @@ interface HopRecord extends Hop {
 const RECENT_MAX = 32_768;
 const LATE_MAX = 4096;
 const LATE_MS = 1000;
-/** Layout: kind and count, sequence, time, duration, then the IDs. */
+/** Layout: kind and count, sequence number, time, duration, then the IDs. */
 const RECORD_BYTES = 80;
 const NUMBERS = RECORD_BYTES / 8;
 const AT = { conversation: 32, user: 48, device: 64 } as const;
@@ -62,7 +66,10 @@ export class RecentHops {
     return [...found.values()].toSorted((a, b) => a.timeMs - b.timeMs);
   }
 
-  /** Returns the time from which the trace is complete. `startMs` is the earliest time that a hop could have been recorded. */
+  /**
+   * Returns the time since which the trace has no missing hops. `startMs` is the earliest time that a hop could have
+   * been recorded.
+   */
   completeSinceMs(startMs: number): number {
     return Math.max(startMs, this.#recent.oldestMs);
   }
@@ -70,7 +77,7 @@ export class RecentHops {
 
 class Ring {
   readonly #size: number;
-  /** Memory pages that were never written are not allocated. */
+  /** Memory pages are not allocated until they are first written to. */
   readonly #buffer: ArrayBuffer;
   readonly #numbers: Float64Array;
   readonly #bytes: Uint8Array;

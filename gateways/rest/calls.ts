@@ -1,4 +1,4 @@
-/** Unary methods in JSON, on which the REST routes and the plain API are built. */
+/** Calls unary methods with JSON requests and responses. The REST routes and the plain API are built on top of this. */
 import type { JsonObject } from '../../proto/json-value.ts';
 import { getMethod, toDecodeError } from '../methods.ts';
 import type { Routine } from '../api/routine.ts';

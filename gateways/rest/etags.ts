@@ -1,10 +1,10 @@
-/** Etags in conditional requests (RFC 9110 §13.1): a single etag, a list, or `*` for any. */
+/** Parses ETags in conditional requests (RFC 9110 §13.1): a single ETag, a list, or `*` to match any. */
 
 const ENTITY_TAG = /(?:W\/)?"[^"]*"|[^,\s]+/g;
 
 /**
- * Returns the text between the quotes of each etag. Compressing proxies mark etags as weak and clients send them back
- * that way, but they denote the same version. Missing quotes are accepted.
+ * Returns each ETag without its quotes. Compressing proxies mark ETags as weak and clients send them back that way, but
+ * they still refer to the same version. Unquoted ETags are also accepted.
  */
 export function parseEtags(header: string): readonly string[] {
   const tags = header.match(ENTITY_TAG) ?? [];

@@ -1,7 +1,7 @@
 /**
- * Rejects plain requests to the WebSocket path with an explanation. A WebSocket handshake arrives as a plain request if
- * a proxy drops its headers. Browser scripts cannot read a handshake's response, so after a failure they send a plain
- * request to the same path to find out what happened.
+ * Rejects non-upgrade requests to the WebSocket path with an explanation. A WebSocket handshake looks like an ordinary
+ * request if a proxy strips its headers. Scripts in a browser cannot read the handshake response, so after a failure
+ * they send an ordinary request to the same path to find out what went wrong.
  */
 import type { Clock } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';
@@ -12,7 +12,7 @@ import { WEBSOCKET_PATH } from '../wire.ts';
 
 const SUGGESTED_FIX =
   'configure the proxy in front of this server to forward the Upgrade and Connection headers (see docs/install/tls-and-proxies.md)';
-/** How long after a failed handshake the responses to plain requests include an explanation of the failure. */
+/** How long after a failed handshake we keep explaining the failure in responses to non-upgrade requests. */
 const HINT_WINDOW_MS = 60_000;
 
 export class FailedUpgradeHandler implements HttpService {

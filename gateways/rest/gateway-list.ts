@@ -4,15 +4,16 @@ export interface GatewayAddress {
   readonly url: string;
   /** Empty if the operator has not set a region. */
   readonly region: string;
-  /** The connection load, from 0 (none) to 1 (at capacity), in hundredths. */
+  /** The connection load, from 0 (idle) to 1 (at capacity), in steps of 0.01. */
   readonly load: number;
   /** True if the gateway is asking its clients to reconnect elsewhere and is not accepting new clients. */
   readonly draining: boolean;
 }
 
 /**
- * Sorts the best gateway first: not draining, in the requested region if possible, and with the lowest load. The sort
- * is stable. Nodes behind one URL count as one gateway, ranked by the best of them.
+ * Sorts gateways from best to worst, preferring those that are not draining, then those in the requested region, then
+ * those with the lowest load. The sort is stable. Nodes that share a URL count as one gateway, which is ranked by its
+ * best node.
  */
 export function rankGateways(
   gateways: readonly GatewayAddress[],

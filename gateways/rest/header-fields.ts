@@ -7,10 +7,13 @@ import type { MethodName } from '../api/method-names.ts';
 
 /** The request field that If-Match sets. */
 export const CONDITION_FIELD = 'ifMatch';
-/** The fields that identify a request for deduplication. An Idempotency-Key sets them. */
+/** The fields that identify a request for deduplication. They are set from the Idempotency-Key header. */
 const NAME_FIELDS = ['clientMessageId', 'requestId'];
 const ETAG_FIELD = 'etag';
-/** A conversation's etag does not cover messages and markers, which change most often, so it is never reported as unchanged. */
+/**
+ * A conversation's ETag does not cover messages and markers, which are what changes most often, so we never report a
+ * conversation as unmodified.
+ */
 const NEVER_UNCHANGED = 'Conversation';
 
 interface HeaderFields {

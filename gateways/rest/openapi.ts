@@ -22,7 +22,7 @@ const ERROR: JsonObject = {
   content: { [JSON_TYPE]: { schema: { $ref: '#/components/schemas/Error' } } },
 };
 
-/** The only endpoint that is not defined in proto/ but that clients in other languages need. */
+/** The only endpoint that clients in other languages need but that is not defined in proto/. */
 const GATEWAYS: JsonObject = {
   get: {
     operationId: 'Gateways.List',
@@ -203,7 +203,7 @@ function getPathParameters(path: string): readonly string[] {
   return [...path.matchAll(PARAMETER)].map(([, name = '']) => name);
 }
 
-/** Nested fields use dots in a query, as in `cursor.epoch=1`. */
+/** In a query string, nested fields use dot notation, as in `cursor.epoch=1`. */
 function buildQueryParameters(
   fields: readonly DescField[],
   before: string,

@@ -1,4 +1,7 @@
-/** Errors identify the invalid field by name. When a request is converted to a call, the field may have a different name in that call. */
+/**
+ * Errors identify the invalid field by name. When a request is translated into an internal call, the field may have a
+ * different name in that call.
+ */
 import { ParleyError } from '../../core/errors.ts';
 
 /** Returns the thrown value, with its field renamed by `nameOf`. If `nameOf` returns undefined, the name is unchanged. */

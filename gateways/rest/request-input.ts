@@ -10,11 +10,14 @@ import { parseEtags } from './etags.ts';
 export type Fields = Record<string, unknown>;
 
 const KEY = /^[\x20-\x7e]{1,128}$/;
-/** Each etag costs one call. */
+/** The number of etags is limited because each one requires a separate call. */
 const ETAGS_MAX = 10;
 const FORBIDDEN_KEYS: ReadonlySet<string> = new Set(['__proto__', 'constructor', 'prototype']);
 
-/** Parses the body as JSON, or returns {} if there is none. Rejects with PAYLOAD_TOO_LARGE, MEDIA_TYPE, BAD_TEXT or MALFORMED. */
+/**
+ * Parses the body as JSON, or returns {} if the body is empty. Rejects with PAYLOAD_TOO_LARGE, MEDIA_TYPE, BAD_TEXT or
+ * MALFORMED.
+ */
 export async function readBody(request: HttpRequest): Promise<Fields> {
   const bytes = await readBytes(request);
   return bytes.length === 0 ? {} : decodeJsonObject(bytes);
@@ -54,8 +57,8 @@ export function addPathParams(fields: Fields, path: Readonly<Record<string, stri
 }
 
 /**
- * Returns the key as a UUID, hashing it if it is not one already, or '' if there is no key. Each `part` of a request
- * gets its own key.
+ * Returns the idempotency key as a UUID, hashing it if it is not already a UUID. Returns '' if the request does not
+ * have a key. Each `part` of a request gets its own key.
  */
 export function readIdempotencyKey(request: HttpRequest, part = 0): string {
   const key = getHeader(request, 'idempotency-key');
@@ -73,7 +76,8 @@ export function readIdempotencyKey(request: HttpRequest, part = 0): string {
 /**
  * Applies the If-Match condition by returning one copy of the request per etag. One of the etags must match. Methods
  * that do not support conditions reject the field as unknown, because ignoring the condition would allow writes that it
- * should block. An empty field means any version, so an empty etag keeps its quotes and never matches.
+ * should block. An empty field would match any version, so an empty etag is passed with its quotes, which ensures that
+ * it never matches.
  */
 export function applyIfMatch(fields: Fields, request: HttpRequest): readonly Fields[] {
   if (request.headers['if-match'] === undefined) return [fields];

@@ -193,7 +193,7 @@ describe('REST', () => {
     assert.deepEqual(await bodyOf(2), { edit: { target, ...edit } });
     assert.equal((await fixture.request(`DELETE ${message}`, { token })).json['sequence'], 3);
     assert.deepEqual(await bodyOf(3), { delete: { target } });
-    // For reactions, this test checks only how their paths are routed.
+    // For reactions, this test only checks that the paths are routed correctly.
     const routes = new RouteTable();
     for (const [verb, op] of [
       ['PUT', 'add'],
@@ -350,8 +350,8 @@ describe('REST', () => {
     };
     for (const address of ['198.51.100.1', '2001:db8:1:2::1']) {
       assert.equal(await logIn(address), 200);
-      // An address that the client adds itself appears further left in the header and does not change the client's
-      // identity.
+      // An address spoofed by the client appears further left in the header, so it does not affect how the client is
+      // identified.
       assert.equal(await logIn(`6.6.6.6, ${address}`), 200);
       assert.equal(await logIn(`7.7.7.7, ${address}`), 429, address);
     }

@@ -41,17 +41,17 @@ interface RestOptions {
   readonly webSocketUrl: (host: string) => string;
   /** Returns the HTTP URL for a client that reached this server as `host`. */
   readonly getUrl: (host: string) => string;
-  /** Returns the gateways, with this one first. */
+  /** Returns the list of gateways, starting with this one. */
   readonly listGateways: (host: string) => readonly GatewayAddress[];
 }
 
 interface Endpoint {
-  /** Who may call the endpoint: anyone, signed-in users, or services. */
+  /** Specifies who may call the endpoint: anyone, signed-in users, or services. */
   readonly admits: 'all' | 'signed-in' | 'services';
   handle(context: CallerContext): Promise<HttpResponse>;
 }
 
-/** Paths that are not methods in proto/. They do not require a token. */
+/** Paths that do not correspond to a method in proto/. They do not require a token. */
 const OWN_PATHS: ReadonlySet<string> = new Set(['/v1/meta', '/v1/gateways', '/v1/openapi.json']);
 
 export class RestService implements HttpService {
@@ -126,7 +126,7 @@ export class RestService implements HttpService {
     const fields = route.toRequest(input.addPathParams({ ...given, ...body }, match.path));
     const key = input.readIdempotencyKey(request);
     const name = getHeaderFields(method).key;
-    // If both are given, they must be equal.
+    // If the idempotency key is given both as a header and as a field, the two values must match.
     const named =
       key === '' || name === undefined ? fields : input.addPathParams(fields, { [name]: key });
     const candidates = input.applyIfMatch(named, request);
@@ -154,7 +154,8 @@ export class RestService implements HttpService {
     const { handleUpload, fields: known } = plain;
     let given: input.Fields = {};
     try {
-      // A PUT body is always a file, with any content type or none.
+      // The body of a PUT is always treated as a file, regardless of whether it has a content type or what that type
+      // is.
       if (handleUpload !== undefined && (verb === 'PUT' || !isJson(request))) {
         const taken = await handleUpload(request, context);
         return jsonResponse(taken.status, taken.json, taken.headers);
@@ -171,7 +172,7 @@ export class RestService implements HttpService {
     }
   }
 
-  /** Uses the server URL that the client connected to, so that tools can try each call. */
+  /** Uses the server URL that the client connected to, so that API tools can send test requests to it. */
   #serveOpenApi(request: HttpRequest): HttpResponse {
     const url = this.#options.getUrl(getHeader(request, 'host'));
     return jsonResponse(200, buildOpenApiDocument(this.#routes, this.#plainApi.all(), url));
@@ -187,7 +188,7 @@ export class RestService implements HttpService {
       features: surroundings.features,
       webSocketUrl: webSocketUrl(getHeader(request, 'host')),
       limits: getClientLimits(surroundings),
-      // The rest of the response is still available without the identity service.
+      // If the identity service is unavailable, omit these fields and return the rest of the response.
       ...(signup === undefined ? {} : { signup }),
       ...(signIn === undefined ? {} : { signIn }),
       ...(this.#webPushKey === undefined ? {} : { push: { webPushKey: this.#webPushKey } }),
@@ -217,7 +218,10 @@ function buildResponse(
   return jsonResponse(route.status, result.json, headers);
 }
 
-/** Tries the request with each of its conditions until one matches. The resource's owner evaluates the conditions. */
+/**
+ * Tries the request with each of its conditions until one matches. The conditions are evaluated by the component that
+ * owns the resource.
+ */
 async function tryConditions<T>(
   candidates: readonly input.Fields[],
   attempt: (fields: input.Fields) => Promise<T>,

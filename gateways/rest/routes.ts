@@ -6,7 +6,7 @@ import type { Fields } from './request-input.ts';
 
 export interface Route {
   readonly method: MethodName;
-  /** The operation's name, if several routes share one method. */
+  /** The operation name. Only needed if several routes share one method. */
   readonly name?: string;
   readonly verb: string;
   readonly status: number;
@@ -81,7 +81,7 @@ export class RouteTable {
     return undefined;
   }
 
-  /** Returns the path's HTTP methods. */
+  /** Returns the HTTP methods supported at the path. */
   getVerbs(path: string): readonly string[] {
     return this.#patterns.filter(({ regex }) => regex.test(path)).map(({ route }) => route.verb);
   }
@@ -101,7 +101,10 @@ function compilePattern(path: string, route: Route): Pattern {
   return { path: named, regex: new RegExp(`^${source}$`), names, route };
 }
 
-/** Edits, deletes and reactions map to sends. Reading one message maps to a one-item list. */
+/**
+ * Edits, deletes and reactions are implemented as sends. Reading a single message is implemented as a list request for
+ * one item.
+ */
 function buildMessagePatterns(): Pattern[] {
   const method = 'Messages.Send';
   const sent = (line: string, name: string, aim: BodyBuilder): Pattern => {
@@ -139,7 +142,7 @@ function buildMessagePatterns(): Pattern[] {
   ];
 }
 
-/** Returns the body built from the fields, along with the unused fields, which the method validates. */
+/** Builds the body from the fields. Also returns the leftover fields, which the method validates. */
 type BodyBuilder = (target: Fields, fields: Fields) => readonly [body: Fields, rest: Fields];
 
 function buildControlRequest(fields: Fields, aim: BodyBuilder): Fields {

@@ -1,6 +1,6 @@
 /**
  * Serves the web client's files, with headers that prevent its pages from loading, running or connecting to anything
- * from other origins. Browsers cache files with hashed names indefinitely, but request the page itself every time.
+ * from other origins. Browsers cache files with hashed names indefinitely, but request the HTML page every time.
  */
 import { createHash } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
@@ -12,9 +12,9 @@ import { HttpError } from '../http/http-error.ts';
 import { matchesEtag } from './etags.ts';
 
 interface StaticFilesOptions {
-  /** The directory of the built client, which might not exist. */
+  /** The directory containing the built web client. It might not exist. */
   readonly dir: string;
-  /** Additional origins that pages may connect to, namely the WebSocket URL. */
+  /** Additional origins that pages may connect to. In practice this is the WebSocket URL. */
   readonly connectSources: () => readonly string[];
   /** Additional origins that images, videos and other files are loaded from and uploaded to. */
   readonly fileSources?: readonly string[];
@@ -24,7 +24,7 @@ interface CachedFile {
   readonly modifiedMs: number;
   readonly bytes: Buffer;
   readonly gzipped: Buffer | undefined;
-  /** Without quotes. */
+  /** The etag, without the surrounding quotes. */
   readonly etag: string;
   readonly type: string;
 }

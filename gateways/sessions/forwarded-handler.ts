@@ -33,7 +33,7 @@ interface ForwardedHandlerDependencies {
   readonly timers: Timers;
 }
 
-/** Serves the requests from one other gateway until the Link closes. */
+/** Serves requests from a single peer gateway until the Link closes. */
 export class ForwardedHandler {
   readonly #deps: ForwardedHandlerDependencies;
   readonly #writer: SlabWriter;
@@ -89,7 +89,8 @@ export class ForwardedHandler {
       const answer = encodeFrames(
         await this.#execute(request, flags, { payload, signal: gone.signal }),
       );
-      // Fetched frames stay in the session until the client acknowledges them.
+      // It is safe to drop the response here, because the session retains fetched frames until the client acknowledges
+      // them.
       if (!this.#deps.link.isWritable) throw overloadedError();
       this.#write(request, SESSION_RESPONSE.frames, answer);
     } catch (error) {

@@ -10,7 +10,7 @@ import type { Poll, SessionClaim } from './session-requests.ts';
 export const SESSION_REQUEST = {
   poll: 1,
   submit: 2,
-  /** This request's client has disconnected. No payload. */
+  /** The client that made this request has disconnected. No payload. */
   leave: 3,
   /** The client has received the replies to its submission, or has disconnected. No payload. */
   taken: 4,

@@ -12,8 +12,8 @@ export interface FrameBatch {
 }
 
 /**
- * A response always contains at least one frame. A response with multiple frames is limited to this size, so that the
- * transfer does not take long enough for a ping to time out.
+ * The size limit for a response with multiple frames, chosen so that a ping does not time out during the transfer. A
+ * response always contains at least one frame, regardless of its size.
  */
 const FETCH_BYTES_MAX = 128 * 1024;
 

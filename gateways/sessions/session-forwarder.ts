@@ -38,7 +38,7 @@ import {
 } from './session-requests.ts';
 
 interface ForwarderOptions {
-  /** The location of this gateway. */
+  /** This gateway's location in the cluster. */
   readonly place: GatewayLocation;
   /** Creates a Link to another gateway. If that gateway does not exist, the Link closes shortly afterwards. */
   readonly connect: (location: GatewayLocation) => Link;
@@ -64,11 +64,11 @@ interface ForwardRequest {
   readonly reader?: Pick<ResponseReader, 'onFinished'>;
 }
 
-/** The maximum number of in-flight requests to a single other gateway. */
+/** The maximum number of in-flight requests per peer gateway. */
 export const FORWARDED_MAX = 16_384;
 /**
- * The highest allowed node number. Clients can send IDs that refer to any location, and each location ties up a Link
- * until that Link fails.
+ * The maximum number of peer gateways to connect to. Clients can send session IDs that point to arbitrary locations,
+ * and each location ties up a Link until that Link fails.
  */
 const GATEWAYS_MAX = 255;
 /** Extra time allowed for a response on top of the request's wait time. */
@@ -84,7 +84,7 @@ export class SessionForwarder {
     this.#options = options;
   }
 
-  /** Whether the id refers to a session on another gateway. */
+  /** Whether the ID refers to a session on another gateway. */
   isRemote(connectionId: string): boolean {
     const place = parseLocation(connectionId);
     const { node, gateway } = this.#options.place;
@@ -246,7 +246,7 @@ class RemoteGateway {
     forEachRecord(slab, (at) => {
       const request = requestAt(slab, at);
       const pending = this.#pending.get(request);
-      // The response arrived too late for its client.
+      // The response arrived too late to be delivered to the client.
       if (pending === undefined) return this.#notify(SESSION_REQUEST.taken, request);
       pending.reader?.onFinished(() => this.#notify(SESSION_REQUEST.taken, request));
       // Copy the payload, because the slab is reused and the frames are sent to the client later.

@@ -1,6 +1,7 @@
 /**
- * Requests and responses of SessionService in both encodings: JSON (values in, text out) or protobuf bytes. Frames stay
- * encoded so that each is validated separately and an invalid frame gets its own error.
+ * Encodes and decodes SessionService requests and responses, as either JSON (parsed values in, text out) or protobuf
+ * bytes. Frames are left encoded so that each one can be validated separately, and an invalid frame produces its own
+ * error.
  */
 import { getCodec, type Codec, type Plain } from '../../proto/codec.ts';
 import {

@@ -2,7 +2,7 @@
 import { ParleyError } from '../../core/errors.ts';
 import type { Format } from '../wire.ts';
 
-/** Identifies a session. A token of the session's device proves that the caller owns it. */
+/** Identifies a session. The caller proves ownership with a token for the session's device. */
 export interface SessionClaim {
   readonly connectionId: string;
   /** The format that the session was opened with. */
@@ -13,7 +13,7 @@ export interface SessionClaim {
 }
 
 export interface Poll {
-  /** The `last` value of the latest response that the client received, or 0 if there is none. */
+  /** The `last` value from the most recent response that the client received, or 0 if it has not received one yet. */
   readonly after: number;
   readonly waitMs: number;
   /** Aborted when the client disconnects. */

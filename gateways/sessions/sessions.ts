@@ -1,10 +1,11 @@
 /**
- * Live connections for clients without a WebSocket. Clients use requests to open a session, write to it and read from
- * it. Long polling, Connect and gRPC share this module, which does not depend on HTTP or on their libraries. A session
- * is backed by the same `Connection` as a WebSocket, with the same limits, deadlines and close codes.
+ * Live connections for clients without a WebSocket. Clients make separate requests to open a session, write to it and
+ * read from it. This module is shared by long polling, Connect and gRPC, and does not depend on HTTP or on any of their
+ * libraries. A session is backed by the same `Connection` as a WebSocket, with the same limits, deadlines and close
+ * codes.
  *
- * Frames use the encoding that the session was opened with: either JSON (values in, text out) or protobuf bytes without
- * a length prefix.
+ * Frames use the encoding that the session was opened with: either JSON (parsed values in, text out) or protobuf bytes
+ * without a length prefix.
  */
 import type { Timers } from '../../core/clock.ts';
 import { isReason, ParleyError } from '../../core/errors.ts';
@@ -33,7 +34,7 @@ export interface SessionPeer {
   readonly format: Format;
   /** The client's real address, even behind trusted proxies. See `HttpExchange.address`. */
   readonly address: string;
-  /** The request's bearer token, or '' if there is none. Used if the hello frame has no token. */
+  /** The request's bearer token, or '' if there is none. Used if the hello frame does not include a token. */
   readonly token: string;
 }
 
@@ -64,13 +65,16 @@ interface Session extends SocketConnection {
   readonly isPolled: boolean;
 }
 
-/** The minimum interval between poll responses. It is too short for users to notice, and the first message after a pause is not delayed. */
+/**
+ * The minimum interval between poll responses. It is short enough that users do not notice, and the first message after
+ * an idle period is not delayed.
+ */
 const POLL_REST_MS = 20;
 /** Once this many bytes are buffered, they are sent without delay. */
 const GATHERED_BYTES = 32 * 1024;
 /** The time a client has to read the last frame of a stream. Matches the WebSocket close timeout. */
 const CLOSE_MS_MAX = 2000;
-/** How long a client can still query why its session ended. */
+/** How long after a session ends the client can still find out the reason. */
 const ENDED_KEPT_MS = 30_000;
 
 export class Sessions {
@@ -82,9 +86,10 @@ export class Sessions {
   }
 
   /**
-   * Opens a session that is read with `poll`, and returns the `ready` frame. On failure, rejects with the same reason
-   * that would close a WebSocket. If the client disconnects before it receives the response, the session is ended,
-   * because the client will open another session and the abandoned one must not be treated as the newer of the two.
+   * Opens a session that is read with `poll`, and returns the `ready` frame. On failure, rejects with the reason that a
+   * WebSocket would have been closed with. If the client disconnects before it receives the response, the session is
+   * ended, because the client will open another session and the abandoned one must not be treated as the newer of the
+   * two.
    */
   async open(hello: SessionHello, peer: SessionPeer, reader: ResponseReader): Promise<Buffer> {
     const { ready } = await this.#open(hello, { peer, reader, isPolled: true });
@@ -122,9 +127,9 @@ export class Sessions {
   }
 
   /**
-   * Submits frames and returns the replies to those that have an id. If replies are very large or slow, the remainder
-   * is delivered with the session's other frames. If the session ends first, the last reply is `close`. Rejects with
-   * the same errors as `poll`.
+   * Submits frames and returns the replies to the frames that have an ID. If the replies are very large or slow, the
+   * remaining ones are delivered with the session's other frames. If the session ends first, the last reply is `close`.
+   * Rejects with the same errors as `poll`.
    */
   async submit(
     claim: SessionClaim,
@@ -271,7 +276,8 @@ export class Sessions {
     if (session === undefined || owner?.deviceId !== caller.deviceId) throw unknownSessionError();
     if (session.socket.format !== format)
       throw new ParleyError('MEDIA_TYPE', 'the session was opened with a different encoding');
-    // If requests carry a newer token, the session outlives the token that it was opened with.
+    // If a request carries a newer token, switch the session to it, so that the session can outlive the token it was
+    // opened with.
     if (caller.expiresAtMs > owner.expiresAtMs)
       session.connection.receive((reader) => reader.frame({ id: 0, auth: { token } }));
     return session;
@@ -342,7 +348,7 @@ async function* streamFrames(
   }
 }
 
-/** Uses `token` if the hello frame has none. */
+/** Falls back to `token` if the hello frame does not include one. */
 function withDefaultToken(reader: FrameReader, token: string): FrameReader {
   return {
     isOver: () => reader.isOver(),

@@ -112,7 +112,7 @@ describe('a device that switches transport during traffic', () => {
   }
 });
 
-/** Lists all conversations, as a new device does, and returns the accompanying token. */
+/** Lists all conversations, as a new device would, and returns the sync token from the response. */
 async function listedBy(client: TestClient): Promise<string> {
   const { result } = await client.call('Sync.ListConversations', {});
   const { output } = getMethod('Sync.ListConversations');

@@ -11,7 +11,7 @@ import type { ResponseReader, SessionClaim } from './session-requests.ts';
 import { Sessions, type SessionPeer } from './sessions.ts';
 
 const HELLO = { id: 1, hello: { token: '', push: '', features: [] } };
-/** The same timeout that a WebSocket peer has to respond to a close frame. */
+/** Matches the time that a WebSocket peer is given to respond to a close frame. */
 const CLOSE_MS = 2000;
 
 describe('unread data for clients without a WebSocket', () => {

@@ -1,7 +1,7 @@
 /**
  * A virtual socket for clients that do not have a real one. Frames from the gateway are buffered until the client
- * fetches them, and each reply is returned in the response to the request that caused it. Buffered frames are counted
- * like a WebSocket's unread bytes, so the same limits apply to a client that stops fetching.
+ * fetches them, and each reply is returned in the response to the request that caused it. Buffered frames are accounted
+ * for in the same way as a WebSocket's unread bytes, so the same limits apply to a client that stops fetching.
  */
 import { CLOSE_NORMAL } from '../protocol/close-codes.ts';
 import type { ClientFrame } from '../api/contract.ts';
@@ -9,7 +9,7 @@ import { encodeFrame, stripLengthPrefix, type Batch, type Format } from '../wire
 import type { Socket } from '../websocket/socket.ts';
 import { FrameBuffer } from './frame-buffer.ts';
 
-/** The maximum number of bytes to retain for an ended session, not counting the frame that reports why it ended. */
+/** The maximum number of bytes to retain after a session has ended, not counting the frame that gives the reason. */
 const ENDED_BYTES_MAX = 64 * 1024;
 
 /** A request is completed once its replies reach this size, even if more are pending. */
@@ -125,7 +125,7 @@ export class VirtualSocket implements Socket {
     this.wake();
   }
 
-  /** Always sends a final frame with the reason, even where a WebSocket would use only its close code. */
+  /** Always sends a final frame with the reason, even in cases where a WebSocket would only send a close code. */
   close(code: number, reason: string): void {
     if (this.#isEnded) return;
     const close = encodeFrame(this.format, { close: { code, reason } });

@@ -85,7 +85,7 @@ export function abuseSuite(fixture: TransportFixture): void {
       client.close();
     }
     assert.notEqual((await calm.request({ ping: {} })).pong, undefined);
-    // The other clients' disconnects arrive on separate sockets.
+    // The other clients' disconnects arrive on separate sockets, so we have to wait for them.
     await waitFor(() => fixture.running.gateway.connectionCount <= 1);
     assert.equal(fixture.running.gateway.connectionCount, 1);
   });

@@ -50,7 +50,7 @@ export class FakeIdentity implements IdentityPort, TokenVerifier, HookVerifier {
   readonly #hooks = new Map<string, VerifiedHook>();
   /** The IDs of disabled users. */
   readonly disabled: Set<string> = new Set();
-  /** Guests whose sessions ended. */
+  /** Guests whose sessions have ended. */
   readonly ended: string[] = [];
   readonly #guests = new Map<string, TestUser>();
   /** The callers' addresses, in call order. */
@@ -69,7 +69,7 @@ export class FakeIdentity implements IdentityPort, TokenVerifier, HookVerifier {
     return this.addDevice(user, life);
   }
 
-  /** Creates a guest without an account. The same request returns the same guest. */
+  /** Creates a guest without an account. Repeating a request returns the same guest. */
   guest(displayName: string, request: string): TestUser {
     const known = this.#guests.get(request);
     if (known !== undefined) return known;

@@ -8,7 +8,7 @@ export class FakeMedia implements MediaPort {
   readonly unfinished: Set<string> = new Set();
   /** The types of non-image files, keyed by file ID. */
   readonly types: Map<string, string> = new Map();
-  /** The places to search for messages that reference a file. */
+  /** The locations of the messages that reference each file, keyed by file ID. */
   readonly places: Map<string, readonly object[]> = new Map();
   readonly named: MediaReferences[] = [];
   readonly changes: object[] = [];

@@ -1,4 +1,4 @@
-/** Test helper: the HTTP edge on top of a running gateway, with requests that do not need a port. */
+/** Test helper: the HTTP edge on top of a running gateway. Requests are passed in directly, without listening on a port. */
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { ConnectService } from '../connect/connect-service.ts';
@@ -98,7 +98,7 @@ export class HttpFixture {
     return Promise.resolve();
   }
 
-  /** Starts a fresh edge and creates users with accounts on it. */
+  /** Starts a fresh HTTP edge and creates the given number of user accounts. */
   async createUsers(count: number): Promise<TestUser[]> {
     await this.open();
     return Array.from({ length: count }, (_, i) => this.running.identity.person(`user${i}`));
@@ -119,7 +119,7 @@ export class HttpFixture {
     return Number(json['head'] ?? 0);
   }
 
-  /** `line`: method and target, such as `GET /v1/meta`. */
+  /** `line` is the method and request target, such as `GET /v1/meta`. */
   async request(line: string, options: RequestOptions = {}): Promise<Reply> {
     const response = await this.edge.handle(buildRequest(line, options));
     return replyOf(response, await textOf(response, line.startsWith('HEAD ')));

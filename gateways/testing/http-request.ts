@@ -9,7 +9,7 @@ export interface RequestOptions {
   readonly signal?: AbortSignal;
 }
 
-/** The headers that a client with these options sends. */
+/** Returns the headers that a client would send for these options. */
 export function buildHeaders({ token, body, headers }: RequestOptions): Record<string, string> {
   return {
     ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
@@ -22,7 +22,7 @@ export function encodeBody({ body }: RequestOptions): string | undefined {
   return typeof body === 'string' || body === undefined ? body : JSON.stringify(body);
 }
 
-/** `line`: method and target, such as `GET /v1/meta`. */
+/** `line` is the method and request target, such as `GET /v1/meta`. */
 export function buildRequest(line: string, options: RequestOptions = {}): HttpRequest {
   const [method = 'GET', target = '/'] = line.split(' ');
   const { pathname, searchParams } = new URL(target, 'http://parley');

@@ -14,7 +14,7 @@ export const ANY_PORT = {
 };
 
 export class ListeningFixture extends HttpFixture {
-  /** Set before `open`. */
+  /** Must be set before calling `open`. */
   tls: PortTls | undefined;
   #port: EdgePort | undefined;
   #webSockets: WsTransport | undefined;

@@ -1,4 +1,4 @@
-/** The guarantees of the live protocol, as a test suite that runs against every transport. */
+/** A contract test suite for the live protocol, which runs against every transport. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { it } from 'mocha';
@@ -272,7 +272,7 @@ function excesses(fixture: TransportFixture): void {
     const count = 900;
     for (let sent = 0; sent < count; sent += 10)
       await Promise.all(Array.from({ length: 10 }, () => a.sendText(id, text)));
-    // The first row announces the group.
+    // The first row records the creation of the group.
     await c.waitForRow(id, count + 1);
     assert.deepEqual(
       c.rows(id).map((row) => row.sequence),

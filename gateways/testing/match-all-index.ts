@@ -1,4 +1,4 @@
-/** Test helper: a message index that matches every word everywhere, so that all messages are read. */
+/** Test helper: a message index that reports a match for every word in every message, so that searches read all messages. */
 import { ID_BYTES } from '../../core/ids.ts';
 import type { SearchPort } from '../ports.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Test helper: the real store, in memory. All tests in a process share it, just as users share a server, so each test
- * creates its own users and conversations.
+ * Test helper: the real store, running in memory. All tests in a process share it, just as users share a server, so
+ * each test creates its own users and conversations.
  */
 import type { Store } from '../../broker/runtime/store.ts';
 import { TestNode } from '../../broker/runtime/testing/test-node.ts';

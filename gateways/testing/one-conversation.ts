@@ -1,4 +1,4 @@
-/** Test helper: a conversation, and sends to it from a single outbox. */
+/** Test helper: a single conversation, and send commands for it that all use the same outbox. */
 import { randomUUID } from 'node:crypto';
 import { encodeId } from '../../core/ids.ts';
 import { newConversationRaw } from './new-conversation.ts';

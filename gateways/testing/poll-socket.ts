@@ -25,7 +25,7 @@ export class PollSocket extends RequestSocket {
   readonly #url: string;
   readonly #later: string;
 
-  /** `later`: the URL for all requests after the first. */
+  /** `later` is the URL to use for all requests after the first. */
   constructor(url: string, format: Format, later: string = url) {
     super(format);
     this.#url = url;

@@ -50,10 +50,10 @@ export abstract class RequestSocket extends EventEmitter implements ClientSocket
     this.format = format;
   }
 
-  /** Opens the session with this frame and starts receiving its frames. */
+  /** Opens the session with the given hello frame and starts receiving frames. */
   protected abstract begin(hello: Plain<ClientFrame>): Promise<void>;
 
-  /** Returns the replies. */
+  /** Submits the frames and returns the replies. */
   protected abstract submit(frames: readonly Buffer[]): Promise<readonly Buffer[]>;
 
   protected get signal(): AbortSignal {

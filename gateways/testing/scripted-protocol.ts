@@ -1,6 +1,6 @@
 /**
  * Test helper: a manually driven client protocol. Each call injects an event and collects the protocol's effects.
- * Routines pause at each request until the test responds.
+ * Routines pause at each request until the test provides a response.
  */
 import { FEATURES } from '../api/features.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -105,7 +105,7 @@ export class ScriptedProtocol {
     });
   }
 
-  /** Sends a hello and accepts it. The remaining startup frames are discarded. */
+  /** Sends a hello and authenticates it successfully. The remaining startup frames are discarded. */
   connect(hello: object = {}): this {
     this.frame({ id: 1, hello: { token: 't', ...hello } });
     this.completeVerify(this.caller);
@@ -118,7 +118,7 @@ export class ScriptedProtocol {
     this.#collect();
   }
 
-  /** Sends a frame given in the contract's JSON format. */
+  /** Sends a frame, given in the protocol's JSON format. */
   frame(json: object): void {
     let frame: ClientFrame;
     try {
@@ -146,7 +146,7 @@ export class ScriptedProtocol {
     return this.frames.find((frame) => frame.id === id);
   }
 
-  /** The kinds of the frames so far. */
+  /** The kind of each frame emitted so far. */
   get kinds(): string[] {
     return this.frames.map((frame) => Object.keys(frame).find((key) => key !== 'id') ?? '');
   }
@@ -197,7 +197,7 @@ export class ScriptedProtocol {
     return this.effects.filter((effect) => effect.is === kind).length;
   }
 
-  /** Completes the oldest proposed send. */
+  /** Completes the oldest pending send. */
   commit(outcome: Partial<Commit> | ParleyError): void {
     const effect = this.take('send');
     const whole =

@@ -10,7 +10,7 @@ import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { Stores } from '../stores.ts';
 import { MEMORY_STORE, STORE_SHARDS } from './memory-store.ts';
 
-/** Used for commands that are not issued by a test user. */
+/** Used for commands that are issued by the helper itself rather than by a test user. */
 const OWN_STORES = new Stores({
   connect: [
     () => {

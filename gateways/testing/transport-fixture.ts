@@ -1,4 +1,4 @@
-/** Test helper: a gateway reached over a real transport. */
+/** Test helper: a gateway that clients connect to over a real transport. */
 import type { Clock } from '../../core/clock.ts';
 import type { ConnectionLimits } from '../api/limits.ts';
 import { runGateway, type RunningGateway } from './running-gateway.ts';
@@ -13,10 +13,10 @@ interface StartedTransport {
   stop(): Promise<void> | void;
 }
 
-/** Starts a transport on a free port and returns it with a function to stop it. */
+/** Starts a transport on a free port and returns it along with a function to stop it. */
 export type StartTransport = (running: RunningGateway) => Promise<StartedTransport>;
 
-/** A gateway behind a transport, and the clients of one test. */
+/** A gateway behind a transport, along with the clients for a single test. */
 export class TransportFixture {
   running!: RunningGateway;
   url = '';

@@ -19,7 +19,7 @@ export type TransportName = 'WebSocket' | 'long-poll' | 'Stream and Submit' | 'C
 export interface AllTransports {
   readonly port: number;
   readonly sessions: Sessions;
-  /** Undefined means a WebSocket to the port. */
+  /** Returns undefined if the client should open a WebSocket to the port. */
   dial(transport: TransportName, format: Format): ClientSocket | undefined;
   stop(): Promise<void>;
 }

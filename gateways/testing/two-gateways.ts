@@ -17,7 +17,7 @@ export interface SecondGateway {
   stop(): Promise<void>;
 }
 
-/** `first`: the transports of a gateway from `runGateway`. Both gateways share the same users. */
+/** `first` holds the transports of a gateway created by `runGateway`. Both gateways share the same users. */
 export async function startSecondGateway(
   { identity }: RunningGateway,
   first: AllTransports,

@@ -1,4 +1,4 @@
-/** The contract test suite that every WebSocket transport runs for both subprotocols. */
+/** The contract test suite, which runs against every WebSocket transport with both subprotocols. */
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'mocha';
 import { ALLOWED_ORIGIN } from '../testing/running-gateway.ts';

@@ -13,13 +13,16 @@ export const TRANSPORT_BYTES_MAX: number = 1024 * 1024;
 
 export interface Socket {
   readonly format: Format;
-  /** The address used to rate-limit the peer until its user is known. See ClientAddresses. */
+  /** The address used to rate-limit the peer until it has authenticated. See ClientAddresses. */
   readonly address: string;
   /** Bytes that have been queued for sending but have not left this process. */
   readonly bufferedBytes: number;
   /** Copies the batch, so the caller can reuse it after this returns. After `close`, the batch is dropped. */
   send(batch: Batch): void;
-  /** Sends a copy of a reply separately from the batch. Transports without this method receive replies in the batch. */
+  /**
+   * Copies a reply and sends it separately from the batch. If a transport does not implement this method, replies are
+   * included in the batch.
+   */
   reply?(id: number, frame: Buffer): void;
   /** Closes the socket after sending any queued data. Idempotent. */
   close(code: number, reason: string): void;
@@ -41,7 +44,10 @@ export interface Handshake {
   readonly protocols: readonly string[];
 }
 
-/** `protocol` is returned in the handshake response. If `refusal` is set, the socket is opened, sent the reason, and closed. */
+/**
+ * `protocol` is returned in the handshake response. If `refusal` is set, the server accepts the socket, sends the
+ * reason and then closes it.
+ */
 export interface HandshakeVerdict {
   readonly format: Format;
   readonly protocol: string;

@@ -7,7 +7,7 @@ import { messageOf } from '../../core/errors.ts';
 
 const PACKAGE = 'uWebSockets.js';
 
-/** A native handle that is only passed back to the library. */
+/** An opaque native handle that we only ever pass back to the library. */
 export type UwsHandle = object;
 
 export interface UwsRequest {
@@ -75,7 +75,7 @@ export function loadUws(from: string = import.meta.url): LoadedUws {
   } catch (error) {
     if (!isInstalled && (error as NodeJS.ErrnoException).code === 'MODULE_NOT_FOUND')
       return { library: undefined, isInstalled, whyNot: `${PACKAGE} is not installed` };
-    // The message has several lines, and the explanation may be in the last one.
+    // The error message spans several lines, and the actual explanation may be on the last one.
     const message = messageOf(error);
     const [, glibc] = /`(GLIBC_[\d.]+)' not found/.exec(message) ?? [];
     const whyNot =

@@ -24,7 +24,7 @@ import type {
 
 export interface UwsOptions {
   readonly host: string;
-  /** 0 selects any free port. */
+  /** Use 0 to pick any free port. */
   readonly port: number;
   readonly addresses: ClientAddresses;
   readonly limits: Pick<
@@ -52,8 +52,8 @@ const IDLE_MIN_S = 120;
 const IDLE_MARGIN_S = 60;
 
 /**
- * The protocol has its own ping frames. The library's timeout must be longer, and only closes sockets that the protocol
- * has lost track of.
+ * The protocol has its own ping frames, so the library's idle timeout must be longer than the protocol's. It is only a
+ * fallback for sockets that the protocol has lost track of.
  */
 export function computeIdleTimeoutS({
   pingIntervalMs,
@@ -121,7 +121,8 @@ export class UwsTransport {
               ...WEBSOCKET_LISTENER,
               host,
               port,
-              // The library does not report the cause, but binding to the same host already succeeded for HTTP.
+              // The library does not report why listening failed, but the HTTP server has already bound to the same
+              // host successfully.
               code: undefined,
             }),
           );
@@ -217,7 +218,7 @@ class UwsSocket implements Socket {
   close(code: number, reason: string): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
-    // This calls the close handler immediately, and disconnects a peer that does not respond within a few seconds.
+    // This calls the close handler immediately. If the peer does not respond within a few seconds, it is disconnected.
     this.#websocket.end(code, reason);
   }
 

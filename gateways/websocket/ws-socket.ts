@@ -1,7 +1,7 @@
 /**
- * WebSocket transport based on the `ws` library, on the edge port's HTTP server. `ws` handles reading. Outgoing data is
- * framed once for all connections and written directly to the TCP socket, bypassing `ws`. `ws` must therefore write its
- * own few frames (pongs, close) immediately. A dedicated test verifies this.
+ * WebSocket transport based on the `ws` library, attached to the edge port's HTTP server. `ws` handles reads. Outgoing
+ * data is framed once for all connections and written directly to the TCP socket, bypassing `ws`. This relies on `ws`
+ * writing the few frames it sends itself (pong and close) immediately, which a dedicated test verifies.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
@@ -15,11 +15,14 @@ import {
   type SocketEvents,
 } from './socket.ts';
 
-/** The time a peer has to respond to a close frame before its socket is destroyed. */
+/** How long to wait for a peer to respond to a close frame before destroying its socket. */
 const CLOSE_TIMEOUT_MS = 2000;
-/** Our clients send unfragmented messages. Fragments of an incomplete message use more memory than their size in bytes. */
+/**
+ * Our clients don't fragment messages. Limit the number of fragments, because buffering them takes more memory than
+ * their payload size suggests.
+ */
 const MESSAGE_BOUNDS = { maxPayload: TRANSPORT_BYTES_MAX, maxFragments: 64 } as const;
-/** Pongs are not sent to a peer that has this much unread data, because it would not read them. */
+/** Stop sending pongs once a peer has this much unread data, since it would not read them anyway. */
 const PONG_BUFFER_BYTES_MAX = 64 * 1024;
 
 /** Handles upgrade requests from the edge server. */

@@ -52,7 +52,7 @@ export interface AccountsOptions {
   readonly propagateContact: (contact: ContactChange) => Promise<void>;
   /** Returns the conversation log, for groups that mirror an identity provider's groups. Undefined if it is not available yet. */
   readonly chats: () => Stores | undefined;
-  /** Whether every node that uses the accounts has reached this feature level. */
+  /** Returns true if every node that uses the accounts database has reached this feature level. */
   readonly areNodesUpgraded: (level: number) => Promise<boolean>;
 }
 
@@ -65,16 +65,19 @@ export interface Accounts {
   readonly settings: PgSettings;
   /** The single sign-on provider, or undefined if none is configured. */
   readonly provider: { readonly failure: ProviderFailure | undefined } | undefined;
-  /** Stops all components, with PostgreSQL last and within the deadline (a few seconds by default). Idempotent. */
+  /**
+   * Stops all components. PostgreSQL is stopped last and must stop within the deadline (a few seconds by default).
+   * Idempotent.
+   */
   stop(postgresDeadlineMs?: number): Promise<void>;
 }
 
 const MAINTAIN_PERIOD_MS = 3_600_000;
-/** The maximum number of emails in flight. Callers above the limit must retry. */
+/** The maximum number of emails in flight. Once the limit is reached, callers have to retry later. */
 const MAILS_MAX = 50;
 /** An unresponsive mail server must not delay shutdown. */
 const MAILS_STOP_MS = 500;
-/** The polling interval while any node runs an older version, is holding the upgrade, or is unreachable. */
+/** How often to poll while any node is running an older version, is holding back the upgrade, or is unreachable. */
 const NODE_POLL_MS = 5_000;
 
 export async function startAccounts(options: AccountsOptions): Promise<Accounts> {
@@ -150,7 +153,7 @@ async function migrateAccounts(
   { isSealed, log, areNodesUpgraded }: AccountsOptions & { readonly isSealed: boolean },
   signal: AbortSignal,
 ): Promise<void> {
-  /** Returns false if the node stops first. */
+  /** Returns false if the node shuts down before the level is reached. */
   const waitForLevel = async (level: number): Promise<boolean> => {
     while (!signal.aborted && !(await areNodesUpgraded(level)))
       await sleep(NODE_POLL_MS, undefined, { signal, ref: false }).catch(() => undefined);
@@ -191,11 +194,14 @@ interface OpenDatabase {
   readonly close: () => Promise<void>;
 }
 
-/** Opens the running accounts database. If none is running, starts the embedded one until this handle is closed. */
+/**
+ * Opens the running accounts database. If there isn't one, starts the embedded database and keeps it running until this
+ * handle is closed.
+ */
 export async function openAccountsDatabase(config: Config): Promise<OpenDatabase> {
   const running = findRunningDatabase(config);
   if (running !== undefined) return { target: running, close: () => Promise.resolve() };
-  // The lock prevents a server that starts in the meantime from stopping this PostgreSQL.
+  // Take the lock so that a server that starts in the meantime does not stop this PostgreSQL instance.
   const data = lockDataDirectory(config.dataDir);
   const started = new EmbeddedPostgres({ dataDir: config.dataDir });
   const close = async (): Promise<void> => {
@@ -267,7 +273,7 @@ export async function copyEmbeddedAccounts(config: Config): Promise<number> {
   }
 }
 
-/** Returns the key wrapper for the accounts' own keys. The server must have run before. */
+/** Returns the key wrapper that protects the account service's keys. The server must have been started at least once. */
 export function createKeyWrap({ keyFile }: Config): SecretWrap {
   return createSecretWrap(
     openKeyFile(keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM }).secret,

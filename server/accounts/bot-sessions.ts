@@ -1,7 +1,7 @@
 /**
- * Caches bot and webhook tokens in the component that handles connections. The accounts service is queried on first
- * use, and again at the interval at which a user's token would need to be refreshed. Revoking a session invalidates its
- * tokens immediately.
+ * Caches bot and webhook tokens in the component that handles connections. A token is checked with the accounts service
+ * on first use, and then rechecked as often as a user's token would need to be refreshed. Revoking a session
+ * invalidates its tokens immediately.
  */
 import { BoundedMap } from '../../core/bounded-map.ts';
 import type { Clock } from '../../core/clock.ts';
@@ -14,7 +14,7 @@ interface BotSessionsOptions {
   readonly lookUp: (token: string) => Promise<BotSession>;
   readonly isRevoked: (sessionId: SessionId) => boolean;
   readonly clock: Clock;
-  /** Must not exceed the time for which revocations are retained. */
+  /** Must not be longer than the retention period for revocations. */
   readonly lifeMs: number;
 }
 

@@ -1,8 +1,8 @@
 /**
  * Lets a node start while its accounts database is unavailable. If the node has used the database at
  * PARLEY_POSTGRES_URL before, it starts without waiting for the database. Signed-in users can keep chatting, and only
- * requests that need accounts are rejected until the database is back. A first start waits for the database, as does a
- * start with the built-in PostgreSQL.
+ * requests that need account data are rejected until the database is back. A node still waits for the database if it is
+ * starting for the first time or uses the embedded PostgreSQL.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
@@ -24,12 +24,12 @@ export class DeferredAccounts {
   readonly #isEmbedded: boolean;
   readonly #knownKeys: KeyCacheOptions;
   readonly #activeUsers: ActiveUsers;
-  /** The latest attempt to open the accounts. */
+  /** The latest attempt to open the accounts database. */
   #opening: Promise<unknown> = Promise.resolve();
   #isStopped = false;
-  /** Set while the accounts are open. */
+  /** Set while the accounts database is open. */
   opened: Accounts | undefined;
-  /** Delegates to the accounts once they are open. Until then, all calls fail with BACKEND_UNAVAILABLE. */
+  /** Delegates to the accounts service once the database is open. Until then, all calls fail with BACKEND_UNAVAILABLE. */
   readonly identity: IdentityService = createDeferredProxy(Identity, () => this.opened?.identity);
   readonly signIn: SignInService = createDeferredProxy(SignIn, () => this.opened?.identity.signIn);
 
@@ -42,7 +42,7 @@ export class DeferredAccounts {
     this.#knownKeys = { dataDir: config.dataDir, wrap: keyWrap, url };
   }
 
-  /** Resolves to the keys that verify access tokens, once the accounts are open or known to be unavailable. */
+  /** Resolves to the keys used to verify access tokens, once the accounts database is either open or known to be unavailable. */
   async start(): Promise<VerificationKeys> {
     const known = this.#isEmbedded ? undefined : readCachedKeys(this.#knownKeys);
     const first = this.#open();
@@ -83,7 +83,7 @@ export class DeferredAccounts {
   async stop(postgresDeadlineMs?: number): Promise<void> {
     this.#isStopped = true;
     await this.opened?.stop(postgresDeadlineMs);
-    // An in-flight attempt closes anything that it opens.
+    // If an attempt is still in flight, it will close anything that it opens.
     await Promise.race([this.#opening, sleep(postgresDeadlineMs ?? 0, undefined, { ref: false })]);
   }
 

@@ -12,7 +12,7 @@ import type { Caller, SignInResult, User } from '../../services/identity/contrac
 export function toIdentityCaller(
   caller: Pick<SessionCaller, 'userId' | 'deviceId' | 'sessionId'>,
 ): Caller {
-  // The session's ids were parsed when its token was verified.
+  // The session's IDs were already parsed when its token was verified.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   return {
     userId: caller.userId as UserId,
@@ -26,7 +26,7 @@ export function requireCaller(context: IdentityContext): Caller {
   return toIdentityCaller(context.caller);
 }
 
-/** Returns the string fields that were provided. In the API types, an absent string is ''. */
+/** Returns the string fields that were provided. The API types represent an absent string as ''. */
 export function omitEmpty<T extends Readonly<Record<string, string>>>(fields: T): Partial<T> {
   return Object.fromEntries(
     Object.entries(fields).filter(([, value]) => value !== ''),

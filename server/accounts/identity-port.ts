@@ -55,7 +55,7 @@ import { createSignInHandlers } from './sign-in-port.ts';
 
 type Handler = (request: never, context: IdentityContext) => Promise<object>;
 
-/** Services other than accounts that users and programs call. */
+/** The services, other than accounts, that users and applications can call. */
 type ExtraServices = PushCalls & TopicCalls & SignInService;
 
 export class IdentityGateway implements IdentityPort {
@@ -65,7 +65,7 @@ export class IdentityGateway implements IdentityPort {
   readonly #relations: Relations;
   readonly #handlers: Readonly<Record<IdentityMethod, Handler>>;
 
-  /** `more` is absent if those services are not called through this port. */
+  /** `more` is omitted if the additional services are not called through this port. */
   constructor(identity: IdentityService, clock: Clock, more?: ExtraServices) {
     this.#identity = identity;
     this.#relations = new Relations(identity, clock);
@@ -75,7 +75,7 @@ export class IdentityGateway implements IdentityPort {
   }
 
   call(method: IdentityMethod, request: object, context: IdentityContext): Promise<object> {
-    // Each method's request was decoded with that method's own descriptor.
+    // The request was decoded with this method's descriptor, so the cast is safe.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     return this.#handlers[method](request as never, context);
   }
@@ -153,7 +153,7 @@ export class IdentityGateway implements IdentityPort {
   }
 
   recordSeen(seen: readonly LastSeenUpdate[]): Promise<void> {
-    // The ids come from verified tokens.
+    // The IDs come from verified tokens, so the cast is safe.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     return this.#identity.recordLastSeen(seen as readonly Seen[]);
   }
@@ -385,8 +385,8 @@ const PRIVACY_FIELDS = ['reads', 'lastSeen'] as const;
 const DEVICE_FIELDS = ['name', 'platform', 'push'] as const;
 
 /**
- * With a mask, returns the fields that the mask lists, and absent fields are cleared. Without a mask, returns the
- * fields that are set. Rejects an empty patch.
+ * If there is a mask, returns the fields listed in it, and any that are absent are cleared. Otherwise returns the
+ * fields that are set. Throws if the patch is empty.
  */
 function buildPatch<R extends object, F extends string & keyof R>(
   resource: R | undefined,
@@ -430,7 +430,7 @@ function buildUserPatch(
   return patch['privacy'] === undefined ? patch : { ...patch, privacy };
 }
 
-/** In the API types, an absent string is ''. */
+/** The API types represent an absent string as ''. */
 function buildDevicePatch(
   device: Plain<types.Device> | undefined,
   mask: readonly string[],

@@ -31,7 +31,7 @@ interface Membership {
   readonly belongs: boolean;
 }
 
-/** How long a sign-in waits for its groups. Slower work continues in the background. */
+/** How long a sign-in waits for the group sync. If the sync takes longer, it continues in the background. */
 const WAIT_MS = 2_000;
 const SIGN_INS_MAX = 200;
 
@@ -61,7 +61,7 @@ export class ProviderGroups {
     await Promise.race([settled, sleep(WAIT_MS, undefined, { ref: false })]);
   }
 
-  /** Waits for running work, which ends when the node's Links close. */
+  /** Waits for in-flight work, which finishes when the node's Links close. */
   stop(): Promise<void> {
     return this.#tasks.stop();
   }
@@ -81,7 +81,7 @@ export class ProviderGroups {
     try {
       if (await this.#applyMembership(membership)) this.#audit(membership, 'done');
     } catch (thrown) {
-      // A group that does not exist has no members to remove.
+      // If the group does not exist, there is nothing to remove the user from.
       if (membership.belongs || toParleyError(thrown).reason !== 'CONVERSATION_UNKNOWN')
         this.#onFailure(membership, thrown);
     }
@@ -131,7 +131,10 @@ export class ProviderGroups {
   }
 }
 
-/** Returns the owner on whose behalf the user is added or removed. Rejects changes that the server must not make. */
+/**
+ * Returns the owner on whose behalf the user will be added or removed. Rejects if the server is not allowed to make the
+ * change.
+ */
 async function findActingOwner(
   broker: BrokerReader,
   key: Uint8Array,
@@ -141,7 +144,8 @@ async function findActingOwner(
   const found = await broker.standing.standing(key, { through: 0, changesThrough: 0 });
   if (found?.conversation?.kind !== 'group')
     throw new ParleyError('CONVERSATION_UNKNOWN', 'group not found');
-  // Removal is still allowed. Otherwise a group admin could preserve a user's access by turning on encryption.
+  // Removing a user is still allowed. Otherwise a group admin could stop a user from losing access by turning on
+  // encryption.
   if (isAdding && found.conversation.encryption === 'mls')
     throw new ParleyError('ENCRYPTION_MISMATCH', 'only members can change an encrypted group');
   const [owner] = found.members

@@ -6,7 +6,7 @@ import { IdentityGateway } from './identity-port.ts';
 
 const NAMES = ['ann', 'bob', 'cid'];
 
-/** A fake accounts service that records its queries. Ids are the same as names. */
+/** A fake accounts service that records the queries it receives. Each user's ID is the same as their name. */
 class Fixture {
   nowMs = 1;
   readonly asked: string[] = [];

@@ -38,7 +38,7 @@ export class RecentUsers {
     this.#relations = relations;
   }
 
-  /** Has the same results and errors as `getUsers` in the accounts service. */
+  /** Returns the same results and errors as `getUsers` in the accounts service. */
   async get(caller: Caller, ids: readonly string[]): Promise<readonly User[]> {
     if (ids.length > USERS_MAX) return this.#identity.getUsers(caller, ids);
     const nowMs = this.#clock.monotonicMs();

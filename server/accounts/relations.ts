@@ -12,7 +12,7 @@ interface CacheEntry {
   readonly sinceMs: number;
 }
 
-/** If a change notification is lost, the change takes effect after this time. */
+/** Entries expire after this long, so a change still takes effect if its notification is lost. */
 const FRESH_MS = 300_000;
 const REMEMBERED_MAX = 200_000;
 const BATCH_MAX = 500;
@@ -29,7 +29,7 @@ export class Relations {
     this.#clock = clock;
   }
 
-  /** Returns the viewer's relations with the given users, omitting users with no relation. */
+  /** Returns the viewer's relationship with each of the given users. Users who are not related to the viewer are omitted. */
   async get(viewer: UserId, userIds: readonly UserId[]): Promise<readonly Relation[]> {
     const nowMs = this.#clock.monotonicMs();
     const found: Relation[] = [];
@@ -57,7 +57,7 @@ export class Relations {
   ): Promise<readonly Relation[]> {
     const changes = this.#generation;
     const relations = await this.#identity.getRelations(viewer, userIds);
-    // A change arrived during the query, so the result may be stale and is not cached.
+    // A change arrived while the query was running, so the result may be stale. Do not cache it.
     if (changes !== this.#generation) return relations;
     const byUser = new Map(relations.map((relation) => [relation.userId, relation]));
     for (const userId of userIds) {

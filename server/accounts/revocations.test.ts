@@ -15,7 +15,7 @@ function revocation(): Revocation {
   };
 }
 
-/** Fakes for the rows, the gateway and the account logs. */
+/** Fakes for the database rows, the gateway and the account logs. */
 class Fixture {
   readonly rows: Revocation[] = [];
   /** Sessions that another node has revoked and announced. */

@@ -1,8 +1,8 @@
 /**
- * Announces revoked sessions to this node's gateway, which rejects their tokens and closes their connections, and to
- * the users' account logs. A revocation stays pending until both have received it. The next sweep retries failures, and
- * duplicates are harmless. Any node can revoke a session, and that node's sweep then clears the pending entry, so every
- * node also polls for recent revocations.
+ * Publishes session revocations to this node's gateway, which rejects the sessions' tokens and closes their
+ * connections, and to the users' account logs. A revocation stays pending until both have received it. Failures are
+ * retried in the next sweep, and duplicates are harmless. Any node can revoke a session and then clear the pending
+ * entry in its own sweep, so every node also polls for recent revocations.
  */
 import type { Clock } from '../../core/clock.ts';
 import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
@@ -15,10 +15,10 @@ import type { Stores } from '../../gateways/stores.ts';
 import type { Revocation } from '../../services/identity/contract.ts';
 
 interface RevocationOptions {
-  /** Returns revocations that have not been announced yet, oldest first. */
+  /** Returns the revocations that have not been published yet, oldest first. */
   readonly listPending: (limit: number) => Promise<readonly Revocation[]>;
   readonly markAnnounced: (sessionIds: readonly SessionId[]) => Promise<void>;
-  /** Returns all sessions revoked since the given time, whether announced or not. */
+  /** Returns all sessions revoked since the given time, whether or not the revocation has been published. */
   readonly listRevokedSince: (timeMs: number) => Promise<readonly Revocation[]>;
   /** Makes the gateway reject the tokens and close the connections. */
   readonly rejectSessions: (revocations: readonly Revocation[]) => Promise<void>;
@@ -31,11 +31,14 @@ interface RevocationOptions {
 }
 
 const PER_SWEEP_MAX = 500;
-/** The maximum delay before a row written by another node becomes visible. That node's clock may be behind, and its write may be slow. */
+/**
+ * The maximum delay before a row written by another node becomes visible. This allows for a slow write and for that
+ * node's clock being behind.
+ */
 const LATE_MS = 60_000;
-/** Every node will have polled within this time. */
+/** Enough time for every node to have polled at least once. */
 const PROPAGATION_MS = 3_000;
-/** The interval between failure logs. Retries still happen every second. */
+/** The minimum interval between logging failures. Retries still happen every second. */
 const FAILED_MS = 60_000;
 
 export class Revocations {
@@ -46,7 +49,7 @@ export class Revocations {
   #polledMs: number;
   /** Sessions revoked since `#polledMs` minus LATE_MS that were reported to the gateway, with their revocation times. */
   readonly #reported = new Map<SessionId, number>();
-  /** True if a session was revoked after the current sweep read its list. */
+  /** True if a session was revoked after the current sweep fetched the pending revocations. */
   #needsSweep = false;
   #isStopped = false;
   #failedMs = -Infinity;
@@ -56,13 +59,13 @@ export class Revocations {
     this.#polledMs = options.clock.nowMs() - options.tokenTtlMs;
   }
 
-  /** Announces revocations whose rows are durable. Never throws, because the sessions are revoked either way. */
+  /** Publishes revocations that have been durably stored. Never throws, because the sessions are revoked either way. */
   announce(revocations: readonly Revocation[]): void {
     this.#options.rejectSessions(revocations).catch((error: unknown) => this.#logFailure(error));
     this.sweep();
   }
 
-  /** Announces pending revocations, one sweep at a time. Call it periodically. Never throws. */
+  /** Publishes pending revocations. Only one sweep runs at a time. Call this periodically. Never throws. */
   sweep(): void {
     this.#needsSweep = true;
     if (this.#isStopped || this.#sweeping !== undefined) return;
@@ -86,7 +89,7 @@ export class Revocations {
       });
   }
 
-  /** Stops starting new work and waits for work in progress. */
+  /** Prevents new work from starting and waits for in-flight work to finish. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     await Promise.all([this.#sweeping, this.#polling]);
@@ -112,15 +115,16 @@ export class Revocations {
       const found = await listPending(PER_SWEEP_MAX);
       if (found.length === 0) continue;
       await rejectSessions(found);
-      // The account log also closes connections, but it does not include a reason. If a revocation has a reason, delay
-      // the append so that the gateways on all nodes can report the reason first.
+      // Appending to the account log also closes connections, but without giving a reason. If the revocation has a
+      // reason, delay the append so that the gateways on all nodes can report the reason first.
       const nowMs = clock.nowMs();
       const known = found.filter(
         ({ reason, timeMs }) => reason === undefined || Math.abs(nowMs - timeMs) >= PROPAGATION_MS,
       );
       const held = await Promise.all(known.map(append));
       await markAnnounced(known.filter((_, i) => held[i]).map(({ sessionId }) => sessionId));
-      // A full page may be followed by another. If nothing on this page could be announced, the next sweep retries.
+      // A full page means that there may be more. If nothing on this page could be published, leave the retry to the
+      // next sweep.
       if (found.length === PER_SWEEP_MAX && held.includes(true)) this.#needsSweep = true;
     }
   }

@@ -1,4 +1,4 @@
-/** Sign-in methods beyond a password, expressed in the public API types. */
+/** Sign-in methods other than passwords, defined in terms of the public API types. */
 import type { IdentityContext } from '../../gateways/ports.ts';
 import type { IdentityMethod } from '../../gateways/api/method-names.ts';
 import type { Plain } from '../../proto/codec.ts';

@@ -1,4 +1,4 @@
-/** The gateways' TokenVerifier. It caches the keys, so verifying a token does not call another service. */
+/** The TokenVerifier used by gateways. It caches the keys, so verifying a token does not require a call to another service. */
 import type { Clock, Timers } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { parseId } from '../../core/ids.ts';
@@ -14,9 +14,9 @@ interface LocalVerifierOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   /**
-   * The maximum lifetime of a token from its issue time, regardless of the expiry in the token. After this time, all
-   * tokens of a revoked session have expired and the revocation can be discarded. Without this limit, a token issued
-   * under an earlier, longer setting would outlive the revocation.
+   * The maximum lifetime of a token, measured from when it was issued, regardless of the expiry time in the token
+   * itself. After this long, all of a revoked session's tokens have expired and the revocation can be discarded.
+   * Without this limit, a token issued back when the setting was longer would outlive the revocation.
    */
   readonly accessTokenTtlMs: number;
   /** Looks up bot and webhook tokens in the accounts service. */
@@ -26,7 +26,7 @@ interface LocalVerifierOptions {
 const PRUNE_PERIOD_MS = 60_000;
 /** The maximum clock skew between the nodes of a cluster. */
 const CLOCK_SLACK_MS = 60_000;
-/** The prefix of bot tokens. Access tokens never have it. */
+/** Bot tokens start with this prefix, and access tokens never do. */
 const BOT_TOKEN = 'pbt_';
 
 export class LocalVerifier implements TokenVerifier, HookVerifier {

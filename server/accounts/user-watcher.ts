@@ -1,7 +1,7 @@
 /**
- * Propagates user changes from the accounts database, regardless of the node on which they were made. Contact changes
- * go to the log of the two users' conversation, and all changes go to this node's gateway. Every node polls for changes
- * itself, so nothing depends on messages between nodes.
+ * Propagates user changes from the accounts database, no matter which node made them. Contact changes are written to
+ * the log of the conversation between the two users, and all changes are forwarded to this node's gateway. Every node
+ * polls for changes on its own, so this does not rely on messages between nodes.
  */
 import type { Clock } from '../../core/clock.ts';
 import { COMMAND_KIND } from '../../core/command.ts';
@@ -24,17 +24,23 @@ interface UserWatcherDependencies {
   readonly log: Logger;
 }
 
-/** The maximum delay before another node's row becomes visible. That node's clock may be behind, and its write may be slow. */
+/**
+ * The maximum delay before a row written by another node becomes visible. This allows for a slow write and for that
+ * node's clock being behind.
+ */
 const LATE_MS = 60_000;
 const SETTLE_MS = 60_000;
-/** A failure is logged at most this often, although it is retried every second. */
+/** Failures are retried every second, but only logged once per this interval. */
 const FAILED_MS = 60_000;
 
 export class UserWatcher {
   readonly #deps: UserWatcherDependencies;
-  /** All changes before this time are known locally. */
+  /** This node has seen all changes made before this time. */
   #polledMs: number;
-  /** The changes already sent to the gateway, with their timestamps. They are retained for as long as a poll could return them again. */
+  /**
+   * The changes that have already been sent to the gateway, with their timestamps. Each is retained for as long as a
+   * poll could return it again.
+   */
   readonly #notified = new Map<string, number>();
   #polling: Promise<void> | undefined;
   #isPollRequested = false;
@@ -48,7 +54,7 @@ export class UserWatcher {
     this.#settledMs = deps.clock.monotonicMs();
   }
 
-  /** Resolves once the change is in the log, and rejects if that cannot be confirmed. Retries are harmless. */
+  /** Resolves once the change has been written to the log, and rejects if the write cannot be confirmed. Safe to retry. */
   async propagateContact({ ownerId, userId, state }: ContactChange): Promise<void> {
     const caller = parseId('usr', ownerId, 'ownerId');
     const peer = parseId('usr', userId, 'userId');
@@ -83,7 +89,7 @@ export class UserWatcher {
       });
   }
 
-  /** Stops starting new work and waits for running work to finish. */
+  /** Prevents new work from starting and waits for in-flight work to finish. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#polling;

@@ -1,6 +1,6 @@
 /**
- * Operators reach a node through the socket in its data directory, or over the HTTP port of nodes that serve clients.
- * Both paths lead to the same handler.
+ * Operators can reach a node through the socket in its data directory or, if the node serves clients, over its HTTP
+ * port. Both paths lead to the same handler.
  */
 import type { Logger } from '../../core/observe.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -26,7 +26,7 @@ interface AdminApiOptions extends Pick<AdminServiceOptions, 'members' | 'workers
   readonly audit: AuditLog;
   readonly cluster: ClusterService;
   readonly state: () => Promise<NodeState>;
-  /** Returns undefined before the accounts are opened, and on nodes without accounts. */
+  /** Returns undefined until the accounts database has been opened, and on nodes that do not use it. */
   readonly accounts: () => DeferredAccounts | undefined;
   readonly settings: NodeSettings;
   readonly isStopping: () => boolean;
@@ -76,7 +76,7 @@ export class AdminApi implements OperatorPort {
     });
   }
 
-  /** A failure is only logged, because operator commands can then open the accounts themselves. */
+  /** Failures are only logged, because operator commands can fall back to opening the accounts database themselves. */
   async start(): Promise<void> {
     await this.#server.start().catch((error: unknown) => {
       const cause = String(error);

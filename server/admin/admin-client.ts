@@ -1,6 +1,7 @@
 /**
- * The admin.v1 client for operator commands. It uses the socket of the server running on the data directory, or of a
- * node inside that directory. If there is none, this process opens the accounts itself and runs the same handlers.
+ * The admin.v1 client for operator commands. It connects to the socket of the server that is using the data directory,
+ * or of a node inside that directory. If no server is running, this process opens the accounts database itself and runs
+ * the same handlers.
  */
 import { readdirSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -61,8 +62,8 @@ async function runInProcess<T>(
   work: (calls: AdminCalls) => Promise<T>,
 ): Promise<T> {
   let open: Promise<OpenAdministration> | undefined;
-  // The accounts are opened lazily, so `parley status` does not start a database, and the database code is not even
-  // loaded if a server is running.
+  // The accounts database is opened lazily, so that `parley status` does not start a database. If a server is running,
+  // the database code is not even loaded.
   const accounts = (): Promise<OpenAdministration> => {
     assertExistingDirectory(config);
     open ??= import('../accounts/accounts.ts').then((module) => module.openAdministration(config));
@@ -105,7 +106,7 @@ async function runInProcess<T>(
     return await work(calls);
   } finally {
     await audit.flush();
-    // The call that needed the accounts has already reported this failure.
+    // The call that tried to open the accounts database has already reported this failure.
     await open?.then(
       (opened) => opened.close(),
       () => undefined,
@@ -113,7 +114,7 @@ async function runInProcess<T>(
   }
 }
 
-/** Without a running server, we can only tell whether each value is the default. */
+/** Without a running server, we can only tell whether or not each value is the default. */
 function inferOrigins(config: Config): ConfigOrigins {
   const set = getNonDefaultSettings(config);
   const origins = listConfigNames().map((name) => [

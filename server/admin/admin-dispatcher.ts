@@ -1,6 +1,6 @@
 /**
- * The single entry point for all admin calls, which records each call in the audit log. A mutating call does not start
- * until its entry is durable.
+ * The single entry point for all admin calls. Records each call in the audit log. A mutating call does not start until
+ * its audit entry has been durably written.
  */
 import type { DescMethod } from '@bufbuild/protobuf';
 import type { Clock } from '../../core/clock.ts';
@@ -21,7 +21,7 @@ import { toActionName, getRule, type AdminRule } from './admin-rules.ts';
 
 /** The caller's identity. */
 export interface Operator {
-  /** In the audit log's format. */
+  /** The actor, in the format used by the audit log. */
   readonly by: string;
   readonly from: string;
   /** The name shown to people who review the operator's actions. */
@@ -31,7 +31,7 @@ export interface Operator {
 interface AdminDispatcherDependencies {
   readonly handlers: AdminHandlers;
   readonly audit: AuditLog;
-  /** Rejects while the accounts are unavailable. */
+  /** Rejects while the accounts database is unavailable. */
   readonly administration: () => Promise<Pick<Administration, 'user'>>;
   readonly clock: Clock;
 }
@@ -49,7 +49,7 @@ export class AdminDispatcher {
     this.#repeats = new RepeatFilter(deps.clock);
   }
 
-  /** Rejects with BACKEND_UNAVAILABLE, without doing anything, if the call cannot be recorded. */
+  /** If the call cannot be recorded in the audit log, rejects with BACKEND_UNAVAILABLE without running it. */
   async handle(method: DescMethod, request: Uint8Array, operator: Operator): Promise<Uint8Array> {
     const rule = getRule(method);
     const act = await this.#buildAction(method, request, operator);
@@ -101,7 +101,10 @@ export class AdminDispatcher {
     }
   }
 
-  /** An import makes hundreds of calls, so only the first in each interval is recorded, before it starts. */
+  /**
+   * An import makes hundreds of calls, so only the first call in each interval is recorded. The entry is written before
+   * the call starts.
+   */
   async #auditFirst(
     method: DescMethod,
     act: Omit<AuditEvent, 'outcome'>,
@@ -177,7 +180,7 @@ export class AdminDispatcher {
   }
 }
 
-/** An unreadable request is rejected by the call's handler. */
+/** If the request cannot be decoded, the call's handler will reject it. */
 function tryDecodeRequest(
   method: DescMethod,
   request: Uint8Array,
@@ -197,7 +200,7 @@ function findCreatedId(method: DescMethod, answer: Uint8Array): string | undefin
   return String(fields[makes]);
 }
 
-/** Sets the operator field from the known caller, regardless of what the request contains. */
+/** Sets the operator field to the actual caller, overriding whatever the request contains. */
 function withOperator(method: DescMethod, request: Uint8Array, { name }: Operator): Uint8Array {
   if (name === '' || !method.input.fields.some((field) => field.localName === 'operator'))
     return request;

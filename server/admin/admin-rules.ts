@@ -11,13 +11,13 @@ import { toDisplayUrl } from '../storage/open-log-engine.ts';
 
 export interface AdminRule<Field extends string = string> {
   /**
-   * `looks`: read-only. `acts`: recorded before it starts. `repeats`: part of a longer operation that makes hundreds of
-   * calls.
+   * `looks` methods are read-only. `acts` methods are recorded before they start. `repeats` methods are part of a
+   * longer operation that makes hundreds of calls.
    */
   readonly kind: 'looks' | 'acts' | 'repeats';
   /**
-   * True if the method grants access or is irreversible. An account must have signed in within the last few minutes to
-   * call it.
+   * True if the method grants access or cannot be undone. To call it, the user must have signed in within the last few
+   * minutes.
    */
   readonly isGrave: boolean;
   /**
@@ -25,9 +25,12 @@ export interface AdminRule<Field extends string = string> {
    * that database is unavailable.
    */
   readonly isMachine: boolean;
-  /** The field that identifies the call's subject. */
+  /** The request field that identifies what the call acts on. */
   readonly about: Field | '';
-  /** The response field that contains the ID of the created resource. That ID becomes the subject once the call completes. */
+  /**
+   * The response field that contains the ID of the created resource. Once the call completes, that ID is recorded as
+   * the target of the call.
+   */
   readonly makes?: string;
   /** Other request fields to record. */
   readonly notes: readonly Field[];
@@ -63,7 +66,7 @@ function machineRule<F extends string>(rule: AdminRule<F>): AdminRule<F> {
   return { ...rule, isMachine: true };
 }
 
-/** An engine URL contains a password. An empty URL means the nodes' own logs. */
+/** An engine URL contains a password. An empty URL means that the logs are stored on the nodes themselves. */
 function redactLogUrl(url: string): string {
   return url === '' ? 'own' : toDisplayUrl(url);
 }
@@ -93,7 +96,7 @@ const RULES: Rules = {
   disableUser: writeRule('user'),
   enableUser: sensitiveRule('user'),
   setUserRole: sensitiveRule('user', ['role']),
-  // The name is not recorded, because the log outlives an erased account.
+  // Do not record the name, because the audit log is retained after an account is erased.
   createUser: { ...sensitiveRule(), makes: 'userId' },
   getQuota: readRule('user'),
   setQuota: writeRule('user', ['size']),
@@ -155,7 +158,7 @@ const RULES: Rules = {
   eraseUser: sensitiveRule('user', ['messages']),
   getErasure: readRule('user'),
   listErasures: readRule(),
-  // Older messages are deleted for everyone.
+  // This deletes older messages for everyone.
   keepMessages: sensitiveRule('conversationId', ['keepMs']),
   addHold: writeRule('of', ['reason']),
   listHolds: readRule(),
@@ -163,7 +166,7 @@ const RULES: Rules = {
 
   listBackups: machineRule(readRule()),
   startBackup: machineRule(writeRule('', ['test'])),
-  // The location may contain a bucket's key.
+  // The location may contain the access key for a bucket.
   startBackupAt: machineRule(sensitiveRule('', ['test'])),
   getBackupWork: machineRule(bulkRule()),
   holdData: machineRule(writeRule()),

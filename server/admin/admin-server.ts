@@ -1,6 +1,6 @@
 /**
- * Serves admin.v1 on a socket in the data directory. Only the server's OS account and root can access it, and that
- * access is the only authorization.
+ * Serves admin.v1 on a socket in the data directory. Only root and the server's OS user can access the socket, and
+ * there is no other authorization check.
  */
 import { chmodSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ const SOCKET = 'admin.sock';
 /** The socket is created under this name and renamed once its mode is set, so that clients cannot connect before then. */
 const MAKING = 'admin.new';
 const STOP_MS = 1000;
-/** Enough for one file part and its metadata. */
+/** Large enough for one part of a file plus its metadata. */
 const MESSAGE_BYTES_MAX: number = 16 * 1024 * 1024;
 
 export function getAdminSocketPath(dataDir: string): string {
@@ -30,8 +30,8 @@ export class AdminServer {
   }
 
   /**
-   * The caller owns the data directory, so an existing socket was left behind by a killed server. The new socket
-   * replaces it atomically.
+   * The caller owns the data directory, so any existing socket must have been left behind by a server that was killed.
+   * The new socket replaces it atomically.
    */
   async start(): Promise<void> {
     const making = join(this.#dataDir, MAKING);

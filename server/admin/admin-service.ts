@@ -22,7 +22,7 @@ import type { HistoryHandlers } from '../../services/history/history.ts';
 import type { PrivacyOperations } from '../../services/privacy/contract.ts';
 
 export interface AdminServiceOptions {
-  /** Both reject while the accounts are unavailable. */
+  /** Both functions reject while the accounts database is unavailable. */
   readonly administration: () => Promise<Administration>;
   readonly audit: () => Promise<AuditStore>;
   readonly settings: SettingsServiceDependencies;
@@ -34,8 +34,8 @@ export interface AdminServiceOptions {
   /** Returns undefined if no server is running or the server does not store conversations. */
   readonly backups: () => BackupHandlers | undefined;
   /**
-   * This setting's value on the server that calls bots. Undefined if no server is running, because the next server to
-   * start may use a different value.
+   * The value of this setting on the server that calls bots. Undefined if no server is running, because the next server
+   * to start may use a different value.
    */
   readonly webhookPrivate: 'off' | 'on' | undefined;
 }

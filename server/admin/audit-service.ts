@@ -6,13 +6,13 @@ import type { Administration } from '../../services/identity/administration.ts';
 import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
 
 interface AuditServiceDependencies {
-  /** Both reject while the accounts are unavailable. */
+  /** Both functions reject while the accounts database is unavailable. */
   readonly administration: () => Promise<Administration>;
   readonly log: () => Promise<AuditStore>;
 }
 
 const PAGE_MAX = 500;
-/** PostgreSQL's dates extend further than JavaScript's. */
+/** PostgreSQL supports later dates than JavaScript does. */
 const FOREVER_MS = Date.UTC(9999, 0);
 const TOKEN = 'token ';
 
@@ -67,7 +67,7 @@ function parseEntryId(after: string): string {
   throw new ParleyError('BAD_FIELD', 'after is not a valid entry ID', { field: 'after' });
 }
 
-/** Returns all identifiers under which the log may have recorded this name. */
+/** Returns every identifier that the audit log may have used for this name. */
 async function resolveIdentifiers(
   accounts: Administration,
   named: string,

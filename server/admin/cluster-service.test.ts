@@ -18,7 +18,7 @@ import { NODE_METHODS } from '../links/node-methods.ts';
 /** The last field number of NodeState in the first version that supported clustering. */
 const LAST_FIELD_BEFORE = 15;
 
-/** Node 1 of two, or a standalone node. `answer` is the other node's response. */
+/** Creates the service for node 1 of a two-node cluster, or for a standalone node. `answer` is the other node's response. */
 function service(
   answer: Uint8Array | ParleyError,
   isAlone = false,

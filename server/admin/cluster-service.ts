@@ -55,14 +55,14 @@ import {
 
 export interface ClusterServiceOptions {
   readonly config: Config;
-  /** Returns undefined until this node knows its cluster. */
+  /** Returns undefined until this node knows which cluster it belongs to. */
   readonly cluster: () => Cluster | undefined;
   readonly state: () => Promise<{
     readonly notReady: readonly string[];
     readonly connections: number;
     readonly addresses: { readonly url: string } | undefined;
   }>;
-  /** Returns undefined until the accounts are available. */
+  /** Returns undefined until the accounts service is available. */
   readonly identity: () => IdentityService | undefined;
   readonly providerFailure: () => ProviderFailure | undefined;
   readonly store: () => AdminStore | undefined;
@@ -73,14 +73,14 @@ export interface ClusterServiceOptions {
   /** Returns undefined on a standalone node. */
   readonly links: () => AdminLinks | undefined;
   readonly nowMs: () => number;
-  /** The admin.v1 handler. */
+  /** The admin.v1 handler for listing settings. */
   readonly listSettings: AdminHandlers['listSettings'];
 }
 
 type AdminGateway = Pick<GatewayCalls, 'drain' | 'undrain' | 'listLiveDevices' | 'findHops'>;
 
 export interface AdminLinks {
-  /** Calls another node. Rejects with its error or with the connection error. */
+  /** Calls another node. Rejects with the error that the node returned, or with a connection error. */
   call(node: number, method: DescMethod, request: Uint8Array): Promise<Uint8Array>;
   getRejections(): Promise<ReadonlyMap<number, string>>;
 }
@@ -91,7 +91,7 @@ export interface AdminStore extends AdminLogs {
   transferShard(shard: number, node: number): Promise<void>;
 }
 
-/** If a part of the response takes longer than this, the response is sent without it. */
+/** If part of the response takes longer than this to collect, the response is sent without it. */
 const PART_MS = 1000;
 const GATEWAYS_MS = 3000;
 const DOES: Readonly<Record<'broker' | 'gateway', string>> = {
@@ -129,7 +129,7 @@ export class ClusterService implements ClusterHandlers {
     return handleCall(this, method, request);
   }
 
-  /** Nodes without accounts call this on other nodes. */
+  /** Nodes that do not have access to the accounts database call this method on other nodes. */
   readonly listSettings: AdminHandlers['listSettings'] = (request) =>
     this.#options.listSettings(request);
 
@@ -160,7 +160,7 @@ export class ClusterService implements ClusterHandlers {
         connections,
         clusterId: known === undefined ? '' : formatIdentity(known),
         clusterNodes: config.clusterNodes,
-        // Nodes running the previous version cannot parse a state with unknown fields.
+        // Nodes running the previous version cannot parse the state if it contains unknown fields.
         clusterReplicas:
           config.clusterReplicas === DEFAULT_REPLICAS ? undefined : config.clusterReplicas,
         accounts: ids && createHash('sha256').update(ids.join()).digest('hex').slice(0, 16),
@@ -171,7 +171,8 @@ export class ClusterService implements ClusterHandlers {
         lackingSilentMs: Math.round(report?.silentMs ?? 0),
         timeMs: nowMs(),
         refuses: [...(rejections ?? [])].map(([node, why]) => ({ node, why })),
-        // Report only an explicitly configured address, because any other may belong to an internal network.
+        // Only report an address that was explicitly configured, because any other address may be on an internal
+        // network.
         gatewayUrl: addresses === undefined ? '' : config.gatewayUrl || config.publicUrl,
         gatewayLoadPercent: Math.round(100 * computeLoad(connections, config.connectionsMax)),
         roles: getAdvertisedRoles(config),
@@ -194,7 +195,7 @@ export class ClusterService implements ClusterHandlers {
   readonly getFeatureLevel: ClusterHandlers['getFeatureLevel'] = () =>
     Promise.resolve({ level: this.#options.cluster()?.level ?? FEATURE_LEVEL.first });
 
-  /** Whether every node in the cluster responds and has reached this feature level. */
+  /** Whether every node in the cluster is reachable and has reached this feature level. */
   async haveAllReached(level: number): Promise<boolean> {
     const { config } = this.#options;
     const nodes = new Set([config.nodeId, ...getClusterAddresses(config).keys()]);
@@ -209,11 +210,11 @@ export class ClusterService implements ClusterHandlers {
     return (await Promise.all(known)).every(Boolean);
   }
 
-  /** Periodically reports the client addresses of the other serving nodes, until `stop` is called. */
+  /** Periodically reports the client-facing addresses of the other nodes that serve clients, until `stop` is called. */
   watchGateways(onAddresses: (others: readonly GatewayAddress[]) => Promise<void>): void {
     if (this.#options.config.clusterNodes.length === 0) return;
     const poll = (): void => {
-      // A gateway that stops in the meantime does not need the list.
+      // Ignore errors. If the gateway has stopped in the meantime, it no longer needs the list.
       this.#listOtherGateways()
         .then(onAddresses)
         .catch(() => undefined);
@@ -353,7 +354,8 @@ export class ClusterService implements ClusterHandlers {
     const { config } = this.#options;
     const nodes = [...getClusterAddresses(config).keys()];
     const results = (nodes.length === 0 ? [config.nodeId] : nodes).map((node) =>
-      // The cluster view reports nodes that do not respond. Older versions do not report problems.
+      // Ignore errors. The cluster view already reports unresponsive nodes, and older versions do not support listing
+      // problems.
       this.#getCalls(node)
         .listTroubles({ own: true })
         .catch(() => ({ troubles: [] })),
@@ -438,7 +440,7 @@ export class ClusterService implements ClusterHandlers {
     throw startingError();
   }
 
-  /** Throws if no node has this number. */
+  /** Throws if there is no node with this ID. */
   #isLocalNode(node: number): boolean {
     const { config } = this.#options;
     const nodes = [...getClusterAddresses(config).keys()];
@@ -474,7 +476,7 @@ async function tryWithTimeout<T>(work: Promise<T> | undefined): Promise<T | unde
   return Promise.race([work?.catch(() => undefined), late]);
 }
 
-/** The admin.v1 cluster handlers for when no server is running here. */
+/** The admin.v1 cluster handlers that are used when no local server is running. */
 export function noClusterHandlers({ dataDir }: Config): ClusterHandlers & MemberHandlers {
   const refuse = (): Promise<never> =>
     Promise.reject(

@@ -8,7 +8,7 @@ export interface NodeResult {
   readonly address: string;
   /** The response, or the reason why the node did not respond. */
   readonly answer: Plain<pb.NodeReport> | string;
-  /** The request and response times on the querying node's clock. */
+  /** When the request was sent and the response was received, according to the querying node's clock. */
   readonly askedMs: number;
   readonly answeredMs: number;
 }
@@ -18,7 +18,7 @@ export interface ClusterView {
   readonly shards: readonly Plain<pb.ClusterShard>[];
 }
 
-/** The replica count assumed for a node that does not report `cluster_replicas`. */
+/** The replica count to assume if a node does not report `cluster_replicas`. */
 export const DEFAULT_REPLICAS = 3;
 
 export function buildClusterView(results: readonly NodeResult[]): ClusterView {
@@ -53,7 +53,7 @@ function collectShards(results: readonly NodeResult[]): Plain<pb.ClusterShard>[]
     for (const { shard, leader, stopped, followers } of answer.replicas) {
       const known = shards.get(shard) ?? { shard, leader: 0, stoppedNodes: [], followers: [] };
       const stoppedNodes = stopped ? [...known.stoppedNodes, node] : known.stoppedNodes;
-      // The leader's own report takes precedence. An unreachable leader is identified by its followers.
+      // The leader's own report takes precedence. If the leader is unreachable, rely on its followers to identify it.
       const isLeading = leader === node && !stopped;
       if (isLeading) shards.set(shard, { shard, stoppedNodes, leader, followers });
       else shards.set(shard, { ...known, stoppedNodes, leader: known.leader || leader });
@@ -62,7 +62,10 @@ function collectShards(results: readonly NodeResult[]): Plain<pb.ClusterShard>[]
   return [...shards.values()].toSorted((a, b) => a.shard - b.shard);
 }
 
-/** The node read its clock at some point between request and response, so only the offset outside that interval counts. */
+/**
+ * The node read its clock at some point between the request and the response, so only count the offset that falls
+ * outside that interval.
+ */
 function clockAheadMs({ askedMs, answeredMs }: NodeResult, timeMs: number): number {
   if (timeMs > answeredMs) return timeMs - answeredMs;
   return timeMs < askedMs ? timeMs - askedMs : 0;

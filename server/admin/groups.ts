@@ -26,10 +26,13 @@ const PAGE_MAX = 500;
 const PAGE_MS = 500;
 const AT_ONCE = 64;
 const USERS_AT_ONCE = 200;
-/** A sequence number beyond any row, because only the conversation is needed, not its messages. */
+/** A sequence number past the end of any log, because we only need the conversation and not its messages. */
 const BEHIND_ALL = 2 ** 40;
 
-/** A listing's position. It scans a shard's stored conversations first, then those that have changed since. */
+/**
+ * A cursor for the listing, which first scans a shard's stored conversations and then those that have changed since
+ * they were stored.
+ */
 interface ListCursor {
   readonly shard: number;
   /** Changes after this index may be missing from the stored state. */
@@ -85,7 +88,7 @@ export class GroupService implements GroupHandlers {
     };
   };
 
-  /** Returns the next few conversations and the position after them. */
+  /** Returns the next batch of conversations and the cursor to continue from. */
   async #listIds({
     shard,
     through,

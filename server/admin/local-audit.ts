@@ -1,4 +1,4 @@
-/** The audit log for a command that runs without a server. It opens the accounts if necessary. */
+/** The audit log for commands that run without a server. Opens the accounts database if necessary. */
 import type { Clock } from '../../core/clock.ts';
 import type { AuditEvent, AuditLog, AuditStore } from '../../services/audit/contract.ts';
 
@@ -27,7 +27,7 @@ export class LocalAudit implements AuditLog {
     if (opened !== undefined) this.#pending.push(opened.then((store) => this.#write(store, act)));
   }
 
-  /** Waits for pending entries. If an outcome cannot be written, the action stays recorded as begun. */
+  /** Waits for pending entries to be written. If an outcome cannot be written, the log only shows that the action was started. */
   async flush(): Promise<void> {
     await Promise.allSettled(this.#pending);
   }

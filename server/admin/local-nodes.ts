@@ -1,6 +1,6 @@
 /**
- * `parley cluster` creates one subdirectory per node inside its own directory. It prints the parent directory, so users
- * usually pass that path.
+ * `parley cluster` creates a subdirectory for each node. It prints the parent directory, so that is the path that users
+ * usually pass.
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,12 +11,12 @@ export function listNodeDirectories(dataDir: string): readonly string[] {
     const names = readdirSync(dataDir).filter((name) => /^node-\d$/.test(name));
     return names.toSorted().map((name) => join(dataDir, name));
   } catch {
-    // The problem is reported by whichever code uses the directory next.
+    // Whatever uses the directory next will report the error.
     return [];
   }
 }
 
-/** Returns a hint to append for a user who specified `data` but may have meant `data-cluster`, or else ''. */
+/** Returns a hint to append if the user specified `data` but may have meant `data-cluster`. Otherwise returns ''. */
 export function clusterHint(dataDir: string): string {
   const beside = `${dataDir}-cluster`;
   if (listNodeDirectories(beside).length === 0) return '';

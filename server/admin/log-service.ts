@@ -17,7 +17,7 @@ import type { Problem } from './problems.ts';
 export interface AdminLogs {
   report(): Promise<StoreReport>;
   engineReport(): Promise<EngineReport | undefined>;
-  /** An undefined `url` moves the logs back to the nodes. */
+  /** If `url` is undefined, the logs are moved back to the nodes. */
   stepLogMove(url: string | undefined, isCheck: boolean): Promise<void>;
 }
 
@@ -26,11 +26,14 @@ interface LogServiceOptions {
   /** Throws while the node is starting. */
   readonly store: () => AdminLogs;
   readonly getCalls: (node: number) => AdminCalls;
-  /** Returns the highest feature level that the node has reached, or undefined if it does not know its cluster yet. */
+  /**
+   * Returns the highest feature level that the node has reached, or undefined if the node does not yet know which
+   * cluster it belongs to.
+   */
   readonly level: () => number | undefined;
 }
 
-/** Shorter than the timeout of a call over the HTTP port. */
+/** This is shorter than the timeout for calls made over the HTTP port. */
 const MOVE_MS = 25_000;
 const STEP_MS = 200;
 
@@ -59,7 +62,10 @@ export class LogService {
     return this.#getLocalLogs();
   };
 
-  /** Each shard moves independently and is complete both before and after its move, so an interrupted move can simply be retried. */
+  /**
+   * Each shard moves independently and has all of its data both before and after the move, so an interrupted move can
+   * simply be retried.
+   */
   readonly moveLogs: AdminHandlers['moveLogs'] = async ({ url }) => {
     const { config, getCalls } = this.#options;
     if (url !== '') assertLogUrl(url);
@@ -71,13 +77,13 @@ export class LogService {
       const missing = logs.shards - new Set(arrived).size;
       if (logs.shards > 0 && missing === 0) return logs;
       if (performance.now() > untilMs) throw moveIncompleteError(missing, logs);
-      // If a node stops in the meantime, other nodes take over its shards and are called in the next round.
+      // If a node stops in the meantime, other nodes take over its shards, and we call those nodes in the next round.
       const nodes = getBrokerNodes(config).filter((node) => checked.has(node));
       await Promise.allSettled(nodes.map((node) => getCalls(node).stepLogMove({ url })));
     }
   };
 
-  /** For `parley doctor`. */
+  /** Returns the problems to show in `parley doctor`. */
   async findProblems(): Promise<readonly Problem[]> {
     const { config, store } = this.#options;
     const [report, engine] = await Promise.all([store().report(), store().engineReport()]);
@@ -97,7 +103,10 @@ export class LogService {
     return found;
   }
 
-  /** Rejects if any available node cannot support the move. This node is checked first because its error is the most precise. */
+  /**
+   * Rejects if any of the available nodes cannot support the move. This node is checked first because it gives the most
+   * specific error.
+   */
   async #check(url: string, checked: Set<number>): Promise<void> {
     const { config, getCalls } = this.#options;
     const nodes = getBrokerNodes(config).filter((node) => !checked.has(node));
@@ -110,7 +119,7 @@ export class LogService {
           .getNode({})
           .catch(() => undefined);
         const { reason, message } = toParleyError(error);
-        // A node that is down or still starting learns of the move from the others.
+        // A node that is down or still starting up will find out about the move from the other nodes.
         if (report !== undefined && report.replicas.length > 0)
           throw new ParleyError(reason, `node ${node} cannot take part in this move: ${message}`);
       }

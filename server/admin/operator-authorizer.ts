@@ -13,14 +13,14 @@ import { getRule } from './admin-rules.ts';
 interface OperatorAuthorizerDependencies {
   readonly desk: AdminDispatcher;
   readonly identity: () => Pick<IdentityService, 'verifyServiceToken'>;
-  /** Throws while the accounts are unavailable. */
+  /** Throws while the accounts database is unavailable. */
   readonly administration: () => Pick<Administration, 'user'>;
   readonly clock: Clock;
 }
 
 /**
- * Once a sign-in is older than this, the session can still view data but cannot grant access or erase anything. This
- * limits the risk from an unlocked screen.
+ * If the user signed in longer ago than this, the session can still view data but cannot grant access or erase
+ * anything. This limits the risk of leaving a screen unlocked.
  */
 const FRESH_MS = 15 * 60_000;
 

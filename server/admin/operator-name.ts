@@ -1,4 +1,4 @@
-/** Identifies the user who runs a command, for later review. */
+/** Identifies the user who is running a command, for auditing. */
 import { userInfo } from 'node:os';
 
 /** If the command was run with sudo, also includes the invoking user. */
@@ -14,7 +14,7 @@ export function formatSystemUser(operator: string): string {
   return `system ${before ?? operator}`.trim();
 }
 
-/** In a container, the account may have only a numeric ID. */
+/** In a container, the OS user may only have a numeric ID. */
 function getUsername(): string {
   try {
     return userInfo().username;

@@ -14,7 +14,7 @@ export interface Problem {
 
 /** How far back to look for slow disk syncs. */
 export const SLOW_WITHIN_MS = 600_000;
-/** A single slow sync is not a problem, unless users had to wait a long time. */
+/** A single slow sync is not a problem unless it kept users waiting for a long time. */
 const SLOW_TIMES_MIN = 3;
 const VERY_SLOW_MS = 1000;
 const CERTIFICATE_MS = 7 * 86_400_000;
@@ -70,7 +70,10 @@ export function findProblems(
   return found;
 }
 
-/** `level` is the highest level that the node participates in, or undefined if the node does not know its cluster yet. */
+/**
+ * `level` is the highest feature level that the node participates in, or undefined if the node does not yet know which
+ * cluster it belongs to.
+ */
 export function findUpgradeProblems(level: number | undefined): readonly Problem[] {
   if (level === undefined || level === FEATURE_LEVEL_MAX) return [];
   return [

@@ -1,4 +1,4 @@
-/** The data that `parley status` shows for a running server, or for a data directory without one. */
+/** The data that `parley status` shows, either for a running server or for a data directory whose server is not running. */
 import { existsSync } from 'node:fs';
 import type { Fields } from '../../proto/codec.ts';
 import type { ServerStatus } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
@@ -21,7 +21,7 @@ export interface NodeState {
   readonly addresses:
     | { readonly url: string; readonly webSocketUrl: string; readonly grpc: string }
     | undefined;
-  /** Undefined until the accounts are available. */
+  /** Undefined until the accounts database is available. */
   readonly administration: Administration | undefined;
 }
 
@@ -33,7 +33,7 @@ export async function getRunningStatus(
   const { dataDir } = config;
   const [disk, users, { nodes }] = await Promise.all([
     measureDiskUsage(dataDir),
-    // If PostgreSQL is unavailable, only this count is missing.
+    // If PostgreSQL is unavailable, just leave out the user count.
     administration?.countUsers().catch(() => undefined),
     config.clusterNodes.length === 0 ? { nodes: [] } : getCluster({}),
   ]);

@@ -22,7 +22,7 @@ interface ServiceCheck {
 
 type NodeProblem = Problem & { readonly node: number };
 
-/** Longer than the clients' deadlines, and shorter than the deadline of a CheckServices call between nodes. */
+/** Longer than the service clients' own deadlines, but shorter than the deadline for a CheckServices call between nodes. */
 const CHECK_MS_MAX = 20_000;
 
 export class ServiceChecks {
@@ -35,7 +35,7 @@ export class ServiceChecks {
     this.#getCalls = callsOf;
   }
 
-  /** Each node runs its own checks, because its settings and its network can differ. */
+  /** Each node runs its own checks, because settings and network access can differ between nodes. */
   async checkAllNodes(): Promise<readonly NodeProblem[]> {
     const nodes = new Set([this.#config.nodeId, ...getClusterAddresses(this.#config).keys()]);
     const results = await Promise.allSettled(

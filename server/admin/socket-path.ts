@@ -1,13 +1,13 @@
 /**
- * Handles long Unix socket paths. A socket address holds only about a hundred bytes. If the path is longer, the
- * directory is accessed through a short temporary symlink.
+ * Handles long Unix socket paths. A socket address can only hold about 100 bytes, so for longer paths the directory is
+ * accessed through a short temporary symlink.
  */
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { ParleyError } from '../../core/errors.ts';
 
-/** sun_path holds 104 bytes on the strictest platform, including the terminating zero. */
+/** sun_path is 104 bytes on the most restrictive platform, including the null terminator. */
 const SOCKET_PATH_BYTES_MAX = 103;
 
 /** Calls `work` with a path that resolves to `path` and fits in a socket address. */

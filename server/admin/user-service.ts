@@ -18,7 +18,7 @@ export function createUserHandlers({
     const accounts = await administration();
     const { userId } = await accounts.user(user);
     const { usedBytes, ownBytesMax, isGuest } = await accounts.office.getFileUsage(userId);
-    // Without a running server, the settings changed at runtime have not been loaded yet.
+    // If no server is running, the settings that were changed at runtime have not been loaded yet.
     await settings.reload();
     const bytesMax = ownBytesMax ?? getDefaultQuota(settings.live.config, isGuest);
     return { usedBytes, bytesMax, own: ownBytesMax !== undefined };

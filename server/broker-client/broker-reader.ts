@@ -1,4 +1,4 @@
-/** The main thread's own broker queries, for components that follow the broker from outside. */
+/** Runs broker queries from the main thread, on behalf of external components that track the broker's state. */
 import type { Message } from '@bufbuild/protobuf';
 import type { GenMessage } from '@bufbuild/protobuf/codegenv2';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
@@ -55,7 +55,10 @@ export class BrokerReader implements BrokerQueries {
     };
   }
 
-  /** Lists the users who have received a message, and the users who have read it, if their read receipts are visible to others. */
+  /**
+   * Lists the users who have received a message and the users who have read it. Reads are only included for users who
+   * share their read receipts.
+   */
   get receipts(): PageQuery<messages.ListReceiptsRequest, messages.ListReceiptsResponse> {
     return this.#createQuery(
       'Messages.ListReceipts',
@@ -137,7 +140,7 @@ export class BrokerReader implements BrokerQueries {
     };
   }
 
-  /** For the components that notify users of new rows. */
+  /** Used by the components that notify users of new rows. */
   createEventSource(shards: number): Journal & Conversations {
     const notices = this.#createQuery(
       'Link.Notices',
@@ -161,7 +164,7 @@ export class BrokerReader implements BrokerQueries {
     };
   }
 
-  /** For topics that other services consume. */
+  /** Used to feed the topics that other services consume. */
   get logs(): ShardLogs {
     const logged = this.#createQuery(
       'Link.Logged',
@@ -265,7 +268,7 @@ export class BrokerReader implements BrokerQueries {
   }
 }
 
-/** A conversation that the user is not a member of is treated as nonexistent. */
+/** If the user is not a member of the conversation, treat it as if it did not exist. */
 function ignoreNonMember(thrown: unknown): undefined {
   const isTheirs =
     !(thrown instanceof ParleyError) ||

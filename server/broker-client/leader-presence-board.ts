@@ -19,7 +19,7 @@ interface LeaderPresenceOptions {
 
 export class LeaderPresenceBoard implements StatusSource {
   readonly #options: LeaderPresenceOptions;
-  /** For each store, the position up to which its changes have been read. */
+  /** For each store, how far we have read its changes. */
   readonly #positions = new Map<number, number>();
 
   constructor(options: LeaderPresenceOptions) {
@@ -63,7 +63,7 @@ export class LeaderPresenceBoard implements StatusSource {
     return here;
   }
 
-  /** Maps each leading store to one of the shards that it leads. */
+  /** Maps each store that leads any shards to one of those shards. */
   #findLeaders(): ReadonlyMap<number, number> {
     const found = new Map<number, number>();
     for (let shard = 0; shard < this.#options.shards; shard++) {

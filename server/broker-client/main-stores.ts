@@ -1,4 +1,4 @@
-/** The main thread's client for the stores of all nodes, using its own Links. */
+/** The client that the main thread uses to talk to the stores on all nodes. It has its own Links. */
 import type { MessagePort } from 'node:worker_threads';
 import type { Logger } from '../../core/observe.ts';
 import { RECORD, idAt, positionAt } from '../../core/record.ts';
@@ -12,7 +12,7 @@ export interface MainStoresOptions {
   readonly cluster: Cluster;
   /** One end of a Link to the first store. */
   readonly port: MessagePort;
-  /** The numbers of all nodes that have a store, starting with the node of `port`. */
+  /** The numbers of all nodes that have a store, starting with the node that `port` is connected to. */
   readonly nodes: readonly number[];
   /** Connects an additional Link to the store of the given node. */
   readonly connectStore: (port: MessagePort, node: number) => Promise<void>;
@@ -29,7 +29,7 @@ const NOTHING: StoreNotifications = { onRow: () => undefined, onResync: () => un
 export class MainStores extends Stores {
   readonly #listeners: Set<() => void>;
 
-  /** Does not start the Links. */
+  /** The constructor does not start the Links. */
   constructor(options: MainStoresOptions, notifications: StoreNotifications = NOTHING) {
     const { cluster, log, nodes, port, connectStore } = options;
     const listeners = new Set<() => void>();
@@ -59,8 +59,8 @@ export class MainStores extends Stores {
   }
 
   /**
-   * Calls `heard` whenever a store reports that a shard has advanced (five times per second), until the returned
-   * function is called.
+   * Calls `heard` whenever a store reports that a shard has advanced, which happens five times per second. Returns a
+   * function that unsubscribes.
    */
   listen(listener: () => void): () => void {
     this.#listeners.add(listener);

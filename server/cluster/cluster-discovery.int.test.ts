@@ -80,7 +80,7 @@ describe('a node without data', () => {
   });
 
   it('does not bootstrap while another node is unresponsive, because that node may know the cluster', async () => {
-    // If startup continued from here, the node would create its own cluster.
+    // If startup continued past this point, the node would create its own cluster.
     await assert.rejects(find(1, [[undefined, NEW]]), /stopped before it found its cluster/);
     assert.ok(!hasMarker(dataDir, 'founding'));
   });

@@ -19,7 +19,10 @@ import type { Introduction } from '../links/node-links.ts';
 export interface DiscoveryOptions {
   readonly dataDir: string;
   readonly node: number;
-  /** The nodes that store conversations. Other nodes only query these nodes and never bootstrap a cluster. */
+  /**
+   * The nodes that store conversations. Nodes that are not in this list only query these nodes and never bootstrap a
+   * cluster themselves.
+   */
   readonly nodes: readonly number[];
   readonly fetchIntroduction: (node: number) => Promise<Introduction | undefined>;
   /** Reads the copy of the cluster file stored with the snapshots, if there is one. */
@@ -28,12 +31,12 @@ export interface DiscoveryOptions {
   readonly log: Logger;
 }
 
-/** A missing file means node 1, as in every single-node data directory. */
+/** If this file is missing, the node number is 1. This is always the case for a single-node data directory. */
 const NUMBER_FILE = 'node-number';
 const RETRY_MS = 300;
 const LOG_EVERY = 30;
 
-/** Resolves when the cluster file exists or this node may create it. Rejects if the node is stopped first. */
+/** Resolves once the cluster file exists or this node is allowed to create it. Rejects if the node is stopped first. */
 export async function discoverCluster(options: DiscoveryOptions): Promise<void> {
   const { dataDir, node, nodes, fetchIntroduction, isStopping, log } = options;
   const others = nodes.filter((other) => other !== node);
@@ -50,8 +53,9 @@ export async function discoverCluster(options: DiscoveryOptions): Promise<void> 
     const members = answers.filter(
       (answer): answer is Introduction => (answer?.clusterFile ?? '') !== '',
     );
-    // A node that was offline while the others were recovered still has the old identity. If a node has an upgrade on
-    // hold or runs the previous version, prefer its file, which all nodes can read.
+    // Prefer the latest epoch, because a node that was offline during a recovery still has the old identity. Within an
+    // epoch, prefer the file from a node that has its upgrade on hold or runs the previous version, because all nodes
+    // can read that file.
     const [known] = members.toSorted(
       (a, b) => parseEpoch(b) - parseEpoch(a) || parseLevel(a) - parseLevel(b),
     );
@@ -80,9 +84,10 @@ export async function discoverCluster(options: DiscoveryOptions): Promise<void> 
 }
 
 /**
- * Rejects a bootstrapping node whose setting differs from the founding node's. Its new shards would start with an
- * election while the other nodes' shards start on the log engine, or vice versa, and both would commit a first entry. A
- * node that joins later does not start any shards.
+ * Rejects a bootstrapping node that disagrees with the founding node about whether to use a log engine. Otherwise, its
+ * new shards would start with an election while the other nodes' shards start on the log engine, or vice versa, and
+ * both sides would commit a first entry. This does not apply to nodes that join later, because they do not create any
+ * shards.
  */
 export function assertSameBootstrap(
   dataDir: string,
@@ -105,9 +110,9 @@ export function joinCluster(dataDir: string, clusterFile: string): void {
 }
 
 /**
- * A node that does not store conversations rediscovers its cluster on every start, because a recovery changes the
- * epoch. If the node later stores conversations, the `joining` marker ensures that it fetches them from the other
- * nodes.
+ * A node that does not store conversations rediscovers its cluster on every startup, because a recovery changes the
+ * epoch. If the node is later configured to store conversations, the `joining` marker ensures that it fetches them from
+ * the other nodes.
  */
 export function clearClusterFile(dataDir: string): void {
   if (existsSync(join(dataDir, 'store-0')))
@@ -118,12 +123,12 @@ export function clearClusterFile(dataDir: string): void {
   rmSync(join(dataDir, CLUSTER_FILE), { force: true });
 }
 
-/** Whether the other node belongs to the same cluster but has been through a recovery that this node missed. */
+/** Returns true if the other node belongs to the same cluster but has been through a recovery that this node missed. */
 export function isLaterEpoch(other: Introduction, own: Introduction): boolean {
   return parseClusterId(other) === parseClusterId(own) && parseEpoch(other) > parseEpoch(own);
 }
 
-/** Groups the other nodes by cluster and returns the size of the largest cluster other than this node's. */
+/** Groups the other nodes by cluster and returns the size of the largest group, not counting this node's own cluster. */
 export function countLargestOtherCluster(
   others: readonly Introduction[],
   own: Introduction,
@@ -146,7 +151,7 @@ function parseLevel({ clusterFile }: Introduction): number {
   return Number(/"level":(\d+)/.exec(clusterFile)?.[1] ?? 0);
 }
 
-/** Builds this node's response to a node that is discovering its cluster. */
+/** Builds this node's response to a cluster discovery request. */
 export function readIntroduction(dataDir: string): Introduction {
   const file = join(dataDir, CLUSTER_FILE);
   return {

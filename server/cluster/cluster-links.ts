@@ -1,6 +1,6 @@
 /**
- * The main thread's side of cluster membership. Manages the thread that talks to other nodes, the responses to nodes
- * that are discovering their cluster, and the Links that other nodes open to the local store.
+ * The main thread's side of cluster membership. It manages the thread that talks to other nodes, responds to cluster
+ * discovery requests, and accepts the Links that other nodes open to the local store.
  */
 import {
   MessageChannel,
@@ -91,7 +91,7 @@ export class ClusterLinks {
     });
   }
 
-  /** Resolves once this node has found its cluster or may bootstrap it. */
+  /** Resolves once this node has found its cluster or is allowed to bootstrap a new one. */
   async discover(): Promise<void> {
     const { config, log, isStopping, secret } = this.#options;
     const { dataDir } = config;
@@ -118,14 +118,15 @@ export class ClusterLinks {
     await this.#calls.setCluster(formatIdentity(cluster));
   }
 
-  /** Resolves when the store may open a log engine. */
+  /** Resolves once the store is allowed to open a log engine. */
   waitForEngineAccess(): Promise<void> {
     return this.#recoveries.assertCurrentEpoch();
   }
 
   /**
-   * Once all shards have leaders, the cluster is serving users, so a node that joins without data is either new or has
-   * lost its data. Before that point, no users have been served, and the cluster needs every node that joins.
+   * Marks bootstrapping as complete once all shards have leaders. From then on, the cluster is serving users, so a node
+   * that joins without data is either new or has lost its data. Before that point, no users have been served, and the
+   * cluster needs every node that joins.
    */
   async finishBootstrap(led: Promise<boolean>): Promise<void> {
     const { log, config } = this.#options;

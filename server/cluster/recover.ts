@@ -1,6 +1,6 @@
 /**
- * `parley recover` starts a new epoch for the data of a stopped node. It is used after restoring an older backup or
- * losing most nodes. Devices then discard their positions in the old logs and fetch their lists again.
+ * `parley recover` starts a new epoch for a stopped node's data. It is used after restoring an older backup or losing a
+ * majority of the nodes. Devices then discard their positions in the old logs and fetch their lists again.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -26,8 +26,8 @@ import { createStoreFiles } from '../storage/store-storage.ts';
 import { checkUsedParts } from '../storage/used-parts.ts';
 
 /**
- * The maximum difference between a supplied epoch and the clock. A mistyped epoch, or an epoch from an earlier
- * recovery, would exceed it.
+ * How far an operator-supplied epoch may be from the current time. This catches typos and epochs left over from an
+ * earlier recovery.
  */
 const EPOCH_GOOD_S = 24 * 3600;
 
@@ -38,9 +38,9 @@ export interface RecoverResult {
 }
 
 interface RecoverOptions {
-  /** If true, data that exists only on other nodes is abandoned. */
+  /** If true, gives up any data that only exists on other nodes. */
   readonly isForced: boolean;
-  /** The nodes that are recovered together because none of them has all the data. If empty, only this node is recovered. */
+  /** The nodes to recover together, used when no single node has all the data. If empty, only this node is recovered. */
   readonly survivors: readonly number[];
   /** The new epoch, which must be the same for all survivors. */
   readonly epoch?: number | undefined;
@@ -48,7 +48,7 @@ interface RecoverOptions {
 }
 
 /**
- * A new epoch starts on the node's own logs. If an engine were configured, another node that starts without data would
+ * A new epoch must start on the node's own logs. If an engine were configured, another node starting without data would
  * restore the old epoch from the engine's snapshots.
  */
 export function assertNoLogEngine({ logUrl }: Config): void {
@@ -59,7 +59,7 @@ export function assertNoLogEngine({ logUrl }: Config): void {
   );
 }
 
-/** Fails while a server is running on the data. */
+/** Fails if a server is currently using the data directory. */
 export async function recoverNode(
   config: Config,
   { isForced, survivors, epoch: given, log }: RecoverOptions,
@@ -123,7 +123,7 @@ interface EpochOptions {
   readonly given: number | undefined;
   /** True if several nodes must agree on the same epoch. */
   readonly isShared: boolean;
-  /** True if the command was interrupted, possibly just before it finished. */
+  /** True if an earlier run of this command was interrupted, possibly just before it finished. */
   readonly isBegun: boolean;
 }
 

@@ -13,7 +13,7 @@ describe('a broker node', () => {
   let time: VirtualTime;
   let watch: RecoveryWatch;
   let ofSecond: Introduction | undefined;
-  /** The response of node 3. */
+  /** The response that node 3 returns. */
   let answer: Introduction | Error | undefined;
   let asked: number;
   let linked: number[];

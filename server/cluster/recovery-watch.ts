@@ -1,11 +1,11 @@
 /**
- * Shuts down this node when another node's response shows that the cluster was recovered without it. Rejecting its
- * Links is not enough: two old nodes can form a majority together, and a node on a log engine can claim its shards on
- * its own. Such nodes would acknowledge writes that the recovered cluster never receives. The same applies when a node
- * starts with a standalone server's disk and most of the other nodes belong to a different cluster.
+ * Shuts down this node if another node's response shows that the cluster was recovered without it. It is not enough for
+ * the other nodes to reject its Links: two outdated nodes can form a majority together, and a node on a log engine can
+ * claim its shards on its own. Such nodes would acknowledge writes that the recovered cluster never receives. The same
+ * applies when a node starts with a standalone server's disk and most of the other nodes belong to a different cluster.
  *
- * The node queries only the nodes in its own list and ignores incoming connections, because a restored copy that
- * connects to the original node also has a later epoch.
+ * This node only queries the nodes in its own list and ignores incoming connections. A copy restored from a backup also
+ * has a later epoch, and it might connect to the original node.
  */
 import type { Timer, Timers } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -16,7 +16,7 @@ import type { Introduction } from '../links/node-links.ts';
 interface RecoveryWatchOptions {
   /** The other nodes that store conversations. */
   readonly others: readonly number[];
-  /** Nodes with a Link to this one are in the same epoch, so they are not queried. */
+  /** Returns the nodes that have a Link to this node. They must be in the same epoch, so there is no need to query them. */
   readonly getLinkedNodes: () => Promise<readonly number[]>;
   readonly getLocalIntroduction: () => Introduction;
   readonly fetchIntroduction: (node: number) => Promise<Introduction | undefined>;

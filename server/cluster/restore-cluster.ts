@@ -11,7 +11,10 @@ import {
   snapshotSlice,
 } from '../snapshots/snapshot-storage.ts';
 
-/** Returns a function that reads the cluster file from media storage. Throws if the node has no snapshot location. */
+/**
+ * Returns a function that reads the cluster file from media storage. Throws if the node does not have anywhere to store
+ * snapshots.
+ */
 export function createClusterReader(
   config: Config,
   secret: Uint8Array,
@@ -23,7 +26,7 @@ export function createClusterReader(
   return () => kept.read();
 }
 
-/** Used by a node that has no peers to query. */
+/** Used when the node does not have any peers to query. */
 export async function restoreClusterFile(config: Config, secret: Uint8Array): Promise<void> {
   if (existsSync(join(config.dataDir, CLUSTER_FILE))) return;
   const kept = await createClusterReader(config, secret)();

@@ -44,7 +44,7 @@ describe('the feature level of a data directory', () => {
     const encryptionDefault = (): string => readCluster(dataDir, wrap).encryptionDefault;
     start('finish');
     assert.equal(encryptionDefault(), 'optional');
-    // A joining node receives this text. A later upgrade rewrites it.
+    // This is the file as a joining node would receive it. A later upgrade rewrites it.
     put(file().replace(/"level":\d+/, '"level":2'));
     start('finish');
     assert.equal(encryptionDefault(), 'optional');

@@ -1,14 +1,17 @@
 /**
- * Decides whether a start finalizes an upgrade or keeps it on hold. Formats that older servers cannot read are gated by
- * feature levels, which rise only to the level that every node advertises. A node with the upgrade on hold advertises
- * its pre-upgrade level.
+ * Decides at startup whether to finalize an upgrade or keep it on hold. Formats that older servers cannot read are
+ * gated by feature levels, and the cluster only moves to a level once every node advertises it. A node that has the
+ * upgrade on hold keeps advertising its pre-upgrade level.
  */
 import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { Cluster } from '../storage/cluster.ts';
 import type { Config } from '../config/config-table.ts';
 
-/** Returns the cluster with the feature level for this start. The level must be persisted before it is advertised or used. */
+/**
+ * Returns the cluster with the feature level to use for this run. The level must be persisted before it is advertised
+ * or used.
+ */
 export function withLevel(stored: Cluster, upgrade: Config['upgrade'], log: Logger): Cluster {
   if (stored.level === FEATURE_LEVEL_MAX) return stored;
   const levels = { before: stored.level, known: FEATURE_LEVEL_MAX };

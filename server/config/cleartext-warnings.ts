@@ -16,7 +16,7 @@ export async function getCleartextWarnings(
   ].filter((warning) => warning !== undefined);
 }
 
-/** `setting` identifies the URL in the warning. No warning is returned for an empty or invalid URL. */
+/** `setting` is the name used for the URL in the warning. Returns undefined if the URL is empty or invalid. */
 export async function getCleartextWarning(
   url: string,
   setting: string,
@@ -45,7 +45,7 @@ async function getPostgresWarning(url: string, setting: string): Promise<string 
       .map((one) => describeTlsRisk({ url: one }, about))
       .find((risk) => risk !== undefined);
   } catch (error) {
-    // An unreadable certificate file is reported when the engine is opened.
+    // If a certificate file cannot be read, the error is reported later, when the engine is opened.
     if (error instanceof ParleyError) return undefined;
     throw error;
   }

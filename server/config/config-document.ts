@@ -3,7 +3,7 @@ import type { ConfigEntry } from './config-entry.ts';
 import { CONFIG_TABLE, type Config } from './config-table.ts';
 import { listConfigNames, toEnvName, toFlagName } from './config.ts';
 
-/** The section headings, each with its first setting. */
+/** The section headings, each paired with the first setting in that section. */
 export const CONFIG_SECTIONS: readonly (readonly [keyof Config, string])[] = [
   ['host', 'Network'],
   ['dataDir', 'Process and data'],

@@ -2,7 +2,7 @@
 import type { Secret } from '../../services/system/secret.ts';
 
 const ANY = /^.*$/s;
-/** Pages, scripts and the API are served from the root of a host. */
+/** The URL cannot have a path, because pages, scripts and the API are served from the root of the host. */
 const SITE_OR_EMPTY = /^$|^https?:\/\/[^\s/?#]+\/?$/;
 
 interface EntryBase {
@@ -35,7 +35,10 @@ export interface ListEntry extends EntryBase {
   /** Every item must match this pattern. */
   readonly pattern: Pick<RegExp, 'test'>;
 }
-/** Can also be read from the file named by `<NAME>_FILE`. It has no flag, because flags are visible in `ps`. */
+/**
+ * A secret can also be read from the file named by `<NAME>_FILE`. Secrets do not have command-line flags, because flags
+ * are visible in `ps`.
+ */
 export interface SecretEntry extends EntryBase {
   readonly type: 'secret';
   readonly default: '';
@@ -43,7 +46,7 @@ export interface SecretEntry extends EntryBase {
 }
 export type ConfigEntry = IntegerEntry | ChoiceEntry<string> | TextEntry | ListEntry | SecretEntry;
 
-/** The entry type for a setting of this type. */
+/** Maps a setting's value type to its entry type. */
 export type EntryOf<T> = T extends number
   ? IntegerEntry
   : T extends Secret

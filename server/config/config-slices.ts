@@ -134,12 +134,12 @@ function pick<N extends keyof Config>(config: Config, names: readonly N[]): Pick
   const slice: Partial<Pick<Config, N>> = {};
   for (const name of names)
     Object.defineProperty(slice, name, { enumerable: true, get: () => config[name] });
-  // Every name in N was defined above, which Partial cannot express.
+  // The loop above defines every name in N, but the Partial type cannot express that.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   return Object.freeze(slice) as Pick<Config, N>;
 }
 
-/** Returns the features of this version that are enabled on this server. */
+/** Returns the features that this version supports and that are enabled on this server. */
 export function getEnabledFeatures(
   config: Config,
   { encryptionDefault }: Pick<Cluster, 'encryptionDefault'>,
@@ -152,9 +152,9 @@ export function getEnabledFeatures(
     ...(presence === 'off' ? ['presence'] : []),
     ...(encryption === 'on' ? [] : ['encryption']),
     ...(encryption === 'off' ? ['optionalEncryption'] : []),
-    // A link preview's image is a file.
+    // Link previews depend on media, because their images are stored as files.
     ...(acceptsUploads(config) && !featuresOff.includes('media') ? [] : ['media', 'cards']),
-    // Guests join through invitation links.
+    // Guest access depends on invitations, because guests join through invitation links.
     ...(featuresOff.includes('invites') ? ['guests'] : []),
   ];
   return FEATURES.filter((name) => !off.includes(name));

@@ -22,7 +22,7 @@ import { SNAPSHOT_LIMITS } from '../../broker/runtime/snapshots/contract.ts';
 import { decodeId, encodeId } from '../../core/ids.ts';
 import { isKafkaUrl } from '../../services/kafka/kafka-url.ts';
 
-/** A node's roles: storing conversations, serving users, and sending notifications. */
+/** The roles that a node can have: storing conversations, serving users, and sending notifications. */
 export type Role = 'broker' | 'gateway' | 'worker';
 export type SignupMode = 'open' | 'invite' | 'closed';
 export type LogLevel = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'fatal' | 'silent';
@@ -159,7 +159,7 @@ export interface Config {
 
 type ConfigTable = { readonly [N in keyof Config]: EntryOf<Config[N]> };
 
-/** Matches a node's number and the address at which other nodes reach it. */
+/** Matches a node number followed by the address that other nodes use to reach that node. */
 export const CLUSTER_NODE: RegExp = /^(\d{1,3})=([A-Za-z0-9.:_-]+:\d{1,5})$/;
 const HOST = /^[A-Za-z0-9.:_-]+$/;
 const ONE_LINE = /^[^\p{Cc}]{0,200}$/u;
@@ -167,7 +167,10 @@ const DOMAIN = /^([\p{L}\p{N}_-]+\.)*[\p{L}\p{N}_-]+$/u;
 const APPLE_ID = /^[A-Z0-9]{0,20}$/;
 const URL_OF_SERVICE = /^https?:\/\/[^\s/?#]+$/;
 
-/** Sections exist for readers of docs/reference/configuration.md, and list their settings in this order. */
+/**
+ * The sections are only used to organize docs/reference/configuration.md, which lists the settings in the order they
+ * appear here.
+ */
 export const CONFIG_TABLE: ConfigTable = {
   host: text(
     '127.0.0.1',

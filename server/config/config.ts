@@ -13,13 +13,13 @@ import { validateSignInConfig } from './sign-in-settings.ts';
 
 export type { Config } from './config-table.ts';
 
-/** The sources of settings. Tests supply their own. */
+/** Where settings are read from. Tests supply their own sources. */
 export interface ConfigSources {
   /** The arguments after the program name. */
   readonly flags: readonly string[];
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly workingDir: string;
-  /** Reads a `<NAME>_FILE` secret. Throws if the file cannot be read. */
+  /** Reads a secret from the file named by `<NAME>_FILE`. Throws if the file cannot be read. */
   readonly readText: (path: string) => string;
   /** Reads the settings file next to the data directory (settings-file.ts). The environment takes precedence over it. */
   readonly readSettingsFile?: (dataDir: string) => ConfigSources['env'];
@@ -90,7 +90,7 @@ export function loadConfig(given: ConfigSources): LoadedConfig {
   }
   const config = toConfig(values);
   if (problems.length === 0) checkConstraints(config, problems);
-  // A misspelled name is often the reason why another setting is missing.
+  // Also report unknown variables, because a missing setting is often caused by a misspelled name.
   if (problems.length > 0) problems.push(...findUnknownVariables(sources.env));
   if (problems.length > 0)
     throw new ParleyError(
@@ -138,7 +138,7 @@ function withSettingsFile(
 ): ConfigSources['env'] {
   const named = typeof flag === 'string' ? flag : env[toEnvName('dataDir')];
   const beside = readSettingsFile?.(resolve(workingDir, named ?? CONFIG_TABLE.dataDir.default));
-  // Setting only a secret's `_FILE` variable in the environment is enough to override the secret.
+  // Setting a secret's `_FILE` variable in the environment also overrides the secret in the settings file.
   const kept = Object.entries(beside ?? {}).filter(([name]) => env[`${name}_FILE`] === undefined);
   return { ...Object.fromEntries(kept), ...env };
 }
@@ -187,8 +187,8 @@ function readFlags(flags: readonly string[], problems: string[]): Record<string,
 }
 
 /**
- * Returns the value. If it is invalid, adds a line to `problems` and returns the default, so that the other settings
- * are still validated.
+ * Returns the parsed value. If the value is invalid, adds a line to `problems` and returns the default, so that the
+ * other settings can still be validated.
  */
 function parseSetting(
   given: RawSetting,
@@ -262,9 +262,10 @@ function parseList(text: string): string[] {
     .filter((item) => item !== '');
 }
 
-/** The only place where validated values are given the table's static types. */
+/** This is the only place where the validated values are cast to the table's static types. */
 function toConfig(values: Record<string, Value>): Config {
-  // Decode boundary: each value was produced by its own CONFIG_TABLE entry, whose type is EntryOf<Config[name]>.
+  // This cast is safe because each value was produced by its own CONFIG_TABLE entry, whose type is
+  // EntryOf<Config[name]>.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const config = values as unknown as Config;
   return config.keyFile === '' ? { ...config, keyFile: `${config.dataDir}.key` } : config;
@@ -345,7 +346,7 @@ export function hasRole({ roles }: Pick<Config, 'roles'>, role: Role): boolean {
   return roles.includes(role);
 }
 
-/** Returns the roles as nodes advertise them. An empty list means both broker and gateway. */
+/** Returns the roles in the form that nodes advertise them. An empty list means both broker and gateway. */
 export function getAdvertisedRoles(config: Pick<Config, 'roles'>): readonly Role[] {
   return hasRole(config, 'broker') && hasRole(config, 'gateway') ? [] : config.roles;
 }
@@ -355,7 +356,7 @@ export function getBrokerNodes({ clusterNodes, nodeId }: Config): readonly numbe
   return clusterNodes.length === 0 ? [nodeId] : [...parseNodeAddresses(clusterNodes).keys()];
 }
 
-/** Returns each cluster node's address by node number. Empty for a single node. */
+/** Maps each node number in the cluster to its address. Empty for a single node. */
 export function getClusterAddresses(config: Config): ReadonlyMap<number, string> {
   return parseNodeAddresses([...config.clusterNodes, ...config.clusterGateways]);
 }

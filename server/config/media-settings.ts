@@ -1,4 +1,4 @@
-/** Values derived from the settings for uploaded files. */
+/** Values derived from the file upload settings. */
 import { constants } from 'node:os';
 import { hkdfSync } from 'node:crypto';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ export function getMediaPriority({ mediaPriority }: Pick<Config, 'mediaPriority'
   return mediaPriority === 'low' ? PRIORITY_LOW : PRIORITY_NORMAL;
 }
 
-/** Whether this server accepts uploads, which requires storage that all its nodes can reach. */
+/** Returns true if this server accepts uploads. This requires storage that all of its nodes can reach. */
 export function acceptsUploads(
   config: Pick<Config, 'mediaS3Url' | 'mediaDir' | 'mediaTypes' | 'clusterNodes'>,
 ): boolean {

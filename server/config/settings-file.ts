@@ -1,6 +1,6 @@
 /**
- * A settings file next to the data directory (`data.env` for `data`). It has one NAME='value' per line, a format that
- * systemd and shells can also read. `parley join` writes it.
+ * A settings file stored next to the data directory (for example, `data.env` next to `data`). It has one NAME='value'
+ * per line, a format that systemd and shells can also read. It is written by `parley join`.
  */
 import { readFileSync } from 'node:fs';
 import { parseEnv } from 'node:util';
@@ -27,8 +27,8 @@ export function readSettingsFile(dataDir: string): Readonly<Record<string, strin
       { cause },
     );
   }
-  // The file is UTF-16 without a byte order mark. Ignoring its settings could expose a server that is meant to be
-  // private.
+  // NUL characters mean that the file is UTF-16 without a byte order mark. Fail here, because silently ignoring its
+  // settings could expose a server that is meant to be private.
   if (text.includes('\0'))
     throw new ParleyError(
       'BAD_FIELD',

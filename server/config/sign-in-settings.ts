@@ -1,11 +1,10 @@
-/** Validates the sign-in settings against each other. */
+/** Checks that the sign-in settings are consistent with each other. */
 import { isMultiTenantIssuer } from '../../services/identity/sign-in/provider.ts';
 import type { Config } from './config-table.ts';
 
-/** Every SSO sign-in queries each of these groups. */
+/** The number of groups is limited because each of them is queried on every SSO sign-in. */
 const CHAT_GROUPS_MAX = 200;
 
-/** Checks the constraints between these settings. */
 export function validateSignInConfig(config: Config): readonly string[] {
   const problems: string[] = [];
   const hasProvider = config.oidcIssuer !== '';

@@ -1,7 +1,7 @@
 /**
- * The active join code. A node accepts only one code at a time. The node stores a hash of the proof, and the new
- * machine's payload encrypted with the secret. Neither reveals the secret. A newer code replaces the current one, and a
- * restart discards it.
+ * The active join code. A node only has one valid code at a time. It stores a hash of the proof, along with the new
+ * machine's payload encrypted with the secret. Neither of these reveals the secret. Issuing a new code replaces the
+ * current one, and restarting the node discards it.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { ParleyError } from '../../core/errors.ts';
@@ -30,7 +30,7 @@ export class ActiveCode {
     this.#nowMs = nowMs;
   }
 
-  /** The machine that has joined since this node started, if any. */
+  /** The machine that joined through this node since it started, if any. */
   get joined(): NodeAssignment | undefined {
     return this.#issued?.sealed === undefined ? this.#issued : undefined;
   }

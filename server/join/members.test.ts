@@ -22,7 +22,7 @@ interface Around {
   well: boolean;
 }
 
-/** The request goes to node 1 of three. Node 3 is the candidate for removal. */
+/** Sets up a request to node 1 of a three-node cluster. Node 3 is the one being removed. */
 function members(more: Partial<Config> = {}): { readonly asked: Members; readonly around: Around } {
   const around: Around = {
     clusterNodes: NODES,

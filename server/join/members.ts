@@ -1,7 +1,7 @@
 /**
  * Prepares the instructions shown to an operator before a node is added or removed. Cluster membership is stored in
- * each node's settings, so nothing is changed here. The response contains the new node list and, for a new machine, a
- * join code that the machine uses to fetch its settings and the key file.
+ * each node's settings, so this module does not change anything. The response contains the new node list and, for a new
+ * machine, a join code that the machine uses to fetch its settings and the key file.
  */
 import type { Random } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -29,7 +29,7 @@ export interface MembersOptions {
   readonly random: Random;
 }
 
-/** The JSON payload that a new machine receives for its join code. */
+/** The JSON payload that a new machine receives in exchange for its join code. */
 export interface JoinPayload {
   /** Keyed by environment variable name. */
   readonly settings: Readonly<Record<string, string>>;
@@ -102,8 +102,8 @@ export class Members implements MemberHandlers {
   };
 
   /**
-   * Returns the new machine's payload in exchange for its proof. Another machine may have been assigned the same number
-   * by a different node in the meantime.
+   * Returns the payload for a new machine that has proved it has the join code. In the meantime, a different node may
+   * have assigned the same node number to another machine.
    */
   async redeem(proof: string): Promise<Uint8Array> {
     const { node, address, sealed } = this.#code.redeem(proof);
@@ -129,7 +129,10 @@ export class Members implements MemberHandlers {
     );
   }
 
-  /** Allows only one membership change at a time. A list based on an outdated list would drop the most recently added node. */
+  /**
+   * Allows only one membership change at a time. If the new node list were built from an outdated one, the most
+   * recently added node would be dropped.
+   */
   #assertSameLists(nodes: readonly Node[]): void {
     const own = formatLists(this.#options.config);
     const other = nodes.find(({ state }) => state !== undefined && formatLists(state) !== own);
@@ -161,13 +164,13 @@ export class Members implements MemberHandlers {
   }
 }
 
-/** If a machine was lost or never set up, the next machine at its address reuses its number. */
+/** If a machine was lost or never set up, a new machine at the same address reuses its node number. */
 function reuseNodeNumber({ node, address, state }: Node): number {
   if (state === undefined) return node;
   throw badFieldError(`node ${node} already uses ${address}`);
 }
 
-/** Returns the reason that the shard still needs the node, or undefined if it does not. */
+/** Returns the reason why the shard still needs the node, or undefined if it does not need it. */
 function explainWhyNeeded(
   shard: Plain<pb.ClusterShard> | undefined,
   node: number,
@@ -186,7 +189,7 @@ function formatLists(of: Readonly<Record<NodeListName, readonly string[]>>): str
   return [of.clusterNodes, of.clusterGateways].map((list) => list.toSorted().join()).join(' ');
 }
 
-/** If gateways run on dedicated nodes, a new broker does not serve users, like the existing brokers. */
+/** If gateways run on dedicated nodes, the new node only gets the broker role, like the existing brokers. */
 function getBrokerRoles(nodes: readonly Node[]): readonly string[] {
   return nodes.some(({ state }) => state?.roles.length === 0) ? [] : ['broker'];
 }

@@ -17,7 +17,7 @@ export interface JoinResult {
   readonly keyFile: string;
 }
 
-/** Fails before the code is used if any node files already exist. */
+/** If any of the node's files already exist, fails without using up the code. */
 export async function joinCluster(
   text: string,
   { dataDir, keyFile }: Pick<Config, 'dataDir' | 'keyFile'>,
@@ -46,7 +46,7 @@ function fileExistsError(file: string): ParleyError {
   );
 }
 
-/** The payload was encrypted by a node of the cluster. */
+/** Parses the decrypted payload, which came from a node in the cluster. */
 function parseJoinPayload(opened: Uint8Array): JoinPayload {
   // Only a node that has the code's secret could have encrypted this payload.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion

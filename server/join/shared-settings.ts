@@ -1,4 +1,4 @@
-/** Builds a new node's settings from those of the node that admits it, excluding machine-specific settings. */
+/** Builds the settings for a new node by copying them from the node that admits it, except for machine-specific settings. */
 import { ParleyError } from '../../core/errors.ts';
 import { toEnvName, getNonDefaultSettings } from '../config/config.ts';
 import { CONFIG_TABLE, type Config } from '../config/config-table.ts';
@@ -65,7 +65,7 @@ export function buildNodeSettings(
 /** Returns the names of the settings that may contain a password. */
 export function findSecretSettings(settings: Readonly<Record<string, string>>): readonly string[] {
   const secrets = Object.entries(CONFIG_TABLE).filter(([, { type }]) => type === 'secret');
-  // The table has exactly these keys.
+  // The cast is safe because the table has exactly these keys.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const names = secrets.map(([name]) => toEnvName(name as Name));
   return names.filter((name) => name in settings);

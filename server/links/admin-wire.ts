@@ -1,4 +1,4 @@
-/** admin.v1 calls over gRPC. Requests and responses are passed as bytes, and services/admin/admin-calls.ts has the codecs. */
+/** admin.v1 calls over gRPC. Requests and responses are passed as bytes. The codecs are in services/admin/admin-calls.ts. */
 import {
   Metadata,
   status,
@@ -60,7 +60,7 @@ export function callMethod(
   request: Uint8Array,
   options: {
     readonly deadlineMs: number;
-    /** The caller's name, unless the caller is another node. */
+    /** The caller's name. Omitted if the caller is another node. */
     readonly operator?: string;
     readonly noResponseError: (error: ServiceError | null) => ParleyError;
   },
@@ -94,7 +94,7 @@ function readOperator(metadata: Metadata): string {
   }
 }
 
-/** Whether the peer runs a version that does not have the method. */
+/** Returns true if the peer is running a version that does not implement the method. */
 export function isUnknownMethod(error: ServiceError | null): boolean {
   return error?.code === status.UNIMPLEMENTED;
 }

@@ -18,7 +18,7 @@ import {
 } from './node-certificates.ts';
 import { ANY_NODE, checkOwnCertificate } from './node-trust.ts';
 
-/** Returns the path of the CA key. An existing CA is not replaced, because nodes may trust it. */
+/** Creates a CA and returns the path of its key. An existing CA is never overwritten, because nodes may already trust it. */
 export async function createAuthority(folder: string, clock: Clock): Promise<string> {
   const keyFile = join(folder, 'ca-key.pem');
   if (existsSync(keyFile))

@@ -1,13 +1,13 @@
 /**
- * Flow control shared by both transports. Tracks the bytes in flight, when the sender should pause, and when the
- * receiver owes credits. A slab counts at its full length.
+ * Credit-based flow control, shared by both transports. Tracks how many bytes are in flight, when the sender should
+ * pause, and when the receiver should return credits. Each slab is counted at its full length.
  */
 import { ParleyError } from '../../core/errors.ts';
 import { LINK_QUEUE_BYTES_MAX, LINK_WINDOW_BYTES, type Link } from '../../core/link.ts';
 
-/** A Link whose receiver can apply backpressure to the sender, which a relay requires. */
+/** A Link whose receiver can apply backpressure to the sender. Relays need this. */
 export interface RelayLink extends Link {
-  /** While enabled, incoming data is not credited. Disabling it returns all owed credits. */
+  /** While enabled, no credits are returned for incoming data. Disabling it returns all outstanding credits. */
   withholdCredits(isOn: boolean): void;
 }
 
@@ -18,7 +18,7 @@ export class CreditWindow {
   #inFlight = 0;
   #owed = 0;
   #wasFull = false;
-  /** While true, credits are withheld, because the bytes were only forwarded and are still queued downstream. */
+  /** While true, credits are withheld because the bytes have only been forwarded and are still queued downstream. */
   isWithholding = false;
 
   get bytesUnderWay(): number {
@@ -29,7 +29,7 @@ export class CreditWindow {
     return this.#inFlight < LINK_WINDOW_BYTES;
   }
 
-  /** Returns the error to close the Link with if the limit is exceeded. */
+  /** If the limit is exceeded, returns the error that the Link should be closed with. */
   recordSent(bytes: number): ParleyError | undefined {
     this.#inFlight += bytes;
     if (this.#inFlight >= LINK_WINDOW_BYTES) this.#wasFull = true;

@@ -1,7 +1,7 @@
 /**
- * A Link that sends slabs to another process as frames, over any transport. A frame consists of a slab's used bytes,
- * which start with their length. A frame whose first word is 0 is a control frame: word 1 is the kind, word 2 is the
- * value, and a close frame is followed by its details.
+ * A Link that sends slabs to another process as frames, over any transport. A frame consists of the used portion of a
+ * slab, which starts with its own length. If the first word is 0, the frame is a control frame, where word 1 is the
+ * kind and word 2 is the value. In a close frame, these are followed by the details.
  */
 import { ParleyError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
@@ -16,13 +16,13 @@ const CONTROL_BYTES = 12;
 
 /** A transport that delivers frames to the peer in order. */
 export interface FrameTransport {
-  /** May call `written`, but only once the bytes are no longer needed. */
+  /** The transport may call `written`, but only once it no longer needs the bytes. */
   write(frame: Buffer, written?: () => void): void;
   /** Flushes pending writes, then closes. */
   end(): void;
-  /** Calls `arrived` for each frame received from now on. Each frame is at the start of its own slab. */
+  /** Calls `arrived` for each frame received from now on. Each frame is placed at the start of its own slab. */
   listen(arrived: (slab: Slab, bytes: number) => void): void;
-  /** Takes back a slab that has been read, to reuse it for the next frame. */
+  /** Returns a slab to the transport after it has been read, so that it can be reused for the next frame. */
   recycle(slab: Slab): void;
 }
 

@@ -1,6 +1,6 @@
 /**
  * Links between gateways, used to forward client requests to the gateway that hosts the session. The main thread passes
- * the Link endpoints to this node's gateway threads, or requests that another node do so.
+ * the Link endpoints to this node's gateway threads, or asks another node to do the same.
  */
 import type { MessagePort } from 'node:worker_threads';
 import type { GatewayLocation } from '../../gateways/gateway-location.ts';
@@ -36,7 +36,7 @@ export class GatewayLinks {
     else await links.dial(node, `sessions-${gateway}`, port);
   }
 
-  /** Accepts a Link that another node opened to a gateway. Returns undefined if the Link is for something else. */
+  /** Accepts a Link that another node opened to a gateway. Returns undefined if the Link is not meant for a gateway. */
   accept(lane: NodeLane, port: MessagePort): Promise<void> | undefined {
     const [, gateway] = /^sessions-(\d+)$/.exec(lane) ?? [];
     if (gateway === undefined) return undefined;

@@ -61,7 +61,7 @@ export function deriveProof(secret: Uint8Array): string {
   return deriveKey(secret, 'parley.join.proof.v1').toString('base64url');
 }
 
-/** Returns the cipher for data that only the holder of the code may read. */
+/** Returns the cipher used to encrypt data that only the holder of the code should be able to read. */
 export function deriveCipher(secret: Uint8Array): SecretWrap {
   return createSecretWrap(deriveKey(secret, 'parley.join.seal.v1'));
 }

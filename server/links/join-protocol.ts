@@ -1,7 +1,7 @@
 /**
- * The protocol that a new machine uses to request to join the cluster. It runs on the node-to-node port as a separate
- * TLS application protocol, because the machine does not have a certificate yet. The machine sends one line containing
- * the proof of its join code, and receives one JSON response.
+ * The protocol that a new machine uses to join the cluster. It runs on the node-to-node port as a separate TLS
+ * application protocol, because the machine does not have a certificate yet. The machine sends one line that proves it
+ * has the join code, and receives one JSON response.
  */
 import type { X509Certificate } from 'node:crypto';
 import { connect, type TLSSocket } from 'node:tls';

@@ -36,7 +36,8 @@ describe('tracking the starts of other nodes', () => {
     assert.equal(known.getRejection(2, start(other)), undefined);
     for (let i = 0; i < 5; i++)
       assert.match(known.getRejection(2, start(backup)) ?? '', /older backup/);
-    // Test with a few unobserved starts, and then with more than a data directory keeps track of.
+    // Test with a few restarts that this node did not observe, and then with more restarts than a data directory keeps
+    // track of.
     for (const unheard of [3, 70]) {
       for (let i = 0; i < unheard; i++) start(other);
       assert.equal(known.getRejection(2, start(other)), undefined);

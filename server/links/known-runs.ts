@@ -1,7 +1,7 @@
 /**
- * Tracks the data directory and run that each peer last connected from. A data directory has a name and a start
- * counter, so nodes can detect a peer that comes back with an older backup, a copy of a directory that is in use, or a
- * replaced disk. Such a peer may have lost its votes and acknowledgements, so its Links are rejected.
+ * Tracks the data directory and run that each peer last connected from. Every data directory has a name and a start
+ * counter, so nodes can detect when a peer comes back with an older backup, a copy of a directory that is still in use,
+ * or a replacement disk. Such a peer may have lost its votes and acknowledgements, so its Links are rejected.
  *
  *   run.json    {data, start, names[]}: this node's own run
  *   nodes.json  {cluster, nodes: {number: {data, start, name, former[], wasListed?}}}: the other nodes' runs
@@ -13,7 +13,7 @@ import { hex } from '../../core/bytes.ts';
 import { writeFileAtomic } from '../../services/system/atomic-write.ts';
 import type { Greeting } from './tls-link.ts';
 
-/** One run of a node on a data directory. */
+/** A single run of a node, on a particular data directory. */
 export interface Run {
   readonly data: string;
   readonly start: number;
@@ -26,7 +26,7 @@ export interface Run {
 interface KnownRun extends Omit<Run, 'earlier'> {
   /** The node's previous data directories, newest last. */
   readonly former: readonly string[];
-  /** Whether the peer was in this node's node list while it used this data directory. */
+  /** Whether the peer appeared in this node's node list at any point while it was using this data directory. */
   readonly wasListed?: boolean;
 }
 
@@ -36,7 +36,7 @@ const EARLIER_MAX = 64;
 const OWN_FILE = 'run.json';
 const OTHERS_FILE = 'nodes.json';
 
-/** Records a new run on this data directory. The record is durable when this returns. */
+/** Records a new run on this data directory. The record has been durably written by the time this returns. */
 export function beginRun(dataDir: string, random: Random): Run {
   const file = join(dataDir, OWN_FILE);
   const last = readJson(file) as
@@ -70,7 +70,7 @@ export class KnownRuns {
   /** Currently open Links, by node. */
   readonly #open = new Map<number, { readonly name: string; links: number }>();
 
-  /** `listed` holds the node numbers in this node's list. */
+  /** `listed` contains the IDs in this node's node list. */
   constructor(dataDir: string, listed: ReadonlySet<number> = new Set()) {
     this.#listed = listed;
     this.#file = join(dataDir, OTHERS_FILE);
@@ -91,8 +91,8 @@ export class KnownRuns {
   }
 
   /**
-   * Whether the list used to include this node and data directory but no longer does. A node that was never listed is
-   * new, and must be able to start before the other nodes have restarted with the longer list.
+   * Whether this node and data directory used to be in the node list but have since been removed. A node that has never
+   * been listed is new, and must be able to start before the other nodes have been restarted with the updated list.
    */
   isRemoved(node: number, run: Run | undefined): boolean {
     const known = this.#known.get(node);
@@ -146,7 +146,10 @@ export class KnownRuns {
   }
 }
 
-/** An unreadable file is treated as missing. The node then counts as new, and other nodes track its starts from that point. */
+/**
+ * An unreadable file is treated as missing. The node is then considered new, and the other nodes track its runs from
+ * that point on.
+ */
 function readJson(file: string): unknown {
   try {
     return JSON.parse(readFileSync(file, 'utf8'));

@@ -20,7 +20,7 @@ interface LinkPair {
   close(): Promise<void>;
 }
 
-/** `givenBack` is the number of slabs, out of 20 sent and read, that are returned for reuse. */
+/** `givenBack` is how many slabs should be returned for reuse after 20 have been sent and read. */
 export function testLinkContract(
   name: string,
   givenBack: number,
@@ -174,7 +174,7 @@ function createFullSlab(bytes: number): Slab {
   const slab = new Slab(new ArrayBuffer(bytes));
   slab.used = bytes;
   slab.words[0] = bytes;
-  // One record that fills the slab.
+  // Write a single record that fills the whole slab.
   slab.words[2] = bytes - 8;
   return slab;
 }

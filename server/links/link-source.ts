@@ -1,6 +1,6 @@
 /**
- * Provides a thread's Links to the store in the same process. The first Link exists from the start. If it fails
- * (because a stalled side overflowed its queue), the store receives one end of a new Link.
+ * Provides the Links between a thread and the store in the same process. The first Link is created up front. If it
+ * fails because one side stalled and its queue overflowed, a new Link is created and one end is handed to the store.
  */
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import type { Link } from '../../core/link.ts';

@@ -1,6 +1,7 @@
 /**
- * A Link between two threads of one process. Slabs are transferred rather than copied. On the port, a number is a
- * credit, an array of buffers holds returned slabs, and a Uint8Array or null is the close reason.
+ * A Link between two threads in the same process. Slabs are transferred rather than copied. Among the messages on the
+ * port, a number is a credit, an array of buffers contains returned slabs, and a Uint8Array or null is the close
+ * reason.
  */
 import type { MessagePort } from 'node:worker_threads';
 import type { ParleyError } from '../../core/errors.ts';
@@ -12,7 +13,7 @@ import { CreditWindow, type RelayLink } from './credit-window.ts';
 
 type PortMessage = ArrayBuffer | ArrayBuffer[] | number | Uint8Array | null;
 
-/** Small messages are batched, because their overhead exceeds the cost of their payload. */
+/** Return slabs in batches, because the overhead of posting a small message outweighs its payload. */
 const GIVEN_BACK_AT_ONCE = 8;
 
 export class MessagePortLink implements RelayLink {
@@ -42,7 +43,7 @@ export class MessagePortLink implements RelayLink {
     invariant(this.#events === undefined, 'link.listened-once');
     this.#events = events;
     this.#port.on('message', (carried: PortMessage) => this.#onMessage(carried, events));
-    // The thread on the other side ended without closing the Link.
+    // The thread at the other end exited without closing the Link.
     this.#port.on('close', () => this.#finish(undefined));
   }
 

@@ -1,8 +1,8 @@
 /**
- * Certificates that cluster nodes use to authenticate each other. All nodes have the same key file, and the cluster's
- * CA is derived from it: each node signs its own certificate at startup and trusts every certificate that the CA
- * signed. A peer cannot connect without the key file, and operators do not have to generate, copy or renew anything.
- * `parley ca` writes the same certificates to files, and can create CAs with other keys.
+ * The certificates that cluster nodes use to authenticate each other. All nodes have the same key file, and the
+ * cluster's CA is derived from it. Each node signs its own certificate at startup and trusts any certificate signed by
+ * that CA. A peer cannot connect without the key file, and operators do not have to generate, copy or renew anything.
+ * `parley ca` writes the same certificates to files, and can also create CAs with different keys.
  */
 import 'reflect-metadata';
 import { createECDH, hkdfSync, webcrypto } from 'node:crypto';
@@ -28,7 +28,7 @@ const CURVE = 'prime256v1';
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const COORDINATE_BYTES = 32;
 const DAY_MS = 24 * 3_600_000;
-/** One node's clock may lag behind another's, and a node may run for years. */
+/** Certificates are backdated in case another node's clock is behind, and long-lived because a node may run for years. */
 const VALID_BEFORE_MS: number = 30 * DAY_MS;
 const DAYS = 3650;
 
@@ -48,7 +48,7 @@ export async function generateAuthority(clock: Clock): Promise<Authority> {
   return createSelfSigned(`Parley nodes, ${day}`, await generateKeys(), clock);
 }
 
-/** Throws if the text is not a certificate with its key. */
+/** Throws if the input is not a valid certificate and key pair. */
 export async function parseAuthority({ cert, key }: Omit<PemBundle, 'ca'>): Promise<Authority> {
   const der = Buffer.from(key.replaceAll(/-----.*-----|\s/g, ''), 'base64');
   return {

@@ -29,7 +29,7 @@ const root = mkdtempSync(join(tmpdir(), 'parley-links-'));
 const ADDRESSES = new Map<number, string>();
 
 interface Identity {
-  /** The content of the node's key file. */
+  /** The byte value used to fill the node's key file. */
   readonly secret: number;
   readonly clusterId: string;
   /** Overrides the certificates derived from the key file. */

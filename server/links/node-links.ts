@@ -1,7 +1,7 @@
 /**
- * Node-to-node communication, on one port with mutual TLS: Links (tls-link.ts), and gRPC for single requests. A
- * connecting node identifies its cluster, itself, and the purpose of the Link. Nodes from another cluster and removed
- * nodes are rejected with a reason.
+ * Handles node-to-node communication on a single port with mutual TLS. The port carries both Links (tls-link.ts) and
+ * gRPC, which is used for one-off requests. A connecting node sends its cluster, its own identity and the purpose of
+ * the Link. Nodes that have been removed or belong to another cluster are rejected with a reason.
  */
 import { X509Certificate } from 'node:crypto';
 import { connect, createServer, type Server as TlsServer, type TLSSocket } from 'node:tls';
@@ -35,14 +35,14 @@ import {
 } from './tls-link.ts';
 
 /**
- * The purpose of a Link: gateway requests to the store, Raft messages, state transfer to a lagging replica, or client
+ * What a Link is used for: gateway requests to the store, Raft messages, state transfer to a lagging replica, or client
  * requests for one of the node's gateways, identified by number.
  */
 export type NodeLane = 'gateway' | 'raft' | 'state' | `sessions-${number}`;
 
 interface NodeLinksOptions {
   readonly node: number;
-  /** The listen address of each cluster node, by node number. */
+  /** The listen address of each cluster node, keyed by node ID. */
   readonly addresses: ReadonlyMap<number, string>;
   /** The information that this node sends to a node that has not joined a cluster yet. */
   readonly getIntroduction: () => Introduction;
@@ -51,7 +51,7 @@ interface NodeLinksOptions {
   /** Returns the data that a new machine receives after proving that it has a join code. */
   readonly redeem: (proof: string) => Promise<Uint8Array>;
   readonly certificates: PemBundle;
-  /** The directory that stores information about the other nodes. */
+  /** The directory where information about the other nodes is stored. */
   readonly dataDir: string;
   /** The current run of this node. */
   readonly run: Run;
@@ -63,14 +63,17 @@ interface NodeLinksOptions {
 export interface Introduction {
   /** The content of the node's cluster file. Empty if that node has not joined a cluster either. */
   readonly clusterFile: string;
-  /** True if none of this cluster's shards has had a leader yet. A node that joins now is a founding member. */
+  /**
+   * True if none of this cluster's shards has ever had a leader. A node that joins at this point is one of the initial
+   * members.
+   */
   readonly isFounding: boolean;
 }
 
 const INTRODUCE_PATH = '/parley.broker.v1.LinkService/Introduce';
 const INTRODUCE_MS = 2000;
 const CALL_TIMEOUT_MS = 5000;
-/** The other node may wait for external services to time out. */
+/** Allows for the other node having to wait for external services to time out. */
 const CHECK_SERVICES_MS = 25_000;
 const MESSAGE_BYTES_MAX = 32 * 1024 * 1024;
 const GRPC_OPTIONS = {
@@ -83,9 +86,9 @@ const GRPC_OPTIONS = {
   // The name in the certificates. TLS does not allow IP addresses as server names.
   'grpc.ssl_target_name_override': 'parley-node',
 };
-/** Links established with previous certificates are reconnected one by one within this time. */
+/** After the certificates change, existing Links are reconnected one at a time over this period. */
 const RENEW_MS = 60_000;
-/** The maximum number of untrusted peers logged per minute. */
+/** The maximum number of untrusted peers to log per minute. */
 const STRANGERS_MAX = 20;
 const STRANGERS_MS = 60_000;
 const SUBJECT_CHARS_MAX = 100;
@@ -124,11 +127,11 @@ export class NodeLinks {
   #untrustedSinceMs = 0;
   readonly #runs: KnownRuns;
   /**
-   * Removed nodes that have already been logged. They are kept out of `refusals`, whose entries are only cleared when a
-   * Link is accepted.
+   * Removed nodes that have already been logged. They are tracked separately from `refusals`, because entries there are
+   * only cleared when a Link is accepted.
    */
   readonly #removed = new Set<number>();
-  /** Nodes whose last attempt was rejected, with the reason. */
+  /** The nodes whose last connection attempt was rejected, and the reason for each. */
   readonly refusals: Map<number, string> = new Map();
   /** The number of Links rejected because the node does not belong to this cluster. */
   refused = 0;
@@ -153,7 +156,7 @@ export class NodeLinks {
     const port = parsePort(addresses.get(node) ?? '');
     const calls = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
     const listener = createServer(
-      // Verify peers here rather than in TLS, so that a rejected peer can be given the reason.
+      // Verify peers ourselves rather than during the TLS handshake, so that we can tell a rejected peer why.
       {
         ...this.#certificates,
         requestCert: true,
@@ -204,7 +207,10 @@ export class NodeLinks {
     this.#server.forceShutdown();
   }
 
-  /** Switches to these certificates. Links established with other certificates are closed one by one and redialed. */
+  /**
+   * Switches to the given certificates. Links that were established with other certificates are closed and reconnected
+   * one at a time.
+   */
   setCertificates(certificates: PemBundle): void {
     this.#certificates = certificates;
     this.#credentials = this.#createCredentials(certificates);
@@ -253,7 +259,7 @@ export class NodeLinks {
     else socket.destroy();
   }
 
-  /** Limit the log lines per minute, because anyone can reconnect repeatedly under different names. */
+  /** Rate-limit the logging, because anyone can keep reconnecting under different names. */
   #logUntrusted(who: string, why: string): void {
     this.distrusted++;
     const nowMs = performance.now();
@@ -294,7 +300,7 @@ export class NodeLinks {
     });
   }
 
-  /** Forwards an operator request to another node. Rejects with that node's error, or with the error that prevented the call. */
+  /** Forwards an operator request to another node. Rejects with the error that the node returned, or with a connection error. */
   async call(node: number, method: DescMethod, request: Uint8Array): Promise<Uint8Array> {
     const address = this.#options.addresses.get(node) ?? '';
     const client = new Client(address, this.#credentials, GRPC_OPTIONS);

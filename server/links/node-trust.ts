@@ -1,6 +1,6 @@
 /**
- * Decides which peers count as cluster nodes: any peer with a certificate that is signed by one of the cluster's CAs
- * and names a node. The name matters when a CA also signs certificates for other programs.
+ * Decides which peers to trust as cluster nodes. A peer is trusted if its certificate is signed by one of the cluster's
+ * CAs and is issued to a node's name. The name check matters when a CA also signs certificates for other programs.
  */
 import { X509Certificate, createHash } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -23,16 +23,22 @@ const FAULTS: readonly (readonly [said: RegExp, why: string])[] = [
   [/certificate|self.signed|issuer|leaf/i, FOREIGN],
 ];
 const SERVER_AND_CLIENT = ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2'];
-/** Half of the hash is enough, because matching it is as hard as finding a private key on this curve. */
+/** Half of the hash is enough, because finding a match for it is as hard as recovering a private key on this curve. */
 const FINGERPRINT_BYTES = 16;
 const PEM = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
-/** Maps a TLS error to the reason why the peer is not a cluster node. Returns undefined for unrelated errors. */
+/**
+ * Translates a TLS error into an explanation of why the peer is not trusted as a cluster node. Returns undefined for
+ * unrelated errors.
+ */
 export function explainTlsError(errorText: string): string | undefined {
   return FAULTS.find(([pattern]) => pattern.test(errorText))?.[1];
 }
 
-/** Returns why this certificate does not identify a node at one of these hosts, or undefined if it does. */
+/**
+ * Checks that the certificate identifies a node at one of the given hosts. Returns the reason if it does not, or
+ * undefined if it does.
+ */
 export function checkNodeName(
   certificate: X509Certificate,
   hosts: readonly string[],
@@ -47,7 +53,10 @@ export function checkNodeName(
   return isNamed ? undefined : NAMELESS;
 }
 
-/** Returns why other nodes with the same CAs would reject the node at this host, or undefined if they would accept it. */
+/**
+ * Checks whether other nodes with the same CAs would accept a node at this host. Returns the reason they would reject
+ * it, or undefined if they would accept it.
+ */
 export function checkOwnCertificate(
   { cert, ca }: PemBundle,
   host: string,

@@ -1,8 +1,9 @@
 import type { RelayLink } from './credit-window.ts';
 
 /**
- * Joins two Links: data received on one is sent on the other, and they close together. While one Link is full, credits
- * are withheld from the sender on the other, so backpressure works as it does on a single Link.
+ * Pipes two Links together, so that data received on one is sent on the other and closing one closes both. While one
+ * Link is full, credits are withheld from the sender on the other Link, so backpressure works the same way as on a
+ * single Link.
  */
 export function pipe(a: RelayLink, b: RelayLink): void {
   forward(a, b);
@@ -12,7 +13,7 @@ export function pipe(a: RelayLink, b: RelayLink): void {
 function forward(from: RelayLink, to: RelayLink): void {
   from.listen({
     onSlab: (slab) => {
-      // Pass on empty slabs that were returned for reuse, because this thread never fills slabs itself.
+      // Forward empty slabs that were returned for reuse, because this thread never fills slabs itself.
       if (slab.isEmpty) return to.recycle(slab);
       to.send(slab);
       if (!to.isWritable) from.withholdCredits(true);

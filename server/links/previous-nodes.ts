@@ -1,9 +1,9 @@
 /**
- * A node that is removed from the node list keeps voting until its shards have moved, and the move only starts once all
- * other nodes have the new list. Each node therefore stays connected to the removed node until the following restart.
- * Otherwise, restarting the next node would break the quorum.
+ * A node that is removed from the node list keeps voting until its shards have moved, and they only start moving once
+ * all other nodes have the new list. Each node therefore stays connected to the removed node until it is restarted one
+ * more time. Otherwise, restarting the next node would break the quorum.
  *
- *   addresses.json  [[number, address]]: the list at the last start
+ *   addresses.json  [[number, address]]: the node list as of the last startup
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ type Addresses = ReadonlyMap<number, string>;
 
 const FILE = 'addresses.json';
 
-/** Returns the node list plus any nodes that have been removed since the previous start. Called once per start. */
+/** Returns the node list plus any nodes that have been removed since the previous startup. Call this once per startup. */
 export function withPreviousNodes(dataDir: string, listed: Addresses): Addresses {
   const file = join(dataDir, FILE);
   const taken = new Set(listed.values());

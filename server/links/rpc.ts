@@ -1,7 +1,7 @@
 /**
- * RPC between threads for calls that are not on the hot path: identity, health and metrics. A MessagePort carries {id,
- * method, argument} one way and {id, result | error} back. ParleyErrors are preserved. Any other error becomes
- * INVARIANT and is logged in the thread that threw it.
+ * Cross-thread RPC for calls that are not on the hot path: identity, health and metrics. Requests are sent over a
+ * MessagePort as {id, method, argument}, and responses come back as {id, result | error}. ParleyErrors are preserved.
+ * Any other error is converted to INVARIANT and logged in the thread that threw it.
  */
 import type { MessagePort } from 'node:worker_threads';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
@@ -69,7 +69,7 @@ interface CallOptions<T> {
   readonly deadlineMs?: number;
 }
 
-/** Returns a proxy for the methods that the other thread serves. Every method returns a promise. */
+/** Returns a proxy for the methods that the other thread exposes. Every method returns a promise. */
 export function createRpcClient<T extends object>(
   port: MessagePort,
   options: CallOptions<T> = {},

@@ -1,6 +1,7 @@
 /**
- * A Link between nodes over a dedicated TLS connection. Frames are written as is, since their first word is their
- * length. The first word of a control frame is 0, so on the wire it is replaced by the length with the highest bit set.
+ * A Link between nodes over a dedicated TLS connection. Frames are written as is, since they already start with their
+ * length. The exception is control frames, whose first word is 0. On the wire, that word is replaced with the length,
+ * with the highest bit set.
  */
 import type { TLSSocket } from 'node:tls';
 import { ParleyError } from '../../core/errors.ts';
@@ -11,10 +12,10 @@ import { FramedLink, type FrameTransport } from './framed-link.ts';
 const FRAME_BYTES_MAX = 32 * 1024 * 1024;
 const LENGTH_BYTES = 4;
 const CONTROL_BIT = 0x8000_0000;
-/** The maximum number of consumed slabs kept for receiving later frames. */
+/** The maximum number of used slabs to keep in the pool for incoming frames. */
 const POOLED_MAX = 32;
 const PING_MS = 1000;
-/** A machine that loses power does not close its connections. */
+/** This timeout is needed because a machine that loses power does not close its connections. */
 const SILENT_MS_MAX = 2500;
 /** A no-op control frame. */
 const PING: Buffer = Buffer.from(Uint32Array.of(0, 0, 0).buffer);
@@ -24,12 +25,12 @@ const CONTROL_BYTES = 12;
 /** The ALPN name of this protocol. */
 export const LINK_PROTOCOL = 'parley-link/1';
 
-/** The first frame sent by the node that opens a Link. It states the Link's purpose in JSON. */
+/** The first frame sent by the node that opens a Link. It describes the Link's purpose as JSON. */
 export type Greeting = Readonly<Record<string, string>>;
 
 type FrameListener = (slab: Slab, bytes: number) => void;
 
-/** `socket` must be connecting and offer only LINK_PROTOCOL. */
+/** `socket` must still be connecting, and must offer LINK_PROTOCOL as its only protocol. */
 export function dialTlsLink(socket: TLSSocket, greeting: Greeting): RelayLink {
   const transport = new TlsTransport(socket, (cause) => link.onTransportError(cause));
   transport.write(Buffer.concat([encodeControl(GREETING), Buffer.from(JSON.stringify(greeting))]));
@@ -122,7 +123,7 @@ class TlsTransport implements FrameTransport {
   end(): void {
     clearInterval(this.#pingTimer);
     this.#socket.end();
-    // The peer may never respond.
+    // Destroy the socket after a timeout, in case the peer never responds.
     setTimeout(() => this.#socket.destroy(), SILENT_MS_MAX).unref();
   }
 
@@ -148,7 +149,7 @@ class TlsTransport implements FrameTransport {
   }
 
   #ping(): void {
-    // Nothing is read until a listener is attached.
+    // Skip the timeout check until a listener is attached, because nothing is read from the socket before then.
     if (this.#onFrame !== undefined && performance.now() - this.#lastReceivedMs > SILENT_MS_MAX) {
       this.#socket.destroy();
       this.#onError(new ParleyError('PING_TIMEOUT', 'the other node is not responding'));

@@ -1,6 +1,7 @@
 /**
- * The configuration of a running node, initialized from its startup configuration. Settings marked as live in the table
- * can be changed cluster-wide at runtime. Code sees the changes as long as it reads from `config` on each use.
+ * The configuration of a running node, initialized from its startup configuration. Settings that are marked as live in
+ * the table can be changed cluster-wide at runtime. To pick up changes, read the value from `config` each time you need
+ * it.
  */
 import { ParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
@@ -23,7 +24,7 @@ interface LiveSettingsOptions {
 
 type SettingName = keyof Config;
 type SettingValues = ReadonlyMap<SettingName, string>;
-/** Undefined restores the value that the node was started with. */
+/** An undefined value resets the setting to the value that the node was started with. */
 type Changes = ReadonlyMap<SettingName, string | undefined>;
 
 export class LiveSettings {
@@ -60,7 +61,10 @@ export class LiveSettings {
     return getVersion(this.#overrides);
   }
 
-  /** Applies the cluster-wide settings. Values written by another version that this version cannot use are skipped and logged. */
+  /**
+   * Applies the cluster-wide settings. If a different version wrote a value that this version cannot use, the value is
+   * logged and skipped.
+   */
   apply(set: readonly StoredSetting[]): void {
     if (JSON.stringify(set) === JSON.stringify(this.#overrides)) return;
     this.#overrides = set;
@@ -75,8 +79,8 @@ export class LiveSettings {
   }
 
   /**
-   * Validates the requested changes: NAME=value to set a value, or just a name to restore the startup value. Throws a
-   * single BAD_FIELD that lists every problem.
+   * Validates the requested changes. Each is either NAME=value to set a value, or just a name to restore the startup
+   * value. Throws a single BAD_FIELD error that lists all the problems.
    */
   planChanges(set: readonly string[], unset: readonly string[]): Changes {
     const { changes, problems } = parseChanges(set, unset);
@@ -127,7 +131,7 @@ function toKnownValues(set: readonly StoredSetting[]): SettingValues {
   return texts;
 }
 
-/** Later changes have higher versions. 0 means there has never been a change. */
+/** The version increases with each change, and is 0 if nothing has ever been changed. */
 export function getVersion(set: readonly StoredSetting[]): number {
   return Math.max(0, ...set.map(({ timeMs }) => timeMs));
 }
@@ -136,7 +140,7 @@ export function isLive(name: SettingName): boolean {
   return CONFIG_TABLE[name].reloadable;
 }
 
-/** Resolves any spelling of a setting's name: PARLEY_GROUP_MEMBERS_MAX, --group-members-max, groupMembersMax. */
+/** Looks up a setting by any form of its name, such as PARLEY_GROUP_MEMBERS_MAX, --group-members-max or groupMembersMax. */
 function resolveName(typed: string): SettingName | undefined {
   const folded = (text: string): string => text.toLowerCase().replaceAll(/[^a-z0-9]/g, '');
   const wanted = folded(typed).replace(/^parley/, '');
@@ -144,8 +148,8 @@ function resolveName(typed: string): SettingName | undefined {
 }
 
 /**
- * Formats a typed setting change for the audit log. Values of non-live settings are omitted, because they may be
- * secrets and are rejected anyway.
+ * Formats a setting change, as entered by the operator, for the audit log. The value is omitted if the setting is not
+ * live, because it may be a secret and the change will be rejected anyway.
  */
 export function formatChange(typed: string): string {
   const name = resolveName(typed.split('=')[0] ?? '');

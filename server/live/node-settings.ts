@@ -1,4 +1,4 @@
-/** A node's runtime settings: where they come from, and which components are notified when they change. */
+/** Connects a node's runtime settings to their source and to the components that must be notified when they change. */
 import { invariant } from '../../core/invariant.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { AuditLog } from '../../services/audit/contract.ts';
@@ -19,7 +19,7 @@ interface NodeSettingsOptions {
   readonly origins: ConfigOrigins;
   readonly log: Logger;
   readonly audit: AuditLog;
-  /** Returns undefined while accounts are unavailable, and on nodes without accounts. */
+  /** Returns undefined while the accounts database is unavailable, and on nodes that do not use it. */
   readonly accounts: () => Pick<Accounts, 'audit' | 'settings'> | undefined;
   /** Fetches the settings from another node. */
   readonly fetchRemote: () => Promise<readonly StoredSetting[] | undefined>;
@@ -55,7 +55,7 @@ export class NodeSettings {
     this.#watcher.restore();
   }
 
-  /** Resolves once the node has the current settings, if they can be fetched. */
+  /** Resolves once the node has fetched the current settings, or has failed to fetch them. */
   async start(): Promise<void> {
     this.#watcher.start();
     await this.#watcher.poll();

@@ -1,7 +1,7 @@
 /**
  * Keeps a node's live settings in sync with the cluster. Every few seconds it polls the accounts database, or another
- * node if this node has no accounts database. The last known values are stored in the data directory, so startup does
- * not depend on either source.
+ * node if this node does not have access to that database. The last known values are stored in the data directory, so
+ * startup does not depend on either source.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ import { getVersion, type LiveSettings } from './live-settings.ts';
 interface SettingsWatcherOptions {
   readonly live: LiveSettings;
   readonly dataDir: string;
-  /** Returns undefined if no source is currently available. */
+  /** Returns undefined if neither source is currently available. */
   readonly read: () => Promise<readonly StoredSetting[] | undefined>;
   /** Notifies the node's components that keep their own copies of values. */
   readonly apply: () => Promise<void>;
@@ -31,8 +31,8 @@ export class SettingsWatcher {
   #timer: Timer | undefined;
   #polling: Promise<void> | undefined;
   /**
-   * The values applied to the node's components. When two changes are concurrent, the one that arrives later may have
-   * the earlier timestamp.
+   * The values that have been applied to the node's components. If two changes are made concurrently, the one that
+   * arrives later may have the earlier timestamp.
    */
   #applied: readonly StoredSetting[];
   #saved: readonly StoredSetting[];
@@ -47,7 +47,7 @@ export class SettingsWatcher {
   restore(): void {
     const { live, dataDir } = this.#options;
     try {
-      // The file is written by the code below.
+      // The cast is safe because this class writes the file itself.
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion
       const file = JSON.parse(readFileSync(join(dataDir, FILE), 'utf8')) as {
         readonly set: readonly StoredSetting[];

@@ -41,7 +41,7 @@ export async function auditStartup({
   audit.enqueue({ act: ACT, by: '', from: about, about, outcome: 'done', details });
 }
 
-/** Lists the non-default settings. For a secret, the entry reveals only whether it changed. */
+/** Lists the settings that differ from their defaults. For secrets, the entry only reveals whether the value has changed. */
 function listNonDefaults(config: Config, secret: Uint8Array): readonly string[] {
   return [...getNonDefaultSettings(config)].map(([name, text]) => {
     const mark = (): string => createHmac('sha256', secret).update(text).digest('hex').slice(0, 8);

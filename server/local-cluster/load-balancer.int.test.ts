@@ -51,7 +51,7 @@ describe('the load balancer of a local cluster', () => {
   it('routes a connection to a partitioned node only while no node is serving', async () => {
     const serving = await node('serving');
     const port = await open(await node('draining', 503), await node(CUT_OFF, 503), serving);
-    // By then, both nodes have responded.
+    // After the next two steps, both nodes have responded.
     await ask(port);
     await once(serving, 'request');
     for (let i = 0; i < 4; i++) assert.equal(await ask(port), 'serving');

@@ -1,6 +1,7 @@
 /**
- * A single address for several nodes on this machine. Each connection is proxied byte for byte to a serving node and
- * closes when that node goes down. A client that reconnects is routed to another node.
+ * A load balancer that puts several nodes on this machine behind a single address. Each connection is proxied byte for
+ * byte to a healthy node, and is closed if that node goes down. When the client reconnects, it is routed to another
+ * node.
  */
 import { get } from 'node:http';
 import { createServer, Socket, type Server } from 'node:net';
@@ -11,7 +12,7 @@ import { CUT_OFF } from '../monitoring/ops-page.ts';
 
 export interface LoadBalancerOptions {
   readonly host: string;
-  /** 0 means any free port. */
+  /** Pass 0 to use any free port. */
   readonly port: number;
   /** HTTP ports of the nodes on 127.0.0.1. */
   readonly nodePorts: readonly number[];
@@ -20,7 +21,10 @@ export interface LoadBalancerOptions {
 interface Target {
   readonly port: number;
   readonly connections: Set<Socket>;
-  /** A partitioned node receives clients only when no node is serving, because it can at least report why they have to wait. */
+  /**
+   * Clients are only routed to a partitioned node if there are no healthy nodes, since it can at least tell them why
+   * they have to wait.
+   */
   state: 'serves' | 'cut-off' | 'away';
   answeredMs: number;
 }
@@ -33,9 +37,12 @@ const LISTENER = {
 } as const;
 const PROBE_PERIOD_MS = 250;
 const ANSWER_MS_MAX = 1_000;
-/** A suspended process accepts connections but never responds. Its existing connections are closed after this time. */
+/**
+ * A suspended process accepts connections but never responds. If a node is silent for this long, its existing
+ * connections are closed.
+ */
 const SILENCE_MS_MAX = 3_000;
-/** How long a new connection waits for a serving node. Long enough for an election and a restart. */
+/** How long a new connection waits for a healthy node. This is long enough to cover an election and a restart. */
 const WAIT_MS_MAX = 10_000;
 const WAIT_STEP_MS = 25;
 const CONNECTIONS_MAX = 50_000;
@@ -56,13 +63,13 @@ export class LoadBalancer {
       state: 'away',
       answeredMs: 0,
     }));
-    // A half-closed connection still delivers its response.
+    // Allow half-open connections, so that a client that has closed its side still receives the response.
     this.#server = createServer({ pauseOnConnect: true, allowHalfOpen: true, noDelay: true });
     this.#server.maxConnections = CONNECTIONS_MAX;
     this.#server.on('connection', (client) => void this.#acceptClient(client));
   }
 
-  /** Returns the port. Connections wait until a node is serving. */
+  /** Returns the port. Incoming connections are held until a node is ready. */
   async start(): Promise<number> {
     const { host, port } = this.#options;
     const bound = await listenOn(this.#server, { ...LISTENER, host, port });
@@ -71,7 +78,7 @@ export class LoadBalancer {
     return bound;
   }
 
-  /** Stops accepting connections. Open connections continue until `stop`. */
+  /** Stops accepting new connections. Existing connections stay open until `stop` is called. */
   close(): void {
     this.#isStopping = true;
     this.#server.close();

@@ -10,7 +10,7 @@ export interface NodePorts {
 }
 
 export const LOOPBACK = '127.0.0.1';
-/** Below the ephemeral port range, so that a node's ports are still free when it restarts. */
+/** This range is below the ephemeral port range, so that a node's ports are still free when it restarts. */
 const PORT_MIN = 12_000;
 const PORT_MAX = 32_000;
 const PORT_TRIES_MAX = 1_000;

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 
 export interface NodeProcessOptions {
-  /** The node number: 1, 2, 3 and so on. */
+  /** The node ID: 1, 2, 3 and so on. */
   readonly id: number;
   readonly flags: readonly string[];
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -24,11 +24,11 @@ export class NodeProcess {
   readonly #options: NodeProcessOptions;
   #child: ChildProcess | undefined;
   #restartTimer: NodeJS.Timeout | undefined;
-  /** The number of consecutive starts that failed before the node was serving. */
+  /** The number of consecutive times that the process exited before the node became ready. */
   #failures = 0;
   #isStopping = false;
   #onSettled: (() => void) | undefined;
-  /** Resolves when the node first starts serving, or when its first start fails. */
+  /** Resolves when the node first becomes ready, or when the first attempt to start it fails. */
   readonly settled: Promise<void> = new Promise((done) => (this.#onSettled = done));
   hasServed = false;
 
@@ -40,7 +40,8 @@ export class NodeProcess {
     const { id, flags, env, logFile, print } = this.#options;
     const log = openLog(logFile);
     const program = fileURLToPath(resolveThreadFile('../cluster-node', import.meta.url));
-    // Detached, so that Ctrl-C in the terminal reaches only the launcher, which stops the nodes before their database.
+    // Spawn the process detached, so that Ctrl-C in the terminal only reaches the launcher, which then stops the nodes
+    // before their database.
     const child = spawn(process.execPath, [...process.execArgv, program, ...flags], {
       env,
       stdio: ['ignore', 'pipe', log, 'ipc'],

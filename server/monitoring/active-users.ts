@@ -1,4 +1,4 @@
-/** Counts active users. Counting reads all sessions, so the result is cached for a few minutes. */
+/** Counts active users. This requires scanning all sessions, so the result is cached for a few minutes. */
 import type { Clock } from '../../core/clock.ts';
 import { gauge, type MetricSample } from '../../core/observe.ts';
 import type { Administration } from '../../services/identity/administration.ts';

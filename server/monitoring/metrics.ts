@@ -1,11 +1,11 @@
-/** `/metrics`: the metrics of every thread's components, in Prometheus format. */
+/** Serves `/metrics`, which reports the metrics from the components on every thread in Prometheus format. */
 import { Gauge, Counter, Registry, collectDefaultMetrics } from 'prom-client';
 import type { MetricSample } from '../../core/observe.ts';
 import { sampleThreadTime } from './thread-time.ts';
 
 const DEADLINE_MS = 1000;
 
-/** If a thread does not report its metrics in time, they are omitted. */
+/** If a thread does not report in time, its metrics are omitted. */
 export async function collectWithTimeout(
   requests: readonly (Promise<readonly MetricSample[]> | undefined)[],
 ): Promise<readonly MetricSample[]> {
@@ -27,14 +27,15 @@ export class MetricsPage {
 
   async render(): Promise<string> {
     if (this.#process === undefined) {
-      // Monitoring the event loop wakes the process 100 times per second, so start only on the first scrape.
+      // Monitoring the event loop wakes the process 100 times per second, so do not start until the first scrape.
       this.#process = new Registry();
       collectDefaultMetrics({ register: this.#process, prefix: 'parley_process_' });
     }
     const samples = [...(await this.#collect()), ...sampleThreadTime('main')];
     // Until the event loop has been sampled, its mean delay is undefined, and the library writes it as `Nan`.
     const process = (await this.#process.metrics()).replaceAll(/ Nan$/gm, ' 0');
-    // Existing dashboards expect the standard names. The prefixed names have been released, so they are kept.
+    // Existing dashboards expect the standard names. We also keep the prefixed names, because they have already been
+    // released.
     const standard = process.replaceAll('parley_process_', '');
     return `${standard}\n${process}\n${await formatSamples(samples)}`;
   }

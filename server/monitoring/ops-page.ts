@@ -1,18 +1,18 @@
 /**
- * Operational endpoints on the edge port: /livez (the process is running), /readyz (it is serving requests, so not
- * starting or draining) and /metrics.
+ * The operational endpoints on the edge port: /livez (the process is running), /readyz (the node is serving requests,
+ * rather than starting up or draining) and /metrics.
  */
 import type { HttpExchange, HttpResponse, HttpService } from '../../gateways/http/exchange.ts';
 
 export interface OpsSources {
   /** Returns the reasons that the node is not ready, one per line. Empty if it is ready. */
   readonly notReady: () => readonly string[];
-  /** Returns the problems that do not prevent serving requests, one per line. */
+  /** Returns any problems that do not stop the node from serving requests, one per line. */
   readonly warnings: () => readonly string[];
   readonly metrics: () => Promise<string>;
 }
 
-/** A not-ready reason that the load balancer and `parley doctor` check for. */
+/** The load balancer and `parley doctor` both check for this reason when a node is not ready. */
 export const CUT_OFF = 'no shard has a leader here: this node is cut off, or most nodes are away';
 
 const PATHS: ReadonlySet<string> = new Set(['/livez', '/readyz', '/metrics']);

@@ -1,4 +1,7 @@
-/** Measures thread utilization. A node has one thread of each kind, so any of them can be saturated while the machine is not. */
+/**
+ * Measures thread utilization. A node has only one thread of each kind, so a thread can be saturated even when the
+ * machine has CPU to spare.
+ */
 import { counter, type MetricSample } from '../../core/observe.ts';
 
 export const THREAD_TIME = 'parley_thread_cpu_seconds_total';

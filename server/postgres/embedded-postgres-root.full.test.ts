@@ -1,5 +1,5 @@
 // @requires root
-/** File ownership when an operator's command runs the embedded PostgreSQL as root. */
+/** Tests file ownership when an operator command runs the embedded PostgreSQL as root. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import {

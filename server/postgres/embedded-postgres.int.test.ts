@@ -31,7 +31,7 @@ import {
 } from './embedded-postgres.ts';
 import { isAlive, isListening, readPostmaster } from './postmaster.ts';
 
-/** Higher than any pid that Linux assigns. */
+/** Higher than any PID that Linux assigns. */
 const UNUSED_PID = 5_000_000;
 const isRoot = process.getuid?.() === 0;
 const places: string[] = [];
@@ -189,7 +189,7 @@ describe('embedded PostgreSQL', function () {
     const { postgres, connection } = await start(dataDir, { orphanLingerMs: 60_000 });
     assert.ok(!isAlive(pid));
     assert.deepEqual(await query(connection, 'select n from kept_7'), [{ n: 7 }]);
-    // The first guard times out, and must not stop the new PostgreSQL, which it does not own.
+    // The first guard times out. It must not stop the new PostgreSQL instance, which it does not own.
     await waitFor(() => !isAlive(guard), 'the first guard to exit');
     assert.ok(isAlive(postgres.pid ?? assert.fail('no pid')));
   });
@@ -309,8 +309,8 @@ describe('embedded PostgreSQL', function () {
     const clusterDir = join(dataDir, 'postgres');
     const pidFile = join(clusterDir, 'postmaster.pid');
     writeFileSync(pidFile, `${UNUSED_PID}\n/elsewhere\n1\n5432\n`);
-    // Startup waits one second for the socket. Cap its clock so that the socket appears after 200 ms, however long the
-    // sleep takes.
+    // Startup waits one second for the socket. Cap the clock so that the socket seems to appear after 200 ms, no matter
+    // how long the sleep actually takes.
     const now = performance.now.bind(performance);
     const boundMs = now() + 200;
     performance.now = () => Math.min(now(), boundMs);
@@ -337,7 +337,7 @@ describe('embedded PostgreSQL', function () {
     const server = await startElsewhere(own, 1_000, 65_534);
     assert.equal(statSync(join(own, 'postgres')).uid, 65_534);
     assert.equal(await kill(server, 'SIGTERM'), 0);
-    // Root takes over the directory and runs under its owner's account.
+    // When started as root on the same directory, PostgreSQL runs under the account that owns it.
     const { connection } = await start(own);
     assert.deepEqual(await query(connection, 'select 1 as one'), [{ one: 1 }]);
     assert.equal(statSync(join(own, 'postgres')).uid, 65_534);

@@ -71,14 +71,14 @@ export interface EmbeddedPostgresOptions {
   readonly dataDir: string;
   /** How long PostgreSQL may outlive a killed server. The default allows a minute for a restart. */
   readonly orphanLingerMs?: number;
-  /** How long startup waits for a PostgreSQL instance in another container to stop using the same data directory. */
+  /** How long to wait at startup if a PostgreSQL instance in another container is still using the same data directory. */
   readonly othersWaitMs?: number;
   /** Called when PostgreSQL has died and is being restarted, and on each failed restart. */
   readonly onError?: (error: ParleyError) => void;
 }
 
 const ORPHAN_LINGER_MS = 60_000;
-/** Crash recovery of up to 64 MB of log takes seconds. This leaves room for a slow disk. */
+/** Crash recovery takes a few seconds for up to 64 MB of WAL. This deadline leaves room for a slow disk. */
 const READY_DEADLINE_MS = 60_000;
 const CONNECT_DEADLINE_MS = 5_000;
 const STOP_DEADLINE_MS = 6_000;
@@ -86,10 +86,10 @@ const WATCH_PERIOD_MS = 1_000;
 const REVIVE_WAIT_MAX_MS = 10_000;
 const PORT_ATTEMPTS_MAX = 5;
 const LOG_BYTES_MAX = 4 * 1024 * 1024;
-/** sun_path holds 104 bytes on the strictest platform, including the terminating zero. */
+/** On the most restrictive platform, sun_path holds 104 bytes, including the null terminator. */
 const SOCKET_PATH_BYTES_MAX = 103;
 
-/** The guard script, which runs alongside PostgreSQL and stops it some time after this end of the pipe closes. */
+/** The guard script, which runs alongside PostgreSQL and stops it after a delay once our end of the pipe closes. */
 const GUARD = `read -r _; sleep "$1"
 read -r pid < postmaster.pid && [ "$pid" = "$2" ] || exit 0
 [ ! -d /proc/self ] || [ "/proc/$2/cwd" -ef . ] || exit 0
@@ -117,9 +117,10 @@ export class EmbeddedPostgres {
   }
 
   /**
-   * Creates or starts the cluster. On return, it accepts connections and the database exists. The caller holds the data
-   * directory's lock, so two servers never start the same cluster at once. If another container is running PostgreSQL
-   * on the same files, this method waits for that instance to exit and fails if it does not.
+   * Creates or starts the cluster. When this method returns, PostgreSQL is accepting connections and the database
+   * exists. The caller holds the data directory's lock, so two servers never start the same cluster at once. If another
+   * container is running PostgreSQL on the same files, this method waits for that instance to exit and fails if it does
+   * not.
    */
   async start(): Promise<PostgresConnection> {
     this.#isStopping = false;
@@ -236,7 +237,7 @@ export class EmbeddedPostgres {
       this.#check();
     });
     child.unref();
-    // Start the guard immediately, because a server killed before PostgreSQL is ready also leaves an orphan. LIMIT: if
+    // Start the guard immediately, because a server killed before PostgreSQL is ready also leaves an orphan. Limitation: if
     // the server is killed before this line, the orphan runs until the next start stops it.
     if (child.pid !== undefined) this.#startGuard(child.pid);
     const isSettled = (): boolean => {
@@ -266,7 +267,7 @@ export class EmbeddedPostgres {
       stdio: ['pipe', 'ignore', 'ignore'],
       detached: true,
     });
-    // LIMIT: without /bin/sh, an orphaned PostgreSQL runs until the next startup stops it.
+    // Limitation: without /bin/sh, an orphaned PostgreSQL runs until the next startup stops it.
     guard.on('error', () => undefined);
     guard.stdin.on('error', () => undefined);
     guard.unref();
@@ -274,7 +275,10 @@ export class EmbeddedPostgres {
     this.#guard = guard;
   }
 
-  /** Restarts PostgreSQL if it has died (out of memory, a stray kill). Clients reconnect on their own. */
+  /**
+   * Restarts PostgreSQL if it has died, for example from running out of memory or being killed by accident. Clients
+   * reconnect on their own.
+   */
   #check(): void {
     if (this.#isStopping || this.#restarting !== undefined || this.#pid === undefined) return;
     if (isAlive(this.#pid)) return;
@@ -292,8 +296,8 @@ export class EmbeddedPostgres {
         await this.#run(readPassword(this.#options.dataDir));
         return;
       } catch (thrown) {
-        // The cause may be temporary (a full disk, a missing file), and messaging keeps working while the accounts
-        // database is down.
+        // Keep retrying, because the cause may be temporary (a full disk, a missing file) and messaging keeps working
+        // while the accounts database is down.
         this.#options.onError?.(toFileError(this.#clusterDir, thrown));
       }
       await sleep(waitMs, undefined, { ref: false });
@@ -433,7 +437,8 @@ function passwordPath(dataDir: string): string {
 function openLog(path: string): number {
   if (existsSync(path) && statSync(path).size > LOG_BYTES_MAX) renameSync(path, `${path}.old`);
   const log = openSync(path, 'a', 0o600);
-  // An operator command may run as root on a service's data, and the service must still be able to use the file.
+  // An operator may run a command as root against a service's data directory, and the service must still be able to use
+  // the file afterward.
   const { uid, gid } = statSync(dirname(path));
   if (process.getuid?.() === 0) fchownSync(log, uid, gid);
   return log;

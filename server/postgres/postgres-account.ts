@@ -1,12 +1,13 @@
 /**
- * Chooses the OS account that PostgreSQL runs under. PostgreSQL refuses to run as root, so a server started as root (in
- * a container or on a small VPS) runs it under an unprivileged account. Otherwise both use the same account.
+ * Chooses the OS account that PostgreSQL runs under. PostgreSQL refuses to run as root, so if the server is started as
+ * root (in a container or on a small VPS), it runs PostgreSQL under an unprivileged account. Otherwise both use the
+ * same account.
  */
 import { lchownSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ParleyError } from '../../core/errors.ts';
 
-/** An account other than the process's own. */
+/** An OS account other than the one this process is running as. */
 export interface RunAs {
   readonly name: string;
   readonly uid: number;
@@ -16,8 +17,8 @@ export interface RunAs {
 const PREFERRED = ['postgres', 'parley', 'nobody'];
 
 /**
- * Returns undefined unless the process is root. An existing cluster keeps its owner, because that account owns its
- * files. `owner` is that cluster's uid, if there is one.
+ * Returns undefined unless the process is running as root. If a cluster already exists, `owner` is the uid that owns
+ * its files, and PostgreSQL keeps running under that account.
  */
 export function resolveAccount(owner: number | undefined): RunAs | undefined {
   const self = process.getuid?.();
@@ -71,8 +72,8 @@ export function parseAccounts(passwd: string): RunAs[] {
 }
 
 /**
- * Restores ownership of a cluster that root copied without preserving owners, such as a backup restored with `cp -r`.
- * The directory itself is changed last, so the next startup can detect an incomplete run.
+ * Restores ownership of a cluster that was copied as root without preserving file owners, such as a backup restored
+ * with `cp -r`. The top-level directory is changed last, so that the next startup can tell if this was interrupted.
  */
 export function chownRecursive(path: string, runAs: RunAs): void {
   for (const entry of readdirSync(path, { withFileTypes: true })) {
@@ -85,7 +86,7 @@ export function chownRecursive(path: string, runAs: RunAs): void {
 
 /**
  * Whether the mode bits allow the account to enter every directory above `path`, and to read and execute `path` itself.
- * ACLs are ignored. At worst this gives a wrong result, and startup then reports the problem itself.
+ * ACLs are ignored, so the result may be wrong, but in that case startup will report the problem anyway.
  */
 export function canReach(path: string, runAs: RunAs | undefined): boolean {
   if (runAs === undefined) return true;

@@ -1,7 +1,7 @@
 /**
- * Finds the PostgreSQL binaries that npm installed for this platform and makes them runnable by the account that will
- * run them. It repairs the symlinks that `npm ci --ignore-scripts` omits. If node_modules is under an inaccessible
- * directory (such as a clone in /root with mode 0700), it makes a private copy that the account can reach.
+ * Finds the PostgreSQL binaries that npm installed for this platform and makes sure that PostgreSQL's OS account can
+ * run them. It recreates the symlinks that `npm ci --ignore-scripts` omits. If node_modules is under an inaccessible
+ * directory (such as a clone in /root with mode 0700), it makes a private copy that the account can access.
  */
 import {
   chmodSync,
@@ -70,7 +70,7 @@ export function prepareBinaries(
     try {
       return getBinaryPaths(copyInto(copy, installed));
     } catch {
-      continue; // The location is read-only, full or not ours, so try the next one.
+      continue; // This location is read-only, full or owned by another user, so try the next one.
     }
   }
   throw new ParleyError(
@@ -86,7 +86,7 @@ function getBinaryPaths(directory: string): PostgresBinaries {
   };
 }
 
-/** Creates any missing symlinks of the package if permitted, and returns true if all of them exist. */
+/** Creates any of the package's symlinks that are missing, if we have permission. Returns true if all of them now exist. */
 function ensureSymlinks(native: string): boolean {
   try {
     for (const { source, target } of readSymlinks(native)) {
@@ -126,7 +126,7 @@ function getCopyName(installed: string): string {
 }
 
 /**
- * The copy is created atomically: it is built under a temporary name and then renamed. LIMIT: after the package is
+ * The copy is created atomically: it is built under a temporary name and then renamed. Limitation: after the package is
  * updated, the old copy remains until it is removed manually.
  */
 function copyInto(copy: string, installed: string): string {
@@ -148,7 +148,7 @@ function copyInto(copy: string, installed: string): string {
   return copy;
 }
 
-/** Never run binaries from a directory that another account prepared, especially in /tmp. */
+/** Never run binaries from a directory that was set up by another user, especially in /tmp. */
 function requireOwnedCopy(copy: string): string {
   const { uid, mode } = lstatSync(copy);
   const isOurs =

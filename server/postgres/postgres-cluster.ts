@@ -1,9 +1,9 @@
 /**
- * The embedded cluster on disk: its creation, its settings, and the meaning of its error messages.
+ * Manages the embedded cluster on disk: creates it, configures it and interprets its error messages.
  *
  * PostgreSQL is started with its data directory as the working directory, which it accesses as /proc/self/cwd on Linux.
- * Its account therefore does not need access to the parent directories. On a small server, the data directory is
- * commonly under /root with mode 0700.
+ * Its account therefore does not need access to the parent directories. This matters because on a small server, the
+ * data directory is often under /root with mode 0700.
  */
 import { spawn } from 'node:child_process';
 import {
@@ -29,13 +29,16 @@ import type { RunAs } from './postgres-account.ts';
 const POSTGRES_MAJOR = '18';
 export const POSTGRES_USER = 'parley';
 export const POSTGRES_DATABASE = 'parley';
-/** The number in the socket's name. No TCP port is used. */
+/** The port number that appears in the socket's file name. We do not actually listen on this TCP port. */
 export const SOCKET_PORT = 5432;
 
 const ADVICE =
   'restore the data directory from a backup, or set PARLEY_POSTGRES_URL to another server';
 
-/** Low memory use, few processes and full durability. These are passed on the command line, so every startup applies them. */
+/**
+ * Tuned for low memory use, few processes and full durability. These settings are passed on the command line, so they
+ * take effect on every startup.
+ */
 const SETTINGS: Readonly<Record<string, string>> = {
   shared_buffers: '32MB',
   huge_pages: 'off',
@@ -76,13 +79,13 @@ export type Listen = { readonly kind: 'socket' } | { readonly kind: 'tcp'; reado
 
 interface CreateClusterOptions {
   readonly initdb: string;
-  /** The cluster's final directory once it is complete. */
+  /** The directory that the cluster is moved to once it has been fully created. */
   readonly clusterDir: string;
   readonly password: string;
   readonly runAs: RunAs | undefined;
 }
 
-/** The options for running a program in the cluster's directory under its account. */
+/** Spawn options for running a program in the cluster's directory, as the account that owns the cluster. */
 interface SpawnSettings {
   readonly cwd: string;
   readonly env: Record<string, string>;
@@ -145,7 +148,7 @@ export async function createCluster(making: CreateClusterOptions): Promise<void>
 
 /**
  * Removes directories left behind by servers that were killed during startup. A directory that is still being written
- * is left for the next startup.
+ * to is left for the next startup.
  */
 function removeUnfinished(clusterDir: string): void {
   const names = readdirSync(dirname(clusterDir));
@@ -153,7 +156,7 @@ function removeUnfinished(clusterDir: string): void {
     try {
       rmSync(join(dirname(clusterDir), name), { recursive: true, force: true });
     } catch {
-      // ENOTEMPTY means that an orphaned initdb is still writing. It will exit by itself.
+      // ENOTEMPTY means that an orphaned initdb is still writing. It will exit on its own.
     }
 }
 

@@ -22,7 +22,7 @@ import { readProcessState } from '../storage/process-state.ts';
 interface Postmaster {
   readonly pid: number;
   readonly port: number;
-  /** The host that PostgreSQL listens on in addition to its socket, or '' if none. */
+  /** The host that PostgreSQL listens on in addition to its Unix socket, or '' if there is none. */
   readonly address: string;
   /** True if the socket exists. If not, the pid file may have just been written and the socket may be about to appear. */
   readonly isBound: boolean;
@@ -36,7 +36,10 @@ const BIND_MS = 1_000;
 const POLL_PERIOD_MS = 50;
 const PID_FILE = 'postmaster.pid';
 const SOCKET = '.s.PGSQL.';
-/** Errors that mean no process is listening. A path can only be too long on non-Linux systems, where all processes are visible. */
+/**
+ * Errors that indicate that nothing is listening. ENAMETOOLONG can only occur on non-Linux systems, where all processes
+ * are visible anyway.
+ */
 const NOT_LISTENING = new Set(['ENOENT', 'ECONNREFUSED', 'ENOTSOCK', 'ENAMETOOLONG']);
 
 /** Returns the contents of postmaster.pid, or undefined if it is missing or incomplete. */
@@ -55,12 +58,13 @@ export function readPostmaster(clusterDir: string): Postmaster | undefined {
 }
 
 /**
- * Whether PostgreSQL is listening on the socket in its directory. The kernel connects through the file, so this works
- * across all containers that share the volume, where PIDs are meaningless. PostgreSQL listens from before its first
- * write until after its last, including during recovery and shutdown.
+ * Whether PostgreSQL is listening on the socket in its directory. Connections go through the socket file, so this check
+ * works across all containers that share the volume, where PIDs are meaningless. PostgreSQL starts listening before its
+ * first write and stops after its last, so the check also covers recovery and shutdown.
  *
- * LIMIT: a socket connects only within one kernel, so this cannot detect another machine on a network volume. It also
- * cannot detect a backend that outlives a killed postmaster, but such a backend exits by itself.
+ * Limitation: Unix sockets only work within one kernel, so this cannot detect an instance on another machine that shares a
+ * network volume. It also cannot detect a backend that outlives a killed postmaster, but such a backend exits on its
+ * own.
  */
 export async function isListening(clusterDir: string): Promise<boolean> {
   const directory = openSync(clusterDir, 'r');
@@ -137,8 +141,9 @@ export function isAlive(pid: number): boolean {
 }
 
 /**
- * Stops a postmaster within the deadline by escalating from smart shutdown (clients disconnect by themselves) to fast
- * (they are disconnected) to immediate (the next startup recovers from the log). Returns true once it has exited.
+ * Stops a postmaster within the deadline by escalating from a smart shutdown (wait for clients to disconnect) to a fast
+ * one (disconnect them) to an immediate one (recover from the WAL on the next startup). Returns true once it has
+ * exited.
  */
 export async function stopPostmaster(pid: number, deadlineMs: number): Promise<boolean> {
   const started = performance.now();

@@ -1,7 +1,7 @@
 /**
- * A connection to the target of a URL: a standalone Redis, a Redis Cluster, or the Redis that a Sentinel points to. It
- * never reconnects: after a disconnect, its owner opens a new connection. This handles failovers, topology changes and
- * restarts the same way.
+ * A connection to a standalone Redis, a Redis Cluster, or the Redis that a Sentinel points to, depending on the URL. It
+ * never reconnects. Instead, the owner opens a new connection after a disconnect, so that failovers, topology changes
+ * and restarts are all handled the same way.
  */
 import { isIP } from 'node:net';
 import { createClient, createCluster, ErrorReply, TimeoutError } from 'redis';
@@ -67,7 +67,7 @@ export async function openRedis(
   }
 }
 
-/** Connects to the host in the URL without selecting a database, because a Sentinel has no databases. */
+/** Connects to the host in the URL without selecting a database, because Sentinel does not have databases. */
 async function connectFirst(target: URL, connectMs: number): Promise<FirstHop> {
   const connectAs = async (username: string, password: string): Promise<FirstHop> => {
     const url = Object.assign(new URL(target), { username, password, pathname: '' });
@@ -86,7 +86,7 @@ async function connectFirst(target: URL, connectMs: number): Promise<FirstHop> {
     return await connectAs(target.username, target.password);
   } catch (error) {
     if (!(error instanceof ErrorReply) || target.password === '') throw error;
-    // A Sentinel that has no password rejects the Redis credentials.
+    // A Sentinel that is not password-protected rejects the Redis credentials, so try again without them.
     const anonymous = await connectAs('', '').catch(() => undefined);
     if (anonymous?.mode === 'sentinel') return anonymous;
     anonymous?.client.destroy();
@@ -94,7 +94,7 @@ async function connectFirst(target: URL, connectMs: number): Promise<FirstHop> {
   }
 }
 
-/** A user with `-@dangerous` may not run INFO, and Redis before version 6 has no HELLO. */
+/** A user with `-@dangerous` is not allowed to run INFO, and Redis versions before 6 do not support HELLO. */
 async function detectMode(client: Client): Promise<string | undefined> {
   const reply = await client
     .info('server')
@@ -139,7 +139,10 @@ function buildClient(url: URL) {
   return createClient({ ...COMMON, url: url.href, socket: buildSocketOptions(url) });
 }
 
-/** Returns a new object, because the library writes the host and port into it. Some providers route by SNI. */
+/**
+ * Returns a new object each time, because the library writes the host and port into it. The server name is set because
+ * some providers route by SNI.
+ */
 function buildSocketOptions({ protocol, hostname }: URL): typeof SOCKET & { servername?: string } {
   const isName = isIP(hostname) === 0 && !hostname.startsWith('[');
   return { ...SOCKET, ...(protocol === 'rediss:' && isName && { servername: hostname }) };

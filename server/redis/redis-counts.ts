@@ -1,7 +1,7 @@
 /**
- * Counters shared by all nodes in Redis. Each counter's key is a keyed hash, so it does not reveal users or addresses,
- * and several clusters can share one Redis. Keys are grouped by hash tag, so that one script can update many keys and a
- * Redis Cluster can spread the groups across its nodes.
+ * Counters stored in Redis and shared by all nodes. Each counter's key is a keyed hash, so it does not reveal users or
+ * addresses, and several clusters can share one Redis. Keys are grouped by hash tag, so that one script can update many
+ * keys and a Redis Cluster can spread the groups across its nodes.
  */
 import { createHmac } from 'node:crypto';
 import type { Timer, Timers } from '../../core/clock.ts';
@@ -14,7 +14,7 @@ import { diagnoseRedisError } from './redis-errors.ts';
 interface RedisCountsOptions {
   /** Tried in order. */
   readonly urls: readonly string[];
-  /** Specific to the cluster and shared by all of its nodes. */
+  /** This key is unique to the cluster and shared by all of its nodes. */
   readonly hashKey: Uint8Array;
   readonly timers: Timers;
   readonly log: Logger;
@@ -27,7 +27,7 @@ const HASH_CHARS = 24;
 /** The hash tags of the groups. A key's tag is the first digit of its name. */
 const TAGS = Array.from({ length: 16 }, (_, digit) => digit.toString(16));
 
-/** A new counter expires with the caller's one-minute window, so the first node to report determines the window. */
+/** A new counter expires at the end of the caller's one-minute window, so the first node to report determines the window. */
 const ADD = `
 local totals = {}
 for i, key in ipairs(KEYS) do
@@ -167,8 +167,8 @@ export async function checkRedis(url: string): Promise<Diagnosis | undefined> {
 }
 
 /**
- * Adds zero to a counter in each group. Redis can respond but still reject writes if it is full, is a replica, or is a
- * cluster with a missing node.
+ * Tests writes by adding zero to a counter in each group. Redis can be reachable but still reject writes, for example
+ * if it is full, is a replica, or is a cluster with a missing node.
  */
 async function testWrite(connection: RedisConnection): Promise<RedisConnection> {
   const tries = TAGS.map((tag) =>

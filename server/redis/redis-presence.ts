@@ -12,7 +12,7 @@ import { diagnoseRedisError } from './redis-errors.ts';
 
 const TTL_MS = 60_000;
 
-/** A node removes only its own record, because the user may have moved to another node. */
+/** A node only removes records that it wrote itself, because the user may have moved to another node. */
 const PUBLISH_SCRIPT = `
 local user, server, status, now, ttl = unpack(ARGV)
 local text = redis.call('GET', KEYS[1])

@@ -12,9 +12,9 @@ import { createSecretWrap } from '../storage/key-wrap.ts';
 import { StoredCluster } from './stored-cluster.ts';
 import { SNAPSHOT_FOLDER } from '../../services/backup/contract.ts';
 
-/** Plain data, so that it can be posted to a thread. */
+/** Contains only plain data, so that it can be posted to a worker thread. */
 export interface SnapshotSlice {
-  /** A directory, or a bucket with its key. Empty if the nodes have no shared storage. */
+  /** Either a directory, or a bucket along with its key. Empty if the nodes do not have shared storage. */
   readonly mediaStorage: string;
   readonly dataDir: string;
   readonly bytesMin: number;

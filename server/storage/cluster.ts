@@ -42,9 +42,15 @@ export interface Cluster {
    * in the logs themselves.
    */
   readonly beginsOnEngine: boolean;
-  /** The mode used for PARLEY_ENCRYPTION=auto. It is fixed at creation, and joining nodes copy it with this file. */
+  /**
+   * The mode used for PARLEY_ENCRYPTION=auto. It is fixed when the cluster is created, and nodes that join later
+   * inherit it from this file.
+   */
   readonly encryptionDefault: 'optional' | 'off';
-  /** The highest feature level that this node participates in. A server that does not support this level refuses to use the data. */
+  /**
+   * The highest feature level that this node has adopted. A server version that does not support this level refuses to
+   * use the data.
+   */
   readonly level: number;
 }
 
@@ -74,7 +80,7 @@ export function openCluster(options: ClusterOptions): Cluster {
       'CORRUPT_ENTRY',
       `${path} is missing from an initialized data directory; restore it from a backup`,
     );
-  // Not validated with the other settings, because the value is ignored if data already exists.
+  // This is not validated along with the other settings, because the value is ignored if data already exists.
   if (SLOT_COUNT % options.shards !== 0)
     throw new ParleyError(
       'BAD_FIELD',
@@ -118,8 +124,8 @@ export function readCluster(dataDir: string, wrap: SecretWrap): Cluster {
 
 /**
  * Records a new epoch for the cluster once `work` has started the epoch in the logs. If the process is interrupted
- * between those two steps, a server refuses to start on the data. `work` calls `begins` before it changes anything, so
- * a failure before that call has no effect.
+ * between those two steps, the server will refuse to start with this data directory. `work` calls `begins` before it
+ * changes anything, so a failure before that call has no effect.
  */
 export async function startNewEpoch<T>(
   parts: { readonly dataDir: string; readonly cluster: Cluster; readonly wrap: SecretWrap },

@@ -137,7 +137,7 @@ describe('the data directory', () => {
     writeFileSync(lock, other);
     assert.throws(() => lockDataDirectory(path), /process 1 in another container.*remove .*lock/);
     assert.equal(readFileSync(lock, 'utf8'), other);
-    // Simulate a rejection by the stronger lock: nothing was replaced, so there is nothing to restore.
+    // Simulate failing to acquire the kernel lock. The lock file was not replaced, so there is nothing to restore.
     const refused = lockDataDirectory(path, { unseenOwner: 'left' });
     assert.equal(readFileSync(lock, 'utf8'), other);
     refused.release();
@@ -147,7 +147,7 @@ describe('the data directory', () => {
     taken.claim();
     assert.match(readFileSync(lock, 'utf8'), new RegExp(`"pid":${process.pid},`));
     assert.throws(() => lockDataDirectory(path), /in use by process/);
-    // The other process may do the same. A lock that this process no longer owns is not removed.
+    // The other process may take over the lock in the same way. We must not remove a lock that we no longer own.
     writeFileSync(lock, `{"pid":${process.pid},"startedAt":"1","pidNamespace":"pid:[1]"}`);
     taken.release();
     assert.ok(existsSync(lock));

@@ -3,9 +3,9 @@
  * time, so a killed process never blocks the next one, and another process with the same pid is not mistaken for the
  * owner.
  *
- * Pids are meaningless across containers, so the lock file cannot show whether an owner in another pid namespace is
- * alive. In that case, the server leaves the file in place and continues, relying on the kernel's lock on its store.
- * Only the process that holds the kernel's lock replaces the file.
+ * Pids are meaningless across containers, so the lock file cannot tell us whether an owner in another pid namespace is
+ * still alive. In that case, the server leaves the file in place and continues, relying on the kernel-level file lock
+ * on its store. Only the process that holds that lock replaces the file.
  */
 import {
   linkSync,
@@ -23,11 +23,14 @@ import { isLinkUnsupported } from '../../storage-engine/exclusive-file.ts';
 import { readProcessState } from './process-state.ts';
 
 const LOCK = 'lock';
-/** Files that may exist in a directory that has never stored data, such as after a killed first start or on a fresh volume. */
+/**
+ * Files that can exist in a directory that has never held any data, for example on a fresh volume or if the first
+ * startup was killed.
+ */
 const NOT_DATA =
   /^(lock.*|node-number|founding|joining|(run|nodes|addresses)\.json(\.tmp)?|cluster\.json\.(\w+\.)?tmp|lost\+found)$/;
 const ATTEMPTS_MAX = 3;
-/** How long to wait for a killed process to exit. A process that uses a few hundred MB takes a tenth of a second. */
+/** How long to wait for a killed process to exit. A process using a few hundred MB of memory takes about 100 ms. */
 const EXIT_POLLS_MAX = 40;
 const POLL_INTERVAL_MS = 50;
 
@@ -35,7 +38,7 @@ export interface DataDirectory {
   readonly path: string;
   /** True if nothing has been stored here before. */
   readonly isNew: boolean;
-  /** Replaces a leftover lock file. The caller holds the kernel's lock on the store, so the previous owner is gone. */
+  /** Replaces a leftover lock file. The caller holds the kernel-level lock on the store, so the previous owner must be gone. */
   claim(): void;
   /** Releases the lock if this process holds it. Idempotent. */
   release(): void;
@@ -43,8 +46,9 @@ export interface DataDirectory {
 
 interface LockOptions {
   /**
-   * How to treat a lock file from another pid namespace (another container). `left`: continue, because the caller takes
-   * the kernel's lock on the store before touching anything and then claims the directory. `running`: fail.
+   * What to do about a lock file from another pid namespace (another container). With `left`, continue anyway, because
+   * the caller takes the kernel-level lock on the store before touching anything and then claims the directory. With
+   * `running`, fail.
    */
   readonly unseenOwner: 'left' | 'running';
 }
@@ -101,7 +105,7 @@ export function isUnused(names: readonly string[]): boolean {
   return names.every((name) => NOT_DATA.test(name));
 }
 
-/** Returns the pid of the running process that owns the directory. A process in another container is not detected. */
+/** Returns the pid of the running process that owns the directory. Processes in other containers are not detected. */
 export function findOwnerPid(path: string): number | undefined {
   const owner = parseOwner(tryReadText(join(path, LOCK)));
   if (
@@ -179,8 +183,8 @@ function readLockFile(lock: string): string | undefined {
 }
 
 /**
- * Renames a stale lock file instead of deleting it, so that only one of two competing processes succeeds. If the
- * renamed file turns out to be a faster process's new lock, it is restored.
+ * Renames a stale lock file instead of deleting it, so that only one of two racing processes succeeds. If the renamed
+ * file turns out to be a fresh lock from a process that got there first, it is put back.
  */
 function removeLockFile(path: string, inspected: string, me: Owner): void {
   const lock = join(path, LOCK);
@@ -244,13 +248,13 @@ function parseOwner(text: string | undefined): Owner | undefined {
 }
 
 /**
- * A killed process does not count as running, even if it is a zombie or its pid has been reused. A dying process still
- * holds its files, so this waits for it to exit.
+ * A killed process does not count as running, even if it is a zombie or its pid has been reused. A process that is in
+ * the middle of exiting still has its files open, so this waits for it to finish.
  */
 function isRunning(owner: Owner): boolean {
   for (let attempt = 0; attempt < EXIT_POLLS_MAX; attempt++) {
     const state = readProcessState(owner.pid);
-    // Check this last, because a process that has just exited also has no state.
+    // Check this last, because the state is also undefined for a process that has only just exited.
     if (state === undefined) return processExists(owner.pid);
     if (state.isDead || (owner.startedAt !== '' && state.startedAt !== owner.startedAt))
       return false;
@@ -269,7 +273,7 @@ function processExists(pid: number): boolean {
   }
 }
 
-/** Blocks the thread, which has nothing else to do during startup. */
+/** Blocks the thread. This is fine during startup, when it has nothing else to do. */
 function sleepSync(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
@@ -282,7 +286,10 @@ function readPidNamespace(): string {
   }
 }
 
-/** Removes the lock file only if it belongs to this process, because the holder of the kernel's lock may have replaced it. */
+/**
+ * Removes the lock file only if it still belongs to this process, because the process holding the kernel-level lock may
+ * have replaced it.
+ */
 function release(path: string, me: Owner): void {
   if (ownsLock(path, me)) removeLockFile(path, JSON.stringify(me), me);
 }

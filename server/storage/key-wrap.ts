@@ -19,8 +19,9 @@ const TAG_BYTES = 16;
 const HEAD_BYTES = 1 + NONCE_BYTES;
 
 /**
- * `secret` is 32 bytes from the key file. Each `use` gets its own key. Random nonces are safe for 2^32 messages per key
- * (NIST SP 800-38D, 8.3). A cluster encrypts only a handful of keys, and encrypts snapshots in megabyte-sized parts.
+ * `secret` is 32 bytes from the key file. Each `use` gets its own key. Random nonces are safe for up to 2^32 messages
+ * per key (NIST SP 800-38D, 8.3), and a cluster only encrypts a handful of keys, plus snapshots in megabyte-sized
+ * parts.
  */
 export function createSecretWrap(
   secret: Uint8Array,

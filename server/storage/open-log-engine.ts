@@ -1,4 +1,4 @@
-/** Opens the engine at PARLEY_LOG_URL. A driver and its library are loaded only when they are used. */
+/** Opens the engine at PARLEY_LOG_URL. Drivers and their libraries are loaded on demand. */
 import { ParleyError } from '../../core/errors.ts';
 import { isKafkaUrl, parseKafkaUrl, getSecurityOptions } from '../../services/kafka/kafka-url.ts';
 import type { LogEngine } from '../../storage-engine/log-engines/contract.ts';
@@ -24,7 +24,7 @@ export function toDisplayUrl(url: string): string {
   return url.replace(/\?.*/s, '').replace(/\/\/.*@/s, '//');
 }
 
-/** Does not connect until `open` is called. Rejects with BAD_FIELD without revealing the URL's contents. */
+/** Does not connect until `open` is called. Rejects with BAD_FIELD, without including the URL in the error. */
 export async function openLogEngine(url: string): Promise<LogEngine> {
   return new RemoteLogEngine(
     await (isKafkaUrl(url) ? loadKafkaDriver(url) : loadPostgresDriver(url)),
@@ -59,15 +59,15 @@ async function loadPostgresDriver(url: string): Promise<LogDriver> {
   }
 }
 
-/** Returns one URL per host. If there is no host, `?host=` specifies the directory of a socket. */
+/** Returns one URL per host. If the URL does not have a host, `?host=` specifies the socket directory. */
 export function parsePostgresUrl(url: string): { urls: string[]; schema: string } | undefined {
   const [whole, head = '', named = '', path = '/', query = ''] = POSTGRES.exec(url) ?? [];
   const options = new URLSearchParams(query);
   const schema = options.get('schema') ?? DEFAULT_SCHEMA;
   options.delete('schema');
   const hosts = named === '' && options.has('host') ? ['localhost'] : named.split(',');
-  // An unescaped ? in a password would make the password parse as a port and an option, and the port would then be
-  // displayed.
+  // An unescaped ? in a password would cause the password to be parsed as a port and an option, and that port would
+  // then be displayed.
   if ([...options.keys()].some((key) => key.includes('@'))) return undefined;
   const urls = hosts.map((host) => `${head}${host}${path}?${options.toString()}`);
   const isSound = hosts.every((host) => HOST.test(host)) && urls.every((one) => URL.canParse(one));

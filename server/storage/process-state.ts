@@ -1,6 +1,6 @@
 /**
- * Reads the state of another process. A PID alone proves little: a killed process keeps its PID until its parent reaps
- * it, which may never happen under a careless init, and a freed PID can be reused.
+ * Reads the state of another process. A PID alone does not tell us much: a killed process keeps its PID until its
+ * parent reaps it, which may never happen with a poorly behaved init, and PIDs can be reused.
  */
 import { readFileSync } from 'node:fs';
 
@@ -9,7 +9,7 @@ interface ProcessState {
   readonly startedAt: string;
   /** True if all of its threads have exited, which releases every file and lock that it held. */
   readonly isDead: boolean;
-  /** True if its first thread has exited and the others are about to, because it was just killed. */
+  /** True if the process was just killed, so its main thread has exited and the others are about to. */
   readonly isDying: boolean;
 }
 
@@ -21,7 +21,8 @@ export function readProcessState(pid: number): ProcessState | undefined {
   } catch {
     return undefined;
   }
-  // Parse from the third field onward, because the second is a name that may contain anything. See proc(5).
+  // Parse from the third field onward, because the second field is the command name, which can contain any character.
+  // See proc(5).
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   const [state = '', threads = '', startedAt = ''] = [fields[0], fields[17], fields[19]];
   const hasEnded = state === 'Z' || state === 'X';

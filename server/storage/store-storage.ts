@@ -35,8 +35,8 @@ export function createStoreFiles(options: StoreFilesOptions): StoreFiles {
     openRocks: loadRocks(),
     path: `${directory}/state`,
     keys,
-    // The key is created under the kernel's file lock, because another process that is starting creates keys in the
-    // same directory.
+    // Create the key while holding the kernel-level file lock, because another process that is starting up could be
+    // creating keys in the same directory.
     createDataKey: () => {
       keys.open();
       return keys.create('state', REAL_CLOCK.nowMs());

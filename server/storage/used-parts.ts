@@ -1,7 +1,8 @@
 /**
- * Records which parts of a data directory have ever been used. Startup creates any missing parts. Without this record,
- * a lost part (an unmounted volume, a moved directory) would be recreated empty, and the server would appear healthy
- * despite having lost its messages or accounts. A part that has been used must therefore exist.
+ * Records which parts of a data directory have ever been used. Startup creates any parts that are missing, so without
+ * this record, a lost part (an unmounted volume or a moved directory) would be recreated empty, and the server would
+ * appear healthy despite having lost its messages or accounts. We therefore require every part that has been used to
+ * exist.
  *
  *   used.json {version, parts}: names of PARTS, written before the first request is served
  */
@@ -13,7 +14,7 @@ import { writeFileAtomic } from '../../services/system/atomic-write.ts';
 const FILE = 'used.json';
 const VERSION = 1;
 
-/** For each part, a pattern for the file whose presence shows that the part exists. */
+/** For each part, a file name pattern that is used to detect whether the part exists. */
 const PARTS = {
   'store-0/keys': /\.state\.key$/,
   'store-0/wal': /\.wal$/,
@@ -21,7 +22,7 @@ const PARTS = {
 } as const;
 type Part = keyof typeof PARTS;
 
-/** Throws CORRUPT_ENTRY if a previously used part is missing, before anything is created in its place. */
+/** Throws CORRUPT_ENTRY if a previously used part is missing. Must run before anything is created in its place. */
 export function checkUsedParts(dataDir: string): void {
   for (const part of readUsed(dataDir))
     if (!partExists(dataDir, part))
@@ -31,7 +32,7 @@ export function checkUsedParts(dataDir: string): void {
       );
 }
 
-/** Adds the parts that currently exist. The record is durable on return. */
+/** Records the parts that currently exist. The record is durable by the time this returns. */
 export function recordUsedParts(dataDir: string): void {
   const before = readUsed(dataDir);
   const parts = listPartNames().filter(
@@ -65,7 +66,7 @@ function partExists(dataDir: string, part: Part): boolean {
   try {
     return readdirSync(join(dataDir, part)).some((name) => PARTS[part].test(name));
   } catch (error) {
-    // An unreadable part counts as existing. The code that uses it reports the problem.
+    // Treat an unreadable part as present. The code that uses it will report the error.
     return getErrorCode(error) !== 'ENOENT';
   }
 }

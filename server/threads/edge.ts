@@ -55,7 +55,7 @@ export interface EdgeSettings {
   readonly tlsCertFile: string;
   readonly tlsKeyFile: string;
   readonly trustedProxies: readonly string[];
-  /** The URL that users open when the server is behind a proxy. If empty, the listen addresses are used. */
+  /** The URL that users visit when the server is behind a proxy. If empty, the listen addresses are used. */
   readonly publicUrl: string;
   readonly webSocketUrl: string;
   /** The URL of this specific gateway when there are several. If empty, `publicUrl` is used. */
@@ -65,7 +65,7 @@ export interface EdgeSettings {
   readonly webDir: string;
   /** The files that this server serves directly. Undefined if files are stored elsewhere or there are none. */
   readonly files: DirectorySlice | undefined;
-  /** Origins other than this server from which clients load files. */
+  /** Other origins that clients load files from. */
   readonly fileOrigins: readonly string[];
 }
 
@@ -92,7 +92,7 @@ interface EdgeOptions {
   readonly operators: OperatorPort;
   /** Returns the gateways on other nodes. */
   readonly getRemoteGateways: () => readonly GatewayAddress[];
-  /** Sessions on other gateways. */
+  /** Provides access to sessions on other gateways. */
   readonly elsewhere: SessionForwarder;
 }
 
@@ -164,7 +164,7 @@ export class Edge {
     await this.#port?.stop();
   }
 
-  /** Serves requests that this gateway's clients sent to another gateway. */
+  /** Serves requests that another gateway has forwarded from this gateway's clients. */
   serveForwarded(link: Link): void {
     new ForwardedHandler({ link, sessions: this.#sessions, timers: REAL_TIMERS }).serve();
   }
@@ -284,7 +284,10 @@ export class Edge {
     return getHttpUrl(host, { ...this.#options.settings, ...this.#ports });
   }
 
-  /** Returns the sources that the page's CSP allows in addition to its own origin: the fast port, under each of its hostnames. */
+  /**
+   * Returns the sources that the page's CSP allows in addition to its own origin, namely the fast port on each of its
+   * hostnames.
+   */
   #getConnectSources(): readonly string[] {
     const { webSocketUrl, tlsCertFile } = this.#options.settings;
     if (webSocketUrl !== '') return parseOrigins(webSocketUrl);

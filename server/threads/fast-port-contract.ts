@@ -1,4 +1,4 @@
-/** TLS tests that the WebSocket port must pass with either library. */
+/** TLS tests that the WebSocket port must pass regardless of which library serves it. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';

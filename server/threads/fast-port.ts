@@ -1,6 +1,6 @@
 /**
- * The WebSocket-only port. It uses uWebSockets.js if installed and falls back to `ws`, so that a port that operators,
- * proxies or clients rely on works on every machine.
+ * The WebSocket-only port. It uses uWebSockets.js if it is installed and falls back to `ws` otherwise, so the port
+ * works on every machine, since operators, proxies or clients may depend on it.
  */
 import type { Logger } from '../../core/observe.ts';
 import { EdgePort, type PortTls } from '../../gateways/http/edge-port.ts';
@@ -25,7 +25,7 @@ interface FastPortOptions extends Omit<UwsOptions, 'tls'> {
   readonly acceptor: SocketAcceptor;
   readonly webSockets: WsTransport;
   readonly idleTimeoutMs: number;
-  /** With TLS, the port is served only if it has a fixed number, because firewalls need to know it. */
+  /** With TLS, the port is only opened if it has a fixed port number, because firewalls have to be configured for it. */
   readonly tls: PortTls | undefined;
   /** The WebSocket URL advertised to clients, or '' for none. */
   readonly webSocketUrl: string;
@@ -57,7 +57,8 @@ export async function openFastPort(options: FastPortOptions): Promise<FastPort> 
     uws.library === undefined
       ? uws.whyNot
       : 'with TLS, uWebSockets.js needs a fixed PARLEY_WS_PORT';
-  // Running without the library is normal, but warn if it is installed, because the operator expects it to be used.
+  // It is normal to run without the library. If it is installed, though, log a warning, because the operator expects it
+  // to be used.
   const level = uws.library === undefined && !uws.isInstalled ? 'info' : 'warn';
   if (port === 0) {
     const words = 'WebSockets are served by ws, on the HTTP port only';

@@ -61,7 +61,7 @@ export interface GatewayThreadOptions extends EdgeSettings {
   readonly hashKey: Uint8Array;
   readonly featureLevel: number;
   readonly features: readonly string[];
-  /** True if the operator has configured rules for messages. */
+  /** True if the operator has configured moderation rules for messages. */
   readonly judgesMessages: boolean;
   readonly keys: VerificationKeys;
   readonly revoked: readonly Revocation[];
@@ -111,7 +111,7 @@ interface TracedMessage {
 }
 
 interface RecordedHops {
-  /** Records from before this time have been discarded. */
+  /** The start of the available trace. Older records have been discarded. */
   readonly sinceMs: number;
   readonly hops: readonly Hop[];
   readonly slow: readonly SlowOperation[];
@@ -128,7 +128,7 @@ export interface GatewayCalls {
   configure(changed: GatewaySettings): Promise<void>;
   getState(): Promise<GatewayState>;
   listLiveDevices(users: readonly Uint8Array[]): Promise<readonly LiveConnection[]>;
-  /** Returns a message's hops on this gateway and the slow events recorded at that time. */
+  /** Returns a message's hops on this gateway, along with any slow operations recorded around that time. */
   findHops(message: TracedMessage): Promise<RecordedHops>;
   /** Accepts a Link from another gateway, which forwards requests from clients whose sessions are on this gateway. */
   connectGateway(port: MessagePort): Promise<void>;
@@ -346,7 +346,7 @@ class GatewayThread implements GatewayCalls {
     await new Promise((done) => setTimeout(done, SOCKETS_FREED_MS));
   }
 
-  /** Returns problems that do not justify redirecting users, because other nodes would have them too. */
+  /** Returns problems that are not a reason to send users elsewhere, because other nodes would have the same problems. */
   #getWarnings(): readonly string[] {
     const amiss = [];
     if (this.#counts?.isUp === false)
@@ -409,5 +409,5 @@ class GatewayThread implements GatewayCalls {
 const options = workerData as GatewayThreadOptions;
 const thread = new GatewayThread(options);
 serveCalls(options.control, thread.log, thread);
-// Node saves a thread's compile cache only when the thread exits by itself, and this one is terminated.
+// Node only saves a thread's compile cache when the thread exits on its own, but this thread gets terminated.
 flushCompileCache();

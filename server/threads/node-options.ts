@@ -1,4 +1,4 @@
-/** Builds the startup options of a node's threads from the configuration and the cluster. */
+/** Builds the startup options for a node's threads from the configuration and the cluster. */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { RETAINED_LOG_BYTES, LAN_TICKS } from '../../broker/runtime/store-options.ts';
@@ -31,7 +31,7 @@ interface GatewayInputs {
 }
 
 const EDITS_MAX = 100;
-/** A standalone node has no peers waiting for its heartbeats, and each tick wakes its store. */
+/** A standalone node can tick less often: no peers are waiting for its heartbeats, and every tick wakes up its store. */
 const ALONE_TICK_MS = 100;
 const HOT_TAIL_BYTES = 64 * 1024 * 1024;
 const BLOCK_CACHE_BYTES = 128 * 1024 * 1024;

@@ -1,7 +1,7 @@
 /**
- * The thread that communicates with the other nodes in the cluster. It only relays: each Link to another node ends at a
- * port on the thread that uses the Link. As a result, encryption and bulk data do not block a store, and a store's work
- * does not delay outgoing heartbeats.
+ * The thread that communicates with the other nodes in the cluster. It is only a relay: each Link to another node is
+ * connected to a port on the thread that uses it. This keeps encryption and bulk transfers from blocking a store, and
+ * keeps a store's work from delaying outgoing heartbeats.
  */
 import { flushCompileCache } from 'node:module';
 import { MessageChannel, workerData, type MessagePort } from 'node:worker_threads';
@@ -53,7 +53,7 @@ export interface NodesCalls {
   callNode(node: number, method: string, request: Uint8Array): Promise<Uint8Array>;
   /** Returns the fingerprint of the CA that nodes use to authenticate each other. */
   getCaFingerprint(): Promise<Uint8Array>;
-  /** Returns the nodes whose Links this node rejects, with the reasons. */
+  /** Returns the nodes whose Links this node is rejecting, along with the reasons. */
   getRejections(): Promise<ReadonlyMap<number, string>>;
   metrics(): Promise<readonly MetricSample[]>;
   stop(): Promise<void>;
@@ -100,7 +100,7 @@ class NodesThread implements NodesCalls {
     await this.#links.start();
   }
 
-  /** Rejects with BACKEND_UNAVAILABLE if the files cannot be used or other nodes would reject their contents. */
+  /** Rejects with BACKEND_UNAVAILABLE if the certificate files are unusable or would not be accepted by other nodes. */
   async #loadCertificates(): Promise<PemBundle> {
     const { secret, tls, addresses, node } = this.#options;
     if (tls.certFile === '') return createNodeCertificates(secret, REAL_CLOCK);
@@ -187,5 +187,5 @@ class NodesThread implements NodesCalls {
 const options = workerData as NodesThreadOptions;
 const thread = new NodesThread(options);
 serveCalls(options.control, thread.log, thread);
-// Node saves a thread's compile cache only when the thread exits by itself, and this one is terminated.
+// Node only saves a thread's compile cache when the thread exits on its own, but this thread gets terminated.
 flushCompileCache();

@@ -5,7 +5,10 @@ import type { Logger } from '../../core/observe.ts';
 import { resolveThreadFile } from '../../core/thread-file.ts';
 
 const EXIT_THREAD_FAILED = 72;
-/** Objects allocated for a send live for a few milliseconds, so with a larger nursery almost none are ever copied. */
+/**
+ * Objects allocated for a send only live for a few milliseconds, so with a larger young generation, almost none of them
+ * survive long enough to be copied.
+ */
 const YOUNG_GENERATION_MB = 64;
 const OLD_GENERATION_MIN_MB = 128;
 
@@ -30,8 +33,9 @@ export interface Thread<Calls> {
 }
 
 /**
- * Applies to threads started after this call. With a small heap, V8 runs a full GC after every few MiB of buffers, and
- * in a cluster each message passes through several buffers (docs/decisions/0014). Worker has no option for this limit.
+ * Applies to threads started after this call. With a small heap, V8 runs a full GC after every few MiB of buffer
+ * allocations, and in a cluster each message passes through several buffers (docs/decisions/0014). Worker does not have
+ * an option for this setting.
  */
 export function reduceGcFrequency(): void {
   setFlagsFromString(`--initial-old-space-size=${OLD_GENERATION_MIN_MB}`);

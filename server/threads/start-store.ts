@@ -27,8 +27,8 @@ export function startStore(start: StartStoreOptions): Thread<StoreCalls> {
     main.port2,
   ]);
   const calls = createRpcClient<StoreCalls>(control.port1, {
-    // These calls have no timeout. Recovery can take minutes, and so can copying files that cannot be shared. run.ts
-    // limits the shutdown time.
+    // These calls do not have a timeout. Recovery can take minutes, and so can copying files that cannot be shared. The
+    // shutdown timeout is enforced in run.ts.
     unbounded: ['open', 'start', 'waitForLeaders', 'stop', 'hold'],
   });
   return { worker, calls };

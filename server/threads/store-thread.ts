@@ -61,7 +61,7 @@ export interface StoreThreadOptions {
   /** The number of this node, and the numbers of all nodes that hold a replica of each shard. */
   readonly node: number;
   readonly nodes: readonly number[];
-  /** True if the cluster predates this store, which must fetch its state from the other nodes. */
+  /** True if this store is joining an existing cluster and must fetch its state from the other nodes. */
   readonly isJoining: boolean;
   /** PARLEY_LOG_URL, or '' if not set. */
   readonly logUrl: string;
@@ -75,7 +75,7 @@ export interface StoreThreadOptions {
 export interface PeerDialing {
   /** Connects the port to a Link to that node's store. */
   dialPeer(node: number, lane: PeerLane, port: MessagePort): Promise<void>;
-  /** Resolves once the other nodes have been queried, provided that they do not report a recovery that this node missed. */
+  /** Queries the other nodes, and resolves only if none of them reports a recovery that this node missed. */
   waitForEngineAccess(): Promise<void>;
 }
 
@@ -83,9 +83,9 @@ export interface PeerDialing {
 export interface StoreCalls {
   /** Acquires the kernel lock on the store. Fails while another process holds the lock, wherever that process runs. */
   open(): Promise<void>;
-  /** Call after `open`. Resolves when the store has recovered and leads its shards. */
+  /** Call after `open`. Resolves once the store has recovered and is the leader of its shards. */
   start(): Promise<void>;
-  /** Call after `start`. Resolves when every shard has a leader, or with false if the store stops first. */
+  /** Call after `start`. Resolves to true once every shard has a leader, or to false if the store stops first. */
   waitForLeaders(): Promise<boolean>;
   /** Accepts a Link from another store. */
   connectPeer(port: MessagePort): Promise<void>;
@@ -103,7 +103,7 @@ export interface StoreCalls {
   drain(isDrained: boolean): Promise<void>;
   /** Transfers leadership of a shard from this store to another node's store. */
   transferShard(shard: number, node: number): Promise<void>;
-  /** Returns undefined if none of this store's logs is on a log engine. */
+  /** Returns undefined if none of this store's logs are stored in a log engine. */
   engineReport(): Promise<EngineReport | undefined>;
   /**
    * Starts migrating the logs that this store leads to the given engine, or back to the nodes. If `isCheck` is set,
@@ -129,7 +129,10 @@ export interface StoreSettings {
 
 /** The process exit code for a fatal store failure. */
 const EXIT_STORE_FAILED = 71;
-/** After this timeout, startup continues without leaders. If a majority of nodes is unavailable, reads and sends report the error. */
+/**
+ * If there are still no leaders after this timeout, startup continues anyway. If a majority of nodes is unavailable,
+ * reads and sends will report the error.
+ */
 const LEADERS_MS = 10_000;
 /** How long a node that is being backed up may take to catch up with the other nodes. */
 const HOLD_MS = 20_000;
@@ -184,7 +187,7 @@ class StoreThread implements StoreCalls {
       createAccounts: () => new DirectoryMachine(),
       render: renderConversation,
       createQueryHandler: (reads) => createQueryHandler(reads, this.#log, REAL_CLOCK),
-      // New state may arrive while the store is still restarting. In that case the restarts run one after the other.
+      // New state may arrive while the store is still restarting, in which case the restarts run sequentially.
       restart: () => void (this.#restarting = this.#restartAfter(this.#restarting)),
       onFatal: (error) => this.#fatal('the store cannot continue; exiting', error),
     });
@@ -202,7 +205,7 @@ class StoreThread implements StoreCalls {
       const store = this.#opened;
       if ((await store?.waitForLeaders()) === true) return true;
       if (this.#isStopping) return false;
-      // The store restarted with state from other nodes.
+      // The store is being restarted with state received from other nodes.
       await this.#restarting;
     }
   }
@@ -237,7 +240,7 @@ class StoreThread implements StoreCalls {
     return this.#requireStore().units.reduce((sum, { effects }) => sum + effects.rows, 0);
   }
 
-  /** The store reads both objects on every use. */
+  /** Update both objects in place, because the store reads them on every use. */
   configure({ limits, settings }: StoreSettings): Promise<void> {
     Object.assign(this.#options.limits, limits);
     Object.assign(this.#options.settings, settings);
@@ -317,7 +320,7 @@ class StoreThread implements StoreCalls {
 
   async #closeStore(closeMs?: number): Promise<void> {
     const store = this.#store;
-    // Links that arrive from now on are for the next store, if there is one.
+    // Any Links that arrive from now on belong to the next store, if there is one.
     this.#store = undefined;
     await store?.stop(closeMs);
     await this.#syncThread?.terminate();
@@ -385,7 +388,7 @@ class StoreThread implements StoreCalls {
 
   #fatal(message: string, error: Error): void {
     this.#log.error(message, { cause: String(error), reason: toParleyError(error).reason });
-    // Exits only this thread. The main thread sees the code and exits the process with it.
+    // This only exits the current thread. The main thread sees the exit code and exits the process with it.
     process.exit(EXIT_STORE_FAILED);
   }
 }
@@ -401,5 +404,5 @@ function toReplicaId(node: number): ReplicaId {
 const options = workerData as StoreThreadOptions;
 const thread = new StoreThread(options);
 serveCalls(options.control, thread.log, thread);
-// Node saves a thread's compile cache only when the thread exits on its own, and this thread gets terminated.
+// Node only saves a thread's compile cache when the thread exits on its own, but this thread gets terminated.
 flushCompileCache();

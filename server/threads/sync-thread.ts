@@ -1,6 +1,6 @@
 /**
- * A store's sync thread, which only writes and syncs WAL frames. Any write or sync error exits the process, because the
- * outcome is unknown. Nothing is retried.
+ * A store's sync thread, whose only job is to write and sync WAL frames. Any write or sync error exits the process,
+ * because the outcome of the write is unknown. Errors are never retried.
  */
 import { workerData, type MessagePort } from 'node:worker_threads';
 import type { WalTail } from '../../storage-engine/contract.ts';

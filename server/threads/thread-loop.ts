@@ -2,7 +2,7 @@
 import { performance } from 'node:perf_hooks';
 import type { EventLoop } from '../../gateways/loop-throttle.ts';
 
-/** This is never notified, so every wait on it ends by timeout. */
+/** Nothing ever notifies this, so every wait on it times out. */
 const NEVER = new Int32Array(new SharedArrayBuffer(4));
 
 /** The event loop of the calling thread. Never pause the main thread. */

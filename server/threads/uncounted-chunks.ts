@@ -1,9 +1,9 @@
 /**
- * Allocates a bounded amount of row and command chunks that V8 does not count as external memory. Counted memory
- * triggers a full GC every 8 MiB (with a small heap) to 64 MiB, even though nearly all chunks are either retained or
- * freed together. At 1,000 sends per second, that paused the store thread for 20 ms every 3 seconds
- * (docs/decisions/0014). V8 does not count shared memory. Once a fixed amount has been allocated since the last full
- * GC, ordinary chunks are used again so that garbage stays bounded.
+ * Allocates row and command chunks that V8 does not count as external memory, up to a limit. External memory triggers a
+ * full GC every 8 MiB (with a small heap) to 64 MiB, even though nearly all chunks are either retained or freed
+ * together. At 1,000 sends per second, that paused the store thread for 20 ms every 3 seconds (docs/decisions/0014).
+ * Shared memory is not counted, so we use that instead. Once a fixed amount has been allocated since the last full GC,
+ * we fall back to ordinary chunks so that garbage cannot grow without limit.
  */
 import { constants, PerformanceObserver, type PerformanceEntry } from 'node:perf_hooks';
 import { allocateChunk, allocateSharedChunk, type ChunkAllocator } from '../../core/bytes.ts';

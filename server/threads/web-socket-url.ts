@@ -15,7 +15,10 @@ export interface EdgeAddress {
   readonly webSocketUrl: string;
 }
 
-/** Returns the configured URL, or else the fast port with the host name from the request's Host header. */
+/**
+ * Returns the configured URL if there is one. Otherwise, builds a URL for the fast port using the host name from the
+ * request's Host header.
+ */
 export function getWebSocketUrl(host: string, edge: EdgeAddress): string {
   const { publicUrl, webSocketUrl, wsPort } = edge;
   if (webSocketUrl !== '') return webSocketUrl;
@@ -26,7 +29,7 @@ export function getWebSocketUrl(host: string, edge: EdgeAddress): string {
   return `${scheme}//${wsPort === 0 ? origin : `${hostname}:${wsPort}`}${WEBSOCKET_PATH}`;
 }
 
-/** Returns the configured URL, or else a URL with the host name that the client used. */
+/** Returns the configured URL if there is one. Otherwise, builds a URL from the host name that the client used. */
 export function getHttpUrl(host: string, edge: Omit<EdgeAddress, 'wsPort'>): string {
   if (edge.publicUrl !== '') return edge.publicUrl;
   const scheme = edge.tlsCertFile === '' ? 'http' : 'https';

@@ -10,7 +10,7 @@ interface MessageLocation {
   readonly sequence: number;
 }
 
-/** Accepts `msg_…`, or a conversation and a sequence (`cnv_…/12`). Scans all conversations of one shard. */
+/** Accepts `msg_…`, or a conversation and a sequence number (`cnv_…/12`). Scans all conversations in one shard. */
 export async function findMessage(
   message: string,
   { journal, shards }: { readonly journal: Journal; readonly shards: number },

@@ -1,7 +1,7 @@
 /**
- * `parley trace`: reconstructs the path of one message from the permanent data in the log (who received it, and when),
- * the gateways' records of recent messages, and the notification records. The trace reveals times and locations but
- * never message content.
+ * `parley trace`: reconstructs the path of a message from the permanent data in the log (who received it, and when),
+ * the gateways' records of recent messages, and the notification records. The trace shows when and where things
+ * happened, but never the message content.
  */
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import {
@@ -44,7 +44,10 @@ interface MessageTraceOptions {
   readonly push: () => PushHandlers | undefined;
 }
 
-/** The window around the message's commit time. It covers how long a gateway retries and how long users wait. */
+/**
+ * The time window to search around the message's commit time. It is long enough to cover a gateway's retries and the
+ * time that users are likely to wait.
+ */
 const SLOW_BEFORE_MS = 15_000;
 const SLOW_AFTER_MS = 60_000;
 const RECIPIENTS_MAX = 100;
@@ -130,7 +133,7 @@ export class MessageTrace implements TraceHandlers {
       const { deliveries = [] } = await push.tracePush({
         message: `${conversationId}/${sequence}`,
       });
-      // The handler returns complete values. Only the response type allows missing fields.
+      // The handler always returns complete values. The fields are only optional in the response type.
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion
       return { to: deliveries as readonly PushRecord[], unknown: [] };
     } catch (thrown) {
@@ -138,7 +141,7 @@ export class MessageTrace implements TraceHandlers {
     }
   }
 
-  /** Returns the usernames to show to operators. The result is empty while the accounts are unavailable. */
+  /** Returns the usernames to show to operators. The result is empty while the accounts database is unavailable. */
   async #fetchNames(ids: readonly string[]): Promise<ReadonlyMap<string, string>> {
     const names = new Map<string, string>();
     const users = [...new Set(ids)].filter(Boolean);

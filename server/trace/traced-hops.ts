@@ -1,4 +1,4 @@
-/** Pure functions that convert the known path of a message into trace lines. */
+/** Pure functions that turn what we know about a message's path into trace lines. */
 import { sameBytes } from '../../core/bytes.ts';
 import { decodeUuid, encodeId, parseId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
@@ -21,7 +21,7 @@ export type PushRecord = Pick<Plain<PushDelivery>, 'userId' | 'deviceId' | 'line
 type TraceLine = Plain<TracedHop>;
 
 const NOTHING = { tookMs: 0, node: 0, deviceId: '', text: '' };
-/** A connected device needs at most this long to submit a message. */
+/** A device that is online should not need longer than this to submit a message. */
 const OFFLINE_THRESHOLD_MS = 5000;
 
 export function buildTraceLines(
@@ -79,7 +79,7 @@ function buildNodeLines(node: number, { hops }: Plain<FindHopsResponse>): readon
   });
 }
 
-/** The client message id contains the time if it is a version 7 UUID. */
+/** If the client message id is a version 7 UUID, it contains a timestamp. */
 function getComposeTimeMs({
   timeMs,
   clientMessageId,

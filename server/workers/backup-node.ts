@@ -1,4 +1,4 @@
-/** Gives backup and restore (services/backup) access to a node's data, whether or not a server is running on it. */
+/** Gives the backup and restore code (services/backup) access to a node's data, whether or not a server is running on it. */
 import type { BackupNode } from '../../services/backup/backup-node.ts';
 import { Secret } from '../../services/system/secret.ts';
 import { openAccountsDatabase } from '../accounts/accounts.ts';

@@ -32,7 +32,7 @@ async function runJob({ act, place, lastPlace, settings }: BackupJob): Promise<B
   return { is: 'tested', backup: withoutLists(backup), test, label };
 }
 
-/** Omits the lists in the backup, which can be long. */
+/** Omits the backup's lists, which can be long. */
 function withoutLists<T extends object>(backup: T): T {
   return { ...backup, list: [], accounts: [] };
 }

@@ -40,7 +40,7 @@ const POOL_MAX = 4;
 /** During an upgrade, an upload waits at most this long for an unavailable node to report its version. */
 const NODES_WAIT_MS = 1_000;
 
-/** The accounts database must have been opened at least once, or be specified in the settings. */
+/** Requires the accounts database to have been opened at least once, or to be specified in the settings. */
 export async function startMedia(
   config: Config,
   {
@@ -146,7 +146,7 @@ export class MediaRuntime {
   }
 }
 
-/** The S3 client is large, and few servers need it. */
+/** Load the S3 client lazily, because it is large and few servers need it. */
 async function openFileStore(config: Config, secret: Uint8Array): Promise<FileStore> {
   const slice = getDirectorySlice(config, secret);
   if (slice !== undefined) return openDirectoryStore(slice).files;

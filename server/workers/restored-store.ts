@@ -1,4 +1,4 @@
-/** Opens the conversations of a restored data directory without a server. No clients are served and nothing is sent. */
+/** Opens the conversations in a restored data directory without starting a server. It does not serve clients or send anything. */
 import { join } from 'node:path';
 import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads';
 import type { Logger } from '../../core/observe.ts';
@@ -18,7 +18,7 @@ import type { StoreCalls } from '../threads/store-thread.ts';
 import { MIB } from '../../core/units.ts';
 import { STORE } from '../../services/backup/data-files.ts';
 
-/** The cache is small because the data is read only once and the running server has more use for the memory. */
+/** Keep the cache small, because the data is only read once and the memory is better left to the running server. */
 const CACHE_BYTES: number = 8 * MIB;
 
 export class RestoredStore {
@@ -53,7 +53,7 @@ export class RestoredStore {
         ...options,
         directory: join(config.dataDir, STORE),
         stateCacheBytes: CACHE_BYTES,
-        // Disable retention: messages that have expired by now had not expired at backup time.
+        // Disable retention, because messages that would be expired by now were still valid when the backup was taken.
         limits: { ...options.limits, historyMs: 0, undeliveredMs: 0 },
       },
       dialPeer: () => Promise.resolve(),

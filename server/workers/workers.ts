@@ -1,5 +1,5 @@
 /**
- * Background workers on the main thread that follow the broker and serve users and operators: push notifications, the
+ * Background workers that run on the main thread and consume the broker's data to provide push notifications, the
  * message index, and the conversation tables in PostgreSQL. The accounts database must have been opened at least once.
  */
 import { ParleyError } from '../../core/errors.ts';
@@ -40,7 +40,7 @@ import { createSendContext } from '../broker-client/send-context.ts';
 export interface WorkersOptions {
   readonly config: Config;
   readonly stores: Stores;
-  /** The number of rows that this node's store has appended, or 0 if the node has no store. */
+  /** Returns the number of rows that this node's store has appended, or 0 if the node does not have a store. */
   readonly getRowCount: () => Promise<number>;
   readonly cluster: Cluster;
   readonly identity: IdentityService;
@@ -157,7 +157,7 @@ export class Workers {
     ]);
   }
 
-  /** The calls used by gateways, which may start before the workers exist. */
+  /** Returns the calls that gateways use. Gateways may start before the workers have been created. */
   static createCalls(
     workers: () => Workers | undefined,
   ): PushCalls & SearchPort & TopicCalls & ExportCalls & MessageModerator {

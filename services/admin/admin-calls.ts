@@ -1,6 +1,7 @@
 /**
- * admin.v1 as functions typed by the contract. A call is a method plus bytes, whether it is handled by the running
- * server over its socket or by this process when no server is running.
+ * Exposes admin.v1 as typed functions derived from the API contract. A call always consists of a method and its encoded
+ * request, whether it is sent to the running server over its socket or handled in this process because no server is
+ * running.
  */
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import type { DescMessage, DescMethod, Message, MessageShape } from '@bufbuild/protobuf';
@@ -35,7 +36,7 @@ export function createAdminCalls(send: SendCall): AdminCalls {
       return anyCodec(method.output).decode(dropUnknownFields(method.output, answer));
     },
   ]);
-  // There is one function for each method in the contract, using that method's codecs.
+  // The cast is safe because we created one function for each method in the contract, using that method's codecs.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   return Object.fromEntries(calls) as AdminCalls;
 }
@@ -62,7 +63,7 @@ export function responseCodec(method: DescMethod): Codec<Message> {
   return anyCodec(method.output);
 }
 
-/** Drops fields from a newer node that this version does not know. The remaining fields are still valid. */
+/** Drops any fields from a newer node that this version does not recognize. The remaining fields are still valid. */
 function dropUnknownFields(type: DescMessage, answer: Uint8Array): Uint8Array {
   try {
     return toBinary(type, fromBinary(type, answer, { readUnknownFields: false }));
@@ -71,7 +72,7 @@ function dropUnknownFields(type: DescMessage, answer: Uint8Array): Uint8Array {
   }
 }
 
-/** All contract messages are generated, but their exact types are lost in a list of methods. */
+/** All contract messages are generated types, but their exact types are lost when iterating over a list of methods. */
 function anyCodec(type: DescMessage): Codec<Message> {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   return getCodec(type as GenMessage<Message>);

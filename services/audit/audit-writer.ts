@@ -1,7 +1,4 @@
-/**
- * Writes the audit log asynchronously. Pending entries are written in batches, so many simultaneous sign-ins cost one
- * transaction.
- */
+/** Writes the audit log asynchronously. Pending entries are batched, so a burst of sign-ins only needs one transaction. */
 import type { Clock, Timer, Timers } from '../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { counter, type Logger, type Metered, type MetricSample } from '../../core/observe.ts';
@@ -40,7 +37,7 @@ export class AuditWriter implements AuditLog, Metered {
   #pending: PendingEntry[] = [];
   #writing: Promise<void> | undefined;
   #retryTimer: Timer | undefined;
-  /** Lost entries that have not been reported in the log yet. */
+  /** The number of lost entries that have not been reported in the log yet. */
   #lost = 0;
   #written = 0;
   #lostTotal = 0;
@@ -49,7 +46,7 @@ export class AuditWriter implements AuditLog, Metered {
     this.#deps = deps;
   }
 
-  /** Starts writing. Entries noted before this call are queued. */
+  /** Starts writing to the store. Entries are queued until this is called. */
   start(store: AuditStore): void {
     this.#store = store;
     this.#write();

@@ -6,15 +6,15 @@
 
 export interface AuditEvent {
   /**
-   * The action, in lowercase: `sign-in`, `sign-in.failed`, `admin.disable-user`. A query for `sign-in` also matches all
-   * actions that start with `sign-in.`.
+   * The action, in lowercase, such as `sign-in`, `sign-in.failed` or `admin.disable-user`. A query for `sign-in` also
+   * matches all actions that start with `sign-in.`.
    */
   readonly act: string;
-  /** A user id, `token <id of a service token>` or `system <operating system user>`. '' if the actor is unknown. */
+  /** A user ID, `token <id of a service token>` or `system <operating system user>`. Empty if the actor is unknown. */
   readonly by: string;
-  /** An address, a device id, or `node 1` for a command run on that machine. '' for the server itself. */
+  /** An address, a device ID, or `node 1` for a command run on that machine. Empty for actions taken by the server itself. */
   readonly from: string;
-  /** The id of a user, device, conversation or other object, or a name. '' if there is no specific target. */
+  /** The ID of a user, device, conversation or other object, or a name. Empty if there is no specific target. */
   readonly about: string;
   /** `done`, the error reason, or `begun` if the outcome will be recorded by a later entry. */
   readonly outcome: string;
@@ -46,20 +46,20 @@ export interface TimedAuditEvent extends AuditEvent {
 }
 
 export interface AuditEntry extends TimedAuditEvent {
-  /** A UUID. Ids increase in log order. */
+  /** A UUID. IDs increase in log order. */
   readonly entryId: string;
   readonly details: AuditDetails;
 }
 
 export interface AuditQuery {
-  /** Matches any of these. An empty list matches everyone. */
+  /** Entries must match one of these values. An empty list disables the filter. */
   readonly by: readonly string[];
   readonly about: readonly string[];
   /** The action or its prefix. '' matches all actions. */
   readonly act: string;
   readonly sinceMs: number;
   readonly untilMs: number;
-  /** Returns entries older than this one. '' starts at the newest entry. */
+  /** Only entries older than this one are returned. Pass '' to start at the newest entry. */
   readonly after: string;
   readonly limit: number;
 }
@@ -77,9 +77,9 @@ export interface AuditVerification {
 }
 
 export interface AuditStore {
-  /** Appends the entries atomically and returns their ids. */
+  /** Appends the entries atomically and returns their IDs. */
   append(acts: readonly TimedAuditEvent[]): Promise<readonly string[]>;
-  /** Newest first. */
+  /** Returns the matching entries, newest first. */
   list(query: AuditQuery): Promise<readonly AuditEntry[]>;
   /** `after` is the `last` value of the previous range, or '' to start at the beginning. */
   verify(after: string): Promise<AuditVerification>;

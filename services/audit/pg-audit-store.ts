@@ -32,7 +32,7 @@ interface Head {
 const COLUMNS =
   'entry_id, acted_at, act, outcome, by_key, about_key, closes, sealed, hash_before, hash';
 
-/** Uses one statement per filter combination, so that each is planned with the index that it needs. */
+/** Uses a separate statement for each combination of filters, so that the planner can pick the right index for each. */
 function buildListStatement({ by, about, act }: AuditQuery): Statement {
   const filters = [
     // `/` sorts right after `.`. The last condition excludes actions that share the prefix but are neither an exact
@@ -59,8 +59,8 @@ function buildListStatement({ by, about, act }: AuditQuery): Statement {
 }
 
 /**
- * Starts at the given entry, because the next entry depends on its hash. Uses a single statement so that no write can
- * interleave.
+ * The range includes the given entry, because the next entry depends on its hash. This is a single statement so that no
+ * write can happen partway through.
  */
 const STRETCH: Statement = {
   name: 'audit_stretch',
@@ -85,7 +85,10 @@ const NOTHING = new Uint8Array(16);
 const LOCK_MS = 5_000;
 const STRETCH_ENTRIES = 5_000;
 const PRUNED_AT_ONCE = 10_000;
-/** An entry is written after its action. The difference is at most the clock skew or the length of a database outage. */
+/**
+ * An entry is written some time after the action it records. The gap is at most the clock skew or the length of a
+ * database outage.
+ */
 const LATE_MS = 60_000;
 
 export class PgAuditStore implements AuditStore {
@@ -325,7 +328,7 @@ function sha256(bytes: Uint8Array): Buffer {
   return createHash('sha256').update(bytes).digest();
 }
 
-/** Returns a new id for this time, or the successor of `last` if the previous writer's clock is ahead. */
+/** Returns a new ID for this timestamp, or the ID right after `last` if the previous writer's clock was ahead. */
 function nextId(last: string, timeMs: number): string {
   const made = encodeUuid(newRawId(timeMs));
   if (made > last) return made;
@@ -339,7 +342,7 @@ function nextId(last: string, timeMs: number): string {
   return encodeUuid(raw);
 }
 
-/** Returns a lower bound for all ids created at or after this time. */
+/** Returns a lower bound for all IDs created at or after this time. */
 function getLowestId(timeMs: number): string {
   return encodeUuid(newRawId(Math.max(0, timeMs), (count) => new Uint8Array(count)));
 }

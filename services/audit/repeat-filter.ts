@@ -1,7 +1,7 @@
 /** Detects recently repeated events, so that a page that polls every second does not flood the audit log. */
 import type { Clock } from '../../core/clock.ts';
 
-/** One entry covers all identical events in the next ten minutes. */
+/** After an event is logged, identical events are suppressed for ten minutes. */
 const SAME_MS = 600_000;
 const KNOWN_MAX = 10_000;
 

@@ -1,9 +1,10 @@
 /**
- * Uses the key file to protect backups. It encrypts the accounts, which the database stores in plaintext, and signs
- * each backup so that a tampered backup is not restored.
+ * Uses the key file to protect backups. Encrypts the account data, which the database stores in plaintext, and signs
+ * each backup so that it cannot be restored if it has been tampered with.
  *
- * An encrypted part: 32 signature of the plaintext · 16 tag · ciphertext, under a key derived from the signature. The
- * same plaintext produces the same part, which is therefore stored only once.
+ * An encrypted part consists of the signature of the plaintext (32 bytes), the tag (16 bytes) and the ciphertext. The
+ * encryption key is derived from the signature, so the same plaintext always produces the same part and only has to be
+ * stored once.
  */
 import {
   createCipheriv,
@@ -17,7 +18,7 @@ import { ParleyError } from '../../core/errors.ts';
 const CIPHER = 'aes-256-gcm';
 const SIGNATURE_BYTES = 32;
 const TAG_BYTES = 16;
-/** Each key encrypts only one plaintext. */
+/** A fixed nonce is safe because each key only ever encrypts one plaintext. */
 const NONCE = Buffer.alloc(12);
 
 export class BackupKey {

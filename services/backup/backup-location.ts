@@ -12,7 +12,7 @@ const URL_LIKE = /^([a-z][a-z0-9+.-]*):\/\//i;
 /**
  * Accepts a directory, `https://KEY:SECRET@host/bucket/folder?region=…`, `s3://KEY:SECRET@host/bucket/folder`, or
  * `s3://bucket/folder` with the credentials in the standard AWS environment variables. `folder` is appended so that
- * each node of a cluster has its own folder. `kept` is the term used for the files in error messages.
+ * each node in a cluster has its own folder. `kept` is what to call the files in error messages.
  */
 export async function parseBackupLocation(
   text: string,
@@ -43,7 +43,7 @@ function parseBucket(given: string, environment: Environment): Bucket {
     throw badLocationError(`the scheme ${scheme} is not supported`);
   let url: URL;
   try {
-    // The host can be parsed only with these schemes.
+    // Switch to http or https, because `URL` only parses the host properly for those schemes.
     url = new URL(given.replace(URL_LIKE, scheme === 'http' ? 'http://' : 'https://'));
   } catch {
     throw badLocationError('the URL is malformed: encode `/` and `@` in the secret as %2F and %40');
@@ -66,8 +66,8 @@ function parseBucket(given: string, environment: Environment): Bucket {
 }
 
 /**
- * Embeds the credentials in the location, for passing it to a process with a different environment. Other locations are
- * returned unchanged.
+ * Embeds the credentials in the location so that it can be passed to a process with a different environment. Locations
+ * that don't need this are returned unchanged.
  */
 export function embedCredentials(text: string, environment: Environment): string {
   if (!/^s3:\/\/[^@]*$/i.test(text.trim())) return text;

@@ -19,7 +19,7 @@ export interface BackupSettings {
   readonly diskFreePercentMin: number;
 }
 
-/** The conversations of a data directory, opened without a server. */
+/** The conversation store in a data directory, opened without running a server. */
 export interface OpenedStore {
   readonly shards: number;
   readonly broker: { readonly standing: BrokerJournal };
@@ -32,21 +32,24 @@ export interface BackupNode {
   readonly version: string;
   /** False for a node that only stores conversations. */
   readonly hasAccounts: boolean;
-  /** The name of the file that holds the cluster's identity. A server does not start on data that lacks it. */
+  /**
+   * The name of the file that holds the cluster's identity. A server refuses to start on existing data if this file is
+   * missing.
+   */
   readonly clusterFile: string;
-  /** Returns the same node with another data directory. */
+  /** Returns a copy of this node that uses a different data directory. */
   at(dataDir: string): BackupNode;
   /** Returns a standalone node with its own database in another data directory. */
   standaloneAt(dataDir: string): BackupNode;
   /** Calls the running server, or handles the calls in this process if no server is running. */
   withAdmin<T>(work: (admin: AdminCalls) => Promise<T>): Promise<T>;
-  /** Locks the data directory. Throws while another process owns it. */
+  /** Locks the data directory. Throws if another process holds the lock. */
   takeDataDirectory(): { release(): void };
   /** Whether a data directory with these entries holds no data yet. */
   isUnused(names: readonly string[]): boolean;
   /** Reads the cluster's identity with the secret from the key file. */
   readCluster(secret: Uint8Array): { readonly clusterId: Uint8Array; readonly epoch: number };
-  /** Starts the embedded PostgreSQL if necessary, until `close` is called. */
+  /** Opens the accounts database. Starts the embedded PostgreSQL if necessary and keeps it running until `close` is called. */
   openAccountsDatabase(): Promise<{
     readonly target: DatabaseTarget;
     readonly close: () => Promise<void>;

@@ -29,7 +29,7 @@ export function createProgressWriter(
 
 export function readProgress(dataDir: string): BackupProgress {
   try {
-    // The backup process wrote this file with the code above, and may be writing it right now.
+    // The backup process writes this file using the code above, and may be in the middle of writing it.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     return JSON.parse(readFileSync(getProgressPath(dataDir), 'utf8')) as BackupProgress;
   } catch {

@@ -49,7 +49,7 @@ export class BackupRunner {
     return this.#running;
   }
 
-  /** Throws if a job is already running. Later failures are reported as an outcome. */
+  /** Starts a job. Throws if one is already running. Any later failure is reported through the outcome. */
   start(act: BackupJob['act'], order: BackupRequest): { readonly ended: Promise<BackupOutcome> } {
     if (this.#running !== undefined)
       throw new ParleyError(

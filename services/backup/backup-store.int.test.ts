@@ -11,7 +11,7 @@ import { BackupStore } from './backup-store.ts';
 import type { Backup } from './contract.ts';
 import { selectRetained } from './retention.ts';
 import { LineChunker, readLines } from './line-chunker.ts';
-// The AWS library sets a global when it is first loaded. That is not a leak from a test.
+// The AWS library sets a global when it is first loaded, which should not be mistaken for a test leaking one.
 import './adapters/s3-storage.ts';
 import { parseBackupLocation, embedCredentials } from './backup-location.ts';
 

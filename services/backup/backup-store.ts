@@ -1,4 +1,4 @@
-/** The backups at one location: deduplicated parts, and a manifest for each backup. */
+/** Manages the backups at a single location, which are stored as deduplicated parts plus one manifest per backup. */
 import { createHash } from 'node:crypto';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { BackupKey } from './backup-key.ts';
@@ -40,9 +40,9 @@ export class BackupStore {
   }
 
   /**
-   * Each location holds backups from only one data directory, because a second one would garbage-collect the first
-   * one's parts. `isKnown` means that backups have been written here before. In that case, an empty location indicates
-   * a mount point whose disk is not mounted.
+   * A location can only hold backups from one data directory, because backups from a second directory would
+   * garbage-collect the first one's parts. `isKnown` means that backups have been written here before. In that case, an
+   * empty location indicates that the disk is not mounted.
    */
   async claim(owner: string, isKnown = false): Promise<void> {
     const found = await this.#storage.read(OWNER);
@@ -64,7 +64,10 @@ export class BackupStore {
     );
   }
 
-  /** Oldest first. Backups whose file is corrupt or was modified are omitted and listed in `damaged`. */
+  /**
+   * Returns all backups, oldest first. If a backup's file is corrupt or has been modified, the backup is listed in
+   * `damaged` instead.
+   */
   async list(): Promise<{
     readonly backups: readonly Backup[];
     readonly damaged: readonly string[];
@@ -96,7 +99,10 @@ export class BackupStore {
     await this.#storage.settle();
   }
 
-  /** Stores a part unless it already exists, and returns its name. Writes may still be in flight, and `finish` waits for them. */
+  /**
+   * Stores a part unless it already exists, and returns its name. The write may still be in flight when this returns.
+   * `finish` waits for it.
+   */
   async store(part: Uint8Array): Promise<string> {
     const known = (this.#partSizes ??= await this.parts());
     const name = sha256Hex(part);
@@ -167,7 +173,7 @@ export class BackupStore {
   }
 
   async *#readFileList(list: readonly string[], of: string): AsyncGenerator<BackupFile> {
-    // The list is covered by the signature, through the hashes in the backup.
+    // The signature also covers the file list, because the backup contains the hashes of the list's parts.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     for await (const line of readLines(list, (part) => this.read(part, of)))
       yield JSON.parse(line) as BackupFile;
@@ -176,7 +182,7 @@ export class BackupStore {
   /** Removes backups according to `selectRetained`, then removes unreferenced parts. Returns the number of backups removed. */
   async prune(nowMs: number): Promise<number> {
     const { backups, damaged } = await this.list();
-    // Do not remove anything if a backup or its file list is corrupt, because the parts that it references are unknown.
+    // Don't remove anything if a backup or its file list is corrupt, because we can't tell which parts it references.
     if (damaged.length > 0) return 0;
     const kept = new Set(selectRetained(backups, nowMs));
     const gone = backups.filter((backup) => !kept.has(backup));
@@ -187,8 +193,8 @@ export class BackupStore {
     await this.#storage.settle();
     const named = await this.#findReferencedParts([...kept]).catch(ignoreCorruption);
     if (named === undefined) return gone.length;
-    // This also removes partial files left by a killed backup, because their names are not hashes. No other backup is
-    // running at this point.
+    // This also removes partial files left behind by an interrupted backup, because their names are not hashes. No
+    // other backup is running at this point.
     for await (const { name } of this.#storage.list(PARTS)) {
       const part = name.slice(name.lastIndexOf('/') + 1);
       if (named.has(part)) continue;
@@ -208,7 +214,7 @@ export class BackupStore {
     return found;
   }
 
-  /** File lists share most of their parts, so each part is read only once. */
+  /** File lists have most of their parts in common, so read each part only once. */
   async #findReferencedParts(backups: readonly Backup[]): Promise<ReadonlySet<string>> {
     const lists = new Set(backups.flatMap(({ list }) => list));
     const named = new Set([...lists, ...backups.flatMap(({ accounts }) => accounts)]);
@@ -232,7 +238,8 @@ export class BackupStore {
       /^\{"signature":"([0-9a-f]{64})","backup":(\{.*\})\}\n$/s.exec(text) ?? [];
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     const found = tryParseJson(Buffer.from(backup)) as Backup | undefined;
-    // A backup made with a different key file cannot be verified. An attempt to restore it reports this.
+    // A backup made with a different key file cannot be verified. The mismatch is reported if someone tries to restore
+    // it.
     if (found === undefined || found.key !== this.key.name) return found;
     return this.key.verify(backup, Buffer.from(signature, 'hex')) ? found : undefined;
   }

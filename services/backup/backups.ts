@@ -103,7 +103,7 @@ export class Backups implements BackupHandlers {
     this.#timer.unref();
   }
 
-  /** A running backup process exits along with the server. */
+  /** A running backup process exits when the server does. */
   stop(): void {
     this.#isStopped = true;
     clearInterval(this.#timer);
@@ -199,15 +199,15 @@ export class Backups implements BackupHandlers {
     };
   };
 
-  /** The last test, including the reason, if that test could not be run. Otherwise undefined. */
+  /** The last test, if it could not be run, including the reason why. Otherwise undefined. */
   get #skippedTest(): BackupTest | undefined {
     const { test } = this.#state;
     return test?.conversations === -1 ? test : undefined;
   }
 
   /**
-   * Returns, for each shard, the index up to which other nodes have acknowledged messages so far. A standalone node
-   * already knows this, unless its logs are on an engine.
+   * Returns the index up to which other nodes have acknowledged messages in each shard. A standalone node already knows
+   * this, unless its logs are stored in a log engine.
    */
   async #getAckedIndexes({ shards }: BackupsOptions['cluster']): Promise<readonly number[]> {
     const { clusterNodes, logUrl } = this.#options.config;
@@ -227,7 +227,7 @@ export class Backups implements BackupHandlers {
     const waitMs = fault === '' ? backupMs : Math.min(backupMs, AGAIN_MS);
     const isTestDue = newest !== undefined && Math.abs(nowMs - (test?.timeMs ?? 0)) >= TEST_MS;
     if (isTestDue) this.#startJob('test');
-    // The absolute value handles a clock that ran ahead and was corrected.
+    // Use the absolute value in case the clock was ahead and has since been corrected.
     else if (Math.abs(nowMs - triedMs) >= waitMs) this.#startJob('make');
   }
 
@@ -270,7 +270,8 @@ export class Backups implements BackupHandlers {
 
 function readState(dataDir: string): BackupState {
   try {
-    // The file was written by this class. If it is missing or damaged, the next backup simply runs immediately.
+    // The cast is safe because this class wrote the file. If it is missing or damaged, the next backup simply runs
+    // immediately.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     const known = JSON.parse(readFileSync(join(dataDir, FILE), 'utf8')) as Partial<BackupState>;
     return { ...UNKNOWN, ...known };

@@ -1,4 +1,7 @@
-/** Signals to the backup process that users are sending messages. The server keeps refreshing a file while it is busy. */
+/**
+ * Signals to the backup process that users are sending messages. The server does this by periodically updating a file
+ * while it is busy.
+ */
 import { statSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -28,7 +31,7 @@ export function isServerBusy(dataDir: string): boolean {
   return stats !== undefined && Math.abs(Date.now() - stats.mtimeMs) < STALE_MS;
 }
 
-/** Runs until the returned function is called. When that call resolves, the file has been removed. */
+/** Runs until the returned function is called. That function resolves once the file has been removed. */
 export function startBusySignal({
   dataDir,
   countRows,
@@ -47,14 +50,14 @@ export function startBusySignal({
   };
   const timer = timers.every(POLL_MS, () => {
     looking ??= poll()
-      // The store is starting or the folder does not exist yet. The next poll retries.
+      // The store is still starting or the directory does not exist yet. Try again on the next poll.
       .catch(() => undefined)
       .finally(() => (looking = undefined));
   });
   return async () => {
     timer.cancel();
     await looking;
-    // If the disk fails here, the next backup also fails and reports the cause.
+    // If there is a disk error here, the next backup will also fail and report the cause.
     await rm(file, { force: true }).catch(() => undefined);
   };
 }

@@ -8,7 +8,7 @@
  *   backups/<id>.test.json  the result of its last test
  */
 
-/** A directory or a bucket. Names are relative paths with `/`. */
+/** A directory or a bucket. Names are relative paths that use `/` as the separator. */
 export interface BackupStorage {
   /** A human-readable label. Does not contain secrets. */
   readonly label: string;
@@ -17,7 +17,7 @@ export interface BackupStorage {
   /** Writes the file atomically. It is durable after `settle`. */
   write(name: string, bytes: Uint8Array): Promise<void>;
   settle(): Promise<void>;
-  /** A missing file is not an error. */
+  /** Removes the file. Does nothing if it does not exist. */
   remove(name: string): Promise<void>;
   /** Lists all files under a folder in any order, including partially written files, which have different names. */
   list(folder: string): AsyncIterable<StoredFile>;
@@ -30,12 +30,15 @@ export interface StoredFile {
 
 /** A data directory file as recorded in a backup. */
 export interface BackupFile {
-  /** Relative to the data directory, with `/`. */
+  /** The path relative to the data directory, with `/` as the separator. */
   readonly path: string;
   readonly bytes: number;
-  /** The modification time in ns. A file with the same path, size and time does not need to be read again. */
+  /**
+   * The modification time in nanoseconds. If a file's path, size and modification time are unchanged, it does not need
+   * to be read again.
+   */
   readonly changed: string;
-  /** The hashes of the file's parts. Every part except the last has PART_BYTES bytes. */
+  /** The hashes of the file's parts. Every part except the last is PART_BYTES long. */
   readonly parts: readonly string[];
 }
 
@@ -49,7 +52,7 @@ export interface Backup {
   /** The version of the server that created the backup. */
   readonly version: string;
   readonly nodeId: number;
-  /** The epoch of the logs. Logs from different epochs are not continuous. */
+  /** The epoch of the logs. A log from one epoch cannot be continued with a log from another. */
   readonly epoch: number;
   /** Identifies the key file required to read the backup. */
   readonly key: string;
@@ -57,22 +60,22 @@ export interface Backup {
   readonly bytes: number;
   /** The portion of `bytes` used by files that users sent. */
   readonly mediaBytes: number;
-  /** Bytes that were not already stored. */
+  /** The number of bytes that this backup added to the storage. */
   readonly newBytes: number;
-  /** -1 if the backup does not include the accounts. */
+  /** The number of users, or -1 if the backup does not include account data. */
   readonly users: number;
   /** The end position of the message log. */
   readonly logEnd: { readonly segment: number; readonly offset: number };
   /** The parts of the file list (one BackupFile per line). */
   readonly list: readonly string[];
-  /** The encrypted parts of the accounts. */
+  /** The encrypted parts that contain the account data. */
   readonly accounts: readonly string[];
 }
 
 /** The result of a backup's last test. */
 export interface BackupTest {
   readonly timeMs: number;
-  /** '' if the backup was complete. */
+  /** A description of the problem, or '' if the backup was complete. */
   readonly fault: string;
   readonly conversations: number;
   /** The number of messages that were read and compared. */
@@ -83,5 +86,5 @@ export interface BackupTest {
 
 export const PART_BYTES: number = 8 << 20;
 
-/** The folder in media storage that holds the snapshots of logs on a log engine. */
+/** The folder in media storage for snapshots of logs that are stored in a log engine. */
 export const SNAPSHOT_FOLDER = 'snapshots';

@@ -18,7 +18,7 @@ export const SUMMED_AT_ONCE = 100;
 const NEWEST = 50;
 const CONTENT = getCodec(ContentSchema);
 
-/** Without `through`, covers the conversation up to its head. */
+/** If `through` is omitted, covers the conversation up to its head. */
 export async function computeChecksums(
   journal: BrokerJournal,
   conversation: Uint8Array,

@@ -1,7 +1,7 @@
 /**
- * Creates a backup, with or without a running server. It copies a point-in-time view of the conversation files, then
- * the accounts (so they are never older than the data that references them), then the uploaded files. Data that is
- * already backed up is not read again.
+ * Creates a backup, with or without a running server. Copies a point-in-time view of the conversation files first, then
+ * the account data (so that it is never older than the data that references it), and finally the uploaded files. Data
+ * that is already backed up is not read again.
  */
 import { open } from 'node:fs/promises';
 import { getErrorCode } from '../../core/errors.ts';

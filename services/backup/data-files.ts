@@ -21,7 +21,7 @@ export interface DataFile {
 
 export const STORE = 'store-0';
 export const MEDIA = 'media';
-/** Files that each process recreates or that identify a process. They are of no use to another server. */
+/** Files that are recreated by each process or that identify a specific process. Another server would have no use for them. */
 const NOT_KEPT =
   /^(lock.*|admin\.sock|founding|joining|recovering|used\.json|backups\.json|postgres\.json|.*\.(log|tmp|sock))$/;
 /** Matches the parts of completed files. All other parts belong to unfinished uploads. */
@@ -62,7 +62,7 @@ export async function listConversationFiles(
 export async function* listMediaFiles(config: BackupSettings): AsyncGenerator<DataFile> {
   if (!config.mediaS3Url.isEmpty()) return;
   const directory = config.mediaDir || join(config.dataDir, MEDIA);
-  // Snapshots of logs on a storage engine are not user files, and a restored server does not need them.
+  // Skip snapshots of logs stored in an engine. They are not user files, and a restored server does not need them.
   for await (const file of walkFiles(directory, ''))
     if (WHOLE.test(file.path) && !file.path.startsWith(`${SNAPSHOT_FOLDER}/`))
       yield { ...file, path: `${MEDIA}/${file.path}` };

@@ -1,4 +1,4 @@
-/** Opens the backups that a command or the server refers to, with the key needed to read them. */
+/** Opens the backup location specified by a command or by the server, along with the key needed to read it. */
 import { existsSync, mkdirSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
@@ -49,7 +49,10 @@ function loadBackupKey({ keyFile }: BackupSettings, isNeeded: boolean): BackupKe
 export const BACKUP_FOLDER = 'backup';
 const LOCK = 'lock';
 
-/** Allows one backup or test at a time. The kernel releases the lock when the process exits, for any reason. */
+/**
+ * Ensures that only one backup or test runs at a time. The kernel releases the lock when the process exits, no matter
+ * how it exits.
+ */
 export function acquireBackupLock(dataDir: string): () => void {
   mkdirSync(join(dataDir, BACKUP_FOLDER), { recursive: true, mode: 0o700 });
   const release = lockFile(join(dataDir, BACKUP_FOLDER, LOCK));
@@ -61,8 +64,8 @@ export function acquireBackupLock(dataDir: string): () => void {
 }
 
 /**
- * Removes the leftovers of a killed backup or test, which pin files on disk that the server has since replaced. Does
- * nothing while a backup or test is in progress.
+ * Cleans up after a backup or test that was killed. Its leftover files would otherwise keep data on disk that the
+ * server has since replaced. Does nothing while a backup or test is in progress.
  */
 export async function removeLeftovers(dataDir: string): Promise<void> {
   const folder = join(dataDir, BACKUP_FOLDER);
@@ -72,7 +75,7 @@ export async function removeLeftovers(dataDir: string): Promise<void> {
     for (const name of await readdir(folder))
       if (name !== LOCK) await rm(join(folder, name), { recursive: true, force: true });
   } catch {
-    // Files that cannot be removed now are harmless, and the next call retries.
+    // Any files that cannot be removed now are harmless, and the next call will try again.
   } finally {
     unlock();
   }

@@ -1,6 +1,6 @@
 /**
- * Pins files for a backup by hard-linking them, so the server can delete the originals in the meantime. Appends to a
- * file remain visible under both names.
+ * Pins files for a backup by hard-linking them, so that the server is free to delete the originals. Data appended to a
+ * file is visible under both names.
  */
 import { copyFile, link, mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,9 +12,9 @@ export function isSegment(name: string): boolean {
 }
 
 /**
- * Links the newest files first and stops at the first file that is already pinned, because the log drops its oldest
- * segments and the pinned segments must be contiguous. If a file has just been deleted, it is skipped, because the
- * remaining key and settings files are still needed.
+ * Links the newest files first and stops at the first one that is already pinned, because the log drops its oldest
+ * segments and the pinned segments must be contiguous. If a file has just been deleted, skips it and keeps going,
+ * because the remaining key and settings files are still needed.
  */
 export async function pinFiles(
   from: string,

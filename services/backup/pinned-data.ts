@@ -16,7 +16,7 @@ export interface PinnedData {
   release(): Promise<void>;
 }
 
-/** The folder in which the data is pinned. The server pins the data if it is running, and otherwise this process does. */
+/** Returns the folder where the data is pinned. If the server is running, it pins the data. Otherwise this process does. */
 export function getPinnedFolder(dataDir: string): string {
   return join(dataDir, BACKUP_FOLDER, 'held');
 }
@@ -33,7 +33,7 @@ export async function pinData(node: BackupNode): Promise<PinnedData> {
     const { running } = await admin.getStatus({});
     if (!running) return pinStoppedData(node);
     const { directory, timeMs } = await admin.holdData({});
-    // The server may have stopped or restarted in the meantime.
+    // Reconnect, because the server may have stopped or restarted in the meantime.
     const release = (): Promise<void> =>
       node.withAdmin((now) => ignoreFailure(now.releaseData({})));
     return { directory, timeMs, release };
@@ -61,7 +61,7 @@ async function pinStoppedData(node: BackupNode): Promise<PinnedData> {
   return { directory, timeMs: REAL_CLOCK.nowMs(), release };
 }
 
-/** Whether a RocksDB file is neither the lock file nor an info log. */
+/** Returns true for all RocksDB files except the lock file and info logs. */
 function isStateFile(name: string): boolean {
   return name !== 'LOCK' && !name.startsWith('LOG');
 }

@@ -1,11 +1,14 @@
-/** Chooses the backup that a restore starts from, and how far to roll it forward with the log from later backups. */
+/** Chooses which backup to restore from, and how far to roll it forward using the log from later backups. */
 import { ParleyError } from '../../core/errors.ts';
 import type { Backup, BackupFile } from './contract.ts';
 import { MEDIA, STORE } from './data-files.ts';
 
 export interface RestorePlan {
   readonly base: Backup;
-  /** The backup whose log continues from the log of `base`. The restored log ends at `untilMs`. If undefined, `base` is restored as is. */
+  /**
+   * The later backup whose log picks up where the log of `base` ends. The restored log stops at `untilMs`. If
+   * undefined, `base` is restored as is.
+   */
   readonly next: Backup | undefined;
   readonly untilMs: number;
 }

@@ -1,6 +1,7 @@
 /**
  * `parley restore`: restores a backup into an empty data directory. Everything is built in a subfolder and moved into
- * place once complete, so a rejected or killed restore does not leave behind anything that a server could start from.
+ * place once complete, so a restore that fails or is killed does not leave behind anything that a server could start
+ * from.
  */
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -69,7 +70,7 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoreRes
   }
 }
 
-/** Throws a specific error if the backup cannot be restored, before anything is modified. */
+/** Checks that the backup can be restored before anything is modified, and throws a descriptive error if it can't. */
 export async function prepareRestore({
   node: { config },
   backups,
@@ -103,7 +104,7 @@ async function assertDiskSpace(dataDir: string, { base }: RestorePlan): Promise<
   );
 }
 
-/** Moves the cluster file last, because a server does not start on a directory without that file. */
+/** Moves the cluster file last, because a server refuses to start on a directory that is missing that file. */
 function moveIntoPlace(folder: string, dataDir: string, clusterFile: string): void {
   const names = readdirSync(folder).filter((name) => name !== clusterFile && name !== 'lock');
   for (const name of [...names, clusterFile])

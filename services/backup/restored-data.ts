@@ -1,6 +1,6 @@
 /**
- * Builds a data directory from a backup: the files, the accounts, and a new epoch, which makes devices that are ahead
- * of the server list their data again. All data is verified against its hash during the copy.
+ * Builds a data directory from a backup. Restores the files and the accounts, and starts a new epoch so that devices
+ * that are ahead of the server resync their data. All data is verified against its hash as it is copied.
  */
 import { mkdir, open, rename } from 'node:fs/promises';
 import { existsSync } from 'node:fs';
@@ -32,9 +32,9 @@ export interface RestoreDataOptions {
   readonly backups: BackupStore;
   readonly plan: RestorePlan;
   readonly log: Logger;
-  /** The destination for uploaded files. If '', the files are only checked for existence. */
+  /** Where to restore uploaded files. If this is '', the restore only checks that the files exist in the backup. */
   readonly mediaDir: string;
-  /** Set when running alongside a server that is serving users. */
+  /** Throttles the restore. Set when it runs alongside a live server. */
   readonly pace?: Throttle;
   readonly onProgress?: ((doneBytes: number, allBytes: number) => void) | undefined;
 }
@@ -65,7 +65,7 @@ export async function restoreData(options: RestoreDataOptions): Promise<Restored
   }
 }
 
-/** Returns the files after verifying that all their parts exist. */
+/** Returns the files in the backup, after verifying that all of their parts exist. */
 async function listVerifiedFiles({
   backups,
   plan,
@@ -77,7 +77,7 @@ async function listVerifiedFiles({
   };
   const files = mergeFiles(plan, await listed(plan.base), await listed(plan.next));
   const stored = await backups.parts();
-  // Reading a missing part throws an error that names it.
+  // Reading a missing part throws an error that identifies the part.
   for (const { path, parts } of files)
     for (const part of parts) if (!stored.has(part)) await backups.read(part, path);
   return files;
@@ -118,7 +118,7 @@ async function writeFile(
   to: string,
   done: (bytes: number) => Promise<void>,
 ): Promise<void> {
-  // Uploaded files are immutable, so a file that survived the loss of the other data is kept.
+  // Uploaded files are immutable, so there is no need to restore one that still exists.
   if (isMedia(path) && existsSync(to)) return;
   await mkdir(dirname(to), { recursive: true, mode: 0o700 });
   const file = await open(`${to}.half`, 'w', 0o600);
@@ -149,7 +149,7 @@ function cutAt({ dataDir, keyFile }: BackupSettings, { base, untilMs }: RestoreP
   });
 }
 
-/** Returns 0 if the record has no timestamp. */
+/** Returns 0 if the record does not have a timestamp. */
 function getRecordTime({ kind, payload }: WalRecord): number {
   const isCommand = kind === RECORD_KIND.entry && payload[0] === COMMAND_VERSION;
   return isCommand ? readU53(toDataView(payload), COMMAND_OFFSET.timeMs) : 0;

@@ -40,11 +40,11 @@ const COMPARED_MAX = 200;
 const AT_ONCE = 20;
 /** The pause between two queries to the server, which is also serving users. */
 const PAUSE_MS = 20;
-/** A message is timestamped shortly before it is acknowledged. */
+/** Allows for the short delay between when a message is timestamped and when it is acknowledged. */
 const MOMENT_MS = 1_000;
 const SUMS = getCodec(ConversationSumsSchema);
 
-/** Does not throw if the backup fails the test. The result describes the problems. */
+/** Does not throw if the backup fails the test. Any problems are described in the result instead. */
 export async function testBackup(options: TestBackupOptions): Promise<TestedBackup> {
   const { node, backups } = options;
   const { config } = node;
@@ -72,7 +72,7 @@ type TestFindings = Omit<BackupTest, 'timeMs'>;
 
 const NOTHING: TestFindings = { fault: '', conversations: 0, messages: 0, compared: 0 };
 
-/** A test must not cause low disk space, which would stop users from sending messages. */
+/** Testing a backup must not leave the disk low on space, because that would stop users from sending messages. */
 async function assertDiskSpace(
   config: BackupSettings,
   { bytes, mediaBytes }: Backup,
@@ -99,7 +99,7 @@ async function restoreAndCompare(
     ...{ node, backups, plan, log, onProgress, pace },
     mediaDir: '',
   });
-  // This node's conversations can only be served together with those of other nodes.
+  // This node's conversations cannot be served without the data from the other nodes.
   if (isPart) return NOTHING;
   const store = await node.openStore(log);
   try {
@@ -117,7 +117,7 @@ async function restoreAndCompare(
 class Comparison {
   readonly #store: OpenedStore;
   readonly #backup: Backup;
-  /** Undefined if no server is running here. */
+  /** Undefined if the server is not running on this node. */
   readonly #server: AdminCalls | undefined;
   readonly #faults: string[] = [];
   #conversations = 0;
@@ -200,7 +200,7 @@ class Comparison {
     await sleep(PAUSE_MS);
   }
 
-  /** A missing conversation was usually just created after the backup. */
+  /** A conversation is usually missing simply because it was created after the backup. */
   async #checkMissing(ids: readonly Uint8Array[]): Promise<void> {
     const through = ids.map(() => 1);
     const live = await this.#server?.sumMessages({ conversations: Buffer.concat(ids), through });

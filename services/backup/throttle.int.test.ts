@@ -10,7 +10,7 @@ import { isServerBusy, startBusySignal } from './busy-signal.ts';
 
 const PIECE_BYTES = 8e6;
 
-/** Returns the duration of a backup in seconds, if each chunk takes `pieceMs`. */
+/** Returns how many seconds a backup takes if each chunk takes `pieceMs`. */
 async function secondsOf(bytes: number, isBusy: boolean, pieceMs = 20): Promise<number> {
   let nowMs = 5000;
   const throttle = new Throttle({

@@ -18,7 +18,7 @@ interface ThrottleDependencies {
 const BUSY_BYTES_PER_MS = 20_000;
 /** The rate doubles at this interval, so even the largest backup finishes on a server that is never idle. */
 const DOUBLING_MS: number = 60 * MINUTE;
-/** A small file costs one disk sync, just like a large file. */
+/** Treat each file as at least this large, because a small file needs a disk sync just like a large one. */
 const PIECE_BYTES_MIN: number = 64 << 10;
 
 export class Throttle {
@@ -30,7 +30,7 @@ export class Throttle {
     this.#deps = deps;
   }
 
-  /** Call after each copied chunk. The time spent copying counts toward the pause. */
+  /** Call this after copying each chunk. The time spent copying counts toward the pause. */
   async wait(bytes: number): Promise<void> {
     const { isBusy, monotonicMs, sleep: pause } = this.#deps;
     const nowMs = monotonicMs();
@@ -42,7 +42,7 @@ export class Throttle {
   }
 }
 
-/** Returns a throttle for copying alongside this data directory's server, if one is running. */
+/** Returns a throttle for copying files while a server may be running on this data directory. */
 export function createThrottle(dataDir: string): Throttle {
   return new Throttle({
     isBusy: () => isServerBusy(dataDir),

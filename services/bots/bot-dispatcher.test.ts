@@ -60,7 +60,7 @@ class Chat implements UserChats {
 
   addMessage(user: Uint8Array): void {
     const sequence = this.rowsHere.length + 1;
-    // Fields that the courier does not read are omitted.
+    // Omit the fields that the dispatcher does not read.
     this.rowsHere.push({ sequence, senderUserId: encodeId('usr', user) } as Plain<Row>);
   }
 

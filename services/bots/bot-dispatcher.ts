@@ -1,5 +1,5 @@
 /**
- * Follows the journals on behalf of bots that are not connected. For a bot with a URL, the rows that it is allowed to
+ * Follows the journals on behalf of bots that are not connected. If a bot has a URL, the rows that it is allowed to
  * read are posted to that URL. Post-only members are marked as having read everything, so that messages are never left
  * pending for them.
  */
@@ -24,7 +24,7 @@ interface DispatcherDependencies {
 
 interface BotState {
   readonly lane: BotLane;
-  /** The bot's conversations, as far as this worker knows. */
+  /** The bot's conversations that this worker knows about. */
   chats: ReadonlySet<string>;
 }
 
@@ -102,7 +102,7 @@ export class BotDispatcher implements Consumer {
     for (const bot of bots) await this.#refreshBot(bot, shardsChanged);
   }
 
-  /** For each newly discovered poster, also marks earlier messages as read. */
+  /** When a post-only member is first discovered, its earlier messages are also marked as read. */
   async #updatePosters(all: readonly Poster[]): Promise<void> {
     const known = this.#posters;
     const places = new Map<string, Poster[]>();

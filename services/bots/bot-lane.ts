@@ -1,7 +1,7 @@
 /**
  * The pending deliveries for one bot, and the loop that sends them. Progress is stored in the log as the bot's own
- * marker, so nothing is lost in a crash and rows that the receiver did not accept are redelivered. The rows of a
- * conversation are delivered in order. One bot's slow receiver does not delay deliveries to other bots.
+ * marker, so nothing is lost in a crash, and any rows that the endpoint did not accept are redelivered. The rows in a
+ * conversation are delivered in order. A slow endpoint for one bot does not delay deliveries to other bots.
  */
 import { hex } from '../../core/bytes.ts';
 import type { Timers } from '../../core/clock.ts';
@@ -56,7 +56,7 @@ export class BotLane {
       [next] = this.#waiting
     ) {
       const [key, conversation] = next;
-      // Rows that arrive in the meantime wake the lane again.
+      // Any rows that arrive in the meantime will wake this loop again.
       this.#waiting.delete(key);
       if (await this.#deliver(conversation).catch(() => false)) {
         this.#failures = 0;
@@ -70,7 +70,7 @@ export class BotLane {
     this.#isBusy = false;
   }
 
-  /** Returns false if the receiver did not accept all rows. */
+  /** Returns false if the endpoint did not accept all of the rows. */
   async #deliver(conversation: Uint8Array): Promise<boolean> {
     const { chats } = this.#deps;
     const { user } = this.bot;
@@ -81,14 +81,14 @@ export class BotLane {
       const deliverable = rows.filter((row) => this.#shouldDeliver(row));
       if (deliverable.length > 0 && !(await this.#post(conversation, standing, deliverable)))
         return false;
-      // The bot has no more readable rows.
+      // There are no more rows that the bot can read.
       const isAtEnd = through <= standing.delivered;
       await chats.markRead(user, conversation, isAtEnd ? standing.head : through);
       if (isAtEnd) return true;
     }
   }
 
-  /** The bot's own messages are skipped, except for events that carry users' requests to it. */
+  /** The bot's own messages are skipped, except for events that carry a user's request to the bot. */
   #shouldDeliver({ senderUserId, body }: Plain<Row>): boolean {
     return senderUserId !== encodeId('usr', this.bot.user) || body?.message?.event !== undefined;
   }

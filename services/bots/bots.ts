@@ -1,4 +1,7 @@
-/** Performs this node's share of the work of notifying bots that are not connected. Starts once the first such bot exists. */
+/**
+ * Handles this node's share of the deliveries to bots that are not connected. Does not start until at least one such
+ * bot exists.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { msUntilNextPeriod } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
@@ -30,7 +33,7 @@ interface BotsOptions {
   readonly shards: number;
   /** Identifies this node across the cluster. */
   readonly worker: string;
-  /** A helper does the work only while no dedicated node is available. */
+  /** A helper node only does this work when a dedicated node is not available. */
   readonly isHelper: boolean;
   /** Whether bot URLs may point to private networks. */
   readonly allowsPrivate: boolean;
@@ -49,7 +52,7 @@ export class Bots {
   #dispatcher: BotDispatcher | undefined;
   #follower: JournalFollower | undefined;
   #isStopped = false;
-  /** URLs that were rejected locally rather than by their hosts. Each is logged once. */
+  /** URLs that were blocked locally, as opposed to rejected by the remote host. Each one is only logged once. */
   readonly #rejectedUrls = new Set<string>();
 
   /** Most servers do not have any such bots. In that case the journal is not tailed, and only an occasional query runs. */

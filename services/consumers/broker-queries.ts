@@ -32,19 +32,19 @@ export interface ConversationPages {
 }
 
 export interface BrokerQueries {
-  /** Pages of a conversation as a given user sees it, or the whole conversation if no user is given. */
+  /** Reads pages of a conversation as seen by a given user, or the whole conversation if no user is given. */
   readonly pages: ConversationPages;
   /** The current state of conversations, for readers that keep their own copy. */
   readonly standing: BrokerJournal;
   /**
-   * Rejects with FEATURE_DISABLED while the cluster includes a node running an older version. `key` is any ID in the
-   * shard that must support the level.
+   * Rejects with FEATURE_DISABLED while the cluster includes a node running an older version. `key` is any ID that
+   * belongs to the shard whose feature level should be checked.
    */
   requireLevel(key: Uint8Array, level?: number): Promise<void>;
   /** Returns the conversations that the user is or was a member of. */
   listConversations(user: Uint8Array): Promise<readonly Uint8Array[]>;
   /** Returns the current members. */
   listMembers(conversation: Uint8Array): Promise<readonly Plain<Member>[]>;
-  /** Yields the rows that were erased while under a hold, page by page. */
+  /** Yields the rows that were erased while the conversation was on hold, page by page. */
   listHeldRows(conversation: Uint8Array): AsyncGenerator<Plain<Row>>;
 }

@@ -11,8 +11,8 @@ export interface Journal {
   readChanges(shard: number, after: number): Promise<Plain<JournalAnswer>>;
   stored(shard: number, after: Uint8Array): Promise<Plain<StoredAnswer>>;
   /**
-   * Calls `heard` soon after any shard may have changed, until the returned function is called. This is only a hint and
-   * may be lost. If absent, changes are found only by polling.
+   * Calls `heard` shortly after any shard may have changed, until the returned function is called. These notifications
+   * are only hints and may be lost. Without this method, changes are only detected by polling.
    */
   listen?(onChange: () => void): () => void;
 }
@@ -29,7 +29,7 @@ export interface ShardPosition {
 
 /** One consumer's positions, which may be divided among several workers. */
 export interface PositionStore {
-  /** Creates anything that is missing. Safe to call from several workers at once. */
+  /** Creates anything that does not exist yet. Safe to call from several workers at once. */
   prepare(): Promise<void>;
   /**
    * Acquires, renews and releases shards. Must be called again within RENEW_MS. Returns the position of each shard that
@@ -62,23 +62,24 @@ export interface ShardChanges {
 
 export interface Consumer {
   /**
-   * `all`: the consumer starts with all stored data, and starts over if the journal has been trimmed past its position.
-   * `new`: the consumer starts with new changes and skips any changes that were trimmed from the journal.
+   * With `all`, the consumer starts from all stored data, and starts over if the journal has been trimmed past its
+   * position. With `new`, it starts from new changes and skips any that were trimmed from the journal.
    */
   readonly begins: 'all' | 'new';
   /**
-   * For `new` only. On its first run in a shard, the consumer also receives the existing changes if they fit in one
-   * journal page, because a new server accepts messages before its consumers have a position.
+   * Only applies to `new`. The first time the consumer runs on a shard, it also receives the existing changes if they
+   * fit in one journal page. This is needed because a new server accepts messages before its consumers have a position.
    */
   readonly replaysShortJournal?: boolean;
   /**
-   * Processes the changes of several shards. Each change is delivered at least once. Returns the shards that could not
-   * be fully processed, whose changes are redelivered. A rejection applies to all shards.
+   * Processes the changes from several shards. Each change is delivered at least once. Returns the shards that could
+   * not be fully processed, so that their changes are redelivered. If the promise rejects, all shards are treated as
+   * failed.
    */
   process(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>>;
   /**
    * Called at the end of a round. `isComplete` means that everything committed before `beganMs` has been processed.
-   * Returns when to poll again.
+   * Returns how long to wait before polling again.
    */
   onRoundEnd(isComplete: boolean, beganMs: number): Promise<number>;
   /**
@@ -88,7 +89,7 @@ export interface Consumer {
   onEpochChange(shard: number): Promise<void>;
 }
 
-/** Another worker holds the shard, because this worker stalled and its lease expired. */
+/** Thrown when another worker has taken over the shard because this worker stalled and its lease expired. */
 export class LeaseLostError extends Error {}
 
 /** Another worker takes over a dead worker's shards within LEASE_MS + RENEW_MS. */

@@ -17,7 +17,7 @@ import { JournalFollower } from './journal-follower.ts';
 
 const answers = getCodec(JournalAnswerSchema);
 
-/** Fake shards in which each index is one change to the conversation with that number. */
+/** Fake shards in which log index n is a single change to conversation n. */
 class Counted implements Journal {
   readonly heads: number[];
   readonly away: Set<number> = new Set();
@@ -86,7 +86,7 @@ class Held implements PositionStore {
 
 class Taker implements Consumer {
   readonly begins = 'new';
-  /** The consumed changes, as `shard:conversation`. */
+  /** The changes consumed so far, formatted as `shard:conversation`. */
   readonly taken: string[] = [];
   readonly failing: Set<number> = new Set();
 

@@ -58,9 +58,9 @@ interface ShardRequest {
 
 /** The maximum time that a round waits for a shard to respond. */
 const POLL_WAIT_MS_MAX = 200;
-/** The retry delay after a failure or while this worker does not hold any shards. */
+/** How long to wait before retrying after a failure, or while this worker does not hold any shards. */
 const AGAIN_MS: number = RENEW_MS;
-/** Once everything is processed and the journal has been quiet for this long, rounds stop polling the shards. */
+/** Regular polling stops once everything has been processed and the journal has been idle for this long. */
 const CALM_AFTER_MS = 2_000;
 /** Idle shards are still polled at this interval, because a hint may be lost. */
 const IDLE_POLL_MS = 30_000;
@@ -71,7 +71,7 @@ const CALM_STEP_MS = 250;
  */
 const LEADING_ENTRIES_MAX = 32;
 const NOT_POLLED: RoundResult = { isComplete: false, hasMore: false };
-/** Higher than any index. A query for changes after it returns the shard's current position. */
+/** A value higher than any real index. Querying for changes after it returns the shard's current position. */
 const NOW = Number.MAX_SAFE_INTEGER;
 
 export class JournalFollower {
@@ -89,7 +89,7 @@ export class JournalFollower {
   #unsubscribe: (() => void) | undefined;
   #isStopped = false;
   #wake: () => void = () => undefined;
-  /** The last failure, which is logged only once. */
+  /** The most recent failure, remembered so that it is only logged once. */
   #lastError = '';
 
   constructor(options: FollowerOptions) {
@@ -155,7 +155,7 @@ export class JournalFollower {
       }
       if (waitMs > 0) await this.#pause(waitMs);
     }
-    // Skip the release if the database was just unavailable, because it would delay shutdown.
+    // Skip releasing the shards if the database was recently unavailable, because the attempt would delay shutdown.
     if (this.#lastError === '') await positions.release().catch(() => undefined);
   }
 
@@ -190,7 +190,8 @@ export class JournalFollower {
     const wasCalm = this.#isIdle;
     const restMs = await consumer.onRoundEnd(isComplete, beganMs);
     if (hasMore || restMs === 0 || wasCalm !== this.#isIdle) return 0;
-    // Keep the next round aligned, even if the consumer subtracted this round's duration from the delay.
+    // Keep the next round aligned with the other timers, even if the consumer subtracted this round's duration from the
+    // delay.
     return wasCalm
       ? msUntilNextPeriod(clock, Math.ceil(restMs / CALM_STEP_MS) * CALM_STEP_MS)
       : restMs;
@@ -217,13 +218,13 @@ export class JournalFollower {
   async #renewLeases(): Promise<void> {
     const { positions, clock } = this.#options;
     const nowMs = clock.monotonicMs();
-    // Idle rounds run at aligned times, so one may come slightly early.
+    // Idle rounds are aligned with the other timers, so a round may start slightly early.
     if (nowMs - this.#renewMs < RENEW_MS - (this.#isIdle ? CALM_STEP_MS / 2 : 0)) return;
     if (this.#isIdle && (await positions.renewIfSettled?.()) === true) {
       this.#renewMs = nowMs;
       return;
     }
-    // This may yield different shards or positions.
+    // `hold` may return different shards or positions.
     this.#isIdle = false;
     const held = await positions.acquire();
     const before = new Map(this.#held);
@@ -232,7 +233,7 @@ export class JournalFollower {
       const shard = typeof each === 'number' ? each : each.shard;
       const stored = typeof each === 'number' ? undefined : each;
       const known = before.get(shard);
-      // A position is not saved if there was nothing to process, so the local position may be ahead.
+      // Positions are not saved when there is nothing to process, so the local position may be ahead of the stored one.
       const isFurther =
         known !== undefined &&
         stored !== undefined &&
@@ -245,7 +246,10 @@ export class JournalFollower {
     this.#renewMs = nowMs;
   }
 
-  /** A leaderless shard is slow to respond. The other shards do not wait for it, and its response is processed in a later round. */
+  /**
+   * A shard without a leader is slow to respond. The round does not wait for it, and its response is processed in a
+   * later round.
+   */
   async #pollShards(): Promise<readonly PollResult[]> {
     for (const [shard, position] of this.#held) {
       if (this.#requests.has(shard)) continue;
@@ -335,12 +339,12 @@ export class JournalFollower {
     const { consumer } = this.#options;
     await consumer.onEpochChange(shard);
     if (consumer.begins === 'new') return this.#startAtEnd(shard);
-    // Reload the positions to find out where the consumer restarts.
+    // Reload the positions to find out where the consumer should restart.
     this.#renewMs = -Infinity;
     return undefined;
   }
 
-  /** Returns the next conversations of the initial scan, in ID order. */
+  /** Returns the next batch of conversations in the initial scan, in ID order. */
   async #scan(shard: number, before: ShardPosition | undefined): Promise<PollResult | undefined> {
     const { walked } = before ?? {};
     const after = walked === undefined ? undefined : decodeUuid(walked);
@@ -352,7 +356,8 @@ export class JournalFollower {
     const next = {
       shard,
       epoch,
-      // A new leader may have stored less data than the previous leader, so its listing may cover less.
+      // A new leader may have stored less data than the previous one, so its listing may only be complete up to an
+      // earlier index.
       position: after === undefined ? through : Math.min(through, before?.position ?? through),
       walked: last === undefined ? walked : encodeUuid(last),
       isWhole: last === undefined,
@@ -376,7 +381,7 @@ export class JournalFollower {
     // Interrupted work must not advance a position.
     if (this.#isStopped) throw new LeaseLostError('the server is stopping');
     const taken = results.filter(({ changes }) => !failed.has(changes.shard));
-    // Skip saving a position if nothing changed.
+    // Do not save a position that has not changed.
     const moved = taken.filter(
       ({ changes, next }) =>
         changes.conversations.length > 0 || hasStateChanged(this.#held.get(next.shard), next),

@@ -13,7 +13,7 @@ interface SharedPositionsOptions {
   readonly consumer: string;
   /** This worker's name. It is stable across restarts, so a restarted worker does not have to wait for its own lease to expire. */
   readonly worker: string;
-  /** A helper works only while there is no dedicated worker. */
+  /** A helper only takes on work when there is no dedicated worker. */
   readonly isHelper: boolean;
   readonly shards: number;
 }
@@ -182,7 +182,10 @@ export class SharedPositions implements PositionStore {
     });
   }
 
-  /** Resets the consumer's position in one shard, or in all shards. A previous holder cannot save its old position again. */
+  /**
+   * Resets the consumer's position in one shard, or in all shards. The worker that held the shard cannot write its old
+   * position back afterward.
+   */
   async reset(shard?: number): Promise<void> {
     await this.#options.database.query(
       {

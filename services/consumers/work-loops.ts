@@ -1,6 +1,6 @@
 /**
- * Runs work in a loop until stopped. A failure is logged once, and the work is retried in the next iteration. No other
- * action is taken while the database or a shard is unavailable.
+ * Runs a task in a loop until stopped. A failure is logged once, and the task is retried in the next iteration. There
+ * is no other handling for an unavailable database or shard.
  */
 import type { Timers } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
@@ -40,12 +40,12 @@ export class WorkLoops {
     this.#tasks.run(this.#options.name, () => this.#runLoop(turn));
   }
 
-  /** Interrupts all waits between iterations. */
+  /** Wakes up any loops that are waiting between iterations. */
   wake(): void {
     for (const wake of this.#wakers) wake();
   }
 
-  /** Waits for the iterations in progress. The caller is responsible for a timeout. */
+  /** Waits for any running iterations to finish. The caller is responsible for applying a timeout. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.wake();

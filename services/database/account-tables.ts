@@ -2,7 +2,7 @@
 import type { DatabaseSession } from './database.ts';
 import type { Migration } from './migrate.ts';
 
-/** The schema of a component whose data cannot be rebuilt. '' means the connection's current schema. */
+/** The schema of a component whose data cannot be rebuilt. An empty string means the connection's current schema. */
 export interface ComponentSchema {
   readonly schema: string;
   readonly migrations: readonly Migration[];
@@ -34,7 +34,8 @@ export async function listTables(
   const ordered: string[] = [];
   while (left.length > 0) {
     const next = left.filter(({ needs }) => !left.some(({ name }) => needs.includes(name)));
-    // There are no circular table references here. If one is ever added, the database reports an error.
+    // There are currently no circular references between tables. If one is ever added, the database will report an
+    // error.
     const taken = next.length > 0 ? next : left;
     ordered.push(...taken.map(({ name }) => name));
     left = left.filter((table) => !taken.includes(table));

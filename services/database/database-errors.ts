@@ -40,13 +40,13 @@ const SQL_STATES: Readonly<Partial<Record<string, Diagnosis>>> = {
   '57P03': { cause: 'it is starting or shutting down', fix: 'wait, or read its log' },
 };
 
-/** Clients see these errors, so the pooler's own message is shown only by `parley doctor`. */
+/** These errors are visible to clients, so the pooler's own message is only shown by `parley doctor`. */
 const POOLER_ERROR: Diagnosis = {
   cause: 'the server or its pooler rejected the request (08P01)',
   fix: 'run parley doctor for its message',
 };
 
-/** Returns the error for any failure except a unique violation. */
+/** Converts any database failure other than a unique violation to a ParleyError. */
 export function toDatabaseError(cause: unknown): ParleyError {
   const code = getErrorCode(cause) ?? '';
   const tls = describeTlsError(cause, code);
@@ -71,7 +71,7 @@ export function toDatabaseError(cause: unknown): ParleyError {
   );
 }
 
-/** Takes an error from the client library. */
+/** Diagnoses an error from the client library. */
 export function diagnoseDatabaseError(error: unknown): Diagnosis {
   if (error instanceof Error && TIMED_OUT.test(error.message)) return diagnoseTimeout();
   if (error instanceof Error && /does not support SSL/.test(error.message))
@@ -123,8 +123,9 @@ function describeTlsError(cause: unknown, code: string): string | undefined {
 }
 
 /**
- * Transient SQLSTATE classes: 08 connection, 25006 read-only (a standby), 28 and 3D while the database is being set up,
- * 40 conflicts, 53 resources, 55 object in use, 57 operator, 58 system.
+ * Transient SQLSTATE classes: 08 (connection), 25006 (read-only, as on a standby), 28 and 3D (seen while the database
+ * is being set up), 40 (conflicts), 53 (resources), 55 (object in use), 57 (operator intervention) and 58 (system
+ * error).
  */
 function isPassing(code: string): boolean {
   return /^(08|28|3D|40|53|55|57|58)...$|^25006$/.test(code);

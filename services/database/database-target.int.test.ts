@@ -31,7 +31,7 @@ const TLS_REQUEST = '0000000804d2162f';
 /** AuthenticationOk, ReadyForQuery. */
 const WELCOME = Buffer.from('5200000008000000005a0000000549', 'hex');
 
-/** Accepts every client and records whether it used TLS. */
+/** A fake server that accepts every client and records whether it used TLS. */
 class StandIn {
   readonly seen: string[] = [];
   readonly #hasTls: boolean;

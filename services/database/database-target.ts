@@ -1,7 +1,7 @@
 /**
  * The location of the accounts database and its TLS settings. `sslmode` values have the same meaning as in psql
  * (libpq), although the client library interprets them differently: `prefer` and `require` encrypt without verifying
- * the server's identity. LIMIT: `prefer` fails where psql would fall back to cleartext.
+ * the server's identity. Limitation: `prefer` fails where psql would fall back to cleartext.
  */
 import { readFileSync } from 'node:fs';
 import type { ConnectionOptions } from 'node:tls';
@@ -35,7 +35,10 @@ const ACCOUNTS: { readonly setting: string; readonly traffic: string } = {
 };
 const HERE = /^$|^\/|^localhost$|^127\.|^::1$/;
 
-/** Builds the client library's connection config. `setting` appears in the error if a file in the URL cannot be read. */
+/**
+ * Builds the connection config for the client library. `setting` is named in the error message if a file referenced by
+ * the URL cannot be read.
+ */
 export function buildClientConfig(
   target: DatabaseTarget,
   setting = 'PARLEY_POSTGRES_URL',
@@ -51,8 +54,8 @@ export function buildClientConfig(
 }
 
 /**
- * Describes the risk if a man in the middle could read or modify the connection, unless the URL accepts that risk
- * (`disable`, `no-verify`). Returns undefined if there is no risk.
+ * Returns a description of the risk if a man-in-the-middle attacker could read or modify traffic on the connection.
+ * Returns undefined if there is no such risk, or if the URL explicitly accepts it (`disable`, `no-verify`).
  */
 export function describeTlsRisk(
   target: DatabaseTarget,

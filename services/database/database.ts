@@ -14,11 +14,11 @@ export interface DatabaseOptions {
   readonly poolMax: number;
   /** The deadline for a single query outside a session. The default is 10 s. */
   readonly queryDeadlineMs?: number;
-  /** The default is 5 s. */
+  /** The connection timeout. Defaults to 5 s. */
   readonly connectDeadlineMs?: number;
 }
 
-/** Prepared once per connection under its name. `isRead` means that it is safe to run twice. */
+/** A statement that is prepared once per connection under the given name. `isRead` means that it is safe to run twice. */
 export interface Statement {
   readonly name: string;
   readonly text: string;
@@ -35,7 +35,7 @@ export interface DatabaseSession {
 
 const CONNECT_DEADLINE_MS = 5_000;
 const QUERY_DEADLINE_MS = 10_000;
-/** The longest possible timer delay, 24 days. With 0, pg would use the pool's deadline. */
+/** The longest possible timer delay (24 days). Passing 0 instead would make pg use the pool's timeout. */
 const UNLIMITED_MS = 2 ** 31 - 1;
 /** A statement in a short session may also have to wait for a lock held by another node. */
 const SHORT_SESSION_FACTOR = 3;
@@ -56,7 +56,8 @@ export class Database {
       idleTimeoutMillis: IDLE_MS,
       connectionTimeoutMillis: options.connectDeadlineMs ?? CONNECT_DEADLINE_MS,
       query_timeout: this.#queryDeadlineMs,
-      // Ends a session that has no deadline if the database host disappears. The OS default is two hours.
+      // TCP keepalive ends a session that has no deadline if the database host disappears. The OS default would take
+      // two hours.
       keepAlive: true,
       keepAliveInitialDelayMillis: IDLE_MS,
       allowExitOnIdle: true,
@@ -66,9 +67,9 @@ export class Database {
     this.#pool.on('error', () => undefined);
   }
 
-  /** Returns all rows. Throws a UniqueViolation for a duplicate key, and a ParleyError otherwise. */
+  /** Returns all rows. Throws a UniqueViolation for a duplicate key, and a ParleyError for any other failure. */
   async query(statement: Statement, values: readonly Value[]): Promise<readonly Row[]> {
-    // Late work such as last-seen times may arrive while the server stops.
+    // Some work, such as recording last-seen times, can still arrive while the server is shutting down.
     if (this.#pool.ending) throw new ParleyError('DRAINING', 'the server is stopping');
     if (this.#pool.waitingCount >= WAITING_MAX)
       throw new ParleyError(
@@ -102,7 +103,7 @@ export class Database {
     return this.#withConnection(work, UNLIMITED_MS, signal);
   }
 
-  /** Reserves a connection with a deadline on each statement. Use this unless the work grows with the amount of data. */
+  /** Reserves a connection with a deadline on each statement. Use this unless the running time depends on the amount of data. */
   shortSession<T>(work: (session: DatabaseSession) => Promise<T>): Promise<T> {
     return this.#withConnection(work, SHORT_SESSION_FACTOR * this.#queryDeadlineMs);
   }
@@ -149,7 +150,7 @@ export class Database {
   }
 }
 
-/** A duplicate key error. The calling store converts it to its own result. */
+/** A duplicate key error. The store that ran the query converts it into an appropriate result. */
 export class UniqueViolation extends Error {
   constructor(cause: unknown) {
     super('unique constraint violation', { cause });

@@ -32,7 +32,7 @@ export class FieldCipher {
     };
   }
 
-  /** `place` identifies the row and the kind of value, so a value that is moved to another row cannot be decrypted. */
+  /** `place` identifies the row and the kind of value, so that a value cannot be decrypted if it is moved to another row. */
   seal(place: string, value: unknown): Buffer {
     const nonce = randomBytes(NONCE_BYTES);
     const cipher = createCipheriv('aes-256-gcm', this.#requiredKeys.sealing, nonce);

@@ -53,13 +53,13 @@ export async function migrate(
     }
 }
 
-/** PostgreSQL's lock_not_available. */
+/** Checks for PostgreSQL's lock_not_available error. */
 function isLockUnavailable(thrown: unknown): boolean {
   if (!(thrown instanceof Error)) return false;
   return ('code' in thrown && thrown.code === '55P03') || isLockUnavailable(thrown.cause);
 }
 
-/** PostgreSQL's value for no timeout. Used for transactions in a database that is not yet in use by a server. */
+/** The value that disables the timeout in PostgreSQL. Used for transactions on a database that a server is not using yet. */
 export const NO_TIMEOUT = 0;
 const SILENCE_MS_MAX = 30_000;
 

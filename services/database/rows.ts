@@ -45,7 +45,10 @@ export function readText(row: Row, column: string): string {
   return value;
 }
 
-/** Reads an enum value. An unknown value written by a newer version falls back to the first value, which is the default. */
+/**
+ * Reads an enum value. If a newer version wrote a value that is unknown here, falls back to the first value, which is
+ * the default.
+ */
 export function readEnum<T extends string>(row: Row, column: string, set: readonly [T, ...T[]]): T {
   const value = readText(row, column);
   return set.find((each) => each === value) ?? set[0];

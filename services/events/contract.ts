@@ -1,9 +1,9 @@
-/** Types for the topics that other services consume: their events, readers and sources. */
+/** Types for the topics that other services consume, including their events, readers and sources. */
 import type { Plain } from '../../proto/codec.ts';
 import type { LoggedAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 
 export interface TopicEvent {
-  /** A redelivered event has the same ID. */
+  /** The ID stays the same when an event is redelivered. */
   readonly eventId: string;
   readonly topic: string;
   readonly type: string;
@@ -20,37 +20,40 @@ export interface TopicPage {
 }
 
 export interface ReadOptions {
-  /** Continues after this position, whether or not it was committed. '' continues after the last commit. */
+  /**
+   * The position to continue reading after, whether or not it was committed. Use '' to continue after the last
+   * committed position.
+   */
   readonly after?: string;
-  /** Where a group with no commits starts: '' for new events only, or `earliest` for the oldest event. */
+  /** Where to start if the group has not committed anything yet: '' for new events only, or `earliest` for the oldest event. */
   readonly from?: string;
-  /** The reader's name, if several readers share the group's shards. '' reads all shards. */
+  /** The reader's name, if several readers share the group's shards. Use '' to read all shards. */
   readonly member?: string;
 }
 
 /** A group's progress in one shard of a topic. */
 export interface GroupPosition {
   readonly shard: number;
-  /** 0 matches any epoch. It is used for a position at the very beginning. */
+  /** An epoch of 0 matches any epoch, and is used for a position at the very beginning. */
   readonly epoch: number;
   readonly position: number;
 }
 
 export interface SourcePage {
   readonly events: readonly TopicEvent[];
-  /** The position after everything that was scanned. */
+  /** The position after the last entry that was scanned. */
   readonly next: GroupPosition;
   readonly hasMore: boolean;
 }
 
-/** The source of events for some topics. Each call rejects with a ParleyError while the source is unavailable. */
+/** Provides the events for one or more topics. While the source is unavailable, every call rejects with a ParleyError. */
 export interface EventSource {
   readonly topics: readonly string[];
   readonly shards: number;
   read(topic: string, at: GroupPosition): Promise<SourcePage>;
   /** Returns the position after which new events will appear. */
   getEnd(shard: number): Promise<GroupPosition>;
-  /** Returns each shard's end after a short delay. All waiting readers share one query. */
+  /** Waits briefly, then returns the end position of each shard. All waiting readers share a single query. */
   pollEnds(): Promise<ReadonlyMap<number, number>>;
 }
 
@@ -67,7 +70,10 @@ export interface ShardLogs {
   ): Promise<Plain<LoggedAnswer>>;
 }
 
-/** The calls that gateways make. Each rejects with SCOPE_REQUIRED unless the token belongs to a service that may read events. */
+/**
+ * The methods that gateways call. Each one rejects with SCOPE_REQUIRED unless the token belongs to a service that is
+ * allowed to read events.
+ */
 export interface TopicCalls {
   listTopics(serviceToken: string): Promise<readonly string[]>;
   readTopic(

@@ -9,7 +9,10 @@ export function deriveEventId(...parts: readonly (string | number | Uint8Array)[
   return encodeId('evt', setUuidBits(hashParts(...parts)));
 }
 
-/** Returns the ID of a row's only event. It is the row's global ID combined with a hash of the topic and type. */
+/**
+ * Returns the event ID for a row that produces a single event. The ID is the row's global ID combined with a hash of
+ * the topic and type.
+ */
 export function deriveRowEventId(
   what: string,
   row: { readonly timeMs: number; readonly sequence: number },

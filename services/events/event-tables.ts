@@ -1,6 +1,6 @@
 /**
- * The PostgreSQL tables for topics. They store each group's progress under the name that the group chose, and the
- * events that are not in any shard's log.
+ * The PostgreSQL tables for topics. They store each consumer group's progress under the group's name, along with any
+ * events that do not come from a shard's log.
  */
 import type { Database } from '../database/database.ts';
 import { migrate, type Migration } from '../database/migrate.ts';
@@ -76,12 +76,12 @@ export class EventTables {
     }));
   }
 
-  /** The first caller determines the starting positions. */
+  /** Sets the group's starting positions. If this is called more than once, the first call wins. */
   async initPositions(name: string, positions: readonly GroupPosition[]): Promise<void> {
     await this.#upsertPositions('group_begin', name, positions, 'do nothing');
   }
 
-  /** A position never decreases, except in a new epoch. */
+  /** Positions never move backward, except when a new epoch starts. */
   async save(name: string, positions: readonly GroupPosition[]): Promise<void> {
     const further = `do update set (epoch, position) = row(excluded.epoch, excluded.position)
       where (g.epoch, g.position) < (excluded.epoch, excluded.position)`;
@@ -93,7 +93,7 @@ export class EventTables {
     await this.#database.query({ name: 'group_forget', text }, [name]);
   }
 
-  /** Whether any group has read the topic in the last week. */
+  /** Returns true if any group has read the topic in the last week. */
   async isFollowed(topic: string): Promise<boolean> {
     await this.prepare();
     const text = `select 1 from ${SCHEMA}.groups
@@ -102,7 +102,7 @@ export class EventTables {
     return (await this.#database.query(query, [`${topic} %`])).length > 0;
   }
 
-  /** Returns, in order, the events of a topic that is not backed by a log. */
+  /** Returns the recorded events, in order, for a topic that is not backed by a log. */
   async readRecorded(
     topic: string,
     after: number,
@@ -122,7 +122,7 @@ export class EventTables {
     }));
   }
 
-  /** Returns the number of the last event across all topics. */
+  /** Returns the highest event number across all topics. */
   async getLastRecorded(): Promise<number> {
     await this.prepare();
     const text = `select coalesce(max(number), 0) as last from ${SCHEMA}.recorded`;
@@ -131,8 +131,8 @@ export class EventTables {
   }
 
   /**
-   * Records an event for each user whose status differs from the last recorded one, at most once per minute per user.
-   * Returns the users who were deferred.
+   * Records an event for each user whose status differs from the last one recorded, at most once per minute per user.
+   * Returns the users whose events were deferred because of that limit.
    */
   async recordStatuses(people: readonly UserStatus[]): Promise<readonly string[]> {
     await this.prepare();
@@ -157,7 +157,7 @@ export class EventTables {
     return rows.flatMap((row) => (row['waits'] === true ? [readText(row, 'user')] : []));
   }
 
-  /** Returns the next users after the `after` cursor whose last recorded status is not offline. */
+  /** Returns the next page of users whose last recorded status is not offline, starting after the `after` cursor. */
   async listRecordedOnline(after: string, limit: number): Promise<readonly string[]> {
     const text = `select user_id from ${SCHEMA}.statuses
       where status <> 'offline' and user_id > $1 order by user_id limit $2`;

@@ -26,14 +26,14 @@ const MEMBERS_MAX = 10_000;
 
 export class GroupMembers {
   readonly #deps: GroupMembersDependencies;
-  /** Ordered by last request, most recent last. */
+  /** Ordered from least to most recently active. */
   readonly #members = new BoundedMap<string, Member>(MEMBERS_MAX);
 
   constructor(deps: GroupMembersDependencies) {
     this.#deps = deps;
   }
 
-  /** Returns the shards that this member currently reads. */
+  /** Returns the shards that are currently assigned to this member. */
   async getShards(group: string, member: string, shards: number): Promise<readonly number[]> {
     const key = `${group} ${member}`;
     const { clock, createLease } = this.#deps;

@@ -1,4 +1,4 @@
-/** Converts conversation rows and markers to the events of each log-backed topic. */
+/** Converts conversation rows and markers into events for the topics that are backed by the log. */
 import { encodeId, encodeUuid, messageIdRaw } from '../../core/ids.ts';
 import { isZero } from '../../core/bytes.ts';
 import { BODY_KIND, isMessage, ROW_FLAG, RowView, type BodyKind } from '../../core/row.ts';
@@ -88,7 +88,8 @@ export function buildEvents(topic: string, answer: Plain<LoggedAnswer>): readonl
 
 function toMessageEvents(logged: LoggedRow): readonly EventDraft[] {
   const { row, raw, senderUserId, peers } = logged;
-  // Commits, reactions and other uncounted encrypted rows do not contain anything that a service could use.
+  // Skip encrypted rows that are not counted as messages, such as commits and reactions. They do not contain anything
+  // that a service could use.
   if (row.bodyKind === BODY_KIND.sealed && !row.has(ROW_FLAG.countable)) return [];
   const content = decodeContent(row);
   switch (row.bodyKind) {
@@ -185,7 +186,10 @@ function toConversationEvents({
   return [['conversation_updated', { kind, change, userId: senderUserId, messageId, target }]];
 }
 
-/** Returns events for the current markers. Reading a message implies receiving it and all earlier messages. */
+/**
+ * Returns events for the current markers. A read marker implies that the message and all earlier messages were also
+ * delivered.
+ */
 function toMarkerEvents(topic: string, answer: Plain<LoggedAnswer>): readonly TopicEvent[] {
   return answer.marks.flatMap((mark) => {
     const conversation = answer.conversations[mark.place];

@@ -1,6 +1,6 @@
 /**
- * Topics that are computed from the shards' logs at read time, so nothing has to be stored for readers that may never
- * exist. A position is an index in a shard's log.
+ * Topics that are computed from the shards' logs at read time, so that nothing has to be stored in case a reader shows
+ * up. A position is an index in a shard's log.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '../../core/clock.ts';
@@ -64,7 +64,7 @@ export class LogSource implements EventSource {
     return this.#ends;
   }
 
-  /** Omits shards that currently have no leader. */
+  /** Omits shards that do not currently have a leader. */
   async #fetchEnds(): Promise<ReadonlyMap<number, number>> {
     const found = await Promise.allSettled(
       Array.from({ length: this.shards }, (_, shard) => this.getEnd(shard)),

@@ -1,4 +1,7 @@
-/** The `notification-events` topic. For each new message, it reports every user who has not read it and wants to be notified. */
+/**
+ * The `notification-events` topic. For each new message, it reports every user who has not read the message and has
+ * notifications enabled for it.
+ */
 import { encodeId } from '../../core/ids.ts';
 import { hex } from '../../core/bytes.ts';
 import { BODY_KIND, type BodyKind } from '../../core/row.ts';

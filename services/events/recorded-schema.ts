@@ -1,9 +1,10 @@
 /**
- * The PostgreSQL schema for events that are not in any shard's log. File events are recorded by triggers in the
- * transaction that changes the file, so events are never missed and never recorded for a change that did not happen.
+ * The PostgreSQL schema for events that do not come from a shard's log. File events are recorded by triggers in the
+ * same transaction that changes the file, so events are never missed and are never recorded for a change that did not
+ * happen.
  */
 
-/** An arbitrary number that no other lock uses. */
+/** An arbitrary number that is not used by any other lock. */
 const ORDER_LOCK = 7_237_041_503;
 
 export const RECORDED_SQL: string = `

@@ -13,7 +13,7 @@ const MEDIA = 'media-events';
 
 export class RecordedSource implements EventSource {
   readonly topics: readonly string[] = [STATUS_TOPIC, MEDIA];
-  /** There are few events, so one reader per group is enough. */
+  /** The event volume is low, so one reader per group is enough. */
   readonly shards = 1;
   readonly #tables: Pick<EventTables, 'readRecorded' | 'getLastRecorded'>;
   #ends: Promise<ReadonlyMap<number, number>> | undefined;

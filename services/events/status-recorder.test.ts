@@ -7,7 +7,7 @@ import { StatusRecorder } from './status-recorder.ts';
 const ANA = '00000000-0000-4000-8000-000000000001';
 const BO = '00000000-0000-4000-8000-000000000002';
 
-/** Fakes for the tables and the board, as the recorder sees them. */
+/** Fakes for the tables and the board that the recorder uses. */
 class Fixture {
   nowAtMs = 1_000_000;
   isFollowed = true;

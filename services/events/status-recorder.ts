@@ -1,6 +1,6 @@
 /**
- * Records presence changes as long as at least one group follows the presence topic. One server at a time polls the
- * leaders of the users' shards for changes, and records each user at most once per minute.
+ * Records presence changes as long as at least one group is consuming the presence topic. One server at a time polls
+ * the leaders of the users' shards for changes, and records at most one change per user per minute.
  */
 import { msUntilNextPeriod, type Clock, type Timers } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';
@@ -9,11 +9,11 @@ import { WorkLoops } from '../consumers/work-loops.ts';
 import type { EventTables, UserStatus } from './event-tables.ts';
 import { STATUS_TOPIC } from './recorded-source.ts';
 
-/** The leaders of all users' shards, which track presence. */
+/** An interface to the shard leaders, which track users' presence. */
 export interface StatusSource {
   /**
-   * Returns the users whose status has changed since the last call. `isAnew` means that a leader could not resume from
-   * that point and returned what it still knows, so other users may have gone offline unnoticed.
+   * Returns the users whose status has changed since the last call. If `isAnew` is true, a leader could not resume from
+   * that point and only returned what it still knows, so other users may have gone offline without being reported.
    */
   pollChanges(): Promise<{ readonly isAnew: boolean; readonly people: readonly UserStatus[] }>;
   /** Takes user UUIDs and returns the ones that are online. */
@@ -25,7 +25,7 @@ interface StatusRecorderDependencies {
     EventTables,
     'isFollowed' | 'recordStatuses' | 'listRecordedOnline' | 'deleteExpired'
   >;
-  /** There is a single shard, and the server that holds its lease does the recording. */
+  /** The lease for the topic's only shard. The server that holds it records the changes. */
   readonly lease: Pick<PositionStore, 'prepare' | 'acquire' | 'release'>;
   readonly board: StatusSource;
   readonly clock: Clock;
@@ -42,7 +42,7 @@ const ROUND_MS = 2_000;
 const PEOPLE_AT_ONCE = 1_000;
 const PENDING_MAX = 500_000;
 const AGAIN_MS = 60_000;
-/** After this long, the gateways have reported all online users to a new leader. */
+/** How long it takes for the gateways to report all online users to a new leader. */
 const SETTLED_MS = 70_000;
 const DROP_MS = 3_600_000;
 const NIL_UUID = '00000000-0000-0000-0000-000000000000';
@@ -118,7 +118,7 @@ export class StatusRecorder {
     }
   }
 
-  /** Finds users who were recorded as online but have gone offline unnoticed. */
+  /** Finds users who are recorded as online but went offline without the change being recorded. */
   async #reconcile(nowMs: number): Promise<void> {
     const { tables, board, clock } = this.#deps;
     for (let after = NIL_UUID; ; ) {

@@ -1,4 +1,7 @@
-/** Follows a topic for an internal component. Processed events are committed, and all others are redelivered. */
+/**
+ * Consumes a topic on behalf of an internal component. Events are committed once they have been processed. Uncommitted
+ * events are redelivered.
+ */
 import type { TopicEvent } from './contract.ts';
 import type { Topics } from './topics.ts';
 
@@ -10,7 +13,7 @@ interface FollowerOptions {
   readonly onEvents: (events: readonly TopicEvent[]) => Promise<void>;
 }
 
-/** The long-poll duration. Shutdown waits for a pending poll only as long as the server's deadline allows. */
+/** The long-poll duration. On shutdown, the server only waits for a pending poll until its shutdown deadline. */
 const READ_MS = 2_000;
 
 export class TopicFollower {

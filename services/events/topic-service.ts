@@ -1,4 +1,4 @@
-/** Events for other services (services/events), which authorize their reads with a token. */
+/** Serves events to other services (services/events), which must present a token to read them. */
 import { Database } from '../database/database.ts';
 import type { DatabaseTarget } from '../database/database-target.ts';
 import type { IdentityService } from '../identity/contract.ts';
@@ -25,7 +25,7 @@ interface ServiceTopicsOptions {
   };
   readonly shards: number;
   readonly identity: Pick<IdentityService, 'verifyServiceToken'>;
-  /** A cluster-wide unique name for this node. */
+  /** A name for this node that is unique within the cluster. */
   readonly worker: string;
   readonly log: Logger;
 }

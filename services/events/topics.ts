@@ -1,6 +1,6 @@
 /**
- * Topics for other services. A group's position is stored under its name, and uncommitted events are redelivered with
- * the same IDs. Each topic's source determines where its events come from.
+ * Topics that other services can consume. Each group's position is stored under the group's name, and uncommitted
+ * events are redelivered with the same IDs. Each topic has a source that provides its events.
  */
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
@@ -32,15 +32,21 @@ interface ReadState {
 
 const NAME = /^[a-z0-9._-]{1,50}$/;
 const WAIT_MS_MAX = 25_000;
-/** Limits the wait so that a member does not appear alive for long after it has disconnected. */
+/** A member's wait is capped so that it does not appear to be alive for long after it has disconnected. */
 const MEMBER_WAIT_MS_MAX = 2_000;
-/** How long to keep scanning entries that do not contain events for the group, even if the reader did not ask to wait. */
+/**
+ * How long to keep scanning past entries that do not contain any events for the group, even if the reader did not ask
+ * to wait.
+ */
 const SCAN_MS = 5_000;
 /** Once a response reaches this size, the remaining shards are left for the next response. */
 const EVENTS_ENOUGH = 1_000;
 const CHARACTERS_ENOUGH = 400_000;
 const SHARDS_AT_ONCE = 4;
-/** The position of a group that did not receive any events advances automatically, so that nothing is scanned twice. */
+/**
+ * If a read skips more than this many entries without finding any events, the group's position is saved automatically,
+ * so that those entries are not scanned again.
+ */
 const SKIPPED_ENOUGH = 10_000;
 
 export class Topics {
@@ -110,7 +116,7 @@ export class Topics {
     throw new ParleyError('TOPIC_UNKNOWN', `valid topics are ${this.list().join(', ')}`, { topic });
   }
 
-  /** Returns the group's positions, creating them for a new group. */
+  /** Returns the group's positions, initializing them if the group is new. */
   async #loadPositions(
     name: string,
     source: EventSource,
@@ -168,7 +174,7 @@ export class Topics {
         characters += appendEvents(page.value, events);
       }
     }
-    // A shard without a leader does not block the others.
+    // Only fail if every shard failed, so that one shard without a leader does not block the others.
     if (answered === 0 && failure !== undefined) throw failure;
     return more;
   }
@@ -210,7 +216,7 @@ function decodePositions(text: string): readonly GroupPosition[] {
     if (Array.isArray(read) && read.every(isPosition))
       return read.map(([shard, epoch, position]) => ({ shard, epoch, position }));
   } catch {
-    // Treated like any other invalid position.
+    // Fall through and treat this like any other invalid position.
   }
   throw new ParleyError('BAD_FIELD', 'position must come from an earlier response', {
     field: 'position',

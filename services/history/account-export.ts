@@ -22,7 +22,7 @@ export interface ExportedAuditEntry {
   readonly timeMs: number;
   readonly act: string;
   readonly outcome: string;
-  /** For the user's own actions: the originating address or device, and the target. */
+  /** Set for actions that the user performed: the originating address or device, and the target. */
   readonly from?: string;
   readonly about?: string;
 }

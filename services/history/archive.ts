@@ -14,12 +14,12 @@ export interface Archive {
   close(): void;
 }
 
-/** LIMIT: the maximum number of files in an archive. */
+/** Limitation: the maximum number of files in an archive. */
 const FILES_MAX = 1_000_000;
-/** LIMIT: a zip is treated as a zip bomb if it expands beyond both this size and this ratio. */
+/** Limitation: a zip is treated as a zip bomb if it expands beyond both this size and this ratio. */
 const UNPACKED_BYTES_MAX: number = 2 * 1024 ** 3;
 const UNPACKED_RATIO_MAX = 200;
-/** Files that operating systems add next to users' files. */
+/** Matches the metadata files that operating systems create alongside users' files. */
 const JUNK = /(^|\/)(__MACOSX|\.DS_Store|\._[^/]*|Thumbs\.db|desktop\.ini)(\/|$)/i;
 const READ_ERRORS: Readonly<Record<string, string>> = {
   ENOENT: 'it does not exist. Check the path',
@@ -65,14 +65,17 @@ async function openPath(
   });
 }
 
-/** Returns the path under which the archive stores a file that the history refers to. */
+/** Given a file path that the history refers to, returns the path under which that file is stored in the archive. */
 export function findFile(archive: Archive, path: string): string | undefined {
   if (archive.files.has(path)) return path;
   const plain = path.replaceAll('\\', '/').replace(/^\.?\//, '');
   return getNameVariants(plain).find((each) => archive.files.has(each));
 }
 
-/** Returns the forms that a name can take after passing through file systems and tools that misread UTF-8 as CP437 or Latin-1. */
+/**
+ * Returns the possible spellings of a name after it has passed through different file systems, or through tools that
+ * misread UTF-8 as CP437 or Latin-1.
+ */
 export function getNameVariants(name: string): readonly string[] {
   const forms = [name, name.normalize('NFC'), name.normalize('NFD')];
   const misread = forms.flatMap((form) => {
@@ -130,7 +133,7 @@ async function openZip(
   try {
     for await (const entry of zip.eachEntry()) {
       const { generalPurposeBitFlag, fileNameRaw, extraFields, uncompressedSize } = entry;
-      // Slack and macOS write UTF-8 names without setting the flag.
+      // Slack and macOS write UTF-8 file names without setting the UTF-8 flag.
       const flags = generalPurposeBitFlag | (isUtf8(fileNameRaw) ? UTF8_FLAG : 0);
       const name = getFileNameLowLevel(flags, fileNameRaw, extraFields, false);
       if (name.endsWith('/') || JUNK.test(name)) continue;
@@ -177,7 +180,7 @@ function findRoot(paths: readonly string[]): string {
   const root = first.slice(0, first.indexOf('/') + 1);
   if (root === '' || !paths.every((path) => path.startsWith(root))) return '';
   const inside = paths.map((path) => path.slice(root.length));
-  // A single channel's folder contains only its daily files.
+  // A folder that only contains daily files is a single channel, not a whole export.
   const isWhole = inside.some((path) => /^[^/]+\.jsonl?$/.test(path) && !DAY_FILE.test(path));
   return isWhole ? root : extendRoot(root, inside);
 }

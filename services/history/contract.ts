@@ -1,21 +1,21 @@
 /** The common format for imported history, which all readers produce and the importer consumes. */
 
 export interface SourceUser {
-  /** Identifies the user in the source. */
+  /** The user's identifier in the source system. */
   readonly key: string;
   readonly username: string;
   readonly displayName: string;
   readonly isBot: boolean;
   /** True if the account was deleted, or if the export only mentions it in messages. */
   readonly isGone: boolean;
-  /** True if the source restricts this account to certain conversations. */
+  /** True if the source system restricts this account to certain conversations. */
   readonly isGuest?: boolean;
 }
 
 export interface SourceMember {
   readonly person: string;
   readonly role: 'owner' | 'admin' | 'member' | 'guest';
-  /** The member can read only messages after this time. If absent, they can read all messages. */
+  /** The member can only read messages sent after this time. If absent, they can read all messages. */
   readonly historyFromMs?: number;
 }
 
@@ -35,8 +35,8 @@ export interface SourceConversation {
   readonly name: string;
   readonly description: string;
   /**
-   * The current members. If undefined, the authors become members, so leave it undefined only if all authors are
-   * allowed to read the whole conversation.
+   * The current members. If this is undefined, everyone who wrote a message becomes a member, so only leave it
+   * undefined if all of those authors are allowed to read the whole conversation.
    */
   readonly members: readonly SourceMember[] | undefined;
   /** '' if unknown. */
@@ -82,7 +82,7 @@ export interface SourceReaction {
 export interface SourceMessage {
   /** Microseconds since 1970. */
   readonly timeUs: number;
-  /** The ID that replies refer to. Two messages with the same ID are the same message. */
+  /** The ID that replies refer to. Messages with the same ID are treated as duplicates. */
   readonly id: string;
   readonly sender: string;
   /** The author's name if the account represents several people, otherwise ''. */
@@ -98,7 +98,7 @@ export interface SourceMessage {
   readonly expireAfterMs: number;
   /** Content from other applications, in base64. */
   readonly custom?: { readonly schema: string; readonly data: string };
-  /** A human-readable location in the source files. */
+  /** A human-readable description of where the message appears in the source files. */
   readonly where: string;
 }
 
@@ -113,11 +113,17 @@ export const ITEM_KINDS = [
 export type ItemKind = (typeof ITEM_KINDS)[number];
 
 export interface SkipInfo {
-  /** The kind of the skipped items. Absent if something was only modified, or if the loss cannot be counted. */
+  /**
+   * The kind of items that were skipped. Absent if an item was modified rather than skipped, or if the skipped items
+   * cannot be counted.
+   */
   readonly kind?: ItemKind;
   /** Defaults to 1. */
   readonly count?: number;
-  /** Marks this as a warning, because the operator could not have avoided it or because no content is lost. */
+  /**
+   * If true, this is only reported as a warning, either because the operator could not have avoided it or because no
+   * content was lost.
+   */
   readonly isExpected?: boolean;
 }
 

@@ -1,4 +1,7 @@
-/** Sends the messages of one conversation in batches, and accounts for every message, file, reaction and pin. */
+/**
+ * Sends one conversation's messages in batches, and tracks whether each message, file, reaction and pin was imported or
+ * skipped.
+ */
 import { compareBytes } from '../../core/bytes.ts';
 import { ITEM_KINDS, countItems, type ItemKind, type SkipInfo } from './contract.ts';
 import { uploadFile, type UploadResult, type UploadOptions } from './file-upload.ts';
@@ -10,9 +13,9 @@ import type { PlacedMessage } from './spool.ts';
 export interface JoiningMember {
   readonly userId: string;
   readonly role: string;
-  /** The member can read messages after this time. */
+  /** The member can read messages sent after this time. */
   readonly joinTimeMs: number;
-  /** The retention period that the owner sets when joining. */
+  /** For an owner, the retention period to set once they have joined. */
   readonly keepMs?: number;
 }
 
@@ -37,7 +40,10 @@ interface PendingMessage {
 
 const ROWS_MAX = 500;
 const CHARS_MAX = 1_000_000;
-/** LIMIT: with a full batch and three bytes per character, a request stays below the server's 16 MiB. */
+/**
+ * Limitation: chosen so that a request stays under the server's 16 MiB limit, even with a full batch and three bytes per
+ * character.
+ */
 const MESSAGE_CHARS_MAX = 4_000_000;
 const QUOTAS: Readonly<Record<string, string>> = {
   pins: 'over the limit of 50 per conversation',
@@ -86,7 +92,7 @@ export class ConversationImport {
     return lastMs;
   }
 
-  /** Accounts for everything that was not sent, after the server rejected the conversation. */
+  /** Marks all unsent items as skipped. Called after the server rejects the conversation. */
   skipRest(where: string): void {
     for (const kind of ITEM_KINDS)
       this.#skip(`${kind} in skipped conversations`, where, {
@@ -142,8 +148,8 @@ export class ConversationImport {
   async #add(to: Destination, message: PendingMessage): Promise<void> {
     const { rows } = message;
     const chars = rows.reduce((sum, row) => sum + row.chars, 0);
-    // All rows of a message are sent in one request, and a rejected request would abort the import of the whole
-    // conversation.
+    // Skip oversized messages here. All the rows of a message must be sent in one request, and a rejected request would
+    // abort the import of the whole conversation.
     if (rows.length > ROWS_MAX || chars > MESSAGE_CHARS_MAX)
       return this.#settle(message, new Map(rows.map((row) => [row, 'that are too large'])));
     if (this.#batchRows + rows.length > ROWS_MAX || this.#batchChars > CHARS_MAX)
@@ -157,7 +163,7 @@ export class ConversationImport {
     const batch = this.#batch;
     if (batch.length === 0) return;
     [this.#batch, this.#batchRows, this.#batchChars] = [[], 0, 0];
-    // Send messages first, because a change has to wait for the message that it applies to.
+    // Send messages first, because a change can only be applied after the message that it refers to.
     const all = batch.flatMap(({ rows }) => rows);
     const isMessage = ({ what }: Row): boolean => what === 'messages';
     const rows = [...all.filter(isMessage), ...all.filter((row) => !isMessage(row))];

@@ -23,11 +23,11 @@ export interface ExportReferences {
 }
 
 const PAGE = 200;
-/** Below the 255-byte limit of ext4. */
+/** Stays below ext4's 255-byte limit on file names. */
 const FILE_NAME_BYTES_MAX = 240;
 const WINDOWS_DEVICE = /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/i;
 
-/** Yields the conversation as visible to `reader`, or in full if there is no reader. */
+/** Yields the parts of the conversation that `reader` can see, or the whole conversation if there is no reader. */
 export async function* exportConversation(
   broker: BrokerQueries,
   { raw, reader }: { readonly raw: Uint8Array; readonly reader: Uint8Array | undefined },
@@ -37,9 +37,9 @@ export async function* exportConversation(
   const standing = await broker.standing.standing(raw, { through: 0, changesThrough: 0 });
   if (standing?.conversation === undefined) return;
   const { kind, name, description, creatorUserId, createTimeMs, closed } = standing.conversation;
-  // An encrypted conversation's messages are omitted, because only its members' devices can read them. A conversation
-  // in which encryption was enabled later is exported as an unencrypted conversation that contains only its earlier
-  // messages.
+  // Messages in an encrypted conversation are omitted, because only the members' devices can read them. If encryption
+  // was enabled partway through, the conversation is exported as an unencrypted conversation that only contains the
+  // messages from before that point.
   const { encryption, encryptedFrom } = standing.conversation;
   const encrypted = encryption === 'mls' && encryptedFrom === 0;
   const pins = new Set(standing.conversation.pins);

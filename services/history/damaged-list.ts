@@ -1,6 +1,7 @@
 /**
  * Salvages a JSON array that was truncated or edited by hand. Each entry that starts on its own line, at the same
- * indentation as the first, is parsed separately, so that one damaged entry does not lose the other messages.
+ * indentation as the first, is parsed separately, so that one damaged entry does not cause the other messages to be
+ * lost.
  */
 export interface ListEntry {
   /** 1-based. */

@@ -5,7 +5,7 @@ import { toChunks } from './testing/memory-archive.ts';
 import { decryptFile } from './decrypt-file.ts';
 
 const MIB = 1024 * 1024;
-/** Encrypted by the SDK. */
+/** Test data encrypted by the SDK. */
 const KEY = Buffer.from('ARQAAQIDBAUGBwgJCgsMDQ4PEBESExQVFhcYGRobHB0eHyAhIiMkJSY=', 'base64');
 const HELLO = Buffer.from('Ot7f8gLFbRqgQSorW8alZQh92RUG', 'base64');
 

@@ -1,4 +1,7 @@
-/** Replaces the server in `parley import --dry-run`. It applies the server's validation and limits but stores nothing. */
+/**
+ * A fake server for `parley import --dry-run`. It applies the same validation and limits as the real server, but does
+ * not store anything.
+ */
 import { PINS_MAX } from '../../broker/conversation/pins.ts';
 import { REACTION_KINDS_MAX } from '../../broker/conversation/reactions.ts';
 import { hex } from '../../core/bytes.ts';
@@ -79,7 +82,7 @@ export class DryRunPort implements ImportPort {
     const codec = getCodec(admin.ImportRowsRequestSchema);
     const request = codec.decode(codec.encode(fields));
     this.#countMembers(request.conversationId, request.joined.length);
-    // All rows of a message are in one request.
+    // All the rows of a message are sent in the same request.
     const emojiByMessage = new Map<string, Set<string>>();
     const rejected = new Set<string>();
     const refused = request.rows.flatMap((row, at) => {

@@ -6,11 +6,11 @@ export interface ExportOwner {
   readonly sessionId: string;
 }
 
-/** The calls that gateways make for users who want to export their data. */
+/** The methods that gateways call on behalf of users who are exporting their data. */
 export interface ExportCalls {
   /** Returns a single-use link that is valid on any node while the session is active. */
   createExportLink(owner: ExportOwner): Promise<string>;
-  /** Opens an export using the query string of such a link. Returns the ID for reading it. */
+  /** Opens an export, given the query string of an export link. Returns the ID to use when reading it. */
   openExport(query: string): Promise<string>;
   /** Returns an empty array at the end of the export. */
   readExportChunk(id: string): Promise<Uint8Array>;

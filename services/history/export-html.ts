@@ -7,10 +7,10 @@ import type { AccountExport } from './account-export.ts';
 
 interface ExportPageOptions {
   readonly account: AccountExport;
-  /** The lines of all conversations, one conversation after another (conversation-lines.ts). */
+  /** The exported lines for all conversations, grouped by conversation (conversation-lines.ts). */
   readonly lines: AsyncIterable<string>;
   readonly getName: (userId: string) => string;
-  /** Some files are no longer stored. */
+  /** Whether the file is available. Some files are no longer stored. */
   readonly hasFile: (path: string) => boolean;
 }
 
@@ -207,7 +207,7 @@ function renderMessage(
   ].join('');
 }
 
-/** Writes each link's address after its label, so that the address survives printing and copying. */
+/** Writes each link's URL after its label, so that the URL is not lost when the page is printed or copied. */
 function renderText(text: string, entities: readonly ExportedEntity[]): string {
   const links = entities
     .filter(({ type }) => type === 'link')
@@ -241,7 +241,7 @@ function renderFile({ path, name = '', mimeType = '' }: PageFile, isThere: boole
   return `<p><a href="${url}">${text}</a></p>`;
 }
 
-/** The page shows the text that matches the reader's language. */
+/** Emits both translations. The page shows the one that matches the reader's language. */
 function localize(english: string, german: string): string {
   if (english === german) return english;
   return `<span lang="en">${english}</span><span lang="de">${german}</span>`;

@@ -18,7 +18,7 @@ const CHECK: Statement = {
   text: `select 1 from sessions s where ${IS_ACTIVE}`,
   isRead: true,
 };
-/** A session stores the expiry time of the last link that it used, which invalidates that link and all older ones. */
+/** Each session stores the expiry time of the last link that it redeemed. This invalidates that link and all older ones. */
 const REDEEM: Statement = {
   name: 'export_links_redeem',
   text: `update sessions s set export_link_used = $3
@@ -43,7 +43,7 @@ export class ExportLinks {
     return this.#links.sign({ method: 'GET', path: EXPORT_PATH, expiresMs, query });
   }
 
-  /** Redeems the link with this query string. Rejects with TOKEN_INVALID or TOKEN_EXPIRED. */
+  /** Redeems the link that has this query string. Rejects with TOKEN_INVALID or TOKEN_EXPIRED if the link cannot be used. */
   async redeem(queryString: string): Promise<ExportOwner> {
     const query = new URLSearchParams(queryString);
     this.#links.verify('GET', EXPORT_PATH, query, this.#clock.nowMs());

@@ -19,7 +19,7 @@ const TALK = new Uint8Array(16).fill(2);
 /** A well-formed key that belongs to a different file. */
 const OTHER_KEY = Buffer.from([1, 20, ...new Uint8Array(39)]);
 
-/** Sets up one conversation with one message, whose file has this key. */
+/** Sets up a conversation with a single message whose attachment uses the given key. */
 function exportsWith(key: Uint8Array): Exports {
   const attachment = { mediaId: 'med_a', name: 'a.txt', mimeType: '', width: 0, height: 0 };
   const file = { ...attachment, durationMs: 0, preview: [], waveform: [], key };

@@ -1,6 +1,6 @@
 /**
- * Streams zip exports of users' data, generating them as they are read. Nothing is written to disk, and only the entry
- * names are kept in memory.
+ * Streams zip exports of users' data, generating them on the fly. Nothing is written to disk, and only the entry names
+ * are kept in memory.
  */
 import { randomUUID } from 'node:crypto';
 import { PassThrough, Readable } from 'node:stream';
@@ -37,9 +37,9 @@ export interface ExportSelection {
   readonly reader?: Uint8Array;
   /** For a user's own export, returns the data that the server has about them. */
   readonly account?: () => Promise<AccountExport>;
-  /** Also exports deleted content that is on hold. */
+  /** If true, deleted content that is on hold is also exported. */
   readonly held?: boolean;
-  /** Called before each chunk is returned. A rejection ends the export. */
+  /** Called before each chunk is returned. If it rejects, the export is aborted. */
   readonly authorize?: () => Promise<void>;
   readonly getUsers: (ids: readonly string[]) => Promise<readonly ExportedUser[]>;
 }
@@ -75,9 +75,9 @@ export class Exports {
   }
 
   /**
-   * Starts an export and returns the ID for reading it. The export is aborted if it is not read for a minute. The user
-   * `by` can have only one export at a time, so starting a new one aborts the previous one. This limit does not apply
-   * to operators.
+   * Starts an export and returns the ID to use when reading it. The export is aborted if it is not read for a minute.
+   * Each user (`by`) can only run one export at a time, so starting a new one aborts the previous one. This limit does
+   * not apply to operators.
    */
   start(wanted: ExportSelection, by = ''): string {
     for (const [id, running] of this.#running) if (by !== '' && running.by === by) this.end(id);
@@ -159,7 +159,7 @@ export class Exports {
       try {
         await finished(stream, { signal });
       } finally {
-        // An aborted stream still has a file open.
+        // Destroy the stream, because an aborted stream would otherwise keep its file open.
         stream.destroy();
       }
     };
@@ -253,8 +253,8 @@ async function* exportUsers(
     for (const user of await getUsers(ids.slice(i, i + PEOPLE_AT_ONCE))) {
       const { userId: id, username, displayName: name, kind, isGone } = user;
       names.set(id, name || username);
-      // Webhooks never sign in and guests never return, so an import must not create accounts with sign-in links for
-      // them.
+      // Mark these accounts so that an import does not create sign-in links for them. Webhooks never sign in, and
+      // guests do not come back.
       const bot = kind === 'bot' || kind === 'service';
       const gone = isGone === true || kind === 'guest';
       yield formatLine({ type: 'person', id, username, name, bot, gone });

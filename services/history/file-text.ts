@@ -1,6 +1,6 @@
 /**
- * Decodes text files in the encodings that users' programs commonly write, with any line endings. A byte order mark
- * selects UTF-8 or UTF-16. Otherwise UTF-8 is tried first, then Windows-1252.
+ * Decodes text files in the most common encodings, with any line endings. If there is a byte order mark, it selects
+ * UTF-8 or UTF-16. Otherwise, UTF-8 is tried first, then Windows-1252.
  */
 import { decodeUtf8OrWindows1252 } from '../../core/lenient-utf8.ts';
 
@@ -12,7 +12,7 @@ export interface FileLine {
 }
 
 export const LINE_BYTES_MAX: number = 16 * 1024 * 1024;
-/** LIMIT: the maximum size of a file that must be read in full, such as one day of a channel in a Slack export. */
+/** Limitation: the maximum size of a file that must be read in full, such as one day of a channel in a Slack export. */
 export const WHOLE_BYTES_MAX: number = 128 * 1024 * 1024;
 
 const LF = 10;
@@ -54,7 +54,7 @@ export async function* readLines(chunks: AsyncIterable<Uint8Array>): AsyncGenera
       from = at + 1;
     }
     heldBytes += chunk.length - from;
-    // For a line that is too long, keep only its length.
+    // If the line is too long, discard its contents and only keep track of its length.
     if (heldBytes > LINE_BYTES_MAX) held = [];
     else if (from < chunk.length) held.push(chunk.subarray(from));
   }

@@ -1,4 +1,4 @@
-/** Uploads one attachment of an export. */
+/** Uploads a single attachment from an export. */
 import { toParleyError } from '../../core/errors.ts';
 import { normalizeFileName } from '../../core/file-name.ts';
 import { encodeUuid } from '../../core/ids.ts';
@@ -13,7 +13,7 @@ export interface UploadOptions {
   readonly source: string;
 }
 
-/** `file` has the name and type under which it is stored. `problem` completes the phrase "files …". */
+/** `file` contains the name and type that the file is stored under. `problem` is worded to complete the phrase "files …". */
 export type UploadResult =
   | { readonly file: SourceFile; readonly mediaId: string }
   | { readonly file: SourceFile; readonly problem: string };
@@ -25,7 +25,7 @@ const LIMITS: Readonly<Record<string, string>> = {
   MEDIA_TYPE: 'of a type that PARLEY_MEDIA_TYPES does not allow',
 };
 
-/** For exports that do not specify their file types. */
+/** Maps file extensions to MIME types, for exports that do not specify file types. */
 const TYPES: Readonly<Record<string, string>> = {
   ...{ png: 'image/png', jpg: 'image/jpeg', jpeg: 'image/jpeg', gif: 'image/gif' },
   ...{ webp: 'image/webp', mp4: 'video/mp4', mov: 'video/quicktime', webm: 'video/webm' },
@@ -33,7 +33,7 @@ const TYPES: Readonly<Record<string, string>> = {
   ...{ pdf: 'application/pdf', txt: 'text/plain', zip: 'application/zip' },
 };
 
-/** Rejects only if the server stays unavailable. */
+/** Only rejects if the server remains unavailable. */
 export async function uploadFile(
   { port, archive, source }: UploadOptions,
   ownerUserId: string,

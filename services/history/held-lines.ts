@@ -1,6 +1,6 @@
 /**
- * Exports a conversation's deleted content that is on hold, in its original form. Each row is one line, in a format
- * that cannot be imported. Available only to operators.
+ * Exports a conversation's deleted content that is on hold, in its original form. Each row is written as one line, in a
+ * format that cannot be imported. Only available to operators.
  */
 import { encodeId } from '../../core/ids.ts';
 import { sanitizeFileName, type ExportReferences } from './conversation-lines.ts';

@@ -1,6 +1,6 @@
 /**
- * A hold export includes the names of erased users if a legal hold has preserved them. Everywhere else, these users
- * appear as "Deleted user".
+ * When held data is exported, erased users appear under their own names if a legal hold preserved them. Everywhere
+ * else, these users appear as "Deleted user".
  */
 import type { ExportSelection } from './exports.ts';
 import type { Administration } from '../identity/administration.ts';

@@ -1,6 +1,6 @@
 /**
- * Separates the JSON Lines files that contain history from those that users attached to messages. Anyone can attach
- * such a file, so reading one as history would let them forge other users' messages.
+ * Distinguishes the JSON Lines files that contain history from those that users attached to messages. Anyone can attach
+ * such a file, so treating one as history would let them forge other users' messages.
  */
 import { findFile, type Archive } from './archive.ts';
 import { readLines } from './file-text.ts';
@@ -17,7 +17,7 @@ const NEVER_HISTORY =
 /** Returns the history files, starting with the ones closest to the root. */
 export async function findHistoryFiles(archive: Archive): Promise<readonly string[]> {
   const paths = [...archive.files.keys()].filter((path) => !NEVER_HISTORY.test(path));
-  // A single file is always the history, regardless of its name.
+  // If the archive only contains one file, that file is the history, regardless of its name.
   if (archive.files.size === 1 && getDepth(paths[0] ?? '') === 0) return paths;
   const candidates = paths.filter((path) => JSON_LINES.test(path));
   if (!candidates.some((path) => getDepth(path) === 0))

@@ -1,4 +1,4 @@
-/** Handles operator and user requests to import and export conversations on a node. */
+/** Handles requests from operators and users to import and export conversations on a node. */
 import { ParleyError } from '../../core/errors.ts';
 import {
   encodeId,
@@ -159,7 +159,7 @@ export class History implements HistoryHandlers, ExportCalls {
   }
 
   #createUserLookup(gone: () => Promise<ReadonlySet<string>>): ExportSelection['getUsers'] {
-    // Use a placeholder caller, because only names are requested.
+    // A placeholder caller is enough, because we only need the users' names.
     const caller = { userId: PLACEHOLDER_USER, deviceId: NO_DEVICE, sessionId: NO_SESSION };
     return markDisabled((ids) => this.#options.identity.getUsers(caller, ids), gone);
   }
@@ -168,7 +168,7 @@ export class History implements HistoryHandlers, ExportCalls {
     return this.#options.broker.standing.standing(raw, { through: 0, changesThrough: 0 });
   }
 
-  /** Yields the stored conversations first, then those that have changed since. */
+  /** Yields the stored conversations first, then any that have changed since they were last stored. */
   async *#listAllConversations(): AsyncGenerator<Uint8Array> {
     const { broker, shards } = this.#options;
     const journal = broker.standing;
@@ -191,7 +191,7 @@ export class History implements HistoryHandlers, ExportCalls {
   }
 }
 
-/** Marks disabled users in operator exports. A user's own export does not reveal this. */
+/** Marks disabled users in operator exports. A user's own export does not reveal which users are disabled. */
 function markDisabled(
   people: ExportSelection['getUsers'],
   gone: () => Promise<ReadonlySet<string>>,

@@ -19,8 +19,8 @@ export interface ImportPort {
 
 const TRIES_MAX = 12;
 /**
- * About 16 minutes. A shard that has no room for more message IDs frees some within twelve minutes, and a busy machine
- * can take several minutes to process an image.
+ * Enough retries for about 16 minutes. A shard that has run out of room for message IDs frees some within twelve
+ * minutes, and a busy machine can take several minutes to process an image.
  */
 const BUSY_TRIES_MAX = 200;
 const BUSY_REASONS: ReadonlySet<string> = new Set(['OVERLOADED', 'MEDIA_NOT_READY']);

@@ -1,6 +1,6 @@
 /**
- * Counts the items that an import read, imported and skipped, and records each reason along with the first few places
- * where it occurred.
+ * Counts the items that an import read, imported and skipped. Also records each reason for skipping, along with the
+ * first few places where it occurred.
  */
 import { ITEM_KINDS, type ItemKind, type SkipInfo } from './contract.ts';
 
@@ -11,11 +11,11 @@ export interface ItemCounts {
 }
 
 export interface ReportEntry {
-  /** Describes the items and the reason. */
+  /** A description of the affected items and the reason. */
   readonly what: string;
   readonly count: number;
   readonly places: readonly string[];
-  /** True for a warning. Any other entry makes the import incomplete. */
+  /** True if this is only a warning. Any other entry means that the import is incomplete. */
   readonly expected: boolean;
 }
 
@@ -33,7 +33,7 @@ export class ImportReport {
   note(what: string, where: string, { kind, count = 1, isExpected = false }: SkipInfo = {}): void {
     if (count === 0) return;
     if (kind !== undefined) this.counts[kind].skipped += count;
-    // Warnings may use only half of the entries, to leave room for errors.
+    // Warnings may use at most half of the entries, to leave room for errors.
     const max = isExpected ? ENTRIES_MAX / 2 : ENTRIES_MAX;
     const hasRoom = this.#entries.has(what) || this.#entries.size < max;
     const name = hasRoom ? what : `other ${isExpected ? 'warnings' : 'problems'}`;

@@ -28,8 +28,8 @@ export class ImportedGroups {
   }
 
   /**
-   * Creates the group, or adds its new members. A group that has messages keeps its current settings and roles on this
-   * server. For a group without messages, the setup is repeated, because it may have been interrupted.
+   * Creates the group, or adds any new members if it already exists. If the group already has messages, its current
+   * settings and roles are left unchanged. If it does not, the setup is repeated, because it may have been interrupted.
    */
   async open(key: Uint8Array, request: GroupRequest, hasImportedRows: boolean): Promise<void> {
     const { broker, propose } = this.#options;
@@ -63,7 +63,7 @@ export class ImportedGroups {
     }
   }
 
-  /** Adds members who cannot read the existing rows. Rejects a group that was not created by an import. */
+  /** Adds members without giving them access to the existing rows. Fails if the group was not created by an import. */
   async addLateMembers(key: Uint8Array, request: Plain<admin.ImportRowsRequest>): Promise<void> {
     const { broker, propose } = this.#options;
     const { joined: members, source } = request;
@@ -94,8 +94,8 @@ export class ImportedGroups {
     if (description !== '')
       await propose(encodeCommand({ ...update, caller: owner, description }), timeMs);
     const caller = keptByOperator ? NO_ID : owner;
-    // If the owner has not joined yet, retention is set when they do. Setting it without a caller would make it an
-    // operator setting.
+    // If the owner has not joined yet, wait until they do before setting retention. Setting it without a caller would
+    // make it an operator setting.
     const hasAuthor = keptByOperator || owner !== NO_ID;
     if (keepMs > 0 && hasAuthor)
       await propose(encodeCommand({ ...update, caller, keepMs }), timeMs);

@@ -7,7 +7,7 @@ import { prepareSend, type PreparedSend } from '../../gateways/api/send.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 
-/** `target` is the sequence of the message that the row replies to or changes. */
+/** `target` is the sequence number of the message that the row replies to or changes. */
 export function prepareRow(
   { conversationId, directUserIds }: Plain<admin.ImportRowsRequest>,
   { senderUserId, clientMessageId, body }: Plain<admin.ImportedRow>,

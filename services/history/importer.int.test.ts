@@ -12,7 +12,7 @@ import { createMemoryArchive } from './testing/memory-archive.ts';
 type RowsRequest = Parameters<ImportPort['importRows']>[0];
 type Row = NonNullable<RowsRequest['rows']>[number];
 
-/** Stores rows by name, as the log does, and can fail in the middle of a call. */
+/** Stores rows by name, like the real log, and can be made to fail in the middle of a call. */
 class FakeServer implements ImportPort {
   readonly rows = new Map<string, Exclude<Row, Uint8Array>>();
   readonly ended: string[] = [];

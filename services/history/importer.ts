@@ -19,11 +19,11 @@ export interface ImporterOptions {
   readonly history: ParsedHistory;
   /** Distinguishes this source's users and conversations from those of other sources. */
   readonly source: string;
-  /** How to treat users whose username already exists on this server: as the same user, or as a new one. */
+  /** Whether a user whose username already exists on this server is treated as the same user or as a new one. */
   readonly existing: 'same' | 'new';
   /** Gives guests active accounts. By default their accounts are disabled. */
   readonly enableGuests?: boolean;
-  /** Adds the authors as members of a group if the export does not list any members. */
+  /** If the export does not list any members for a group, adds the authors of its messages as members. */
   readonly addAuthors?: boolean;
   readonly pause: (ms: number) => Promise<void>;
   /** Called with the number of messages processed. */
@@ -92,7 +92,8 @@ export class Importer {
       return report.note(what, username, { kind: 'people', isExpected: true });
     }
     report.add('imported', { people: 1 });
-    // A suffix added to a taken username is not reported, because the operator asked for it with `--existing new`.
+    // Do not report a suffix that was added because the username was taken, since the operator asked for that with
+    // `--existing new`.
     if (!isBot && !isGone && !user.username.startsWith(username.toLowerCase())) {
       const what =
         'users who get a different username (usernames allow only a-z, 0-9, ".", "_" and "-", and have a length limit)';
@@ -119,14 +120,17 @@ export class Importer {
       );
   }
 
-  /** Returns undefined if the history has no such user. */
+  /** Returns undefined if the user is not in the imported history. */
   async #resolveUserId(key: string): Promise<string | undefined> {
     const person = this.#options.history.people.get(key);
     if (person !== undefined && !this.#users.has(key)) this.#importUsers([person]);
     return (await this.#users.get(key))?.userId;
   }
 
-  /** Returns the bot that creates groups with no known creator and owns groups that no one else can own. */
+  /**
+   * Returns the import bot, which acts as the creator of groups whose creator is unknown and as the owner of groups
+   * that no one else can own.
+   */
   async #getImportBotId(): Promise<string> {
     const name = this.#options.source.split(' ')[0] ?? 'import';
     const displayName = name.charAt(0).toUpperCase() + name.slice(1);
@@ -184,7 +188,8 @@ export class Importer {
       const what = 'groups without messages or a creation time (dated 1970)';
       history.report.note(what, conversation.name || key, WARNING);
     }
-    // The first initial member becomes the owner, so a group whose owner joined later starts empty.
+    // The first of the initial members becomes the owner, so if the owner joined later, the group has to start out
+    // empty.
     const hasLateOwner = (all[0]?.joinTimeMs ?? 0) > 0;
     const isInitial = ({ joinTimeMs }: JoiningMember): boolean =>
       isDirect || (joinTimeMs === 0 && !hasLateOwner);

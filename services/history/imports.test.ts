@@ -13,8 +13,8 @@ describe('imported rows', () => {
   const [ana, bo, cem] = [newRawId(1), newRawId(2), newRawId(3)];
 
   /**
-   * Imports a row from Ana into her direct conversation with Bo. The test has no store, so the row must be rejected
-   * before the store is accessed.
+   * Imports a row from Ana into her direct conversation with Bo. This test does not have a store, so the row must be
+   * rejected before the store is accessed.
    */
   async function rejection(body: object, peer: Uint8Array): Promise<string | undefined> {
     const request = getCodec(ImportRowsRequestSchema).fromJson({

@@ -1,6 +1,7 @@
 /**
  * Imports conversations from other systems into the log, for `parley import`. No state is stored outside the log. Each
- * row has a name derived from its source, and the newest names in the log determine where to resume.
+ * row has a name (its client message ID) that is derived from its source, and the most recent names in the log
+ * determine where to resume.
  *
  * A name is a version 8 UUID: 6 bytes for the source conversation, 12 bits to distinguish the rows of one message, and
  * 62 bits that increase with each message (services/history/row-names.ts).
@@ -46,14 +47,17 @@ export interface ImportsOptions {
 
 /** The maximum number of rows per call. This also limits how many rows can be committed while earlier rows are missing. */
 const ROWS_MAX = 500;
-/** Must not exceed the size of a sender's key ring, which is the only way to deduplicate rows while an upgrade is on hold. */
+/**
+ * Must not exceed the size of a sender's key ring, because the key ring is the only way to deduplicate rows while an
+ * upgrade is on hold.
+ */
 const IN_FLIGHT_MAX = 64;
 const PAGE = 200;
 /** The number of rows per conversation that can be looked up by name without reading the log. */
 const KNOWN_MAX = 8192;
 const CONVERSATIONS_MAX = 16;
 
-/** Maps row names to their sequences, which may still be pending. */
+/** Maps each row name to its sequence number, which may still be pending. */
 type SequenceCache = Map<string, number | Promise<number>>;
 
 export class Imports implements ImportHandlers {
@@ -132,9 +136,10 @@ export class Imports implements ImportHandlers {
       const name = hex(row.clientMessageId);
       if (known.has(name)) continue;
       const target = await this.#findTargetSequence(raw, row);
-      // The row's target might not be imported until the next attempt.
+      // Stop after a transient error, because this row's target might not be imported until the next attempt.
       if (passing !== undefined) break;
-      // Await the command before sending it. Otherwise later rows would overtake rows that need a file lookup.
+      // Wait for the command to be built before moving on. Otherwise later rows would overtake rows that need a file
+      // lookup.
       const command = await this.#buildCommand(request, row, target).catch(toParleyError);
       const sequence =
         command instanceof ParleyError
@@ -157,7 +162,7 @@ export class Imports implements ImportHandlers {
     }
     await Promise.all(inFlight);
     evictOldest(known, KNOWN_MAX);
-    // The caller resends all rows, and those already imported are recognized by name.
+    // The caller will resend all the rows, and we recognize the ones that were already imported by their names.
     if (passing !== undefined) throw passing;
     return { refused };
   }
@@ -224,7 +229,7 @@ export class Imports implements ImportHandlers {
     return {};
   };
 
-  /** Returns the newest rows from this source, up to the number that two calls can import. */
+  /** Returns the most recent rows from this source, up to two calls' worth. */
   async #readNewestRows(
     raw: Uint8Array,
     tag: Uint8Array,
@@ -252,7 +257,7 @@ export class Imports implements ImportHandlers {
     return found;
   }
 
-  /** Returns undefined if the row has no target or the target does not exist. */
+  /** Returns undefined if the row does not have a target or the target does not exist. */
   async #findTargetSequence(
     raw: Uint8Array,
     { target, targetTimeMs: atTimeMs }: Plain<admin.ImportedRow>,

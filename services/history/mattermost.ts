@@ -75,7 +75,7 @@ class MattermostReader {
     else if (!CONFIGURATION.test(type)) this.#sink.reportSkipped('lines of an unknown type', where);
   }
 
-  /** Memberships are listed on the user lines, which come after the channels. */
+  /** Channels are emitted last, because memberships are listed on the user lines, which come after the channel lines. */
   finish(): void {
     for (const [key, channel] of this.#channels)
       this.#sink.conversation({
@@ -146,7 +146,10 @@ class MattermostReader {
     return key;
   }
 
-  /** Posts without a member list would all end up in one group, where their authors could read each other's DMs. */
+  /**
+   * Skips posts without a member list. They would otherwise all end up in one group, where their authors could read
+   * each other's DMs.
+   */
   #addDirectPost(post: Json, where: string): void {
     const members = readMembers(post, 'channel_members');
     const loss = { kind: 'messages', count: 1 + getObjects(post, 'replies').length } as const;
@@ -165,7 +168,7 @@ class MattermostReader {
       });
   }
 
-  /** Returns the id that replies use to reference the post. */
+  /** Returns the ID that replies use to reference the post. */
   #addMessage(
     conversation: string,
     {
@@ -223,7 +226,7 @@ class MattermostReader {
     return id;
   }
 
-  /** The importer reports a file that is not in the archive. */
+  /** If the file is missing from the archive, the importer will report it. */
   #parseFile(attachment: Json): SourceFile {
     const given = getString(attachment, 'path').replace(/^\.?\//, '');
     const path =
@@ -250,7 +253,7 @@ function derivePostId(post: Json): string {
   return createHash('sha256').update(JSON.stringify(content)).digest('base64').slice(0, 22);
 }
 
-/** A post's author chooses its props. Mattermost shows `override_username` only on posts from webhooks. */
+/** A post's props are controlled by its author. Mattermost only shows `override_username` on posts from webhooks. */
 function getWebhookName(props: Json): string {
   return getString(props, 'from_webhook') === 'true' ? getString(props, 'override_username') : '';
 }

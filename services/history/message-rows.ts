@@ -1,4 +1,4 @@
-/** Converts one message into log rows: first its parts, then the actions applied to it. */
+/** Converts one message into log rows. The message's parts come first, followed by any edits, pins and reactions. */
 import { text, utf8 } from '../../core/bytes.ts';
 import { joinLines, splitText } from '../../core/markup/text-writer.ts';
 import type { Fields } from '../../proto/codec.ts';
@@ -29,7 +29,7 @@ interface MessageContext {
   readonly tag: Uint8Array;
   readonly sender: string;
   readonly uploads: readonly UploadResult[];
-  /** The ids of the users that the message references, by source key. */
+  /** The IDs of the users that the message references, keyed by their source key. */
   readonly users: ReadonlyMap<string, string>;
   readonly reportSkipped: (what: string, loss: SkipInfo) => void;
 }
@@ -41,7 +41,7 @@ const EMOJI_MAX = 32;
 const URL_MAX = 2048;
 const FORMATS = /^(bold|italic|strike|code|pre|mention|mention_all|quote|bullet|number)$/;
 const SCRIPT_URL = /^\s*(javascript|vbscript|data|blob):/i;
-/** LIMIT: all rows of a message are sent in one call. Reactions beyond this limit are dropped. */
+/** Limitation: all rows of a message are sent in one call. Reactions beyond this limit are dropped. */
 const ROWS_MAX = 400;
 const ROW_CHARS = 200;
 
@@ -118,7 +118,7 @@ function splitMessage(
     reportSkipped('messages with invalid links or formatting (the text is imported)', {
       isExpected: true,
     });
-  // A skipped file is replaced by its name, so that the message is kept along with its replies and reactions.
+  // A skipped file is replaced by its name, so that the message is still imported along with its replies and reactions.
   const names = uploads.flatMap((upload) =>
     'problem' in upload ? [{ body: `📎 ${upload.file.name}`, entities: [] }] : [],
   );
@@ -155,7 +155,10 @@ function toTextShape({ body, entities }: SourceText, users: ReadonlyMap<string, 
   return { body: text(utf8(body)).replace(CONTROLS, ' '), entities: kept };
 }
 
-/** Control characters that messages must not contain. Replacing them with a space preserves the offsets of the following text. */
+/**
+ * Control characters that are not allowed in messages. They are replaced with spaces to preserve the offsets of the
+ * text that follows.
+ */
 // oxlint-disable-next-line no-control-regex -- they are what is looked for
 const CONTROLS = /[\u0000-\u0008\u000e-\u001f]/g;
 

@@ -1,7 +1,10 @@
-/** Parses the IDs, booleans, lists and times in Parley's format, accepting the forms in which databases and scripts write them. */
+/**
+ * Parses the IDs, booleans, lists and timestamps in Parley's format, accepting the variants that databases and scripts
+ * commonly produce.
+ */
 import { isObject, parseJson, type Json } from './json-fields.ts';
 
-/** A value that cannot be read. The message completes the phrase "messages whose …". */
+/** Thrown for a value that cannot be parsed. The error message is worded to complete the phrase "messages whose …". */
 export class FieldError extends Error {}
 
 const TRUE = /^(true|t|yes|y|1)$/i;
@@ -10,7 +13,7 @@ const NUMBER = /^\d+(\.\d+)?$/;
 const ISO_TIME =
   /^(\d{4})-?(\d\d)-?(\d\d)(?:[T ](\d\d):?(\d\d)(?::?(\d\d)(?:[.,](\d+))?)?)?\s*(?:(Z|UTC|GMT)|([+-]\d\d)(?::?(\d\d))?(?: [A-Z]{3,5})?)?$/i;
 const RFC_2822_TIME = /^([a-z]{3}, )?\d\d? [a-z]{3} \d{4} \d\d:\d\d(:\d\d)? (GMT|UTC?|[+-]\d{4})$/i;
-/** From 1990 to 2100, a Unix time has a different magnitude in each unit. */
+/** For dates between 1990 and 2100, the unit of a Unix timestamp can be inferred from its magnitude. */
 const EPOCH_MS = { min: Date.UTC(1990, 0), max: Date.UTC(2100, 0) };
 
 /** Returns '' for a missing value. Numbers and MongoDB's `{"$oid": …}` are also accepted as IDs. */
@@ -88,7 +91,7 @@ function parseDateString(written: string, name: string): number {
   return Date.parse(`${date}T${hour}:${minute}:${second}.${fraction.padEnd(3, '0')}${zone}`);
 }
 
-/** Unwraps MongoDB's Extended JSON, where a date may hold another wrapper. */
+/** Unwraps a MongoDB Extended JSON value. Dates can have a second wrapper nested inside. */
 function unwrapExtendedJson(value: unknown): unknown {
   const unwrap = (outer: unknown): unknown =>
     isObject(outer)

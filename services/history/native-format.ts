@@ -29,7 +29,7 @@ import { findUnknownFields } from './unknown-fields.ts';
 export const FORMAT_VERSION = 1;
 
 interface ServerSink {
-  /** Called with the id of the server that wrote the export. */
+  /** Called with the ID of the server that wrote the export. */
   readonly server: (id: string) => void;
 }
 
@@ -120,7 +120,7 @@ function readConversation(line: Json, where: string, sink: HistorySink): void {
   sink.conversation(conversation);
 }
 
-/** Accepts an id, or an object with an id and a role. */
+/** Accepts either an ID or an object with an ID and a role. */
 function parseMember(member: unknown): SourceMember {
   if (!isObject(member) || !('id' in member))
     return { person: readRequired({ member }, 'member'), role: 'member' };
@@ -179,7 +179,7 @@ function readMessage(line: Json, where: string, sink: HistorySink): void {
   sink.message(conversation, message);
 }
 
-/** Resolves names such as `:tada:`. A custom emoji keeps its name. */
+/** Resolves shortcodes such as `:tada:`. Custom emoji are left as names. */
 function parseReactions(line: Json): readonly SourceReaction[] {
   const found = new Map<string, Set<string>>();
   for (const reaction of readRecords(line, 'reactions')) {
@@ -209,7 +209,7 @@ function parseFile(file: Json): SourceFile {
   return given;
 }
 
-/** An entity that is out of the text's bounds is ignored. */
+/** Entities that fall outside the bounds of the text are ignored. */
 function parseEntity(entity: Json, body: string): readonly SourceEntity[] {
   const [offset, length] = [getNumber(entity, 'offset'), getNumber(entity, 'length')];
   const isInside = offset >= 0 && length > 0 && offset + length <= body.length;

@@ -17,7 +17,7 @@ const SIGNATURES: readonly (readonly [string, number, string])[] = [
 const HEAD_BYTES = 265;
 const FILES_MAX = 20;
 
-/** Rejects with BAD_FIELD if one of the first files has to be unpacked. */
+/** Rejects with BAD_FIELD if any of the first few files is an archive that needs to be unpacked. */
 export async function rejectPackedFiles(archive: Archive): Promise<void> {
   for (const path of [...archive.files.keys()].slice(0, FILES_MAX)) {
     const head = await readHead(archive, path);

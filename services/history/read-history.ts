@@ -1,4 +1,4 @@
-/** Reads an export from any supported program into users, conversations and a spool of messages. */
+/** Parses an export from any supported application into users, conversations and a spool of messages. */
 import { isDeepStrictEqual } from 'node:util';
 import { ParleyError } from '../../core/errors.ts';
 import type { Archive } from './archive.ts';
@@ -76,15 +76,16 @@ export class ParsedHistory implements HistorySink {
     this.fromServer ||= id;
   }
 
-  /** Called by readers. Skipped items also count as read. */
+  /** Called by the format readers to record skipped items. Skipped items are also counted as read. */
   reportSkipped(what: string, where: string, loss: SkipInfo = {}): void {
     if (loss.kind !== undefined) this.report.add('read', { [loss.kind]: loss.count ?? 1 });
     this.report.note(what, where, loss);
   }
 
   /**
-   * Adds the conversations and users that are referenced but not described. If `listsUsers` is true, the source lists
-   * all its users, so an unlisted member is external or deleted and is not given an active account.
+   * Adds the conversations and users that the export references but does not define. If `listsUsers` is true, the
+   * source lists all of its users, so any unlisted member must be external or deleted and is not given an active
+   * account.
    */
   complete({ listsUsers = false }: { readonly listsUsers?: boolean } = {}): void {
     const isGone = listsUsers || this.fromServer !== '';

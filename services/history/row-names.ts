@@ -1,18 +1,18 @@
 /**
- * Names of imported rows. A name is derived from the row's origin, so repeating an import matches the existing rows. It
- * contains:
+ * Names (IDs) for imported rows. A name is derived from the row's origin, so a repeated import produces the same names
+ * as the existing rows. It contains:
  *
- * - 6 bytes: the conversation in its source
+ * - 6 bytes: identifies the conversation in its source
  * - 51 bits: the time the message was written, in microseconds
- * - 11 bits: the index among messages of the same microsecond, from 0
- * - 12 bits: the index among the rows of one message, from 0
+ * - 11 bits: zero-based index among messages written in the same microsecond
+ * - 12 bits: zero-based index among the rows of one message
  * - the version and variant bits of a version 8 UUID (RFC 9562 §5.8)
  */
 import { createHash } from 'node:crypto';
 
 const TAG_BYTES = 6;
 export const SAME_TIME_MAX: number = 2 ** 11;
-/** This limit is reached in 2041. */
+/** This limit will be reached in 2041. */
 export const TIME_US_MAX: number = 2 ** 51 - 1;
 
 export interface RowPosition {
@@ -21,7 +21,7 @@ export interface RowPosition {
   readonly order: number;
 }
 
-/** Returns the prefix shared by all row names of the conversation. */
+/** Returns the prefix shared by all row names in the conversation. */
 export function deriveConversationTag(source: string, key: string): Uint8Array {
   return deriveHash('row', source, key).slice(0, TAG_BYTES);
 }
@@ -30,7 +30,7 @@ export function deriveGroupRequestId(source: string, key: string): Uint8Array {
   return setUuidVersion(deriveHash('group', source, key).slice(0, 16), 8);
 }
 
-/** Returns the request id of an uploaded file. The file belongs only to its sender. */
+/** Returns the request ID for a file upload. The uploaded file belongs only to its sender. */
 export function deriveFileRequestId(source: string, path: string): Uint8Array {
   return setUuidVersion(deriveHash('file', source, path).slice(0, 16), 8);
 }

@@ -1,6 +1,6 @@
 /**
- * Reads Slack's export: lists of users and conversations, and a folder per conversation with one file per day. Uploaded
- * files appear as links, although some tools add the files themselves.
+ * Reads a Slack export, which contains lists of users and conversations, and a folder per conversation with one file
+ * per day. Uploaded files appear as links, although some tools also include the files themselves.
  */
 import { convertAttachment, convertBlocks } from '../../core/markup/attachments.ts';
 import { convertMrkdwn, type NameResolver } from '../../core/markup/dialects.ts';
@@ -31,7 +31,7 @@ import {
 } from './json-fields.ts';
 
 const PEOPLE_FILES = ['users.json', 'org_users.json'];
-/** Folders of `dms` are named by id, and all other folders by name. */
+/** Folders for `dms` are named after the conversation's ID. All other folders use its name. */
 const LISTS = ['channels', 'groups', 'mpims', 'dms'] as const;
 const DAY = /^(.+)\/(\d{4}-\d{2}-\d{2}[^/]*)\.json$/i;
 const UPLOADED = /(?:^|\/)__uploads\/([^/]+)\/[^/]+$/;
@@ -42,7 +42,7 @@ const SERVICE =
 const SLACKBOT = 'USLACKBOT';
 /** An Enterprise Grid export has a folder with lists and channels for each workspace. */
 const WORKSPACE = /^(teams\/[^/]+\/)(?:users|channels|groups)\.json$/;
-/** Matches a folder of canvas comments. The export does not list their members. */
+/** Matches a folder of canvas comments. The export does not list members for these folders. */
 const CANVAS_FOLDER = /(^|\/)FC[:_]F[A-Z0-9]+[:_][^/]*$/;
 const WARNING = { isExpected: true };
 const SKIPPED_MESSAGE = { kind: 'messages', isExpected: true } as const;
@@ -221,7 +221,7 @@ class SlackReader {
     });
   }
 
-  /** Slack names a group DM like `mpdm-ann--bob--cleo-1`. */
+  /** Builds a readable name from the members' names, because Slack gives group DMs names like `mpdm-ann--bob--cleo-1`. */
   #joinNames(people: readonly string[]): string {
     return people.map((key) => this.#users.get(key)?.displayName ?? key).join(', ');
   }
@@ -356,15 +356,15 @@ class SlackReader {
   }
 
   /**
-   * If a message has an app's layout blocks, `text` is only the notification fallback. In a user's message, `rich_text`
-   * duplicates `text`.
+   * If a message contains layout blocks from an app, `text` is only the fallback for notifications. In a user's
+   * message, `rich_text` duplicates `text`.
    */
   #hasLayout(blocks: readonly Json[]): boolean {
     const layout = blocks.filter((block) => block['type'] !== 'rich_text');
     return layout.length > 0 && convertBlocks({ blocks: layout }, this.#names).body.trim() !== '';
   }
 
-  /** Returns the original author, linked to the original message, followed by the message's text. */
+  /** Returns the original author's name, as a link to the original message, followed by the message's text. */
   #formatForwarded(card: Json): SourceText {
     const author =
       this.#users.get(getString(card, 'author_id'))?.displayName ??
@@ -389,7 +389,10 @@ class SlackReader {
     return joinLines([heading, convertAttachment(content, this.#names, 'mrkdwn')]);
   }
 
-  /** Older exports store reactions to a file or file comment inside that object. A custom emoji keeps its name. */
+  /**
+   * Older exports store reactions to a file or file comment on the file or comment object itself. Custom emoji are left
+   * as names.
+   */
   #parseReactions(entry: Json, where: string): readonly SourceReaction[] {
     const isComment = getString(entry, 'subtype') === 'file_comment';
     const holders = [entry, ...(isComment ? [getObject(entry, 'comment')] : getFiles(entry))];
@@ -408,7 +411,7 @@ class SlackReader {
   }
 }
 
-/** Scripts that rewrite an export turn timestamps into numbers. */
+/** Scripts that rewrite an export may turn timestamp strings into numbers. */
 function getTimestamp(entry: Json, name: string): string {
   const value = entry[name];
   return typeof value === 'number' ? value.toFixed(6) : getString(entry, name);

@@ -1,6 +1,6 @@
 /**
- * Buffers messages on disk until they are imported, one conversation at a time and in chronological order, regardless
- * of their order in the source. Only each message's position (about 30 bytes) is kept in memory.
+ * Buffers messages on disk until they are imported. They are read back one conversation at a time and in chronological
+ * order, regardless of their order in the source. Only each message's position (about 30 bytes) is kept in memory.
  */
 import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,7 +12,7 @@ export interface PlacedMessage extends SourceMessage {
   readonly place: RowPosition;
   /** The position of the message that this one replies to. */
   readonly answers: RowPosition | undefined;
-  /** Set if an earlier message has the same id and time. Indicates whether the sender and text also match. */
+  /** Set if an earlier message has the same ID and timestamp. The value indicates whether the sender and text also match. */
   readonly duplicate?: 'same' | 'different';
 }
 
@@ -30,7 +30,7 @@ export class Spool {
   readonly #folder: string = mkdtempSync(join(tmpdir(), 'parley-import-'));
   readonly #file: number = openSync(join(this.#folder, 'messages'), 'w+', 0o600);
   readonly #conversations = new Map<string, ConversationIndex>();
-  /** The ids of messages that have replies. */
+  /** The IDs of messages that have replies. */
   readonly #repliedTo = new Set<string>();
   #buffered: Buffer[] = [];
   #bufferedBytes = 0;
@@ -99,7 +99,7 @@ export class Spool {
     order.sort((a, b) => (timesUs[a] ?? 0) - (timesUs[b] ?? 0) || a - b);
     const places = new Map<string, RowPosition>();
     let last: RowPosition = { timeUs: 0, order: -1 };
-    // Positions in the spool by id.
+    // Maps message IDs to their positions in the spool.
     let sameTime = new Map<string, number>();
     for (const at of order) {
       const message = this.#read(offsets[at] ?? 0, lengths[at] ?? 0);
@@ -143,7 +143,7 @@ export class Spool {
       if (read === 0) throw new Error('the import’s temporary file was truncated');
       at += read;
     }
-    // Written by `add`.
+    // The cast is safe because `add` wrote this data.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     return JSON.parse(bytes.toString()) as SourceMessage;
   }

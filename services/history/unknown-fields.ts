@@ -1,4 +1,4 @@
-/** Finds the fields of a line in Parley's format that the import ignores. */
+/** Finds fields that the import does not recognize in a line of Parley's format. */
 import { isObject, type Json } from './json-fields.ts';
 import { FieldError, readList } from './native-fields.ts';
 
@@ -33,7 +33,7 @@ function findUnknownKeys(known: ReadonlySet<string>, object: Json): readonly str
   return Object.keys(object).filter((name) => !known.has(name) && object[name] !== null);
 }
 
-/** The reader reports an invalid list. */
+/** Invalid lists are ignored here, because the reader reports them. */
 function tryReadItems(line: Json, list: string): readonly Json[] {
   try {
     return readList(line, list)?.filter(isObject) ?? [];

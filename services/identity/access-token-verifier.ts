@@ -1,7 +1,7 @@
 /**
- * Verifies access tokens where connections are handled, without calling a service: public keys and the list of revoked
- * sessions are pushed to the verifier. Verified tokens are cached, so a request costs one map lookup. Revocation and
- * expiry are checked every time.
+ * Verifies access tokens in the process that handles the connection, without calling a service. Public keys and the
+ * list of revoked sessions are pushed to the verifier. Verified tokens are cached, so a request costs one map lookup.
+ * Revocation and expiry are still checked on every request.
  */
 import { createPublicKey, verify, type KeyObject } from 'node:crypto';
 import { decodeJwt, decodeProtectedHeader } from 'jose';
@@ -21,7 +21,7 @@ const REMEMBERED_MAX = 20_000;
 const TOKEN_CHARACTERS_MAX = 2_000;
 /** If there are more revoked sessions than this, the oldest are evicted before their tokens expire. */
 const REVOKED_MAX = 1_000_000;
-/** Anyone can reference a nonexistent key, so keys are refetched at most this often. */
+/** Anyone can send a token with a bogus key ID, so keys are refetched at most this often. */
 const KEY_REFETCH_MS = 1_000;
 
 export class AccessTokenVerifier {
@@ -30,7 +30,7 @@ export class AccessTokenVerifier {
   #publicKeys: ReadonlyMap<string, KeyObject>;
   #keysRequestedMs = -Infinity;
   readonly #cache = new BoundedMap<string, AccessClaims>(REMEMBERED_MAX);
-  /** For each session, the time by which all of its tokens have expired. */
+  /** Maps each revoked session to the time by which all of its tokens will have expired. */
   readonly #revoked = new BoundedMap<string, number>(REVOKED_MAX);
 
   constructor(options: VerifierOptions) {
@@ -110,12 +110,12 @@ function parse(token: string): { keyId: string; claims: Readonly<Record<string, 
     if (isOurs && header.crit === undefined && typeof header.kid === 'string')
       return { keyId: header.kid, claims: decodeJwt(token) };
   } catch {
-    // Text that is not a JWT produces the same error.
+    // A token that is not a JWT at all falls through to the same error.
   }
   throw invalidTokenError(token);
 }
 
-/** Decode boundary: IDs are given their branded types here, after their format is validated. */
+/** This is a decode boundary, so IDs are validated and cast to their branded types here. */
 function parseClaims(claims: Readonly<Record<string, unknown>>): AccessClaims {
   const text = (name: string): string => {
     const value = claims[name];
@@ -149,7 +149,7 @@ function importKeys(keys: VerificationKeys): ReadonlyMap<string, KeyObject> {
   );
 }
 
-/** Other kinds of tokens are easily mistaken for access tokens. */
+/** Returns a more specific error for other kinds of tokens, since they are easily mistaken for access tokens. */
 function invalidTokenError(token = ''): ParleyError {
   const why = token.startsWith('prt_')
     ? 'this is a refresh token: exchange it for an access token'

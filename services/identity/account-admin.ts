@@ -1,4 +1,4 @@
-/** Accounts that the operator creates for others, and their storage quotas. */
+/** Lets the operator create accounts for other people and manage their storage quotas. */
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { UserId } from '../../core/ids.ts';
@@ -65,8 +65,8 @@ export class AccountAdmin {
 }
 
 /**
- * Returns undefined for the server-wide default. A number without a unit is rejected, because `5` is almost certainly
- * not intended to mean 5 bytes.
+ * Returns undefined to use the server-wide default. A number without a unit is rejected, because someone who types `5`
+ * almost certainly does not mean 5 bytes.
  */
 function parseQuota(size: string): number | undefined {
   const text = size.trim().toLowerCase();

@@ -13,7 +13,7 @@ interface AccountAuditDependencies {
   readonly clock: Clock;
 }
 
-/** Errors typically hit by someone other than the account's owner. */
+/** Errors that usually mean the attempt was made by someone other than the account's owner. */
 const TRIED: ReadonlySet<string> = new Set([
   'LOGIN_FAILED',
   'USERNAME_TAKEN',
@@ -50,8 +50,8 @@ export class AccountAudit {
   }
 
   /**
-   * Records that an account was created or that its first password was set. The sign-in that follows may need another
-   * step, or may never happen.
+   * Records that an account was created or that its first password was set. This is recorded separately because the
+   * sign-in that follows may require another step or may never complete.
    */
   recordSignUp(userId: UserId, { address }: Origin): void {
     this.#record('sign-up', { userId, from: address });
@@ -86,7 +86,7 @@ export class AccountAudit {
     }
   }
 
-  /** The provider's groups determine who is an operator of the server. */
+  /** Records a role change. The identity provider's groups determine who is an operator of the server. */
   recordRoleChange(userId: UserId, role: UserRole): void {
     const details = { role: role === '' ? 'none' : role };
     this.#deps.audit.enqueue({
@@ -115,7 +115,10 @@ export class AccountAudit {
     }
   }
 
-  /** Records a password reset via a link. The sign-in that follows may need another step, or may never happen. */
+  /**
+   * Records a password reset via a link. This is recorded separately because the sign-in that follows may require
+   * another step or may never complete.
+   */
   recordPasswordReset(userId: UserId, { address }: Origin): void {
     this.#record('password.changed', { userId, from: address, details: { way: 'forgotten' } });
   }
@@ -136,7 +139,7 @@ export class AccountAudit {
     this.#record('device.removed', { ...toActor(caller), details: { device } });
   }
 
-  /** An old refresh token was reused, which means that it has been copied. */
+  /** Records that an old refresh token was reused, which means that it has been copied. */
   recordTokenReuse({
     userId,
     deviceId,

@@ -29,8 +29,8 @@ export class AccountEraser {
   }
 
   /**
-   * A repeated call only finishes any steps that the first call did not complete. `erasure` is undefined if the account
-   * does not belong to a person.
+   * If called again, only finishes any steps that the first call did not complete. `erasure` is undefined if the
+   * account does not belong to a human user.
    */
   async begin(
     userId: UserId,
@@ -49,8 +49,8 @@ export class AccountEraser {
       dueMs: nowMs,
       endTimeMs: nowMs + erasedMs,
     });
-    // Revoke sessions after marking the account. A concurrent sign-in that did not see the mark has either already
-    // opened its session or will end the session itself.
+    // Revoke sessions only after marking the account as deleted. If a concurrent sign-in missed the flag, it has either
+    // already opened its session, which is revoked here, or will end that session itself.
     await revoke({ userId });
     return { erasure: await store.find(userId), changed };
   }

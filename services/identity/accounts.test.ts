@@ -14,7 +14,7 @@ import type { SignupPolicy } from './sign-in/signup-policy.ts';
 const CLOCK = { nowMs: () => 1_800_000_000_000, monotonicMs: () => 1000 };
 const ORIGIN = { address: '198.51.100.7' };
 
-/** A fixture with one account. A password's hash is the password itself. */
+/** A fixture with a single account. Passwords are stored as is instead of being hashed. */
 class Fixture {
   readonly revoked: RevokeMatch[] = [];
   readonly signedUp: UserId[] = [];

@@ -1,4 +1,4 @@
-/** Accounts: signing up, signing in, passwords. */
+/** Handles sign-up, sign-in and passwords. */
 import { createHash, randomBytes } from 'node:crypto';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -36,26 +36,29 @@ interface AccountsOptions {
   readonly keyStores: KeyRotationStores;
   readonly clock: Clock;
   readonly settings: { readonly signup: SignupMode; readonly oidcLink?: string };
-  /** `off` means that users sign in through a provider. */
+  /** `off` means that users sign in through an identity provider. */
   readonly passwordsAre: 'on' | 'off';
   readonly newcomers: SignupPolicy;
   readonly factors: Pick<TwoFactorService, 'enforce'>;
   readonly acts: Pick<AccountAudit, 'recordSignUp'>;
   /**
-   * A dummy password hash with the current cost parameters. It is verified when the username is unknown, so that the
-   * response time does not reveal whether the account exists.
+   * A dummy password hash with the current cost parameters. We verify against it when the username is unknown, so that
+   * the response time does not reveal whether the account exists.
    */
   readonly nobodysHash: string;
 }
 
 const SIGNUP_CODE_USES_MAX = 1_000_000;
-/** Upper bounds for the length of a username, and of a password in UTF-16 units in any Unicode normalization form. */
+/**
+ * The maximum length of a username, and the maximum length of a password in UTF-16 code units under any Unicode
+ * normalization form.
+ */
 const USERNAME_MAX = 50;
 const PASSWORD_UNITS_MAX = 1_024;
 
 export class Accounts {
   readonly #options: AccountsOptions;
-  /** Accounts are never removed, so the database is queried only until the first account exists. */
+  /** Accounts are never removed, so we can stop querying the database once the first account exists. */
   #hasAccounts = false;
 
   constructor(options: AccountsOptions) {
@@ -82,8 +85,8 @@ export class Accounts {
       const row = await this.#verifyRepeatedSignUp(found, password, origin);
       return { ...(await this.#continueSignIn(row, request.device)), created: false };
     }
-    // This check comes after the retry check, because a repeated sign-up signs in to the existing account even if its
-    // password is a common one.
+    // Do this after the retry check, so that a retried sign-up can sign in to the existing account even if its password
+    // is a common one.
     rejectCommonPassword(password, { username });
     const code = signup === 'invite' ? requireInviteHash(request.inviteCode) : undefined;
     const passwordHash = await this.#options.passwords.hash(password);
@@ -120,8 +123,8 @@ export class Accounts {
   }
 
   /**
-   * Sets the first password of an imported account, if the caller has its code. Returns undefined if the account is not
-   * imported, already has a password, or the code is invalid.
+   * Sets the initial password for an imported account, if the caller has the account's code. Returns undefined if the
+   * account was not imported or already has a password, or if the code is invalid.
    */
   async #claimAccount(
     row: AccountRow | undefined,
@@ -151,15 +154,15 @@ export class Accounts {
     // Phone keyboards capitalize the first letter and append a space. Usernames never contain capital letters or
     // spaces.
     const username = request.username.trim().toLowerCase();
-    // No account can have this name or password, so skip the hashing.
+    // No account can have a username or password this long, so skip the hashing.
     if (username.length > USERNAME_MAX || password.length > PASSWORD_UNITS_MAX) throw loginFailed();
     const row = await store.findByUsername(username);
-    // Unknown names are throttled too, so that the limit does not reveal which accounts exist.
+    // Unknown usernames are throttled too, so that throttling does not reveal which accounts exist.
     const target = row?.userId ?? { unknownUsername: username };
     throttle.check(target, origin);
     const hasPassword = row !== undefined && row.passwordHash !== '';
     const isRight = await this.#matchesHash(hasPassword ? row.passwordHash : nobodysHash, password);
-    // Check again, because concurrent guesses all passed the first check.
+    // Check again, because several concurrent guesses could all have passed the first check.
     throttle.check(target, origin);
     if (!hasPassword || !isRight) {
       throttle.recordFailure(target, origin);
@@ -172,8 +175,8 @@ export class Accounts {
   /**
    * Issues new tokens for the caller's session and revokes all other sessions, including any held by an attacker. A
    * retry is allowed to succeed, because the first response may have been lost and anyone who knows the new password
-   * could sign in with it anyway. The retry repeats the revocation and the renewal, because the first call may have
-   * failed between those steps.
+   * could sign in with it anyway. The retry revokes the sessions and issues tokens again, because the first call may
+   * have failed partway through.
    */
   async changePassword(
     caller: Caller,
@@ -262,7 +265,7 @@ export class Accounts {
     return this.#continueSignIn(row, device);
   }
 
-  /** Completes a sign-in after all its steps. The caller must have verified that this is the account's owner. */
+  /** Completes a sign-in once all of its steps are done. The caller must have verified that the user owns the account. */
   completeSignIn(row: AccountRow, device: DeviceInput | undefined): Promise<SignInResult> {
     return this.#signInAfterPassword(row, device);
   }
@@ -280,7 +283,7 @@ export class Accounts {
     const origin = { address: caller.sessionId, isSignedIn: true };
     throttle.check(row.userId, origin);
     const isRight = await this.#isCorrectPassword(row, password);
-    // Check again, because concurrent guesses all passed the first check.
+    // Check again, because several concurrent guesses could all have passed the first check.
     throttle.check(row.userId, origin);
     if (isRight) return row;
     throttle.recordFailure(row.userId, origin);
@@ -299,7 +302,10 @@ export class Accounts {
     };
   }
 
-  /** Also succeeds if the same change was just made. If a different change was made, the given old password is treated as incorrect. */
+  /**
+   * Also succeeds if a concurrent call has just set the same password. If it set a different one, the given old
+   * password is treated as incorrect.
+   */
   async #replacePassword(row: AccountRow, next: string): Promise<void> {
     const { store, passwords } = this.#options;
     const hashes = { replaced: row.passwordHash, passwordHash: await passwords.hash(next) };
@@ -313,7 +319,7 @@ export class Accounts {
     return this.#matchesHash(row.passwordHash, password);
   }
 
-  /** Tries every Unicode form that a keyboard may have produced, now or when the hash was created. */
+  /** Tries every Unicode normalization form that a keyboard could have produced, either now or when the hash was created. */
   async #matchesHash(passwordHash: string, password: string): Promise<boolean> {
     for (const form of getPasswordForms(password))
       if (await this.#options.passwords.verify(passwordHash, form)) return true;
@@ -321,8 +327,8 @@ export class Accounts {
   }
 
   /**
-   * Handles a taken username. With the correct password, the sign-up is a retry and becomes a sign-in. Otherwise it is
-   * rejected.
+   * Handles a sign-up for a username that is already taken. If the password is correct, the request is a retry and is
+   * treated as a sign-in. Otherwise, it is rejected.
    */
   async #verifyRepeatedSignUp(
     row: AccountRow,
@@ -339,8 +345,9 @@ export class Accounts {
   }
 
   /**
-   * Signs in after a password check. A password change or suspension during the check revokes only the sessions that
-   * exist at that point, so the new session is checked again and revoked if necessary.
+   * Signs in after a password check. If the password is changed or the account is suspended during the check, only the
+   * sessions that exist at that point are revoked, so we check again after creating the new session and revoke it if
+   * necessary.
    */
   async #signInAfterPassword(
     row: AccountRow,

@@ -1,7 +1,7 @@
 /**
- * The account storage operations that operator commands need in addition to the service's own stores. Lists are
- * paginated: they return the first `limit` items after `after`, which is a key from the list itself ('' to start from
- * the beginning). Each method is atomic.
+ * The additional account storage operations that operator commands need, beyond what the service's own stores provide.
+ * List methods are paginated: they return up to `limit` items following the key `after` ('' to start from the
+ * beginning). Each method is atomic.
  */
 import type { SessionId, UserId } from '../../core/ids.ts';
 import type { ServiceToken, UserRole } from './contract.ts';
@@ -32,7 +32,7 @@ export interface UserRecord {
   readonly role: UserRole;
 }
 
-/** A user's file storage usage. */
+/** How much file storage a user is using. */
 export interface StorageUsage {
   readonly usedBytes: number;
   /** Undefined if the user has the default quota. */

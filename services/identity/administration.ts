@@ -57,7 +57,7 @@ interface AdministrationOptions {
   readonly onRevoked: (revocations: readonly Revocation[]) => void;
   /** Lets a user who was locked out by failed attempts use the new password immediately. */
   readonly clearFailures: (userId: UserId) => void;
-  /** The time after which the last traces of an erased account are removed. */
+  /** How long it takes until the last traces of an erased account are removed. */
   readonly erasedMs: number;
   /** Undefined if the server does not send email. */
   readonly mailer: Mailer | undefined;
@@ -71,7 +71,7 @@ export interface PageRequest {
   readonly limit: number;
 }
 
-/** A report with its reporter and the reported user. */
+/** A report, together with the user who filed it and the user who was reported. */
 export interface ReportRecord extends ReportRow {
   readonly reporter: UserRecord | undefined;
   readonly user: UserRecord | undefined;
@@ -138,7 +138,7 @@ export class Administration {
     );
   }
 
-  /** Finds a user by name or ID. Text in ID format is treated as an ID. */
+  /** Finds a user by name or ID. Anything that looks like an ID is treated as one. */
   async user(named: string): Promise<UserRecord> {
     const isId = decodeId('usr', named) !== undefined;
     const by = isId
@@ -200,7 +200,7 @@ export class Administration {
     return { user: await this.user(userId), changed };
   }
 
-  /** Only human accounts can administer a server. */
+  /** Only human accounts can be admins. */
   async setRole(
     named: string,
     role: string,
@@ -370,7 +370,7 @@ export class Administration {
     return this.#bots.createToken(userId, request);
   }
 
-  /** An empty URL stops notifications to the bot. */
+  /** Pass an empty URL to stop sending notifications to the bot. */
   async setBotUrl(
     named: string,
     url: string,
@@ -399,7 +399,7 @@ export class Administration {
     return { items: await Promise.all(items.map((row) => this.#toReportRecord(row))), hasMore };
   }
 
-  /** The report reveals a user's messages to the operator, so the access is recorded first. */
+  /** Viewing a report reveals a user's messages to the operator, so record the access first. */
   async viewReport(
     reportId: string,
     operator: string,

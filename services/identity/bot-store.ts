@@ -2,8 +2,8 @@
 import type { DeviceId, SessionId, UserId } from '../../core/ids.ts';
 
 /**
- * `chat`: everything that a member can do. `send`: sending messages only. `hook`: sending messages to one conversation,
- * through a URL that does not require a separate token.
+ * `chat`: can do everything that a member can. `send`: can only send messages. `hook`: can only send messages to one
+ * conversation, through a URL that does not require a separate token.
  */
 export type BotScope = 'chat' | 'send' | 'hook';
 
@@ -13,7 +13,7 @@ export interface BotTokenRow {
   /** A token is valid as long as its session is. */
   readonly sessionId: SessionId;
   readonly scope: BotScope;
-  /** For a hook, the only conversation that it can post to. Otherwise ''. */
+  /** For a webhook, the only conversation that it can post to. Otherwise ''. */
   readonly conversationId: string;
   /** The user who created the hook. */
   readonly creatorId: UserId | undefined;
@@ -27,7 +27,7 @@ export interface BotTokenRecord extends BotTokenRow {
 
 export interface BotAddress {
   readonly url: string;
-  /** The secret that signs requests to the URL. */
+  /** The secret used to sign requests to the URL. */
   readonly secret: string;
 }
 
@@ -46,7 +46,7 @@ export interface BotStore {
   setBotUrl(userId: UserId, at: BotAddress | undefined): Promise<void>;
   /** Lists the URLs of bots that are not disabled. */
   listBotUrls(limit: number): Promise<readonly (BotAddress & { readonly userId: UserId })[]>;
-  /** `commands` is in the stored form. */
+  /** `commands` must already be serialized for storage. */
   setCommands(userId: UserId, commands: string, timeMs: number): Promise<void>;
   /** Lists the bots that are not disabled, oldest first, starting after `after`. */
   listBots(after: UserId | undefined, limit: number): Promise<readonly BotSummary[]>;

@@ -1,7 +1,8 @@
 /**
  * Bots are accounts that have tokens instead of a password. Tokens are opaque, are stored only as hashes, and remain
- * valid as long as their session. Any mechanism that ends a user's session therefore revokes a bot's token just as
- * quickly. A hook is a bot for a single conversation: a URL that posts to the conversation under the hook's own name.
+ * valid as long as their session does. This means that revoking a bot's token takes effect just as quickly as ending a
+ * user's session. A webhook is a bot for a single conversation: a URL that posts to the conversation under the
+ * webhook's own name.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import type { Clock } from '../../core/clock.ts';
@@ -30,7 +31,7 @@ const TEXT = /^p(bt|hk)_[A-Za-z0-9_-]{43}$/;
 const LIFE_MS = 100 * 365 * 24 * 3_600_000;
 const HOOKS_MAX = 50;
 const URLS_MAX = 1_000;
-/** LIMIT: beyond this many hooks, the oldest are treated as members who never read their messages. */
+/** Limitation: if there are more webhooks than this, the oldest ones are treated as members who never read their messages. */
 const ALL_HOOKS_MAX = 10_000;
 
 export class Bots {
@@ -40,7 +41,7 @@ export class Bots {
     this.#deps = deps;
   }
 
-  /** If a bot with that name already exists, it is returned, even if it is disabled. */
+  /** If a bot with that name already exists, returns that bot, even if it is disabled. */
   async add(request: {
     readonly username: string;
     readonly displayName: string;
@@ -79,7 +80,7 @@ export class Bots {
     return { userId, deviceId, sessionId, scope, conversationId, creatorId };
   }
 
-  /** An undefined URL stops notifications. Returns the secret, which is regenerated on every call. */
+  /** Pass undefined as the URL to stop notifications. Returns the secret, which is regenerated on every call. */
   async setUrl(userId: UserId, url: string | undefined): Promise<string> {
     if (url !== undefined && !/^https?:\/\/\S+$/.test(url))
       throw new ParleyError('BAD_FIELD', 'the URL must use http or https', { field: 'url' });
@@ -102,7 +103,7 @@ export class Bots {
     throw new ParleyError('SCOPE_REQUIRED', 'only bots can have commands');
   }
 
-  /** The caller's permission is determined by the conversation's log, not here. */
+  /** Does not check the caller's permissions. The conversation's log does that. */
   async createHook(
     caller: Caller,
     request: { readonly conversationId: string; readonly name: string },
@@ -157,7 +158,7 @@ export class Bots {
     return { ...buildAccountRow({ username, displayName, passwordHash: '' }, nowMs), kind };
   }
 
-  /** The name is stored as the token's device name, like the names of users' devices. */
+  /** The name is stored in the same way as a user's device name, on the token's device. */
   async #openSession(
     userId: UserId,
     name: string,

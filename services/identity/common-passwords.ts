@@ -1,7 +1,7 @@
 /**
- * Rejects passwords that attackers try first (NIST SP 800-63B §5.1.1.2): leaked passwords, repeats, sequences and
- * context words. The list comes from zxcvbn-ts, which ranks the most frequent passwords of public leaks. The rules apply
- * only when a password is set, never at sign-in.
+ * Rejects passwords that attackers try first (NIST SP 800-63B §5.1.1.2): leaked passwords, repeated or sequential
+ * characters, and context-specific words. The list comes from zxcvbn-ts, which ranks the most common passwords in
+ * public leaks. The rules apply only when a password is set, never at sign-in.
  */
 import { readFileSync } from 'node:fs';
 import { ParleyError } from '../../core/errors.ts';
@@ -54,7 +54,10 @@ function isListed(text: string): boolean {
   return false;
 }
 
-/** In a run, each character repeats the previous one or is next to it in the alphabet or on a keyboard. */
+/**
+ * A run is a series of characters in which each character either repeats the previous one or is next to it in the
+ * alphabet or on a keyboard.
+ */
 function countRuns(text: string): number {
   const characters = Array.from(text);
   return characters.filter((each, i) => !areNeighbors(characters[i - 1], each)).length;

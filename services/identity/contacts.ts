@@ -22,7 +22,7 @@ interface ContactsDependencies {
   readonly store: ContactStore;
   readonly accounts: Pick<AccountStore, 'filterExisting'>;
   readonly clock: Clock;
-  /** Propagates the contact to the log. Rejects if the outcome is uncertain. */
+  /** Propagates a contact change to the conversation log. Rejects if the outcome is unknown. */
   readonly propagateContact: (change: ContactChange) => Promise<void>;
 }
 
@@ -148,7 +148,7 @@ function encodePageToken({ sinceMs, beganMs, after }: PageCursor): string {
   return `${sinceMs ?? ''}.${beganMs}.${after}`;
 }
 
-/** Callers can list only their own contacts, so a forged token does not reveal anything. */
+/** Callers can only list their own contacts, so forging a page token does not reveal anything. */
 function decodePageToken(token: string): PageCursor {
   const parts = /^(\d{0,16})\.(\d{1,16})\.([0-9a-f]{32})$/.exec(token);
   if (parts === null)

@@ -1,8 +1,8 @@
 /**
  * The identity service's interface: accounts, sign-in, sessions, devices, profiles and tokens. Gateways translate it to
- * their protocols. User requests carry the caller that the gateway verified. All errors are ParleyErrors with reasons
- * from the shared table. A method's changes are durable when it returns. After BACKEND_UNAVAILABLE, the change may or
- * may not have been made, so retry.
+ * their own protocols. User requests include the caller, which the gateway has already verified. All errors are
+ * ParleyErrors with reasons from the shared table. Changes are durable by the time a method returns. If a method fails
+ * with BACKEND_UNAVAILABLE, the change may or may not have been applied, so retry it.
  */
 import type { DeviceId, SessionId, UserId } from '../../core/ids.ts';
 import type {
@@ -14,7 +14,7 @@ import type {
   VaultPage,
 } from './key-types.ts';
 
-/** The caller of a request, from a verified access token. */
+/** The caller of a request, as identified by a verified access token. */
 export interface Caller {
   readonly userId: UserId;
   readonly deviceId: DeviceId;
@@ -88,12 +88,12 @@ export interface BotCommand {
   readonly hidden: boolean;
 }
 
-/** The identity that a bot's token represents. */
+/** The identity that a bot token authenticates as. */
 export interface BotSession extends Caller {
   readonly scope: 'chat' | 'send' | 'hook';
-  /** For a hook, the only conversation that it can post to. Otherwise ''. */
+  /** For a webhook, the only conversation that it can post to. Otherwise empty. */
   readonly conversationId: string;
-  /** The user who created a webhook; '' for a bot. */
+  /** The user who created the webhook. Empty for a bot. */
   readonly creatorId: string;
 }
 
@@ -111,12 +111,12 @@ export interface HookTarget {
   readonly conversationId: string;
 }
 
-/** A URL that posts to one conversation. */
+/** An incoming webhook, which is a URL that posts to a single conversation. */
 export interface Hook {
   /** The user that the hook's messages are sent as. */
   readonly hookId: UserId;
   readonly name: string;
-  /** Returned only when the hook is created, and '' afterwards. */
+  /** Only returned when the webhook is created. Empty in later responses. */
   readonly path: string;
   readonly creatorUserId: string;
   readonly createTimeMs: number;
@@ -146,19 +146,19 @@ export interface ListContactsRequest {
 
 export interface ContactsPage {
   readonly contacts: readonly Contact[];
-  /** Empty on the last page, which is the only page with a sync token. */
+  /** Empty on the last page. Only the last page includes a sync token. */
   readonly nextPageToken: string;
   readonly syncToken: string;
   /** True if the result contains all contacts rather than only changes. */
   readonly whole: boolean;
 }
 
-/** The relationship between two users according to their contact lists, as far as it affects visibility. */
+/** The relationship between two users, based on their contact lists. Only includes what affects visibility. */
 export interface Relation {
   readonly userId: UserId;
   /** True if either user has blocked the other. */
   readonly isBlocked: boolean;
-  /** True if that user lists the viewer as a friend. */
+  /** True if this user has added the viewer as a friend. */
   readonly isFriend: boolean;
 }
 
@@ -174,7 +174,7 @@ export interface ReportedMessage {
   readonly sequence: number;
   readonly timeMs: number;
   readonly text: string;
-  /** Set for an encrypted message whose text the reporter's device disclosed. */
+  /** Only set for an encrypted message whose text was disclosed by the reporter's device. */
   readonly proof?: SignatureStatus;
 }
 
@@ -203,7 +203,7 @@ export interface CreatedReport {
   readonly createTimeMs: number;
 }
 
-/** Stored with the account. An invisible user appears offline to others. */
+/** A user's status, which is stored with the account. An invisible user appears offline to others. */
 export interface Status {
   readonly userId: UserId;
   readonly status: UserStatus | 'offline';
@@ -260,8 +260,8 @@ export interface SignInResult {
 }
 
 /**
- * Carries the ID that the device received at an earlier sign-in. If the ID is absent, unknown or belongs to another
- * user, a new device is created.
+ * Includes the ID that the device was assigned at an earlier sign-in. If the ID is absent, unknown or belongs to
+ * another user, a new device is created.
  */
 export interface DeviceInput {
   readonly deviceId?: string;
@@ -283,7 +283,7 @@ export interface SignUpRequest {
 /** A user without an account who joins a group through a link. */
 export interface GuestRequest {
   readonly displayName: string;
-  /** A secret UUID. Repeating the request with it returns the same guest. */
+  /** A secret UUID. Retrying the request with the same UUID returns the same guest. */
   readonly requestId?: string;
   readonly device?: DeviceInput;
 }
@@ -303,7 +303,7 @@ export interface LogInRequest {
   readonly device?: DeviceInput;
 }
 
-/** PATCH semantics: present keys are changed, and null clears a value. */
+/** Uses PATCH semantics. Only the keys that are present are updated, and null clears a value. */
 export interface UserPatch {
   readonly username?: string;
   readonly displayName?: string | null;
@@ -312,7 +312,7 @@ export interface UserPatch {
   readonly statusText?: string | null;
   readonly status?: UserStatus | null;
   readonly privacy?: { readonly reads?: string | null; readonly lastSeen?: string | null } | null;
-  /** All three fields are set together. */
+  /** All three fields must be set together. */
   readonly quietHours?: Partial<QuietHours> | null;
 }
 
@@ -329,7 +329,7 @@ export interface DevicePatch {
 
 export interface SearchUsersRequest {
   readonly query: string;
-  /** The default and maximum is 50. */
+  /** Defaults to 50, which is also the maximum. */
   readonly pageSize?: number;
 }
 
@@ -370,7 +370,7 @@ export const SERVICE_SCOPES = [
 ] as const;
 export type ServiceScope = (typeof SERVICE_SCOPES)[number];
 
-/** The metadata of a bot's or internal service's opaque token, without the token itself. */
+/** Metadata for an opaque token that belongs to a bot or internal service. Does not include the token itself. */
 export interface ServiceToken {
   readonly tokenId: string;
   readonly name: string;
@@ -386,7 +386,10 @@ export interface Seen {
 }
 
 export interface IdentityService {
-  /** Creates an account and signs in. Repeating the call with the same password signs in with `created` set to false. */
+  /**
+   * Creates an account and signs in. If the call is repeated with the same password, it just signs in and returns
+   * `created: false`.
+   */
   signUp(
     request: SignUpRequest,
     origin: Origin,
@@ -395,11 +398,14 @@ export interface IdentityService {
   logIn(request: LogInRequest, origin: Origin): Promise<SignInResult>;
   /** Creates a guest and signs in. Other users cannot find, add or message a guest. */
   createGuest(request: GuestRequest): Promise<SignInResult>;
-  /** Ends all sessions of the guests among these users. */
+  /** Ends all sessions for any of these users who are guests. */
   revokeGuestSessions(userIds: readonly UserId[]): Promise<void>;
   /** Returns disabled and erased users. */
   findDisabledUsers(filter: DisabledFilter): Promise<readonly UserId[]>;
-  /** Exchanges a refresh token for its single successor and a new access token. */
+  /**
+   * Exchanges a refresh token for a new access token and the next refresh token. Each refresh token has exactly one
+   * successor.
+   */
   refresh(refreshToken: string): Promise<SignInResult>;
   /** Also ends all of the user's other sessions. */
   changePassword(
@@ -419,10 +425,13 @@ export interface IdentityService {
   listSessions(caller: Caller): Promise<readonly Session[]>;
   /** Accepts `current` or one of the caller's session IDs. Idempotent. */
   revokeSession(caller: Caller, sessionId: string): Promise<void>;
-  /** Returns the revocations not yet announced in the account log, oldest first. A sweep appends them. */
+  /** Returns the revocations that have not been written to the account log yet, oldest first. A sweep appends them to the log. */
   listPendingRevocations(limit: number): Promise<readonly Revocation[]>;
   markAnnounced(sessionIds: readonly SessionId[]): Promise<void>;
-  /** Returns all sessions revoked since that time. A starting gateway must reject their tokens until they expire. */
+  /**
+   * Returns all sessions revoked since the given time. A gateway that is starting up must reject their tokens until
+   * they expire.
+   */
   listRevokedSince(timeMs: number): Promise<readonly Revocation[]>;
 
   listDevices(caller: Caller): Promise<readonly Device[]>;
@@ -436,15 +445,18 @@ export interface IdentityService {
   removeDevice(caller: Caller, deviceId: string): Promise<void>;
 
   /**
-   * Publishes keys for other users and records that the caller's device can read encrypted content. Rejects with
-   * VERSION_CONFLICT if the account has a different key.
+   * Publishes keys for other users to fetch, and records that the caller's device can read encrypted content. Rejects
+   * with VERSION_CONFLICT if the account already has a different key.
    */
   putKeys(caller: Caller, request: PutKeysRequest): Promise<{ readonly packages: number }>;
-  /** Accepts at most 200 IDs, or none for the caller's own keys. Users without keys are omitted. */
+  /** Accepts up to 200 IDs. Pass an empty list to get the caller's own keys. Users who don't have keys are omitted. */
   findKeys(caller: Caller, userIds: readonly string[]): Promise<readonly AccountKeys[]>;
   /** Exclusively claims one key package for each of up to 200 users. Rejects with KEYS_EXHAUSTED if any of them has run out. */
   claimKeys(userIds: readonly string[]): Promise<readonly ClaimedPackage[]>;
-  /** Compares versions before writing. A VERSION_CONFLICT error includes the current version. */
+  /**
+   * Only writes the entry if the version matches. Otherwise rejects with VERSION_CONFLICT, which includes the current
+   * version.
+   */
   putVault(caller: Caller, entry: VaultEntry): Promise<{ readonly version: number }>;
   getVault(caller: Caller, request: GetVaultRequest): Promise<VaultPage>;
 
@@ -461,22 +473,25 @@ export interface IdentityService {
   ): Promise<Status>;
   /** Returns the IDs that do not belong to any account. Concurrent calls share one query. */
   findUnknownUsers(userIds: readonly UserId[]): Promise<readonly UserId[]>;
-  /** Returns the given users (at most 500) who hide their read receipts (`privacy.reads` is none). */
+  /** Returns the subset of the given users (at most 500) who hide their read receipts (`privacy.reads` is none). */
   findHidingReads(userIds: readonly UserId[]): Promise<readonly UserId[]>;
   /** Returns the presence settings of at most 500 users. Unknown users are omitted. */
   getPresenceSettings(userIds: readonly UserId[]): Promise<readonly UserPresence[]>;
-  /** The change is durable and in effect when this returns, so the log enforces a block from then on. */
+  /** By the time this returns, the change is durable and in effect, so the log is already enforcing any new block. */
   setContact(caller: Caller, userId: string, state: string): Promise<Contact>;
   listContacts(caller: Caller, request: ListContactsRequest): Promise<ContactsPage>;
-  /** Returns the viewer's relations with the given users (at most 500). Users without a relation are omitted. */
+  /**
+   * Returns the viewer's relationship with each of the given users (at most 500). Users who have no relationship with
+   * the viewer are omitted.
+   */
   getRelations(viewer: UserId, userIds: readonly UserId[]): Promise<readonly Relation[]>;
-  /** Returns the changes since that time, according to the clocks of the nodes that made them. */
+  /** Returns the changes since the given time. Each change is timestamped by the node that made it. */
   listEventsSince(timeMs: number): Promise<UserEvents>;
-  /** Propagates blocks to the log if the original call was interrupted before doing so. */
+  /** Propagates any blocks that did not reach the log because the original call was interrupted. */
   reconcileContacts(): Promise<void>;
   /** Rejects with RATE_LIMITED after a few reports per hour. */
   report(caller: Caller, request: ReportRequest): Promise<CreatedReport>;
-  /** Advances last-seen times, which never move backward. An invisible user's time does not change. */
+  /** Updates last-seen times. They never move backward, and they are not updated for invisible users. */
   recordLastSeen(seen: readonly Seen[]): Promise<void>;
 
   getVerificationKeys(): Promise<VerificationKeys>;
@@ -495,18 +510,18 @@ export interface IdentityService {
   getBotSession(token: string): Promise<BotSession>;
   /** Rejects with SCOPE_REQUIRED if the caller is not a bot. */
   setCommands(caller: Caller, commands: readonly BotCommand[]): Promise<User>;
-  /** The calling code must check that the caller may manage the conversation's hooks. */
+  /** The caller is responsible for checking that the user is allowed to manage the conversation's webhooks. */
   createHook(
     caller: Caller,
     request: { readonly conversationId: string; readonly name: string },
   ): Promise<Hook>;
-  /** Newest first. */
+  /** Returns the conversation's webhooks, newest first. */
   listHooks(conversationId: string): Promise<readonly Hook[]>;
   revokeHook(conversationId: string, hookId: string): Promise<void>;
   listHookTargets(): Promise<readonly HookTarget[]>;
   listBotUrls(): Promise<readonly BotUrl[]>;
 
-  /** Creates a code for PARLEY_SIGNUP=invite that admits `uses` new accounts. */
+  /** Creates an invite code for PARLEY_SIGNUP=invite that can be used to create `uses` accounts. */
   createSignupCode(uses: number): Promise<string>;
 
   /** Removes expired data. Call it about once an hour. Concurrent calls are safe. */

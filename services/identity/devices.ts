@@ -1,4 +1,7 @@
-/** A device is a user's installed client. The client presents its device ID at later sign-ins, so the ID persists across them. */
+/**
+ * A device is an installation of a client for one user. The client sends its device ID each time it signs in, so the ID
+ * stays the same across sign-ins.
+ */
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { DeviceId, UserId } from '../../core/ids.ts';
@@ -133,7 +136,7 @@ function conflictError(): ParleyError {
   return new ParleyError('VERSION_CONFLICT', 'the device was changed concurrently: read it again');
 }
 
-/** Any of the account's devices can turn notifications off, but only the device itself can set their destination. */
+/** Any of the account's devices can turn a device's notifications off, but only the device itself can set where they are sent. */
 function resolvePush(caller: Caller, row: DeviceRow, { push }: DevicePatch): DeviceRow['push'] {
   if (push === undefined) return row.push;
   if (push === null) return undefined;
@@ -143,7 +146,7 @@ function resolvePush(caller: Caller, row: DeviceRow, { push }: DevicePatch): Dev
       'a device can register only itself for push notifications: send this request from that device',
       { field: 'push' },
     );
-  // Changing only the preview must not extend the life of a token that another session registered.
+  // Changing only the preview setting must not extend the lifetime of a token that was registered by another session.
   const sessionId = push.token === undefined ? row.push?.sessionId : caller.sessionId;
   return { ...parseRegistration(push, row.push), sessionId };
 }

@@ -1,12 +1,16 @@
 /**
- * The records of erased accounts: who requested the erasure, its progress, and what was removed and when. The records
- * do not contain any names.
+ * Tracks erased accounts: who requested the erasure, how far it has progressed, and what was removed and when. The
+ * records do not contain any names.
  */
 import type { UserId } from '../../core/ids.ts';
 
 /**
- * chats: the account leaves its conversations. account: its data in the accounts database is erased. rest: waiting
- * until the username is released. traces: the tables are rewritten. done: finished.
+ * The stages of an erasure:
+ * - `chats`: the account is removed from its conversations.
+ * - `account`: its data in the accounts database is erased.
+ * - `rest`: waiting for the username to be released.
+ * - `traces`: the tables are rewritten.
+ * - `done`: the erasure is complete.
  */
 export type ErasureStage = 'chats' | 'account' | 'rest' | 'traces' | 'done';
 
@@ -28,7 +32,7 @@ export interface ErasureRow {
   /** The UUID of the last conversation processed, or '' if there is none. */
   readonly walked: string;
   readonly parts: readonly ErasedPart[];
-  /** When the erasure is next due, or may be claimed by another worker. Undefined if no work remains. */
+  /** When the erasure is next due or can be claimed by another worker. Undefined if there is no work left. */
   readonly dueMs: number | undefined;
   readonly endTimeMs: number;
 }
@@ -41,15 +45,18 @@ export interface HeldName {
 
 export const PROFILE_PART = 'profile and password';
 
-/** Whether the account is erased except for its name, which is preserved by a hold on one of its conversations. */
+/**
+ * Returns true if the account has been erased except for its name, which must be preserved because one of its
+ * conversations is on hold.
+ */
 export function isOnlyNameLeft({ stage, parts }: ErasureRow): boolean {
   return stage === 'account' && parts.some(({ what }) => what === PROFILE_PART);
 }
 
 export interface ErasureStore {
   /**
-   * Blocks sign-ins and makes the account appear as deleted to other users. Returns false if the account was already
-   * deleted or does not belong to a person.
+   * Blocks sign-ins and makes the account appear deleted to other users. Returns false if the account was already
+   * deleted or does not belong to a human user.
    */
   begin(row: ErasureRow): Promise<boolean>;
   find(userId: UserId): Promise<ErasureRow | undefined>;
@@ -73,7 +80,7 @@ export interface ErasureStore {
     userId: UserId,
     options: { readonly keepsName: boolean },
   ): Promise<readonly Omit<ErasedPart, 'timeMs'>[]>;
-  /** Returns the names that are still stored for the erased accounts among these users. */
+  /** Returns the names that are still stored for any of these users whose accounts have been erased. */
   findHeldNames(userIds: readonly string[]): Promise<readonly HeldName[]>;
   /** Erases the ended sessions and the username. */
   eraseRemainder(userId: UserId): Promise<void>;

@@ -23,8 +23,8 @@ interface GuestDependencies {
 }
 
 /**
- * Sessions are stored for at least this long, so if a more recent guest has no session, the request that created the
- * guest was interrupted.
+ * Sessions are stored for at least this long. If a guest was created more recently than that and has no session, the
+ * request that created the guest must have been interrupted.
  */
 const SESSIONS_KEPT_MS = 24 * 3_600_000;
 

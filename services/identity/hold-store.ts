@@ -1,6 +1,6 @@
 /**
- * Stores holds, which identify the users and conversations whose data must never be permanently erased. Also tracks
- * which holds each shard's log has received.
+ * Stores holds, which identify the users and conversations whose data must not be permanently erased. Also tracks which
+ * holds have been sent to each shard's log.
  */
 
 export interface HoldRow {
@@ -15,7 +15,7 @@ export interface HoldRow {
 /** The current state of the log. */
 export interface LogState {
   readonly shards: number;
-  /** A log that starts a new epoch may have lost the holds that it received in the previous one. */
+  /** When a log starts a new epoch, it may lose the holds that it received in the previous epoch. */
   readonly epoch: number;
 }
 
@@ -23,7 +23,7 @@ export interface LogState {
 export interface HeldIds {
   /** Concatenated raw IDs, in sorted order. */
   readonly held: Uint8Array;
-  /** The shards whose most recently received list is different, or was received in an older epoch. */
+  /** The shards that last received a different list, or that received it in an older epoch. */
   readonly behind: readonly number[];
 }
 
@@ -31,7 +31,7 @@ export interface HoldStore {
   /** Returns false if the hold already exists. */
   addHold(row: HoldRow): Promise<boolean>;
   removeHold(heldId: string): Promise<HoldRow | undefined>;
-  /** Oldest first. */
+  /** Returns all holds, oldest first. */
   listHolds(): Promise<readonly HoldRow[]>;
   getHeldIds(log: LogState): Promise<HeldIds>;
   /**

@@ -1,4 +1,4 @@
-/** The identity service, which assembles its components behind the contract. It is stateless except for caches. */
+/** The identity service. Wires together the components that implement the contract. It is stateless except for caches. */
 import type { Clock } from '../../core/clock.ts';
 import type { SessionId, UserId } from '../../core/ids.ts';
 import type { AuditLog } from '../audit/contract.ts';
@@ -93,7 +93,7 @@ interface IdentityOptions {
   readonly mailer?: Mailer | undefined;
   /** Runs a background task and reports any failure. */
   readonly background: (name: string, work: () => Promise<void>) => void;
-  /** Called for each revocation once its row is durable. A missed revocation stays pending. */
+  /** Called for each revocation once its row is durable. If the call is missed, the revocation stays pending. */
   readonly onRevoked?: (revocations: readonly Revocation[]) => void;
   /** Sends a contact change to the conversation log, which enforces blocks. */
   readonly propagateContact: (contact: ContactChange) => Promise<void>;
@@ -107,7 +107,7 @@ interface IdentitySecrets {
 }
 
 const REVOCATIONS_MAX = 1_000;
-/** The limit for each kind of change. Any remaining changes are returned by the next call. */
+/** The maximum number of changes of each kind to return. Any remaining changes are returned by the next call. */
 const CHANGES_MAX = 5_000;
 /** Much longer than any token's lifetime. The session list does not show expired sessions anyway. */
 const EXPIRED_KEPT_MS = 24 * 60 * 60_000;
@@ -162,7 +162,7 @@ export class Identity implements IdentityService {
       limits: settings,
     });
     this.#devices = new Devices(stores.devices, this.#sessions, clock);
-    // 2FA has its own failure counts, which a password reset does not clear.
+    // 2FA failures are counted separately, and a password reset does not clear them.
     const factorThrottle = new LoginThrottle(clock, settings);
     this.#tools = createSignInTools({ ...options, throttle: factorThrottle, rules: settings });
     this.#accounts = new Accounts({

@@ -1,6 +1,7 @@
 /**
- * Creates accounts for imported users. An account has no password until someone claims it. Its ID is derived from the
- * user's identity in the source, so a repeated import finds the account even if it has been renamed.
+ * Creates accounts for imported users. An account does not have a password until someone claims it. Its ID is derived
+ * from the user's identity in the source system, so running the import again finds the same account even if it has been
+ * renamed.
  */
 import { createHash } from 'node:crypto';
 import { text, utf8 } from '../../core/bytes.ts';
@@ -14,12 +15,12 @@ import { parseUserId } from './new-ids.ts';
 import type { AccountRow, AccountStore } from './ports.ts';
 
 export interface ImportedUser {
-  /** Permanently identifies the user in the source. */
+  /** A stable identifier for the user in the source system. */
   readonly key: string;
   readonly username: string;
   readonly displayName: string;
   readonly bot: boolean;
-  /** True if no one will sign in to the account. */
+  /** True if nobody is ever going to sign in to this account. */
   readonly gone: boolean;
 }
 
@@ -27,8 +28,8 @@ export interface ImportRequest {
   readonly source: string;
   readonly people: readonly ImportedUser[];
   /**
-   * Whether users whose username already exists on this server are the same users (`same`) or new users (`new`). If '',
-   * no one is imported and the response lists the conflicts.
+   * How to handle usernames that already exist on this server: treat them as the same user (`same`) or as a new user
+   * (`new`). If empty, nobody is imported and the response lists the conflicts.
    */
   readonly existing: string;
 }
@@ -55,7 +56,7 @@ const PEOPLE_MAX = 500;
 const USERNAME_MIN = 3;
 const USERNAME_MAX = 40;
 const DISPLAY_NAME_MAX = 100;
-/** The maximum number of users with the same username. They are distinguished by a numeric suffix. */
+/** The maximum number of imported users that can share a username. A numeric suffix is added to tell them apart. */
 const NAMESAKES_MAX = 1000;
 const EXISTING = ['', 'same', 'new'];
 
@@ -131,7 +132,7 @@ async function createAccount(
   throw new ParleyError('USERNAME_TAKEN', `cannot find an available username for ${name}`);
 }
 
-/** Returns the closest username that the rules allow. */
+/** Returns the closest valid username. */
 export function deriveUsername(given: string): string {
   const plain = given.normalize('NFKD').replace(/\p{M}/gu, '').toLowerCase();
   const name = plain.replace(/[^a-z0-9._-]+/g, '-').replace(/^-+|-+$/g, '');

@@ -29,7 +29,8 @@ export async function removeKeyHolders(
     hasMore = page.hasMore;
   }
   if (names.size === 0) return;
-  // Version 0 leaves a pending request unchanged. The quota does not apply, so a full vault cannot block the request.
+  // Using version 0 means that an existing request is left unchanged. The quota is bypassed so that a full vault cannot
+  // block the request.
   const request = { name: ROTATE, sealed: Uint8Array.of(1), version: 0, deviceId: undefined };
   const requestRotation = (): Promise<unknown> =>
     vaults.putEntry({ userId, ...request, bytesMax: Number.MAX_SAFE_INTEGER });

@@ -4,10 +4,10 @@ import type { AccountKeys, ClaimedPackage, PutKeysRequest, VaultEntry } from './
 
 export interface KeysWrite extends PutKeysRequest {
   readonly userId: UserId;
-  /** From then on, this device is considered able to read encrypted conversations. */
+  /** The uploading device, which is considered able to read encrypted conversations from now on. */
   readonly deviceId: DeviceId;
   readonly timeMs: number;
-  /** Only this many of the newest packages are kept. */
+  /** The maximum number of packages to keep. Older ones are dropped. */
   readonly packagesMax: number;
   /** A package that was claimed after this time is not restored if it is uploaded again. */
   readonly claimsKeptSinceMs: number;
@@ -27,15 +27,16 @@ export interface PublicKeyStore {
   putKeys(put: KeysWrite): Promise<number | 'other-key'>;
   findKeys(query: KeysQuery): Promise<readonly AccountKeys[]>;
   /**
-   * Claims one package from each user. If a user has no packages left, that user is omitted, nothing is claimed, and
-   * the other users' packages are empty. A package is also empty if another caller has just claimed the last one.
+   * Claims one package from each user. If any user has run out of packages, nothing is claimed. That user is then
+   * omitted from the result, and the other users' packages are empty. A package is also empty if another caller has
+   * just claimed the last one.
    */
   claimPackages(userIds: readonly UserId[], timeMs: number): Promise<readonly ClaimedPackage[]>;
 }
 
 export interface EntryWrite extends VaultEntry {
   readonly userId: UserId;
-  /** The entry is deleted together with this device. */
+  /** If set, the entry is deleted when this device is removed. */
   readonly deviceId: DeviceId | undefined;
   /** The size limit for all of the user's entries combined. */
   readonly bytesMax: number;
@@ -49,7 +50,7 @@ export interface EntriesQuery {
   /** The last name seen, or '' to start from the beginning. */
   readonly after: string;
   readonly limit: number;
-  /** Fewer entries are returned if they would exceed this size, but at least one entry is always returned. */
+  /** The maximum total size of the returned entries. At least one entry is always returned. */
   readonly bytesMax: number;
 }
 
@@ -61,7 +62,7 @@ export interface VaultStore {
   putEntry(put: EntryWrite): Promise<number | undefined>;
   /** Determines why `put` failed. */
   diagnosePut(put: EntryWrite): Promise<{
-    /** 0 if there is no entry. */
+    /** 0 if the entry does not exist. */
     readonly version: number;
     /** True if the entry already has the intended content. */
     readonly isWritten: boolean;

@@ -2,12 +2,15 @@
 import type { UserId } from '../../core/ids.ts';
 
 export interface PutKeysRequest {
-  /** Ed25519. */
+  /** An Ed25519 key. */
   readonly accountKey: Uint8Array;
   readonly packages: readonly Uint8Array[];
   /** If empty, the existing package is kept. */
   readonly lastPackage: Uint8Array;
-  /** Allows replacing the account key with a different one. The previous packages are deleted, and other devices must upload keys again. */
+  /**
+   * If true, the account key can be replaced with a different one. The existing packages are then deleted, and other
+   * devices must upload their keys again.
+   */
   readonly replace: boolean;
 }
 
@@ -19,7 +22,7 @@ export interface AccountKeys {
   readonly ready: boolean;
   /** When the account key was first uploaded. */
   readonly sinceTimeMs: number;
-  /** The number of remaining packages. Reported only to the account itself, and 0 for everyone else. */
+  /** The number of remaining packages. Only reported to the account's owner. Everyone else sees 0. */
   readonly packages: number;
 }
 
@@ -37,7 +40,7 @@ export interface VaultEntry {
 
 export interface GetVaultRequest {
   readonly names: readonly string[];
-  /** An alternative to `names`. */
+  /** Selects entries by name prefix, as an alternative to `names`. */
   readonly prefix: string;
   readonly pageToken: string;
 }

@@ -1,7 +1,8 @@
 /**
- * Counts failed sign-ins in memory, per (account, address) pair and per account. The per-account limit stops guessing
- * from many addresses. It does not apply to signed-in sessions or to addresses that the user has signed in from before,
- * so an attacker cannot lock the owner out of those. Memory use is limited by evicting the oldest entries first.
+ * Counts failed sign-ins in memory, per (account, address) pair and per account. The per-account limit prevents
+ * password guessing from many addresses. It does not apply to signed-in sessions or to addresses that the user has
+ * signed in from before, so an attacker cannot lock the owner out there. The oldest entries are evicted first to limit
+ * memory usage.
  */
 import { BoundedMap, BoundedSet } from '../../core/bounded-map.ts';
 import type { Clock } from '../../core/clock.ts';
@@ -27,11 +28,11 @@ interface Failures {
   readonly windowEndMs: number;
 }
 
-/** Ordered by window start, and therefore also by window end. */
+/** Ordered by window start time, and therefore also by end time. */
 type Counts = Map<string, Failures>;
 
 const ENTRIES_MAX = 50_000;
-/** With the default settings, an account allows 100 failures per hour. */
+/** With the default settings, this allows 100 failures per account per hour. */
 const ACCOUNT_FAILURES_FACTOR = 10;
 const ACCOUNT_WINDOW_FACTOR = 4;
 
@@ -82,7 +83,7 @@ export class LoginThrottle {
     for (const key of this.#trusted) if (key.startsWith(prefix)) this.#trusted.delete(key);
   }
 
-  /** Keeps the account's count, so that the owner's sign-ins do not give an attacker more guesses. */
+  /** Does not reset the per-account count, so that an attacker doesn't get more guesses each time the owner signs in. */
   recordSuccess(target: Target, origin: Origin): void {
     const key = getPairKey(target, origin);
     this.#byAddress.delete(key);

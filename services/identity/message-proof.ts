@@ -1,6 +1,7 @@
 /**
- * Verifies that the sender of an encrypted message signed the content that a reader discloses (clients/sdk/src/e2ee/README.md,
- * "Formats"). The server cannot read the message, but it knows the sender's public key and the message's position.
+ * Verifies that the content disclosed by a reader of an encrypted message was signed by the sender
+ * (clients/sdk/src/e2ee/README.md, "Formats"). The server cannot read the message, but it knows the sender's public key
+ * and the message's position.
  */
 import { createHash, createPublicKey, verify } from 'node:crypto';
 import type { SignatureStatus, DisclosedContent } from './contract.ts';

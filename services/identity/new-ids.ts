@@ -8,7 +8,7 @@ import {
   type UserId,
 } from '../../core/ids.ts';
 
-// This is the boundary where IDs are decoded and created. newId or parseId guarantees the format at each cast.
+// IDs are created and decoded here. Each cast is safe because newId or parseId guarantees the format.
 /* oxlint-disable typescript/no-unsafe-type-assertion */
 export function newUserId(nowMs: number): UserId {
   return newId('usr', nowMs) as UserId;
@@ -35,7 +35,7 @@ export function parseSessionId(text: unknown, field: string): SessionId {
 }
 /* oxlint-enable typescript/no-unsafe-type-assertion */
 
-/** Returns the text unchanged. Throws BAD_ID with the field name unless it is an ID with that prefix. */
+/** Returns the text unchanged if it is an ID with the given prefix. Otherwise throws BAD_ID with the field name. */
 export function checkId(prefix: IdPrefix, text: unknown, field: string): string {
   const given = typeof text === 'string' ? text : '';
   parseId(prefix, given, field);

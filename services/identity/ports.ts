@@ -23,13 +23,13 @@ import type {
   UserStatus,
 } from './contract.ts';
 
-/** Encrypts small secrets with the key-encryption key. `unwrap` throws for data that it did not encrypt. */
+/** Encrypts small secrets with the key-encryption key. `unwrap` throws if the data was not encrypted with this key. */
 export interface KeyWrap {
   wrap(bytes: Uint8Array): Uint8Array;
   unwrap(bytes: Uint8Array): Uint8Array;
 }
 
-/** Deliberately slow, and runs on dedicated threads. Rejects with OVERLOADED if the queue is full. */
+/** Password hashing is deliberately slow and runs on dedicated threads. Calls reject with OVERLOADED if the queue is full. */
 export interface PasswordHasher {
   hash(password: string): Promise<string>;
   verify(passwordHash: string, password: string): Promise<boolean>;
@@ -49,23 +49,26 @@ export interface AccountRow {
   readonly statusText: string;
   readonly readsPrivacy: ReadsPrivacy;
   readonly lastSeenPrivacy: LastSeenPrivacy;
-  /** In the format of quiet-hours.ts, or '' if not set. */
+  /** In the format defined in quiet-hours.ts, or '' if not set. */
   readonly quietHours: string;
-  /** A bot's commands in the format of bots.ts, or '' if it has none. */
+  /** A bot's commands, in the format defined in bots.ts, or '' if it does not have any. */
   readonly commands: string;
-  /** Determines whether the user may operate the server. */
+  /** Determines whether the user is allowed to administer the server. */
   readonly role: UserRole;
   readonly createTimeMs: number;
   readonly updateTimeMs: number;
   readonly lastSeenTimeMs: number | undefined;
-  /** The etag. Increases with every change that the user makes. */
+  /** Used as the ETag. Incremented on every change that the user makes. */
   readonly version: number;
   readonly isSuspended: boolean;
-  /** True if the user chose the username. It could be a colleague's, so single sign-on must not use it to link accounts. */
+  /**
+   * True if the user picked their own username. They could have picked a colleague's name, so single sign-on must not
+   * use it to link accounts.
+   */
   readonly isUsernameChosen?: boolean;
 }
 
-/** The part of an account that its user may change. */
+/** The account fields that users can change themselves. */
 export type ProfileFields = Pick<
   AccountRow,
   | 'username'
@@ -82,7 +85,7 @@ export type ProfileFields = Pick<
 export interface ProfileWrite {
   readonly userId: UserId;
   readonly fields: ProfileFields;
-  /** Sets `isUsernameChosen` permanently. */
+  /** If true, `isUsernameChosen` is set permanently. */
   readonly isRenamed: boolean;
   /** The write succeeds only if the row still has this version. */
   readonly version: number;
@@ -94,9 +97,9 @@ export type InsertOutcome = 'made' | 'taken' | 'no_code';
 
 export interface AccountStore {
   /**
-   * Atomically creates the account and consumes one use of the sign-up code. Returns `no_code` if both the name and the
-   * code are rejected. If `subject` is given, the new account is linked to that provider account. Returns `taken` if
-   * another account is already linked to it.
+   * Atomically creates the account and consumes one use of the sign-up code. If both the name and the code are
+   * rejected, `no_code` takes precedence. If `subject` is given, the new account is linked to that provider account,
+   * and the result is `taken` if another account is already linked to it.
    */
   insertAccount(
     row: AccountRow,
@@ -110,7 +113,7 @@ export interface AccountStore {
    * of some part of the name (core/name-search.ts).
    */
   searchAccounts(query: string, limit: number): Promise<readonly AccountRow[]>;
-  /** Returns the first searchable users, sorted by username. */
+  /** Returns the first page of searchable users, sorted by username. */
   listFirstAccounts(limit: number): Promise<readonly AccountRow[]>;
   updateProfile(write: ProfileWrite): Promise<AccountRow | 'stale' | 'taken'>;
   /** Returns false if the stored hash no longer equals `replaced`, which means that the password was changed concurrently. */
@@ -118,9 +121,12 @@ export interface AccountStore {
     userId: UserId,
     hashes: { readonly replaced: string; readonly passwordHash: string },
   ): Promise<boolean>;
-  /** Filters the given users down to those that others can message, which excludes guests. */
+  /** Filters the given users down to those who can be messaged. Guests are excluded. */
   filterExisting(userIds: readonly UserId[]): Promise<readonly UserId[]>;
-  /** Returns disabled and erased users. The filter selects either from a list of users or from all users disabled since a given time. */
+  /**
+   * Returns disabled and erased users. The filter either checks a given list of users or selects all users disabled
+   * since a given time.
+   */
   listDisabledUsers(filter: DisabledFilter): Promise<readonly UserId[]>;
   filterHidingReads(userIds: readonly UserId[]): Promise<readonly UserId[]>;
   /** Returns the users whose profile has changed since the given time, oldest change first. */
@@ -143,13 +149,13 @@ export interface DeviceRow {
   readonly updateTimeMs: number;
   readonly lastSeenTimeMs: number | undefined;
   /**
-   * The registration expires with the session that created it. The session is undefined if the registration was stored
-   * by an older version.
+   * A registration expires along with the session that created it. The session ID is undefined if the registration was
+   * stored by an older version.
    */
   readonly push:
     | (DevicePush & {
         readonly sessionId: SessionId | undefined;
-        /** When that session expires. The store sets this when it reads the row. */
+        /** When that session expires. The store fills this in when it reads the row. */
         readonly expireTimeMs?: number;
       })
     | undefined;
@@ -161,8 +167,8 @@ export interface DeviceStore {
   findDevice(userId: UserId, deviceId: DeviceId): Promise<DeviceRow | undefined>;
   listDevices(userId: UserId): Promise<readonly DeviceRow[]>;
   /**
-   * Returns undefined if the device was changed or removed concurrently. The device's push destination is removed from
-   * all other devices, because any such registration belongs to a previous owner.
+   * Returns undefined if the device was changed or removed concurrently. If any other device is registered with the
+   * same push destination, that registration is removed, since it must belong to a previous owner.
    */
   updateDevice(row: DeviceRow, version: number): Promise<DeviceRow | undefined>;
   removeDevice(userId: UserId, deviceId: DeviceId): Promise<boolean>;
@@ -172,7 +178,7 @@ export interface SessionRow {
   readonly sessionId: SessionId;
   readonly userId: UserId;
   readonly deviceId: DeviceId;
-  /** The number of the currently valid refresh token. */
+  /** The sequence number of the currently valid refresh token. */
   readonly refreshCount: number;
   readonly rotateTimeMs: number;
   readonly refreshExpireTimeMs: number;
@@ -189,7 +195,7 @@ export interface ListedSession extends SessionRow {
 
 export interface Rotation {
   readonly sessionId: SessionId;
-  /** The rotation happens only if this is the current token and the session is neither revoked nor expired. */
+  /** The token is only rotated if this is the current token number and the session has not been revoked or expired. */
   readonly refreshCount: number;
   readonly timeMs: number;
   readonly refreshTtlMs: number;
@@ -198,19 +204,19 @@ export interface Rotation {
 export interface SessionStore {
   insertSession(row: SessionRow): Promise<void>;
   rotate(rotation: Rotation): Promise<SessionRow | undefined>;
-  /** Atomically advances a live session's count by two, regardless of its current value. */
+  /** Atomically increments an active session's refresh count by two, regardless of its current value. */
   skipToken(rotation: Omit<Rotation, 'refreshCount'>): Promise<SessionRow | undefined>;
   findSession(sessionId: SessionId): Promise<SessionRow | undefined>;
-  /** Returns the live sessions, most recently used first. */
+  /** Returns the user's active sessions, most recently used first. */
   listSessions(userId: UserId, timeMs: number): Promise<readonly ListedSession[]>;
   /** Counts the sessions that have not been pruned. */
   countSessions(userId: UserId): Promise<{ readonly total: number; readonly revoked: number }>;
-  /** Revokes the user's matching live sessions and returns them. */
+  /** Revokes the user's matching active sessions and returns them. */
   revoke(match: RevokeMatch, timeMs: number): Promise<readonly Revocation[]>;
   listPendingRevocations(limit: number): Promise<readonly Revocation[]>;
   markAnnounced(sessionIds: readonly SessionId[], timeMs: number): Promise<void>;
   listRevokedSince(timeMs: number): Promise<readonly Revocation[]>;
-  /** Deletes sessions that expired before the given time, except those whose revocation has not been announced yet. */
+  /** Deletes sessions that expired before the given time, except those whose revocation has not been published yet. */
   prune(expiredBeforeMs: number): Promise<void>;
 }
 
@@ -234,7 +240,10 @@ export interface StoredKey {
 
 export interface KeyStore {
   listKeys(): Promise<readonly StoredKey[]>;
-  /** Does nothing if a key with that ID exists, so only one of two nodes that start at once succeeds. */
+  /**
+   * Does nothing if a key with that ID already exists, so if two nodes start at the same time, only one of them inserts
+   * its key.
+   */
   insertKey(key: StoredKey): Promise<void>;
 }
 
@@ -245,29 +254,38 @@ export interface ServiceTokenStore {
   revokeServiceToken(tokenId: string, timeMs: number): Promise<ServiceToken | undefined>;
 }
 
-/** Stores one row per user and contact. A removed contact is kept for a while so that devices learn of the removal. */
+/**
+ * Stores one row for each (user, contact) pair. A removed contact is retained for a while so that devices can sync the
+ * removal.
+ */
 export interface ContactStore {
   /**
    * Writes the contact and marks it as not yet sent to the log. The new row's timestamp is always later than the
    * previous row's. Returns `full` if the user has too many contacts.
    */
   setContact(change: ContactChange, countMax: number): Promise<ContactChange | 'full'>;
-  /** Records that the log has received this row. The row stays marked while another call for the same pair is still pending. */
+  /**
+   * Records that this row has been written to the log. The row stays marked as unsent if another call for the same pair
+   * of users is still pending.
+   */
   markSettled(change: ContactChange): Promise<void>;
-  /** Returns the rows written before the given time that the log has not received yet. */
+  /** Returns the rows that were written before the given time and have not been sent to the log yet. */
   listUnsettled(beforeMs: number, limit: number): Promise<readonly ContactChange[]>;
-  /** Records that the log has received the row's current state. Does nothing if the row has changed. */
+  /** Records that the row's current state has been written to the log. Does nothing if the row has changed since. */
   markAllSettled(change: ContactChange): Promise<void>;
   listContacts(ownerId: UserId, page: ContactsQuery): Promise<readonly KeyedContact[]>;
   /** Returns all rows between the user and these other users, in both directions. */
   listBetween(userId: UserId, others: readonly UserId[]): Promise<readonly ContactChange[]>;
   listChangedContacts(sinceMs: number, limit: number): Promise<readonly ContactChange[]>;
-  /** Deletes contacts that ended before the given time. */
+  /** Deletes contacts that were removed before the given time. */
   pruneContacts(endedBeforeMs: number): Promise<void>;
 }
 
 export interface ContactsQuery {
-  /** Selects the contacts changed since this time, including ended ones. If undefined, selects all current contacts. */
+  /**
+   * Selects the contacts that have changed since this time, including removed contacts. If undefined, selects all
+   * current contacts.
+   */
   readonly sinceMs: number | undefined;
   /** The hex key of the last contact seen, or '' to start from the beginning. */
   readonly after: string;

@@ -27,7 +27,10 @@ export class PrivacyActions {
     this.#options = options;
   }
 
-  /** If called again with the user's ID, reports the progress and removes anything that a restored backup has brought back. */
+  /**
+   * Calling this again with the user's ID reports the progress and removes any data that has reappeared after restoring
+   * a backup.
+   */
   async erase(
     named: string,
     { operator, messages }: { readonly operator: string; readonly messages: boolean },

@@ -1,4 +1,4 @@
-/** Profiles as seen by their owner and by others, user search, and the status stored with an account. */
+/** Handles profiles (both the owner's view and other users' view), user search, and the status that is stored with an account. */
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { UserId } from '../../core/ids.ts';
@@ -22,12 +22,12 @@ import type { AccountRow, AccountStore, ProfileFields } from './ports.ts';
 import { parseQuietHours, formatQuietHours } from './quiet-hours.ts';
 import { checkName, checkStatusText, checkUrl, checkUsername } from './text-rules.ts';
 
-/** The maximum number of users that one call reads by ID. */
+/** The maximum number of users that can be fetched by ID in one call. */
 export const USERS_MAX = 200;
 const HIDING_MAX = 500;
 const PRESENCES_MAX = 500;
 const SEARCH_MAX = 50;
-/** The maximum number of attempts for an update without If-Match that conflicts with another update. */
+/** The maximum number of attempts when an update without If-Match conflicts with a concurrent update. */
 const ATTEMPTS_MAX = 5;
 
 const STATUSES: readonly UserStatus[] = ['online', 'away', 'busy', 'invisible'];
@@ -41,7 +41,7 @@ export class Profiles {
   readonly #store: AccountStore;
   readonly #clock: Clock;
   readonly #getRelations: RelationLookup;
-  /** The most recent search of each user who has a search in progress. */
+  /** The latest search for each user who has a search in progress. */
   readonly #searches = new Map<UserId, Promise<unknown>>();
 
   constructor(store: AccountStore, clock: Clock, relations: RelationLookup) {
@@ -129,7 +129,10 @@ export class Profiles {
     );
   }
 
-  /** Runs each user's searches sequentially, because a search may take 0.1 s of database time and there are only a few connections. */
+  /**
+   * Runs each user's searches one at a time, because a search can take 0.1 s of database time and the connection pool
+   * is small.
+   */
   async #runSerially<T>(userId: UserId, search: () => Promise<T>): Promise<T> {
     const before = this.#searches.get(userId) ?? Promise.resolve();
     const own = before.then(search, search);
@@ -165,7 +168,7 @@ export class Profiles {
       const fields = patchProfile(row, patch);
       const nowMs = this.#clock.nowMs();
       const hides = fields.status === 'invisible' && row.status !== 'invisible';
-      // To other users, this looks like the user going offline. They cannot see when a status was chosen.
+      // To other users, going invisible looks like going offline. They cannot see when the user changed their status.
       if (hides) await this.#store.recordSeen([{ ...caller, timeMs: nowMs }]);
       const isStatusAlone = Object.keys(patch).every((name) => name === 'status');
       const timeMs = isStatusAlone ? row.updateTimeMs : nowMs;
@@ -190,7 +193,7 @@ export class Profiles {
   }
 }
 
-/** Returns the profile as visible to `viewer`. */
+/** Returns the profile as `viewer` is allowed to see it. */
 export function toUser(row: AccountRow, viewer: UserId, relation?: Relation): User {
   const isSelf = row.userId === viewer;
   const { lastSeenTimeMs } = row;
@@ -220,15 +223,15 @@ function canSeeLastSeen({ lastSeenPrivacy }: AccountRow, relation: Relation | un
   return lastSeenPrivacy === 'all' || relation?.isFriend === true;
 }
 
-/** Names stored by an older version may contain line breaks or have no visible characters. */
+/** Names stored by an older version may contain line breaks or consist entirely of invisible characters. */
 function getDisplayName({ username, displayName }: AccountRow): string {
   const name = toSingleLine(displayName);
   return isBlank(name) ? username : name;
 }
 
 /**
- * Returns the status that the user set. Others see only `away` and `busy`. A user who set `online` may or may not be
- * connected, and looks the same as an invisible user.
+ * Returns the status that the user set. Other users can only see `away` and `busy`. A user who chose `online` may or
+ * may not be connected, and is indistinguishable from an invisible user.
  */
 function getVisibleStatus(row: AccountRow, viewer: UserId, relation: Relation | undefined): Status {
   const { userId, status, statusText, lastSeenTimeMs } = row;
@@ -242,7 +245,7 @@ function getVisibleStatus(row: AccountRow, viewer: UserId, relation: Relation | 
   };
 }
 
-/** Updates the keys that are present. null clears a field. */
+/** Updates only the fields that are present in the patch. A null value clears the field. */
 function patchProfile(row: AccountRow, patch: UserPatch): ProfileFields {
   if (patch.username !== undefined && row.kind === 'guest')
     throw new ParleyError(
@@ -294,7 +297,7 @@ function parseStatus(text: string): UserStatus {
   return parseEnum(STATUSES, text, 'online', 'status');
 }
 
-/** Undefined keeps the current value. null and '' select the first item of the set, which is the default. */
+/** Passing undefined keeps the current value. Passing null or '' selects the first item in the set, which is the default. */
 function parseEnum<T extends string>(
   set: readonly T[],
   given: string | null | undefined,

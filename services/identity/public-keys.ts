@@ -1,6 +1,6 @@
 /**
- * The keys that others use to encrypt for an account: its public key, and key packages, one of which is consumed per
- * conversation. The server cannot decrypt anything that is encrypted with them.
+ * The keys that other users need in order to encrypt messages for an account: its public key and its key packages. Each
+ * conversation consumes one key package. The server cannot decrypt anything that is encrypted with these keys.
  */
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -19,7 +19,7 @@ const DAY_MS = 24 * 3_600_000;
 const ACTIVE_MS = 30 * DAY_MS;
 /** How long a client may keep retrying a `put` whose response was lost. */
 const CLAIMS_KEPT_MS = DAY_MS;
-/** One of the user's devices must upload packages first. */
+/** The suggested retry delay when key packages run out. One of the user's devices has to upload more first. */
 const EXHAUSTED_AGAIN_MS = 60_000;
 
 export class PublicKeys {
@@ -74,7 +74,7 @@ export class PublicKeys {
     });
   }
 
-  /** Claims one package per user, or rejects with KEYS_EXHAUSTED. */
+  /** Claims one key package for each user, or rejects with KEYS_EXHAUSTED. */
   async claim(ids: readonly string[]): Promise<readonly ClaimedPackage[]> {
     const userIds = parseUserIds(ids);
     const found = await this.#store.claimPackages(userIds, this.#clock.nowMs());

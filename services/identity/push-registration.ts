@@ -5,7 +5,7 @@ import type { DevicePush, PushPreview, PushProvider } from './contract.ts';
 const PROVIDERS: readonly PushProvider[] = ['apns', 'fcm', 'webpush', 'unified'];
 const PREVIEWS: readonly PushPreview[] = ['full', 'sender', 'none'];
 const TOKEN_CHARACTERS_MAX = 4096;
-/** Apple says that the length may change. It is currently 32 bytes. */
+/** Tokens are currently 32 bytes long, but Apple says that this may change. */
 const APNS_TOKEN = /^[0-9a-f]{32,400}$/i;
 const FCM_TOKEN = /^[A-Za-z0-9:_-]{20,4096}$/;
 /** An uncompressed P-256 point, and a 16-byte secret (RFC 8291 §2, §3.2). */

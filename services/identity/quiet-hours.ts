@@ -1,10 +1,10 @@
-/** Converts a user's quiet hours between their input form and the single string stored in the database. */
+/** Converts a user's quiet hours between the input format and the single string that is stored in the database. */
 import { ParleyError } from '../../core/errors.ts';
 import type { QuietHours } from './contract.ts';
 
 const TIME = /^([01]\d|2[0-3]):[0-5]\d$/;
 
-/** Returns '' for no quiet hours. Throws BAD_FIELD. */
+/** Returns '' if quiet hours are not set. Throws BAD_FIELD if the input is invalid. */
 export function formatQuietHours(given: Partial<QuietHours> | null): string {
   if (given === null) return '';
   const { from = '', to = '', timeZone = '' } = given;

@@ -1,7 +1,7 @@
 /**
- * A refresh token is `prt_` + base64url(session 16 · number 4 · MAC 32). The MAC makes a token a function of (session,
- * number), so the same successor can be issued twice even though tokens are not stored. The MAC also distinguishes a
- * genuine old token from a forged one. Reusing a genuine old token revokes the session.
+ * A refresh token is `prt_` + base64url(session 16 · number 4 · MAC 32). Because of the MAC, a token is fully
+ * determined by (session, number), so the next token can be issued twice even though tokens are not stored. The MAC
+ * also distinguishes a genuine old token from a forged one. Reusing a genuine old token revokes the session.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { ParleyError } from '../../core/errors.ts';
@@ -44,7 +44,7 @@ export class RefreshTokens {
     const mac = bytes.subarray(HEAD_BYTES);
     if (mac.length !== MAC_BYTES || !timingSafeEqual(mac, this.#computeMac(head)))
       throw new ParleyError('TOKEN_INVALID', 'this refresh token is not valid for this server');
-    // Decode boundary: the MAC authenticates the embedded session ID.
+    // The cast is safe because the MAC authenticates the embedded session ID.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     const sessionId = encodeId('ses', head) as SessionId;
     return { sessionId, count: head.readUInt32BE(ID_BYTES) };

@@ -1,4 +1,4 @@
-/** Storage for user reports and the operators' actions on them. */
+/** Stores user reports and the actions that operators take on them. */
 import type { UserId } from '../../core/ids.ts';
 import type { CreatedReport, ReportedMessage } from './contract.ts';
 
@@ -29,7 +29,7 @@ export interface NewReport {
 }
 
 export interface ReportStore {
-  /** A repeated request returns the existing report. */
+  /** If the request is a duplicate, returns the existing report. */
   insertReport(report: NewReport): Promise<CreatedReport | 'limited'>;
   /** Returns reports newest first. `after` is the ID of the last report seen, or '' to start from the beginning. */
   listReports(page: {

@@ -1,4 +1,7 @@
-/** User reports to the server's operators. They are encrypted at rest, and each user is limited to a few per hour. */
+/**
+ * Handles the reports that users send to the server's operators. Reports are encrypted at rest, and each user can only
+ * submit a few per hour.
+ */
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeUuid, newId } from '../../core/ids.ts';

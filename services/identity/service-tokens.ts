@@ -61,7 +61,7 @@ export class ServiceTokens {
   }
 }
 
-/** With 256 random bits, a slow hash is not needed. */
+/** The token has 256 random bits, so it does not need a slow hash. */
 function hashToken(token: string): Uint8Array {
   return createHash('sha256').update(token).digest();
 }

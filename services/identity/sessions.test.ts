@@ -9,7 +9,7 @@ import { Sessions } from './sessions.ts';
 const MINUTE = 60_000;
 const DAY = 24 * 60 * MINUTE;
 
-/** Stores one session, as PostgreSQL would. */
+/** An in-memory fake of the PostgreSQL store that holds a single session. */
 class Fixture {
   nowMs = 1_800_000_000_000;
   row: SessionRow | undefined;

@@ -28,11 +28,11 @@ interface SessionOptions {
   readonly issuer: AccessTokenIssuer;
   readonly refreshTokens: RefreshTokens;
   /**
-   * Called once the row is durable. The call may fail or be missed, in which case the revocation stays pending and is
-   * retried.
+   * Called once the row has been durably written. If this call fails or never happens, the revocation stays pending and
+   * is retried.
    */
   readonly onRevoked: (revocations: readonly Revocation[]) => void;
-  /** Called when someone has a copy of this session's tokens. */
+  /** Called when we detect that this session's tokens have been copied. */
   readonly onTokenReuse: (session: SessionRow) => void;
 }
 
@@ -41,7 +41,10 @@ const PERSON_SCOPE = 'chat';
 /** Irreversible actions require the user to have signed in within this time. */
 const NEW_MS = 15 * 60_000;
 const GUEST_SCOPE = 'guest';
-/** When several tabs on one device or a retried request present the same token, they do so within this interval. */
+/**
+ * The window in which the same token may legitimately be presented more than once, either by several tabs on one device
+ * or by a retried request.
+ */
 const TOGETHER_MS = 10_000;
 
 export class Sessions {
@@ -92,8 +95,8 @@ export class Sessions {
   }
 
   /**
-   * Invalidates all refresh tokens issued so far. Used after a password change. It skips a number, because otherwise
-   * the token just before the current one would be accepted as a retry after a lost response.
+   * Invalidates all refresh tokens issued so far. Used after a password change. One token number is skipped, because
+   * otherwise the previous token would still be accepted as a retry after a lost response.
    */
   async renew({ sessionId }: Caller): Promise<Tokens> {
     const { store, clock, limits } = this.#options;
@@ -131,7 +134,7 @@ export class Sessions {
 
   /**
    * Ends one of the caller's own sessions. Passing another user's session ID or an unknown ID has no effect, and the
-   * response does not distinguish between the two.
+   * response is the same in both cases.
    */
   async revokeOne(caller: Caller, sessionId: string): Promise<void> {
     const id = sessionId === 'current' ? caller.sessionId : parseSessionId(sessionId, 'sessionId');
@@ -145,15 +148,15 @@ export class Sessions {
   }
 
   /**
-   * Returns the row if the token's successor is the current token. Otherwise throws, and revokes the session if the
-   * token was copied.
+   * Returns the session row if this token immediately precedes the current one. Otherwise throws, and revokes the
+   * session if the token was copied.
    */
   async #checkOldToken(sessionId: SessionId, count: number): Promise<SessionRow> {
     const row = await this.#requireLive(sessionId);
-    // If the token's successor had been presented, the current number would be higher.
+    // If the next token had already been used, the current token number would be higher.
     if (count === row.refreshCount - 1 && !this.#isShared(row, count)) return row;
-    // A number above the current one means that the database was restored. That is not theft, but the token is still
-    // invalid.
+    // A token number higher than the current one means that the database was restored from a backup. The token was not
+    // stolen, but it is still invalid.
     if (count >= row.refreshCount)
       throw new ParleyError('TOKEN_INVALID', 'unknown refresh token: sign in again');
     await this.revoke({ userId: row.userId, sessionId });

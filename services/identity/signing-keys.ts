@@ -1,6 +1,6 @@
 /**
- * The service's own keys: Ed25519 pairs that sign access tokens, and the refresh token key. They are kept in the store,
- * with the private parts wrapped by the key-encryption key, and are created if absent.
+ * The service's own keys: the Ed25519 key pairs that sign access tokens, and the refresh token key. They are stored in
+ * the database, with the private parts wrapped by the key-encryption key, and are created if they do not exist.
  */
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import type { Clock } from '../../core/clock.ts';

@@ -34,24 +34,30 @@ export function checkPassword(password: unknown, field = 'password'): string {
 }
 
 /**
- * Returns the forms of a typed password to compare, in order: composed, as used for new hashes, then as typed and
- * decomposed, as older hashes may have used. Most passwords have only one form.
+ * Returns the forms of an entered password to try, in order: NFC, which is used for new hashes, followed by the
+ * password as typed and NFD, either of which older hashes may have used. Most passwords have only one form.
  */
 export function getPasswordForms(password: string): readonly string[] {
   return [...new Set([password.normalize('NFC'), password, password.normalize('NFD')])];
 }
 
-/** Returns the name in its stored form: as typed but on a single line, or '' if it has no visible characters. */
+/**
+ * Returns the name as it will be stored: as typed but collapsed to a single line, or '' if it does not contain any
+ * visible characters.
+ */
 export function checkName(text: unknown, field: string): string {
   return checkText(text, field, toSingleLine);
 }
 
-/** Returns a status text in its stored form. It may have several lines. */
+/** Returns the status text as it will be stored. It may span multiple lines. */
 export function checkStatusText(text: unknown, field: string): string {
   return checkText(text, field, normalizeLineEnds);
 }
 
-/** Validates a user's message to the server's operators. It may have several lines and must contain a visible character. */
+/**
+ * Validates a user's message to the server's operators. It may span multiple lines and must contain at least one
+ * visible character.
+ */
 export function checkFreeText(text: unknown, field: string): string {
   const words = checkText(text, field, normalizeLineEnds, WORDS_CODE_POINTS_MAX);
   if (words === '') throw badTextError(field, `${field} is empty`);

@@ -1,18 +1,19 @@
 /**
- * Detects when two devices use the same session's refresh tokens. A single device occasionally presents a token twice
- * because a response was lost. If the token was copied, every token is presented twice, and the second use comes long
- * after the first. The state is kept in memory. After a restart, subsequent tokens reveal the pattern again.
+ * Detects when two devices are using the same session's refresh tokens. A single device occasionally presents a token
+ * twice because a response was lost. If the token was copied, however, every token is presented twice, and the second
+ * use comes long after the first. This state is only kept in memory. After a restart, the pattern is detected again
+ * from later tokens.
  */
 import { BoundedMap } from '../../core/bounded-map.ts';
 import type { SessionId } from '../../core/ids.ts';
 
 interface Streak {
-  /** The number of the newest token that was presented again after a long delay. */
+  /** The sequence number of the most recent token that was reused after a long delay. */
   readonly count: number;
   readonly length: number;
 }
 
-/** A bad network may lose two responses in a row. */
+/** On a bad network, two responses in a row can be lost. */
 const IN_A_ROW_MAX = 2;
 const SESSIONS_MAX = 10_000;
 

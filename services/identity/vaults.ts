@@ -1,6 +1,7 @@
 /**
- * Vaults hold data that an account's devices share and that the server cannot decrypt. Writes compare versions, so that
- * devices do not overwrite each other. A device's entries are removed with the device.
+ * Vaults hold data that is shared by an account's devices and that the server cannot decrypt. Writes are conditional on
+ * the entry's version, so that devices do not overwrite each other's changes. When a device is removed, its entries are
+ * removed too.
  */
 import { ParleyError } from '../../core/errors.ts';
 import type { DeviceId } from '../../core/ids.ts';

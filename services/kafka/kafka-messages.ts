@@ -9,7 +9,7 @@ export interface KafkaMessage {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** Kafka accepts 1 MiB per batch by default. */
+/** By default, Kafka limits each batch to 1 MiB. */
 const BATCH_CHARS_MAX = 250_000;
 
 export function toKafkaMessage(

@@ -1,7 +1,7 @@
 /**
  * Copies every topic to Kafka, for operators who keep their events there. One worker does this for the whole cluster,
- * and another takes over within 10 s if it dies. Uncommitted events are resent, so delivery is at least once, in order,
- * and with the same id.
+ * and another takes over within 10 s if it dies. Uncommitted events are resent with the same ID, so delivery is ordered
+ * and at least once.
  */
 import type { Timers } from '../../core/clock.ts';
 import { counter, type Logger, type Metered, type MetricSample } from '../../core/observe.ts';

@@ -17,7 +17,7 @@ interface KafkaExportOptions {
   readonly publicUrl: string;
   /** A cluster-wide unique name for this node. */
   readonly worker: string;
-  /** If true, this node exports only while no dedicated node is available. */
+  /** If true, this node only exports when there is no dedicated node available. */
   readonly isHelper: boolean;
   readonly log: Logger;
 }

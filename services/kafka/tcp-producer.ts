@@ -26,8 +26,8 @@ const RETRY_MS = 250;
 export class TcpProducer implements KafkaProducer {
   readonly #options: BaseOptions;
   /**
-   * One producer per topic. A failed send resets all of its producer's sequence numbers, and Kafka could then drop a
-   * concurrent batch for another topic as a duplicate.
+   * We use one producer per topic, because a failed send resets all of the producer's sequence numbers, and Kafka could
+   * then drop a concurrent batch for another topic as a duplicate.
    */
   readonly #producers = new Map<string, TextProducer>();
   #isStopped = false;
@@ -36,7 +36,7 @@ export class TcpProducer implements KafkaProducer {
     this.#options = buildClientOptions(target, requestMs);
   }
 
-  /** All messages belong to one topic, which is created if it does not exist. */
+  /** All of the messages must be for the same topic, which is created if it does not exist. */
   async send(messages: readonly KafkaMessage[]): Promise<void> {
     const topic = messages[0]?.topic;
     if (topic === undefined) return;
@@ -117,8 +117,8 @@ function buildClientOptions(target: KafkaTarget, requestMs: number): BaseOptions
     ...getSecurityOptions(target),
     connectTimeout: Math.min(CONNECT_MS, requestMs),
     requestTimeout: requestMs,
-    // How long the broker waits for its replicas. The broker times out before the client does, so that its error is
-    // received.
+    // How long the broker waits for its replicas. This is shorter than the client's timeout, so that we receive the
+    // broker's error.
     timeout: Math.ceil(0.8 * requestMs),
     // Each retry starts at the next bootstrap broker.
     retries: Math.max(RETRIES_MIN, target.brokers.length),

@@ -26,7 +26,7 @@ const FIXES: Readonly<Record<string, string>> = {
     'allow the key to read, write and delete objects, and to list and abort multipart uploads',
   AuthorizationHeaderMalformed: CHECK_REGION,
   PermanentRedirect: 'use the endpoint of the bucket’s region in the URL',
-  // Tencent COS and Alibaba OSS.
+  // These errors come from Tencent COS and Alibaba OSS.
   PathStyleDomainForbidden: NEEDS_PATH_STYLE,
   SecondLevelDomainForbidden: NEEDS_PATH_STYLE,
   RequestTimeTooSkewed: 'correct the clock of this machine or of the store',

@@ -1,4 +1,4 @@
-/** The interface that gateways call. Ids are strings, and owners are signed-in users. */
+/** The media service interface that gateways call. IDs are strings, and owners are signed-in users. */
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type {
   CreateMediaRequest,
@@ -9,29 +9,29 @@ import type {
 import type { Media } from '../../proto/gen/parley/v1/types_pb.ts';
 
 export interface MediaSettings {
-  /** The URL that files are downloaded from. If '', they are downloaded directly from their store. */
+  /** The URL that files are downloaded from. If empty, they are downloaded directly from the file store. */
   readonly mediaCdnUrl: string;
   /** The maximum size of one file. */
   readonly mediaFileBytesMax: number;
   /** The maximum total size of one user's files. */
   readonly mediaUserBytesMax: number;
-  /** Such as `image/*`, or `*` for all. */
+  /** The allowed media types, such as `image/*`, or `*` for all. */
   readonly mediaTypes: readonly string[];
-  /** Older files are removed even if they are still referenced. 0 disables removal. */
+  /** Files older than this are removed even if they are still referenced. 0 disables removal. */
   readonly mediaRetentionMs: number;
-  /** Scans each unencrypted file before it can be downloaded. '' disables scanning. */
+  /** The command used to scan each unencrypted file before it can be downloaded. '' disables scanning. */
   readonly mediaScanCommand: string;
 }
 
 /** A message that is about to reference files. */
 export interface MediaReferences {
   readonly mediaIds: readonly string[];
-  /** Raw ids. */
+  /** Both IDs are raw bytes. */
   readonly conversation: Uint8Array;
   readonly clientMessageId: Uint8Array;
-  /** For an edit, the sequence of the edited message. Otherwise 0. */
+  /** For an edit, the sequence number of the edited message. Otherwise 0. */
   readonly sequence: number;
-  /** Other users' files that the caller may read. */
+  /** Files uploaded by other users that the caller is allowed to read. */
   readonly readable: readonly string[];
 }
 
@@ -47,7 +47,7 @@ export interface ReferencingMessage {
   readonly sequence: number;
 }
 
-/** Every call rejects with MEDIA_UNKNOWN if the file does not exist or the caller may not modify it. */
+/** Every method rejects with MEDIA_UNKNOWN if the file does not exist or the caller is not allowed to modify it. */
 export interface MediaService {
   /** Can reject with BAD_FIELD, MEDIA_TYPE, PAYLOAD_TOO_LARGE or QUOTA_EXCEEDED. */
   createMedia(
@@ -69,20 +69,20 @@ export interface MediaService {
   placesOfMedia(mediaId: string): Promise<readonly ReferencingMessage[]>;
   /** Retains these files for the message. If any file has a problem, none of the files are retained. */
   nameMedia(owner: string, naming: MediaReferences): Promise<readonly MediaProblem[]>;
-  /** Reports that a message may no longer reference its files. */
+  /** Notifies the service that a message might have stopped referencing its files. */
   mediaChanged(place: ReferencingMessage): Promise<void>;
   deleteMedia(owner: string, mediaId: string): Promise<void>;
-  /** Returns the URL of a profile or group image. Available to anyone who knows its id. */
+  /** Returns the URL of a profile or group image. The image is available to anyone who knows its ID. */
   getImageUrl(mediaId: string): Promise<string>;
-  /** Stores a part uploaded through a gateway. The last part may be smaller than announced. */
+  /** Stores a part uploaded through a gateway. The last part may be smaller than its declared size. */
   putMediaPart(owner: string, mediaId: string, number: number, bytes: Uint8Array): Promise<void>;
-  /** Reduces the file's announced size to its actual size. */
+  /** Reduces the file's declared size to its actual size. */
   setMediaSize(owner: string, mediaId: string, sizeBytes: number): Promise<void>;
   /** Lists the owner's files, newest first. */
   listMedia(owner: string, limit: number): Promise<readonly ListedMedia[]>;
   /**
-   * Creates a preview for a link that the owner is typing. The response has no preview if the page cannot be fetched.
-   * Can reject with RATE_LIMITED or OVERLOADED.
+   * Creates a preview for a link that the user is typing. If the page cannot be fetched, the response does not include
+   * a preview. Can reject with RATE_LIMITED or OVERLOADED.
    */
   makeLinkCard(owner: string, url: string): Promise<Fields<MakeLinkCardResponse>>;
 }

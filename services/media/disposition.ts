@@ -1,6 +1,6 @@
 /** Tells browsers whether to display or save a file, and under which name. */
 
-/** Old clients read the plain name, and other clients read the UTF-8 name (RFC 6266 §5). */
+/** Older clients use the plain ASCII name, and all other clients use the UTF-8 name (RFC 6266 §5). */
 export function formatDisposition(name: string, isInline: boolean): string {
   const how = isInline ? 'inline' : 'attachment';
   if (name === '') return how;

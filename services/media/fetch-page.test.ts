@@ -7,7 +7,7 @@ import { fetchPage } from './fetch-page.ts';
 const PAGE = '<!DOCTYPE html><title>Tides</title>';
 const HTML = { 'content-type': 'text/html' };
 
-/** Returns the preview's title and the requested paths. Each request gets the next response. */
+/** Returns the preview's title and the paths that were requested. The responses are served in order, one per request. */
 async function preview(
   ...responses: Partial<PublicResponse>[]
 ): Promise<[string | undefined, ...string[]]> {

@@ -19,7 +19,7 @@ export interface FetchedPage extends Pick<PageMetadata, 'title' | 'description'>
 }
 
 export interface FetchPageDependencies {
-  /** Connects only to public addresses, unless the operator allows others. */
+  /** Only connects to public addresses, unless the operator has allowed private ones. */
   readonly fetch: (request: PublicRequest) => Promise<PublicResponse>;
   /** Resolves to undefined if the bytes are not an image. */
   readonly resizeImage: (bytes: Uint8Array) => Promise<PreviewImage | undefined>;
@@ -40,13 +40,13 @@ const UNKNOWN_TYPE = /^(?:$|\*\/\*|(?:unknown|application)\/unknown)/i;
 const HTML_START = /^\s*<(?:!doctype html|html|head|title|!--)/i;
 const PICTURE = /^image\/(jpeg|png|webp|gif|avif)\b/i;
 
-/** Returns undefined if there is no response or the response has no metadata. */
+/** Returns undefined if there is no response or the response does not contain any metadata. */
 export async function fetchPage(
   url: string,
   deps: FetchPageDependencies,
 ): Promise<FetchedPage | undefined> {
   let facts = await fetchMetadata(deps, url);
-  // Link shorteners and moved pages redirect with a page that has no title.
+  // Link shorteners and pages that have moved redirect through an untitled page.
   if (facts?.title === '' && facts.refreshUrl !== undefined)
     facts = await fetchMetadata(deps, facts.refreshUrl);
   if (facts === undefined || facts.title === '') return undefined;
@@ -75,13 +75,16 @@ async function fetchMetadata(
     UNKNOWN_TYPE.test(contentType) && HTML_START.test(html.toString('utf8', 0, 512));
   if (isSniffed || PAGE.test(contentType)) return extractMetadata({ html, url, contentType });
   const nothing = { title: '', description: '', pictures: [] };
-  // A link to an image is previewed with that image.
+  // For a direct link to an image, use the image itself as the preview.
   return PICTURE.test(contentType)
     ? { ...nothing, title: getNameFromUrl(url), pictures: [url] }
     : nothing;
 }
 
-/** Some servers compress even if the request does not ask for it. Returns undefined if the body is corrupt or too large. */
+/**
+ * Some servers compress the response even if the request did not ask for it. Returns undefined if the body is corrupt
+ * or too large.
+ */
 async function decompress({ headers, body }: PublicResponse): Promise<Buffer | undefined> {
   const coding = headers['content-encoding']?.toLowerCase() ?? '';
   if (!/^(?:(?:x-)?gzip|deflate|br)$/.test(coding)) return body;
@@ -89,7 +92,7 @@ async function decompress({ headers, body }: PublicResponse): Promise<Buffer | u
   const inflate = isBrotli ? promisify(brotliDecompress) : promisify(unzip);
   return inflate(body, {
     maxOutputLength: DECOMPRESSED_BYTES_MAX,
-    // The body may be cut off.
+    // The body may be truncated.
     finishFlush: isBrotli ? constants.BROTLI_OPERATION_FLUSH : constants.Z_SYNC_FLUSH,
   }).then(
     (html) => html.subarray(0, PAGE_BYTES_MAX),
@@ -119,7 +122,7 @@ async function tryFetch(
   return answer?.status === 200 || answer?.status === 203 ? answer : undefined;
 }
 
-/** Ignores rejections and unavailable hosts. Any other error is a bug in our code. */
+/** Ignores rejected requests and unreachable hosts. Any other error is a bug in our code. */
 function ignoreFetchError(thrown: unknown): undefined {
   if (!(thrown instanceof ParleyError)) throw thrown;
 }

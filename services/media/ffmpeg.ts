@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 
 /**
  * Allow only self-contained formats. Other formats can reference files and URLs, which ffmpeg would fetch from inside
- * this network. ffmpeg detects the format from the content, regardless of the file's declared type.
+ * the server's network. ffmpeg detects the format from the content, regardless of the file's declared type.
  */
 const FORMS = [
   '-format_whitelist',

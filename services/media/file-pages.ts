@@ -30,7 +30,7 @@ const NOTHING_RUNS = "default-src 'none'; style-src 'unsafe-inline'; sandbox";
 
 interface Range {
   readonly from: number;
-  /** Exclusive. */
+  /** The end offset, exclusive. */
   readonly until: number;
 }
 
@@ -91,7 +91,8 @@ export class FilePages implements HttpService {
     const headers = {
       etag,
       'accept-ranges': 'bytes',
-      // A file never changes, but access to it can, so it must not be cached for longer than the URL is valid.
+      // A file's content never changes, but its permissions can, so it must not be cached for longer than the URL is
+      // valid.
       'cache-control': `public, max-age=${maxAge}, immutable`,
       'content-security-policy': NOTHING_RUNS,
       'cross-origin-resource-policy': 'cross-origin',

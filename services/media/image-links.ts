@@ -3,7 +3,7 @@ import type { HttpExchange, HttpResponse, HttpService } from '../../gateways/htt
 import type { MediaPort } from '../../gateways/ports.ts';
 
 const PICTURE = /^\/v1\/pictures\/(med_[0-9a-z]{26})$/;
-/** Shorter than the lifetime of the URL that it redirects to. */
+/** The cache lifetime of the redirect, which is shorter than the lifetime of the target URL. */
 const KEPT_S = 300;
 
 export class ImageLinks implements HttpService {

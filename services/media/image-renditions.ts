@@ -50,7 +50,7 @@ async function convert(bytes: Buffer): Promise<ConversionResult> {
   const isHuge = pixels > ENCODED_PIXELS_MAX;
   if (isHuge && !isAnimated && !KEPT.has(format))
     return { problem: `${format} is converted only up to 30 megapixels` };
-  // The orientation is part of the metadata that is removed, so it is applied to the pixels.
+  // The orientation tag is stripped along with the other metadata, so apply it to the pixels first.
   const upright = sharp(bytes, { limitInputPixels: PIXELS_MAX, failOn: 'error' }).autoOrient();
   const renditions: EncodedImage[] = [];
   if (!isAnimated && !isHuge) {

@@ -1,6 +1,7 @@
 /**
- * Creates link previews for the sender of a message. The server fetches each page once per day for all users, and the
- * preview image becomes one of the sender's files, so recipients never need to contact the site.
+ * Creates link previews for the sender of a message. The server fetches each page once a day and shares the result
+ * among all users. The preview image is stored as one of the sender's files, so recipients never need to contact the
+ * site.
  */
 import { createHash } from 'node:crypto';
 import type { Clock, Random } from '../../core/clock.ts';
@@ -22,7 +23,7 @@ interface LinkPreviewOptions {
   readonly random: Random;
 }
 
-/** A link preview in the form that a message uses. */
+/** A link preview, in the format used in messages. */
 export interface LinkPreview {
   readonly url: string;
   readonly title: string;
@@ -49,20 +50,20 @@ interface RateWindow {
 }
 
 const DAY_MS = 86_400_000;
-/** A page that could not be fetched may be available again soon. */
+/** Failed fetches are only cached briefly, because the page may be available again soon. */
 const MISSED_MS = 300_000;
 const SEEN_MAX = 2000;
 const SEEN_BYTES_MAX = 32 * 1024 * 1024;
 const AT_ONCE_MAX = 8;
 const MINUTE_MS = 60_000;
-/** Per user. Composers send a new request for each link that is typed. */
+/** The per-user rate limit. The composer sends a new request for every link that the user types. */
 const PER_MINUTE_MAX = 20;
 const USERS_MAX = 10_000;
 const PICTURE_TYPE = 'image/webp';
 
 export class LinkPreviews {
   readonly #options: LinkPreviewOptions;
-  /** Ordered with the least recently seen page first. */
+  /** Ordered from least to most recently used. */
   readonly #cache = new Map<string, CachedPage>();
   #cacheBytes = 0;
   readonly #inFlight = new Map<string, Promise<FetchedPage | undefined>>();
@@ -74,8 +75,8 @@ export class LinkPreviews {
   }
 
   /**
-   * Returns undefined if the page cannot be fetched or has no metadata. Rejects with RATE_LIMITED, or with OVERLOADED
-   * while too many pages are being fetched.
+   * Returns undefined if the page cannot be fetched or does not have any metadata. Rejects with RATE_LIMITED, or with
+   * OVERLOADED if too many pages are already being fetched.
    */
   async create(owner: string, url: string): Promise<LinkPreview | undefined> {
     this.#checkRateLimit(owner);
@@ -147,7 +148,7 @@ export class LinkPreviews {
     this.#cache.delete(url);
   }
 
-  /** Returns undefined if the user is out of quota or the operator does not allow images. */
+  /** Returns undefined if the user is over quota or the operator does not allow images. */
   async #storeImage(owner: string, { bytes }: PreviewImage): Promise<string | undefined> {
     const { tables, files, settings, clock, random } = this.#options;
     if (!isAllowed(PICTURE_TYPE, settings.mediaTypes)) return undefined;
@@ -162,7 +163,7 @@ export class LinkPreviews {
       mimeType: PICTURE_TYPE,
       name: '',
       sizeBytes: bytes.length,
-      // As for every file, this is the hash of the part hashes.
+      // As with all files, this is the hash of the part hashes.
       sha256: createHash('sha256').update(sha256).digest(),
       encrypted: false,
       state: 'ready' as const,

@@ -5,7 +5,7 @@ export type MediaKind = 'image' | 'video' | 'audio' | 'file';
 
 const MIME = /^[a-z0-9][a-z0-9!#$&^_.+-]{0,62}\/[a-z0-9][a-z0-9!#$&^_.+-]{0,126}$/;
 const KINDS: readonly MediaKind[] = ['image', 'video', 'audio', 'file'];
-/** Types that browsers display natively. None of them can execute as a page, unlike SVG, HTML, XML and PDF. */
+/** Types that browsers can display natively. Unlike SVG, HTML, XML and PDF, they cannot run scripts. */
 const SHOWN =
   /^(image\/(png|jpeg|gif|webp|avif|bmp)|video\/(mp4|webm|ogg|quicktime)|audio\/(mpeg|mp4|aac|ogg|webm|wav|flac|x-m4a))$/;
 
@@ -39,7 +39,7 @@ export function isAllowed(mimeType: string, patterns: readonly string[]): boolea
   );
 }
 
-/** Returns the type that a file is served with, and whether it is displayed inline or downloaded. */
+/** Returns the content type to serve a file with, and whether it is displayed inline or downloaded. */
 export function getServedType(file: { readonly mimeType: string; readonly encrypted: boolean }): {
   readonly mimeType: string;
   readonly isInline: boolean;

@@ -1,6 +1,6 @@
 /**
- * Manages files: multipart uploads, retention and deletion. The bytes stay in the file store and never pass through
- * this module. The calling code uses the log to authorize access to a file.
+ * Manages files: multipart uploads, retention and deletion. File contents stay in the file store and never pass through
+ * this module. Callers use the log to authorize access to a file.
  */
 import { createHash } from 'node:crypto';
 import type { Clock, Random } from '../../core/clock.ts';
@@ -163,7 +163,8 @@ export class Media implements MediaService, MediaReader {
     const state = (await this.#needsProcessing(row)) ? 'processing' : 'ready';
     await tables.markUploaded(mediaId, state, whole);
     if (state === 'processing') {
-      // Most files are processed faster than this, and the uploader wants to send the file right away.
+      // Wait for processing, because most files finish within this time and the uploader wants to send the file right
+      // away.
       await this.#options.processing.waitFor(mediaId, SOON_MS);
       return this.#toResourceWithLinks(await this.#getRow(mediaId));
     }
@@ -276,7 +277,8 @@ export class Media implements MediaService, MediaReader {
     if (row.encrypted) return false;
     if (row.kind === 'image' || settings.mediaScanCommand !== '') return true;
     if (row.kind !== 'video') return false;
-    // The upload is already finished in the store, so an error here must not fail it. Processing retries.
+    // The upload has already completed in the store, so an error here must not fail it. The processing step will try
+    // again.
     return findVideoLocation(createByteSource(files, toFileRef(row))).then(
       (patches) => patches.length > 0,
       () => true,

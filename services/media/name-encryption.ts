@@ -1,7 +1,7 @@
 /**
- * Encrypts the original names of files in PostgreSQL. Older versions read only the plaintext column, so encryption
- * starts once all nodes have been upgraded. A row in `backfills` announces this to all nodes, which can read both
- * forms.
+ * Encrypts the original names of files in PostgreSQL. Older versions only read the plaintext column, so encryption does
+ * not start until all nodes have been upgraded. A row in `backfills` signals this to all nodes, and upgraded nodes can
+ * read both forms.
  */
 import { hkdfSync } from 'node:crypto';
 import type { Database, Row, Statement } from '../database/database.ts';
@@ -10,7 +10,7 @@ import { FieldCipher } from '../database/field-cipher.ts';
 
 const MARKER = 'encrypted file names';
 const BATCH = 200;
-/** Rewriting a table blocks its readers, so the operator decides when to rewrite a larger table. */
+/** Rewriting a table blocks its readers, so for tables larger than this, the operator decides when to do it. */
 const REWRITE_BYTES_MAX = 64 * 1024 * 1024;
 const REWRITE_LOCK_MS = 2_000;
 
@@ -40,7 +40,7 @@ export class NameEncryption {
   readonly #areNodesUpgraded: () => Promise<boolean>;
   #isEnabled = false;
 
-  /** `secret` is the secret of the key file. */
+  /** `secret` comes from the key file. */
   constructor(database: Database, secret: Uint8Array, areNodesUpgraded: () => Promise<boolean>) {
     this.#database = database;
     this.#areNodesUpgraded = areNodesUpgraded;

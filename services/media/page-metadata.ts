@@ -41,7 +41,7 @@ const PICTURES = [
 /** Smaller icons are meant for browser tabs. */
 const ICON_SIDE_MIN = 48;
 const TOUCH_ICON_SIDE = 180;
-/** The number of characters parsed between checks for whether all metadata has been found. */
+/** The number of characters to parse before checking again whether all metadata has been found. */
 const STEP = 64 * 1024;
 const CHARSET = /charset\s*=\s*["']?([^\s"';,]+)/i;
 const REFRESH = /^\s*[\d.]+[\s;,]+(?:url\s*=\s*)?["']?([^"']+)/i;
@@ -76,7 +76,7 @@ export function extractMetadata({ html, url, contentType }: Page): PageMetadata 
   };
 }
 
-/** A page may be cut off inside a character, or have a few stray bytes. */
+/** Tolerates a few invalid bytes, because a page may be truncated in the middle of a character or contain stray bytes. */
 function isMostlyUtf8(html: Buffer): boolean {
   if (isUtf8(html)) return true;
   let balance = 0;
@@ -154,7 +154,7 @@ class HeadParser {
     if (label !== undefined) this.charsetTag ||= `<meta charset="${label}">`;
     if (header === 'refresh') this.refresh ||= REFRESH.exec(content)?.[1] ?? '';
     if (content.trim() === '') return;
-    // A tag may have both attributes, and `property` is a list.
+    // A tag may have both attributes, and `property` can contain a list of values.
     for (const key of `${property} ${name}`.toLowerCase().split(/\s+/))
       if (!this.#metaValues.has(key)) this.#metaValues.set(key, content);
   }

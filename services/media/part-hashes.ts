@@ -9,7 +9,7 @@ import { toFileRef } from './file-names.ts';
 import type { MediaRow, MediaTables } from './media-tables.ts';
 import { PART_BYTES, type FileStore, type Part } from './ports.ts';
 
-/** LIMIT: larger files are not read back, because the uploader's call would time out. Only their size is verified. */
+/** Limitation: larger files are not read back, because the uploader's call would time out. Only their size is verified. */
 const VERIFIED_PARTS_MAX = 8;
 
 interface PartHashesOptions {
@@ -35,7 +35,7 @@ export class PartHashes {
     return parts.map((part) => ({ ...part, sha256: announced.get(part.number) ?? part.sha256 }));
   }
 
-  /** Call before these parts are stored. Rejects with CHECKSUM_MISMATCH if a part is already stored with a different hash. */
+  /** Call this before the parts are stored. Rejects with CHECKSUM_MISMATCH if a part is already stored with a different hash. */
   async record(row: MediaRow, parts: readonly Part[]): Promise<void> {
     if (parts.length === 0 || this.#files.verifiesHashes(toFileRef(row))) return;
     const announced = await this.#tables.getPartHashes(row.mediaId);
@@ -52,7 +52,10 @@ export class PartHashes {
     await this.#tables.addPartHashes(row.mediaId, parts);
   }
 
-  /** Call after the file is finished. If the file does not match, its upload restarts and this rejects with CHECKSUM_MISMATCH. */
+  /**
+   * Call this after the upload has finished. If the contents do not match the hashes, restarts the upload and rejects
+   * with CHECKSUM_MISMATCH.
+   */
   async verify(row: MediaRow, parts: readonly Part[]): Promise<void> {
     const file = toFileRef(row);
     if (this.#files.verifiesHashes(file) || parts.length > VERIFIED_PARTS_MAX) return;

@@ -47,10 +47,10 @@ export async function writeVideoRenditions(url: string, writer: RenditionWriter)
     { name: 'poster', mimeType: 'image/jpeg', ...poster },
     convert(poster, '-frames:v 1 -pix_fmt yuvj420p -f mjpeg'),
   );
-  // Encode the larger rendition last, so that the smaller one exists if time runs out.
+  // Encode the smaller rendition first, so that it is available even if time runs out.
   for (const side of [360, 720]) {
-    // Clients prefer the 720p rendition to the original, so it is also created for a smaller video that some browsers
-    // cannot play.
+    // Clients prefer the 720p rendition to the original, so create it even for a smaller video if some browsers cannot
+    // play the original.
     const isNeeded = side === 720 && !video.playsEverywhere;
     if (side >= Math.min(video.width, video.height) && !isNeeded) continue;
     const size = scaleDown(video, side);
@@ -98,7 +98,7 @@ export async function writeAudioRenditions(url: string, writer: RenditionWriter)
   await writer.write(about, [wave]);
 }
 
-/** Returns undefined if the file has no video stream, or ffprobe is not installed. */
+/** Returns undefined if the file does not have a video stream or ffprobe is not installed. */
 async function probeVideo(url: string): Promise<Video | undefined> {
   const json = await text(
     runFfmpeg(['-show_streams', '-show_format', '-of', 'json', url], 'ffprobe'),
@@ -138,7 +138,7 @@ function scaleDown({ width, height }: Size, shorterSide: number): Size {
 
 /** Returns the filters that map HDR to BT.709, each preceded by a comma. */
 async function findToneMapping(transfer: string): Promise<string> {
-  // HLG, which iPhones record, is designed to be viewable as SDR, so only its colours need conversion.
+  // HLG, which iPhones record in, is designed to be viewable as SDR, so only its colors need to be converted.
   if (transfer === 'arib-std-b67') return ',colorspace=all=bt709:iall=bt2020:format=yuv420p';
   if (transfer !== 'smpte2084') return '';
   // HDR10 requires either zscale, which is missing from some builds, or the scaler in ffmpeg 8.

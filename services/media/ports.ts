@@ -12,7 +12,7 @@ export interface Part {
 export interface FileRef {
   /** Letters, digits and hyphens. */
   readonly key: string;
-  /** The store's id for the upload, or '' if the store does not need one. */
+  /** The store's ID for the upload, or '' if the store does not need one. */
   readonly uploadId: string;
   readonly sizeBytes: number;
 }
@@ -45,9 +45,9 @@ export interface ByteRange {
 export interface FileStore {
   /** Starts an upload and returns its `uploadId`. */
   begin(key: string): Promise<string>;
-  /** False if the store neither verifies nor lists the hashes of this upload's parts. */
+  /** Returns false if the store does not verify or list the hashes of this upload's parts. */
   verifiesHashes(file: FileRef): boolean;
-  /** A link for this part. A store that verifies hashes rejects any other bytes. */
+  /** Returns an upload URL for this part. If the store verifies hashes, it rejects any content that does not match. */
   createPartLink(file: FileRef, part: Part, expiresMs: number): Promise<PartLink>;
   /** Stores a part uploaded through this server. Can reject with CHECKSUM_MISMATCH. */
   put(file: FileRef, part: Part, bytes: Uint8Array): Promise<void>;
@@ -66,7 +66,7 @@ export const LINK_TTL_MS: number = 15 * 60_000;
 
 const MIB = 1024 * 1024;
 const SEAL_BYTES = 16;
-/** Eight client-encrypted chunks, so that a client can re-encrypt a part without its neighbors. */
+/** The size of eight client-encrypted chunks, so that a client can re-encrypt one part independently of the others. */
 export const PART_BYTES: number = 8 * (MIB + SEAL_BYTES);
 
 export function countParts(sizeBytes: number): number {

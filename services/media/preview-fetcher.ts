@@ -13,7 +13,7 @@ const SHRINK_MS_MAX = 10_000;
 export class PreviewFetcher {
   readonly #publicFetch: PublicFetch;
   readonly #priority: number;
-  /** Images are resized one at a time, because each may use a process's entire memory limit. */
+  /** Images are resized one at a time, because a single image can use up a process's entire memory limit. */
   #resizing: Promise<unknown> = Promise.resolve();
 
   constructor({ cardsPrivate }: { readonly cardsPrivate: 'off' | 'on' }, priority: number) {

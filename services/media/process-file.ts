@@ -45,7 +45,7 @@ async function main(): Promise<Result> {
     return DONE;
   }
   if (step !== 'first') {
-    // The last report wins, so a timeout caused by a hanging store is not blamed on the file.
+    // Only the last report counts, so if the store hangs here, the timeout is not blamed on the file.
     report({ outcome: 'postponed', cause: 'the file store did not respond' });
     for (const name of [ORIGINAL, 'thumbnail']) await writer.remove(name);
     report({ outcome: 'interrupted', cause: '' });
@@ -79,7 +79,7 @@ async function prepareImage(
   return { outcome: 'unconverted', cause };
 }
 
-/** If the file contains location data, writes a copy without it, which is served instead. */
+/** If the file contains location data, writes a copy with the data removed. The copy is served instead of the original. */
 async function removeLocation(
   store: FileStore,
   { file, kind, mimeType }: ProcessJob,

@@ -22,16 +22,16 @@ export type ProcessOutput =
   | { readonly rendition: StoredRendition }
   | Omit<ProcessResult, 'renditions'>;
 
-/** The memory limit of the process itself. */
+/** The memory limit for the process itself. */
 const PROCESS_BYTES_MAX: number = 512 * 1024 * 1024;
 const CHECK_MS = 50;
 
-/** Called at process startup. Makes the process abandon the file if it uses too much memory. */
+/** Called at process startup. Kills the process if it uses too much memory while handling the file. */
 export function enforceMemoryLimit(report?: (cause: string) => void): void {
   setInterval(() => {
     if (process.memoryUsage.rss() <= PROCESS_BYTES_MAX) return;
     report?.('processing needs more than 512 MiB of memory');
-    // `process.exit` would wait for the decoder's threads, which keep allocating.
+    // `process.exit` would wait for the decoder's threads, which would keep allocating memory.
     process.kill(process.pid, 'SIGKILL');
   }, CHECK_MS).unref();
 }

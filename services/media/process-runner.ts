@@ -10,9 +10,12 @@ import type { ProcessJob, ProcessOutput } from './process-job.ts';
 
 const PROGRAM = fileURLToPath(resolveThreadFile('./process-file', import.meta.url));
 const PROCESS_MS = 60_000;
-/** A message has to wait for the first step, and on a busy machine a low-priority process may not get any CPU time. */
+/**
+ * A shorter timeout for low-priority processes. The message cannot be sent until the first step finishes, and on a busy
+ * machine a low-priority process may not get any CPU time.
+ */
 const LOW_PRIORITY_MS = 15_000;
-/** Scanning and copying get more time for larger files. */
+/** Larger files are given more time for scanning and copying. */
 const BYTES_PER_MS = 5_000;
 
 export function createProcessRunner(

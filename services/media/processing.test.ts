@@ -13,7 +13,7 @@ const ROW: MediaRow = {
   ...{ state: 'processing', renditions: [], createTimeMs: 0 },
 };
 
-/** Returns the steps that ran and the stored results, in order, and the last log line. */
+/** Returns the steps that ran and the results that were stored, in order, along with the last log line. */
 async function processFile(
   kind: string,
   outcomes: Outcomes,

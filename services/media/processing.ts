@@ -25,7 +25,7 @@ export interface ProcessResult {
    * - `postponed`: the store failed or the server is stopping. The file itself is not the cause.
    */
   readonly outcome: 'done' | 'unconverted' | 'rejected' | 'unscanned' | 'interrupted' | 'postponed';
-  /** For the log; '' if the outcome is `done`. */
+  /** The cause to log, or '' if the outcome is `done`. */
   readonly cause: string;
   readonly renditions: readonly StoredRendition[];
 }
@@ -51,7 +51,7 @@ type QueuedState = (typeof STATES)[number];
 const POLL_MS = 30_000;
 /** A claim that has not been renewed for this long is considered abandoned. */
 const CLAIM_MS = 180_000;
-/** A file is marked as failed after this many `interrupted` attempts, because each attempt delays other uploads. */
+/** A file is marked as failed after this many `interrupted` attempts, because each attempt holds up other uploads. */
 const INTERRUPTIONS_MAX = 3;
 
 export class MediaProcessing {

@@ -1,4 +1,4 @@
-/** The default storage quota, for users without a custom quota from the operator. */
+/** The default storage quota, which applies unless the operator has set a custom quota for the user. */
 import type { MediaSettings } from './contract.ts';
 
 /** The guest quota is low because anyone can create any number of guest accounts. */

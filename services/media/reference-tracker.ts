@@ -25,11 +25,14 @@ import type { FileStore } from './ports.ts';
 
 /** Reads messages from the log for the server's own use. */
 export interface MessageReader {
-  /** Returns the current state of the messages above `after`, oldest first, or undefined if the conversation does not exist. */
+  /**
+   * Returns the current state of the messages that follow `after`, oldest first, or undefined if the conversation does
+   * not exist.
+   */
   listAfter(conversation: Uint8Array, after: number): Promise<MessagePage | undefined>;
-  /** Returns the conversation's latest sequence, or 0 if it is empty. */
+  /** Returns the conversation's latest sequence number, or 0 if it is empty. */
   getHead(conversation: Uint8Array): Promise<number>;
-  /** Returns the file that is the group's image, or '' if there is none. */
+  /** Returns the ID of the group's image file, or '' if there is none. */
   getGroupImage(conversation: Uint8Array): Promise<string>;
   /** Whether a legal hold covers the conversation. */
   isHeld(conversation: Uint8Array): Promise<boolean>;
@@ -54,12 +57,12 @@ interface ReferenceTrackerOptions {
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
-/** A client retries a message for up to a day. If the message has not arrived by then, the use is discarded. */
+/** Clients retry a message for up to a day. If the message has not arrived by then, the reference is discarded. */
 const UNSENT_MS = DAY_MS + 60 * MINUTE_MS;
-/** A deleted or edited message is checked after this delay, when the change is certain to be in the log. */
+/** How long to wait before checking a deleted or edited message, so that the change is sure to be in the log. */
 const CHANGED_MS = 10_000;
 const AGAIN_MS = 10 * MINUTE_MS;
-/** Files of messages that the server itself deletes are removed within this time. */
+/** When the server itself deletes a message, the message's files are removed within this time. */
 const SEEN_AGAIN_MS = 7 * DAY_MS;
 const PAGES_MAX = 20;
 
@@ -95,7 +98,7 @@ export class ReferenceTracker {
     return tables.scheduleCheck(conversation, sequence, clock.nowMs() + CHANGED_MS);
   }
 
-  /** Checks the uses that are due, and removes unreferenced files. */
+  /** Checks the references that are due, and removes unreferenced files. */
   async collect(): Promise<void> {
     const { tables, clock, settings } = this.#options;
     const nowMs = clock.nowMs();
@@ -107,7 +110,7 @@ export class ReferenceTracker {
     for (const row of await tables.abandon(beforeMs, true)) await this.remove(row);
   }
 
-  /** Removes the bytes before the row, so that a failure in between is retried. */
+  /** Deletes the file's contents before its row, so that the removal is retried if it fails partway through. */
   async remove(row: MediaRow): Promise<void> {
     const { files, tables, log } = this.#options;
     try {
@@ -157,8 +160,8 @@ export class ReferenceTracker {
   }
 
   /**
-   * Returns the sequence of the message that was about to reference the file, or 0 if the message does not exist or no
-   * longer references it.
+   * Returns the sequence number of the message that the reference was recorded for, or 0 if that message does not exist
+   * or no longer references the file.
    */
   async #findSequence(use: ReferenceRow): Promise<number> {
     const { messages, clock } = this.#options;
@@ -169,7 +172,8 @@ export class ReferenceTracker {
       if (message !== undefined) {
         const nowMs = clock.nowMs();
         const place = locateMessage(message, nowMs);
-        // The message may already have been deleted or edited. The next collection then drops the use.
+        // The message may already have been deleted or edited, in which case the next garbage collection drops the
+        // reference.
         const isAttached = referencesMedia(message, use.mediaId);
         await this.#resolveReference(use, isAttached ? place : { ...place, checkTimeMs: nowMs });
         return isAttached ? message.sequence : 0;

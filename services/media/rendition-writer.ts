@@ -30,7 +30,7 @@ export class RenditionWriter {
     this.#onRendition({ ...about, sizeBytes });
   }
 
-  /** Removes a rendition that an interrupted attempt may have left. */
+  /** Removes a rendition that may have been left behind by an interrupted attempt. */
   remove(name: string): Promise<void> {
     return this.#store.remove({ key: `${name}-${this.#key}`, uploadId: '', sizeBytes: 0 });
   }

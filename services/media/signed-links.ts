@@ -1,7 +1,7 @@
 /**
- * Self-contained signed URLs. The signature covers the method, the path and the entire query, so serving them requires
- * no lookup. URLs created for the same file within a few minutes are identical, which lets browsers and a CDN reuse
- * cached copies.
+ * Self-contained signed URLs. The signature covers the method, the path and the entire query string, so they can be
+ * served without a lookup. URLs created for the same file within a few minutes are identical, which lets browsers and
+ * CDNs reuse cached copies.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { ParleyError } from '../../core/errors.ts';

@@ -24,7 +24,7 @@ const PRIVATE = [
 ];
 
 describe('user-supplied hosts', () => {
-  /** Returns the address that a request for the URL would connect to. Nothing leaves this process. */
+  /** Returns the address that a request for the URL would connect to, without making any network requests. */
   async function dialed(
     url: string,
     addresses: readonly string[],

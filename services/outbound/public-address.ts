@@ -22,7 +22,7 @@ export interface AddressRules {
   readonly allowsPrivate: boolean;
   /** Also allows cleartext to public addresses. */
   readonly allowsCleartext?: boolean;
-  /** The setting that an operator would use to allow private networks. Included in the rejection message. */
+  /** The name of the setting that lets an operator allow private networks. It is included in the error message. */
   readonly setting?: string;
   readonly resolve: (host: string) => Promise<readonly string[]>;
   readonly dial: (to: DialTarget) => Duplex;
@@ -72,8 +72,8 @@ export function isPublic(address: string): boolean {
 }
 
 /**
- * Returns the reason that the URL is not allowed. Undefined means that it is allowed, unless its host later resolves to
- * a private address.
+ * Returns the reason why the URL is not allowed, or undefined if it is allowed. An allowed URL can still be rejected
+ * later if its host resolves to a private address.
  */
 export function validateUrl(
   url: string,
@@ -126,7 +126,7 @@ export function createGuardedAgents(rules: AddressRules): {
         const host = stripBrackets(to.host ?? '');
         openConnection(host, Number(to.port), isTls, rules).then(
           (stream) => done(null, stream),
-          // On error, no stream is passed.
+          // If there is an error, the callback is called without a stream.
           (error: unknown) => (done as (error: unknown) => void)(error),
         );
       },

@@ -10,14 +10,17 @@ import { createGuardedAgents, validateUrl, type AddressRules } from './public-ad
 export interface PublicRequest {
   readonly url: string;
   readonly method: 'GET' | 'POST';
-  /** Also sent to every redirect target. */
+  /** These headers are also sent when following redirects. */
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array | string;
-  /** The maximum size of the response body. The rest is not read, and the connection is closed. */
+  /** The maximum size of the response body. Anything beyond this is not read, and the connection is closed. */
   readonly bytesMax: number;
   /** Covers everything from the DNS lookup to the end of the response, including redirects. */
   readonly deadlineMs: number;
-  /** Redirects are not followed by default, and only GET follows them. Each target is validated like the original URL. */
+  /**
+   * By default, redirects are not followed. If this is set, they are followed for GET requests only, and each target is
+   * validated in the same way as the original URL.
+   */
   readonly redirectsMax?: number;
 }
 
@@ -76,7 +79,8 @@ export class PublicFetch {
     const { url, method, headers, body, bytesMax } = request;
     const isTls = new URL(url).protocol === 'https:';
     return new Promise((done, fail) => {
-      // Node reports an abort only once the request has a socket, not during a DNS lookup or in the agent's queue.
+      // Listen for the abort ourselves. Node only reports it once the request has a socket, not during a DNS lookup or
+      // while the request is queued in the agent.
       signal.addEventListener('abort', () => fail(new Error('the request timed out')));
       signal.throwIfAborted();
       const outgoing = (isTls ? httpsRequest : httpRequest)(
@@ -102,8 +106,8 @@ export class PublicFetch {
         },
       );
       outgoing.on('error', (error) => {
-        // The host closed a keep-alive connection just as it was reused, which does not mean that the host is
-        // unavailable.
+        // Retry if the host closed a keep-alive connection just as we reused it, since that does not mean that the host
+        // is down.
         const wasClosed = outgoing.reusedSocket && 'code' in error && error.code === 'ECONNRESET';
         if (wasClosed && !signal.aborted && !this.#isStopped)
           this.#send(request, signal).then(done, fail);
@@ -114,7 +118,10 @@ export class PublicFetch {
   }
 }
 
-/** Parses seconds or a date (RFC 9110 §10.2.3). Returns 0 if no value was given. */
+/**
+ * Parses a Retry-After value, which is either a number of seconds or a date (RFC 9110 §10.2.3). Returns 0 if no value
+ * was given.
+ */
 export function parseRetryAfter(header: string): number {
   const seconds = /^\d+$/.test(header) ? Number(header) : (Date.parse(header) - Date.now()) / 1000;
   return Number.isFinite(seconds) ? Math.min(Math.max(0, seconds), 24 * 3600) * 1000 : 0;

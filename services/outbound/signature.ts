@@ -1,6 +1,7 @@
 /**
- * Signatures in the Standard Webhooks format (standardwebhooks.com), which has libraries in most languages: HMAC-SHA256
- * over the id, time and body, computed once with each currently valid secret.
+ * Signs requests in the Standard Webhooks format (standardwebhooks.com), for which libraries exist in most languages.
+ * The signature is an HMAC-SHA256 over the ID, timestamp and body, computed once for each secret that is currently
+ * valid.
  */
 import { createHmac, randomBytes } from 'node:crypto';
 
@@ -17,7 +18,7 @@ export function generateSecret(): Uint8Array {
   return randomBytes(SECRET_BYTES);
 }
 
-/** Formats a secret for the operator to give to the receiver. */
+/** Formats a secret so that the operator can share it with the receiver. */
 export function formatSecret(secret: Uint8Array): string {
   return `whsec_${Buffer.from(secret).toString('base64')}`;
 }

@@ -23,7 +23,7 @@ describe('erasing an account', () => {
   let row: ErasureRow;
   let held: HoldRow[];
   let done: string[];
-  /** The server is killed and stops working when it reaches this conversation. */
+  /** The conversation at which to simulate the server being killed. */
   let diesAt: string;
   let noted: string[];
   let isBusy: boolean;

@@ -36,7 +36,10 @@ const AGAIN_MS = 10_000;
 /** Waiting for a table lock blocks other queries, so retries are infrequent. */
 const TRACES_AGAIN_MS = 10 * 60_000;
 const HELD_MS = 60_000;
-/** Erasures that finish within this fraction of an erasure's duration share one table rewrite. */
+/**
+ * Erasures that finish close together share one table rewrite. This is the length of that window, as a fraction of an
+ * erasure's total duration.
+ */
 const GATHERED_PART = 1 / 28;
 
 export class Eraser {
@@ -80,8 +83,8 @@ export class Eraser {
     const { store, clock, chats, audit } = this.#options;
     const { userId, stage, askTimeMs: requestTimeMs, endTimeMs } = step.row;
     const nowMs = clock.nowMs();
-    // A hold can be placed at any time, and a hold export needs the list of conversations that the `rest` stage
-    // deletes.
+    // Check for holds again, because a hold can be placed at any time, and exporting held data requires the list of
+    // conversations that the `rest` stage deletes.
     if ((stage === 'account' || stage === 'rest') && (await this.#isHeld(userId)))
       return step.save({ dueMs: nowMs + HELD_MS });
     if (stage === 'chats') {
@@ -90,7 +93,7 @@ export class Eraser {
     } else if (stage === 'account') {
       await this.#eraseAccount(step);
     } else if (stage === 'rest') {
-      // Someone may have added the user to a conversation in the meantime, using a name that was still on their screen.
+      // Someone who still had the user's name on screen may have added them to a conversation in the meantime.
       if (!(await this.#leaveConversations(step))) return;
       await chats.deleteDirectory(userId);
       await store.eraseRemainder(userId);
@@ -103,7 +106,10 @@ export class Eraser {
     }
   }
 
-  /** A conversation under hold must still show who wrote its messages, so the name is erased only after the hold is released. */
+  /**
+   * A conversation that is on hold must still show who wrote its messages, so the name is not erased until the hold is
+   * released.
+   */
   async #eraseAccount(step: ClaimedErasure): Promise<void> {
     const { store, clock } = this.#options;
     const { userId, endTimeMs } = step.row;
@@ -174,7 +180,7 @@ class ClaimedErasure {
     this.row = { ...this.row, parts };
   }
 
-  /** The erasure stays claimed unless `change` sets a due time. */
+  /** Saves progress. This worker keeps its claim on the erasure unless `change` sets a due time. */
   async save(change: Partial<ErasureRow>): Promise<void> {
     const dueMs = this.#clock.nowMs() + LEASE_MS;
     this.row = { ...this.row, dueMs, ...change };
@@ -184,5 +190,5 @@ class ClaimedErasure {
   }
 }
 
-/** This node stalled for so long that another node took over the erasure. */
+/** Thrown if this node stalled for so long that another node took over the erasure. */
 class ClaimLostError extends Error {}

@@ -1,4 +1,7 @@
-/** Propagates legal holds to all shards and to files. It does so immediately, and retries until every shard has been notified. */
+/**
+ * Propagates legal holds to all shards and applies them to files. Changes are sent immediately and retried until every
+ * shard has received them.
+ */
 import { hex } from '../../core/bytes.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
 import { decodeUuid, encodeId } from '../../core/ids.ts';
@@ -23,7 +26,10 @@ interface HoldManagerOptions {
 }
 
 const POLL_MS = 5_000;
-/** How often holds are applied to files added since the last check. Files are never deleted within this interval. */
+/**
+ * How often holds are applied to files that were added since the last check. A file is never deleted this soon after it
+ * was added.
+ */
 const FILES_MS = 60 * 60_000;
 
 export class HoldManager {
@@ -49,7 +55,7 @@ export class HoldManager {
     return this.#loop.stop();
   }
 
-  /** Returns whether all shards have the current holds. */
+  /** Returns true if all shards have the current holds. */
   async sync(): Promise<boolean> {
     const { prepare, store, shards, epoch, writeHolds } = this.#options;
     const log = { shards, epoch };

@@ -1,4 +1,4 @@
-/** Removes a user whose account was erased from the conversation log. */
+/** Removes an erased user from the conversation log. */
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { COMMAND_KIND, NO_ID, type Command, type SendCommand } from '../../core/command.ts';
 import { encodeCommand } from '../../core/command-codec.ts';
@@ -36,7 +36,7 @@ interface PersonalChatsDependencies {
 type Change = Exclude<Command, SendCommand>;
 
 const PAGE = 200;
-/** The number of rows trimmed by one log entry. */
+/** The number of rows to trim per log entry. */
 const ROWS_AT_ONCE = 256;
 const COMMANDS_AT_ONCE = 32;
 const NEWEST = { through: 2 ** 40 - 2, changesThrough: 2 ** 40 - 1 };
@@ -83,7 +83,10 @@ export class LoggedChats implements UserConversations {
     await this.#submitChange({ ...commandBase(key, NO_ID), kind: COMMAND_KIND.accountForgotten });
   }
 
-  /** As in a normal leave, the last owner first promotes a successor: an admin if there is one, otherwise the longest-standing member. */
+  /**
+   * If the user is the last owner, promotes a successor first, just as when an owner leaves normally. An admin is
+   * chosen if there is one, otherwise the longest-standing member.
+   */
   async #transferOwnership(
     key: Uint8Array,
     user: Uint8Array,

@@ -1,4 +1,4 @@
-/** Account erasure and holds, on a node that serves clients. */
+/** Handles account erasure and legal holds on a node that serves clients. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { getSettingsKey } from '../../broker/placement/shard-settings.ts';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
@@ -43,7 +43,7 @@ export class Privacy implements PrivacyOperations {
   readonly #holds: HoldManager;
   #prepared: Promise<void> | undefined;
 
-  /** Starts working as soon as it is constructed. */
+  /** Background work starts as soon as the object is constructed. */
   constructor(options: PrivacyOptions) {
     this.#options = options;
     this.#database = new PgStores({ ...options, poolMax: 2 });

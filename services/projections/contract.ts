@@ -1,7 +1,7 @@
-/** The users that the projector reads, and the status that it reports to operators. */
+/** Types for the user data that the projector reads and the status that it reports to operators. */
 import type { UserId } from '../../core/ids.ts';
 
-/** The user fields that the tables show in addition to those from the accounts table. */
+/** The user fields that the projection tables expose in addition to those in the accounts table. */
 export interface UserProfile {
   readonly userId: UserId;
   readonly username: string;
@@ -17,6 +17,6 @@ export interface ProjectionStatus {
    * rebuild's progress.
    */
   readonly shardsWhole: number;
-  /** The tables contain everything committed before this time. 0 if they have never been complete. */
+  /** The tables contain everything that was committed before this time. 0 if they have never been fully populated. */
   readonly completeTimeMs: number;
 }

@@ -14,7 +14,7 @@ export interface ProjectedRows {
   readonly members: readonly Row[];
   readonly messages: readonly Row[];
   readonly deleted: readonly Row[];
-  /** Conversations whose oldest messages are no longer retained. */
+  /** Conversations whose oldest messages have been trimmed. */
   readonly trimmed: readonly Row[];
 }
 
@@ -58,7 +58,7 @@ function toConversationRows(answer: Plain<StandingAnswer>): {
       ...toMarkerColumns('delivered', answer.delivered),
       ...toMarkerColumns('read', answer.read),
     },
-    // A response without members means either that membership is unchanged or that the conversation is empty.
+    // If a response does not include any members, either the membership has not changed or the conversation is empty.
     isListed: answer.members.length > 0 || shown?.memberCount === 0,
     members: answer.members.map((member) => ({
       conversation_id: id,

@@ -1,7 +1,7 @@
 /**
- * The projection tables in the accounts' PostgreSQL database. One server in the cluster owns them at a time, through a
- * lease checked against the database's clock. Every write renews the lease in the same transaction, and a write from a
- * server that has lost the lease has no effect.
+ * The projection tables, which are stored in the same PostgreSQL database as the accounts. Only one server in the
+ * cluster owns them at a time, by holding a lease that is checked against the database's clock. Every write renews the
+ * lease in the same transaction, so a write from a server that has lost the lease has no effect.
  */
 import { toParleyError } from '../../core/errors.ts';
 import { encodeUuid, type UserId } from '../../core/ids.ts';
@@ -29,17 +29,20 @@ export interface Generations {
 
 /** An arbitrary number that must be the same across all nodes and versions. */
 const SET_UP_LOCK = 7_237_041_503;
-/** The timeout for an unresponsive database. */
+/** How long to wait before giving up on an unresponsive database. */
 const WRITE_MS_MAX = 60_000;
-/** A view cannot be replaced while it is being read. This timeout limits how long other queries are blocked behind the attempt. */
+/**
+ * A view cannot be replaced while it is being read. This timeout limits how long other queries can be blocked while we
+ * wait for the lock.
+ */
 const LOCK_MS_MAX = 1000;
 const HELD = `held_until = clock_timestamp() + interval '${LEASE_MS} ms'`;
 
 export class ProjectedTables {
   readonly #database: Database;
   /**
-   * Identifies this server as the lease holder. It is stable across restarts, so a restarted server does not have to
-   * wait for the lease.
+   * Identifies this server as the lease holder. The value is stable across restarts, so a restarted server does not
+   * have to wait for its own lease to expire.
    */
   readonly #holder: string;
 
@@ -48,7 +51,7 @@ export class ProjectedTables {
     this.#holder = holder;
   }
 
-  /** Creates any missing tables. Safe when several servers start at once. */
+  /** Creates any missing tables. Safe to call from several servers that start at the same time. */
   async prepare(): Promise<void> {
     await this.#transaction(async (session) => {
       await session.run('select pg_advisory_xact_lock($1)', [SET_UP_LOCK]);
@@ -150,7 +153,7 @@ export class ProjectedTables {
     });
   }
 
-  /** Returns the users whose names are missing from the copy or out of date, oldest change first. */
+  /** Returns the users whose copied names are missing or out of date, oldest change first. */
   async unnamed(limit: number): Promise<readonly UserId[]> {
     const rows = await this.#query(
       'unnamed',
@@ -195,7 +198,7 @@ export class ProjectedTables {
 
   /**
    * Requests a rebuild of all tables alongside the live ones. Returns false if a rebuild is already in progress. Set
-   * `isVoid` to discard the progress of the running rebuild.
+   * `isVoid` to discard that rebuild's progress and start over.
    */
   async rebuild(isVoid = false): Promise<boolean> {
     const rows = await this.#query(

@@ -1,4 +1,4 @@
-/** Optional projection tables in the accounts' PostgreSQL (services/projections). */
+/** Optional projection tables in the PostgreSQL accounts database (services/projections). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from '../../core/observe.ts';
 import { Database } from '../database/database.ts';
@@ -32,8 +32,8 @@ export class Projections implements ProjectionHandlers {
   readonly #shards: number;
 
   constructor({ target, broker, identity, shards, holder, log }: ProjectionsOptions) {
-    // Use a separate pool so that the accounts service does not lose any connections. The second connection is for
-    // operator queries.
+    // Use a separate pool so that we do not take connections away from the accounts service. The second connection is
+    // for operator queries.
     this.#tables = new ProjectedTables(new Database({ target, poolMax: 2 }), holder);
     this.#shards = shards;
     this.#projector = new Projector({

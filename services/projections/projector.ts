@@ -1,7 +1,7 @@
 /**
  * Copies conversations into tables by consuming the journals (services/consumers). Each journal lists the conversations
- * that changed after a position, and the projector then reads their current state. The projector therefore sees only
- * the resulting state of an edit, a deletion or a member leaving, which makes copying idempotent. The positions are
+ * that changed after a given position, and the projector then reads their current state. This means that it never sees
+ * individual edits, deletions or departures, only their results, which makes copying idempotent. The positions are
  * stored in the database alongside the rows they describe, and only one server owns them at a time.
  */
 import type { Clock, Timers } from '../../core/clock.ts';
@@ -32,9 +32,9 @@ interface ProjectorOptions {
   readonly log: Logger;
 }
 
-/** The poll interval when the journals have no new entries. */
+/** The poll interval while the journals do not have any new entries. */
 const POLL_MS = 1000;
-/** The number of conversations read and written at a time. Each may use half a megabyte. */
+/** The number of conversations to read and write at a time. Each one can take up to half a megabyte. */
 const CONVERSATIONS_AT_ONCE = 32;
 const NAMES_AT_ONCE = 200;
 const NOTHING_REACHED = { through: 0, changesThrough: 0 };
@@ -134,7 +134,7 @@ export class Projector implements Consumer, PositionStore {
     return POLL_MS;
   }
 
-  /** Returns true if the tables contain all names. */
+  /** Returns true once all names have been copied to the tables. */
   async #syncNames(): Promise<boolean> {
     const { tables, getProfiles } = this.#options;
     const users = await tables.unnamed(NAMES_AT_ONCE);
@@ -142,7 +142,7 @@ export class Projector implements Consumer, PositionStore {
     return users.length < NAMES_AT_ONCE;
   }
 
-  /** Data that was already copied may no longer be in the log, so rebuild everything, once for all shards. */
+  /** Data that was already copied may no longer be in the log, so rebuild everything. A single rebuild covers all shards. */
   async onEpochChange(): Promise<void> {
     const generation = this.#requireGeneration();
     if (generation === this.#staleGeneration) return;

@@ -5,7 +5,10 @@
  */
 import { createHash } from 'node:crypto';
 
-/** The schema is not named `parley`, because for a role with that name, these tables would shadow the accounts' `users` table. */
+/**
+ * We avoid naming the schema `parley`, because if the database role had the same name, these tables would shadow the
+ * `users` table of the accounts service.
+ */
 export const SCHEMA = 'parley_tables' as const;
 
 const PREVIEW_CHARACTERS = 160;
@@ -98,9 +101,10 @@ export function createTables(generation: number): string {
 }
 
 /**
- * Views are replaced rather than dropped, which preserves their grants. Columns can be appended to a view. The `users`
- * view reads the accounts table, but names are encrypted there, so the view reads names from a copy. A migration that
- * changes the other columns of the accounts table must drop the view, which is recreated at the next startup.
+ * Views are replaced rather than dropped, which preserves their grants. New columns can be added at the end of a view.
+ * The `users` view reads from the accounts table, except for names, which are encrypted there and are read from a copy
+ * instead. Any migration that changes the other columns of the accounts table must drop the view. It is recreated on
+ * the next startup.
  */
 export function createViews(generation: number): string {
   const { conversations, members, messages } = getTableNames(generation);
@@ -146,7 +150,7 @@ export function createViews(generation: number): string {
 }
 
 /**
- * Truncates a text without splitting a grapheme cluster. PostgreSQL does not have a function for this, so a regular
+ * Truncates text without splitting a grapheme cluster. PostgreSQL does not have a function for this, so a regular
  * expression finds the longest prefix that does not split a flag emoji, does not end with a joiner and is not followed
  * by a combining character.
  */
@@ -176,7 +180,7 @@ function combiningRanges(): string {
   return ranges;
 }
 
-/** Returns an identifier for a generation's views as defined by this version. */
+/** Returns an identifier for this version's definition of a generation's views. */
 export function getViewsVersion(generation: number): string {
   const hash = createHash('sha256').update(createViews(0)).digest('hex').slice(0, 16);
   return `${generation} ${hash}`;

@@ -43,7 +43,7 @@ export function findCandidates(
   );
 }
 
-/** Only the newest message for each device and conversation is pushed. It supersedes the others. */
+/** Only the newest message for each device and conversation is pushed, because it supersedes the others. */
 export function selectNewest(decided: readonly DecidedCandidate[]): readonly DecidedCandidate[] {
   const newest = new Map<string, DecidedCandidate>();
   for (const one of decided) {
@@ -71,7 +71,7 @@ export function coalesceWrites(writes: readonly DeliveryWrite[]): readonly Deliv
   });
 }
 
-/** Browsers expect every push to show a notification. Safari cancels the subscription otherwise. */
+/** Browsers expect every push to display a notification, and Safari cancels the subscription if one does not. */
 export function supportsSilentPush({ provider, token }: PushTarget): boolean {
   return provider !== 'webpush' || !token.includes('push.apple.com');
 }

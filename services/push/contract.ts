@@ -27,7 +27,7 @@ export interface PushMessage {
 }
 
 export interface PushTarget {
-  /** A UUID, like all IDs here. */
+  /** A UUID, like all IDs in this file. */
   readonly device: string;
   readonly provider: PushProvider;
   readonly token: string;
@@ -40,7 +40,7 @@ export interface PushTarget {
  */
 export interface PushResult {
   readonly is: 'taken' | 'gone' | 'refused' | 'later';
-  /** The status and reason, for the ledger. */
+  /** The status code and reason, to be recorded in the ledger. */
   readonly text: string;
   /** The retry delay requested by the provider. */
   readonly retryAfterMs?: number;
@@ -63,17 +63,17 @@ export interface LiveDevice {
   readonly usedMs: number;
 }
 
-/** The connections across all gateways. */
+/** Looks up users' connections across all gateways. */
 export interface LiveUsers {
   /** Does not wait for slow gateways. A gateway that does not respond is treated as having no connections. */
   getDevices(users: readonly string[]): Promise<ReadonlyMap<string, readonly LiveDevice[]>>;
 }
 
-/** Account data. IDs are UUIDs. */
+/** Looks up account data. All IDs are UUIDs. */
 export interface UserLookup {
   /** Returns display names. */
   getNames(users: readonly string[]): Promise<ReadonlyMap<string, string>>;
-  /** Returns the users who have blocked the sender or whom the sender has blocked. */
+  /** Returns the users who have blocked the sender or have been blocked by the sender. */
   findBlocked(sender: string, users: readonly string[]): Promise<ReadonlySet<string>>;
 }
 
@@ -83,7 +83,7 @@ export interface NoticeQuery {
   readonly sinceIndex: number;
 }
 
-/** Each call rejects with a ParleyError while the shard has no leader. */
+/** Every call rejects with a ParleyError if the shard does not currently have a leader. */
 export interface Conversations {
   /** Queries a single shard. */
   queryNotices(
@@ -105,14 +105,14 @@ export interface NoticeRequest {
   readonly requestId: string;
 }
 
-/** The push calls that gateways make, in addition to the account calls. */
+/** The push-related methods that gateways call, in addition to the account methods. */
 export interface PushCalls {
   webPushKey(): Promise<string>;
   testPush(
     caller: Caller,
     deviceId: string,
   ): Promise<{ readonly taken: boolean; readonly answer: string }>;
-  /** Rejects with SCOPE_REQUIRED unless the token belongs to a service that may notify users. */
+  /** Rejects with SCOPE_REQUIRED unless the token belongs to a service that is allowed to notify users. */
   notify(
     serviceToken: string,
     request: NoticeRequest,

@@ -1,12 +1,15 @@
 /**
- * Decides whether to push a message to each device. This module does not block or make requests. A decision to wait
- * includes the time at which to re-evaluate with fresh state.
+ * Decides whether to push a message to each device. This module never blocks or makes requests. If the decision is to
+ * wait, it includes the time at which to decide again using fresh state.
  */
 import type { LiveDevice } from './contract.ts';
 
-/** A device with user activity within this period is considered in use. */
+/** A device is considered to be in use if the user was active on it within this period. */
 export const IN_USE_MS = 30_000;
-/** A connected device receives messages over its connection. If it does not respond within this time, it is considered asleep. */
+/**
+ * A connected device receives messages over its connection. If it does not respond within this time, we assume that it
+ * is asleep.
+ */
 export const ACK_WAIT_MS = 5_000;
 
 export type NotifyLevel = 'all' | 'mentions' | 'none';
@@ -17,7 +20,7 @@ export interface RecipientState {
   readonly level: NotifyLevel;
   /** This user's connected devices. */
   readonly live: readonly LiveDevice[];
-  /** True if this user or the sender has blocked the other. */
+  /** True if this user has blocked the sender, or vice versa. */
   readonly isBlocked: boolean;
 }
 
@@ -48,7 +51,8 @@ export function decide(
     return { is: 'drop', why: 'notifications are set to mentions only' };
   const own = live.find((one) => one.device === device);
   if (own !== undefined) {
-    // Both checks are needed: another device may have received the message, and node clocks differ.
+    // Neither check is enough on its own. The delivery marker may have come from another device, and timestamps can be
+    // off because clocks differ between nodes.
     if (deliveredThrough >= sequence && own.heardMs >= timeMs)
       return { is: 'drop', why: 'delivered over the device’s connection' };
     const untilMs = timeMs + ACK_WAIT_MS;
@@ -61,7 +65,7 @@ export function decide(
   return PUSH;
 }
 
-/** Matches the SDK's `notifyLevel`: a level applies until the expiry time set with it. */
+/** Mirrors the SDK's `notifyLevel`. A notification level only applies until its expiry time. */
 export function getNotifyLevel(
   { notify, muteUntilMs }: { readonly notify: string; readonly muteUntilMs: number },
   nowMs: number,

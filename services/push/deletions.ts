@@ -23,7 +23,7 @@ export const RETRACT_DELETED: string = `with gone as (update ${SCHEMA}.deliverie
 
 const REMEMBERED_MAX = 10_000;
 
-/** A message may be deleted before the push service responds. The late response is checked against this set. */
+/** A message may be deleted before the push service responds, so responses are checked against this set of recent deletions. */
 export class RecentDeletions {
   readonly #keys = new BoundedSet<string>(REMEMBERED_MAX);
 

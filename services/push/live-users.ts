@@ -4,7 +4,7 @@ import type { Clock } from '../../core/clock.ts';
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
 import type { LiveDevice, LiveUsers } from './contract.ts';
 
-/** Times are expressed as the time elapsed since the event. */
+/** Times are relative, and give how long ago the event happened. */
 export interface LiveConnection {
   readonly user: Uint8Array;
   readonly device: Uint8Array;
@@ -23,11 +23,11 @@ interface GatewayLiveUsersOptions {
 }
 
 /**
- * Users connected to a node that does not respond count as offline, because an extra notification is better than a
+ * If a node does not respond in time, its users are treated as offline, because an extra notification is better than a
  * missed one.
  */
 const ANSWER_MS_MAX = 250;
-/** After a node fails to respond, queries stop waiting for it for this duration. */
+/** How long to stop waiting for a node's responses after it has failed to respond once. */
 const SILENT_MS = 5_000;
 const USERS_AT_ONCE = 5_000;
 

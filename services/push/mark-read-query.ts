@@ -1,4 +1,4 @@
-/** Finds the notifications whose messages were read on another device. */
+/** Finds notifications for messages that have been read on another device. */
 import { SCHEMA } from './push-schema.ts';
 
 /**

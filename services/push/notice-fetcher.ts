@@ -19,9 +19,9 @@ export interface FetchedNotice {
 
 const QUESTIONS_AT_ONCE = 256;
 const REMEMBERED_MAX = 100_000;
-/** A shard without a leader is retried later, so that it does not block the others. */
+/** Time out and retry later, so that a shard without a leader does not block the others. */
 const ANSWER_MS_MAX = 2_000;
-/** Higher than any row, so that no rows are returned. */
+/** Higher than any real sequence number, so that the query does not return any rows. */
 const NO_ROWS = Number.MAX_SAFE_INTEGER;
 
 export class NoticeFetcher {

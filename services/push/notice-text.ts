@@ -41,7 +41,7 @@ export function toNoticeMessage(id: string, sealed: Uint8Array, keyWrap: KeyWrap
     badge: undefined,
     title,
     body,
-    // The service's data keys cannot override our own fields.
+    // Do not let the service's data override our own fields.
     data: { ...data, notificationId },
   };
 }

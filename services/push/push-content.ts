@@ -6,7 +6,7 @@ import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { PushMessage, PushTarget } from './contract.ts';
 
 export interface MessageContext {
-  /** UUID. */
+  /** A UUID. */
   readonly conversation: string;
   readonly isGroup: boolean;
   readonly name: string;
@@ -45,7 +45,7 @@ export function buildPushMessage(
       conversationId,
       sequence: message.sequence,
       ...(isMention ? { mention: 1 } : {}),
-      // The device knows the names, and may show them.
+      // Tell the device that it is allowed to show the names, which it can look up locally.
       ...(isSealed && preview !== 'none' ? { sealed: 1 } : {}),
     },
   };
@@ -77,7 +77,7 @@ export function isMentioned({ content }: Plain<Message>, userId: string): boolea
   );
 }
 
-/** A push service must not deliver the text after the message has expired. */
+/** Limits the notification's lifetime, so that a push service does not deliver the text after the message has expired. */
 function computeTtl({ content, timeMs }: Plain<Message>, nowMs: number): number {
   const expireAfterMs = (content?.message ?? content?.sealed)?.expireAfterMs ?? 0;
   if (expireAfterMs === 0) return MESSAGE_LIFE_MS;

@@ -1,4 +1,4 @@
-/** The latency from a message's commit until a push service accepts it. */
+/** Measures the time from when a message is committed until a push service accepts its notification. */
 import { Histogram } from '../../core/histogram.ts';
 import type { Metered, MetricSample } from '../../core/observe.ts';
 

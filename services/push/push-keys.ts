@@ -21,7 +21,7 @@ export async function openPushKeys(database: Database, keyWrap: KeyWrap): Promis
   let [row] = await database.query(read, [NAME]);
   if (row === undefined) {
     const { publicKey, privateKey } = generateVAPIDKeys();
-    // If two nodes start at once, one insert wins and both nodes read the winning keys.
+    // If two nodes start at the same time, only one insert succeeds, and both nodes then read the same keys.
     await database.query(
       {
         name: 'push_keys_insert',

@@ -1,4 +1,7 @@
-/** Handles push requests from users and services on any node. The worker picks them up from the ledger. */
+/**
+ * Handles push requests from users and services, on any node. Requests are written to the ledger, where the worker
+ * picks them up.
+ */
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
@@ -31,7 +34,7 @@ const DATA_BYTES_MAX = 2_048;
 const CONTENT_BYTES_MAX = 3_800;
 /** https://firebase.google.com/docs/reference/fcm/rest/v1/projects.messages */
 const RESERVED_BY_FCM = /^(from$|message_type$|google|gcm)/;
-/** The limit per user per hour, across all services. */
+/** The maximum number of notifications per user per hour, across all services. */
 const NOTICES_MAX = 120;
 /** The payload fields reserved by Parley. */
 const TAKEN: ReadonlySet<string> = new Set([
@@ -73,7 +76,10 @@ export class PushRequestHandler {
     return { taken: false, answer: 'no server has sent it yet' };
   }
 
-  /** `service` is the name of the caller's token. It scopes the request id, and survives a token rotation. */
+  /**
+   * `service` is the name of the caller's token. Request IDs are scoped to this name, which stays the same when the
+   * token is rotated.
+   */
   async notify(
     request: NoticeRequest,
     service: string,

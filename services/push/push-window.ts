@@ -1,7 +1,7 @@
 /**
- * Limits the number of concurrent notifications to a provider. The limit starts small and grows with each response.
- * After a failure, the sender backs off exponentially and then sends a single notification, so a recovering provider is
- * not flooded.
+ * Limits the number of concurrent requests to a push provider. The limit starts small and grows with each response.
+ * After a failure, the sender backs off exponentially and then probes with a single notification, so that a recovering
+ * provider is not flooded.
  */
 import type { PushResult } from './contract.ts';
 

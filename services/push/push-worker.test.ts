@@ -14,7 +14,7 @@ const ANSWER_MS = 50;
 const notices = getCodec(NoticesAnswerSchema);
 const unasked = (): Promise<never> => Promise.reject(new Error('this test asks for nothing here'));
 
-/** A user with a phone, and the direct conversation in which ann messages them. */
+/** A user with a phone, and their direct conversation with Ann. */
 interface Reader {
   readonly conversation: Uint8Array;
   readonly user: Uint8Array;

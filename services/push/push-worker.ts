@@ -1,10 +1,10 @@
 /**
  * Sends push notifications. The worker follows the journals as a consumer (services/consumers). For each changed
- * conversation, it fetches the new messages and read markers, makes a decision per device, and writes the decision to
- * the ledger before sending anything. Pending ledger entries are re-evaluated when they are due.
+ * conversation, it fetches the new messages and read markers, decides whether to notify each device, and writes the
+ * decision to the ledger before sending anything. Pending ledger entries are re-evaluated when they become due.
  *
  * Invariants:
- * - A position advances only when everything before it is in the ledger.
+ * - The consumer position only advances once everything before it is in the ledger.
  * - A message has one ledger entry per device, and only the worker that wrote the entry sends it.
  * - A device is only notified of messages that were unread when the broker was last queried.
  */
@@ -68,7 +68,10 @@ interface PushWorkerOptions {
   readonly log: Logger;
 }
 
-/** Poll intervals: while users are sending messages, while idle, and while no user has a push device. */
+/**
+ * The poll intervals for when users are sending messages, when the server is idle, and when there are no push-enabled
+ * devices.
+ */
 const POLL_MS = 50;
 const IDLE_POLL_MS = 250;
 const NO_TARGETS_POLL_MS = 1_000;
@@ -76,7 +79,7 @@ const BUSY_MS = 10_000;
 /** Slightly less than two idle poll intervals, so that the check runs on every second poll. */
 const DUE_MS = 490;
 const DUE_AT_ONCE = 256;
-/** Longer than the provider timeout. If this worker dies, another worker sends the notification after this time. */
+/** Must be longer than the provider timeout. If this worker dies, another worker sends the notification after this long. */
 const CLAIM_MS = 15_000;
 const RETRY_MS = 5_000;
 const RETRY_MS_MAX = 600_000;
@@ -351,7 +354,10 @@ export class PushWorker implements Consumer, Metered {
     });
   }
 
-  /** Returns blocked pairs as `sender user`. In a direct conversation, the log itself rejects messages from a blocked sender. */
+  /**
+   * Returns the blocked pairs as `sender user` strings. For direct conversations, the log already rejects messages from
+   * a blocked sender.
+   */
   async #findBlocked(candidates: readonly Candidate[]): Promise<ReadonlySet<string>> {
     const bySender = new Map<string, string[]>();
     for (const { found, message, delivery } of candidates) {

@@ -1,4 +1,4 @@
-/** A node's push notifications: the worker that sends them, and the related calls from users and services. */
+/** A node's push notification service: the worker that sends notifications, and the related API calls for users and services. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
@@ -67,7 +67,7 @@ export interface PushOptions {
   readonly shards: number;
   /** Identifies this node within the cluster. */
   readonly worker: string;
-  /** True if this node sends notifications only while no dedicated worker node is available. */
+  /** If true, this node only sends notifications while no dedicated worker node is available. */
   readonly isHelper: boolean;
   readonly live: LiveUsers;
   readonly log: Logger;
@@ -278,7 +278,7 @@ function readKeyFile(file: string): string {
   }
 }
 
-/** Parses `msg_…`, or a conversation and sequence such as `cnv_…/12`. */
+/** Parses `msg_…`, or a conversation and sequence number such as `cnv_…/12`. */
 function parseMessageRef(message: string): {
   readonly sequence: number;
   readonly conversation: string;

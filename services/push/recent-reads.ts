@@ -1,14 +1,14 @@
 /**
- * Tracks recent read markers. A notification is retracted only after the ledger records that the push service accepted
- * it, but the user may read the message before then. When the push service's response arrives late, its handler looks
- * up the read marker here.
+ * Tracks recent read markers. A notification can only be retracted once the ledger shows that the push service accepted
+ * it, but the user may read the message before then. When the push service's response finally arrives, its handler
+ * looks up the read marker here.
  *
- * LIMIT: a worker only knows the read markers of its own shards. If another worker retries a notification and the
- * message is read during that attempt, the notification remains until the conversation changes.
+ * Limitation: a worker only knows the read markers for its own shards. If another worker retries a notification and the
+ * message is read during that attempt, the notification stays on the device until the conversation next changes.
  */
 import type { Delivery, ReadPosition } from './push-tables.ts';
 
-/** Between this many and twice this many reads are retained, which covers a few seconds on a fully loaded worker. */
+/** We keep at least this many reads and at most twice as many, which covers a few seconds on a fully loaded worker. */
 export const READS_RETAINED = 10_000;
 
 export class RecentReads {

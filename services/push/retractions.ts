@@ -40,7 +40,8 @@ export class Retractions {
     people: ReadonlyMap<string, Recipient>,
   ): Promise<void> {
     const reads = getReadPositions(found, people);
-    // Record the read markers before querying the ledger, so that they are visible when a later response is recorded.
+    // Record the read markers before querying the ledger, so that a push response that arrives afterwards will see
+    // them.
     this.#reads.add(reads);
     await this.#retract(reads, this.#deletions.add(found), people);
   }
@@ -76,15 +77,15 @@ export class Retractions {
     if (users.length === 0) return;
     const nowMs = clock.nowMs();
     const [badges, connected] = await Promise.all([tables.badges(users), live.getDevices(users)]);
-    // A connected client is notified of the read over its connection.
+    // Skip connected clients, which are notified of the read over their connection.
     const offline = read.filter(
       (one) => connected.get(one.user)?.some(({ device }) => device === one.device) !== true,
     );
     const targetOf = (one: Delivery): PushTarget | undefined =>
       people.get(one.user)?.targets.find(({ device }) => device === one.device);
-    // If a push does not leave a visible notification, Chrome charges it against a small budget, and shows its own
-    // notification once the budget runs out (push_messaging_notification_manager.cc in Chromium). That cost is only
-    // justified for removing deleted text.
+    // If a push does not result in a visible notification, Chrome counts it against a small budget, and shows its own
+    // notification once the budget runs out (push_messaging_notification_manager.cc in Chromium). That is only worth it
+    // for removing deleted text.
     const allowed = offline.filter((one) => one.hasOthers || targetOf(one)?.provider !== 'webpush');
     const pushes = [...allowed, ...deleted].flatMap((one) => {
       const target = targetOf(one);

@@ -24,7 +24,7 @@ interface Destination {
 }
 
 const QUEUE_MAX = 1_000;
-/** Limited because users can supply their own hosts. */
+/** The maximum number of destinations to track. We need a limit because users can supply arbitrary hosts. */
 const PLACES_MAX = 1_000;
 /** Deferred notifications are spread over this interval. */
 const SPREAD_MS = 5_000;
@@ -42,7 +42,7 @@ export class Sender implements Metered {
     return this.#options.providers[provider] !== undefined;
   }
 
-  /** Never rejects. `later` may mean that the provider was never contacted. */
+  /** Never rejects. A result of `later` can also mean that the provider was never contacted. */
   send(target: PushTarget, message: PushMessage): Promise<PushResult> {
     const provider = this.#options.providers[target.provider];
     if (provider === undefined)

@@ -1,6 +1,6 @@
 /**
- * Writes delivery results in batches and retries failed writes. If the process dies first, the notification is sent
- * again and replaces the original.
+ * Writes delivery results in batches and retries failed writes. If the process dies before a result is written, the
+ * notification is sent again and replaces the original on the device.
  */
 import type { Timer, Timers } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';

@@ -1,6 +1,7 @@
 /**
- * Maintains unread counts for users with push devices, so that a badge is a sum in the database instead of a query to
- * every shard. A new user's conversations are all counted once. After that, the journal reports changes.
+ * Maintains unread counts for users with push-enabled devices, so that a badge count can be summed in the database
+ * instead of querying every shard. All of a new user's conversations are counted once up front. After that, the counts
+ * are updated from the journal.
  */
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
 import type { Conversations } from './contract.ts';
@@ -10,8 +11,8 @@ import type { Ledger, Recipient, UnreadCount } from './push-tables.ts';
 const COUNTED_AT_ONCE = 64;
 const WAITING_MAX = 10_000;
 /**
- * The maximum number of new users to wait for, so that their first notification includes a badge. If there are more,
- * the badge is sent later.
+ * The maximum number of new users whose counts we wait for, so that their first notification includes a badge. If there
+ * are more, the badge is sent later.
  */
 const WAITED_FOR_MAX = 4;
 const UNCOUNTED_MAX = 100_000;
@@ -59,7 +60,7 @@ export class UnreadCounts {
     if (this.#pending.size <= WAITED_FOR_MAX) await this.#counting;
   }
 
-  /** Marks all counts as stale. Called when no user has a push device, so nothing is being counted. */
+  /** Marks all counts as stale. Called when there are no push-enabled devices, in which case nothing is being counted. */
   async markAllStale(): Promise<void> {
     if (this.#isAllStale) return;
     await this.#tables.uncount();

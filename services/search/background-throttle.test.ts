@@ -4,7 +4,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { BackgroundThrottle } from './background-throttle.ts';
 
-/** Creates a node that has handled this send rate for one second. */
+/** Creates a node that has been handling sends at the given rate for one second. */
 async function node(rowsPerSecond: number, cores = 2) {
   const time = new VirtualTime();
   const store = { rowsPerSecond, rows: 0, isAway: false };

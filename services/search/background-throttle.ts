@@ -1,6 +1,6 @@
 /**
- * Throttles background work while the node is busy with sends. Load is measured by the rows that the local store
- * appends, not by CPU usage, so other programs on the machine do not cause throttling.
+ * Throttles background work while the node is busy with sends. Load is measured by how many rows the local store
+ * appends rather than by CPU usage, so that other programs on the machine do not cause throttling.
  */
 import type { Clock, Timers } from '../../core/clock.ts';
 
@@ -17,7 +17,10 @@ const CALM_ROWS = 2_000;
 /** At or above this rate, background work is limited to its minimum share. Between the two thresholds, the share decreases linearly. */
 const FULL_ROWS = 3_500;
 const SHARE_MIN = 1 / 40;
-/** The minimum period over which the rate is measured. This is also the longest that a pause continues after sends stop. */
+/**
+ * The minimum period over which the rate is measured. It is also the longest that a pause can continue after sends have
+ * stopped.
+ */
 const SAMPLE_MS = 250;
 const REST_MS_MAX = 30_000;
 
@@ -33,7 +36,7 @@ export class BackgroundThrottle {
     this.#options = options;
   }
 
-  /** Call this after each step of the work, with the time that the step took. Never rejects. */
+  /** Call this after each unit of work, passing in how long it took. Never rejects. */
   async pause(workedMs: number): Promise<void> {
     const { clock, timers } = this.#options;
     const beganMs = clock.monotonicMs();
@@ -56,7 +59,7 @@ export class BackgroundThrottle {
     const { clock, cores } = this.#options;
     const before = this.#lastSample;
     if (before !== undefined && clock.monotonicMs() - before.atMs < SAMPLE_MS) return;
-    // A store does not accept sends while it is starting.
+    // If the store is still starting, it is not accepting sends, so assume that the row count has not changed.
     const rows = await this.#options.getRowCount().catch(() => before?.rows ?? 0);
     const atMs = clock.monotonicMs();
     this.#lastSample = { rows, atMs };

@@ -1,4 +1,7 @@
-/** The Bloom filter of a part: how it is built, and the SQL condition that tests it. Both are part of the index format. */
+/**
+ * Builds the Bloom filter for an index part, and the SQL condition that tests it. Changing either one changes the index
+ * format.
+ */
 import type { TokenQuery } from './tokens.ts';
 
 /** The number of bits set per token. The false positive rate per token is 0.4% with 12 filter bits per token, and 2.2% with 8. */
@@ -8,9 +11,15 @@ const BITS_PER_TOKEN_MAX = 12;
 /** The filter size as a fraction of the text size, subject to the limits above. */
 const SHARE_OF_TEXT = 0.55;
 const BYTES_MIN = 8;
-/** The row must fit in one PostgreSQL page. Only a very long message reaches this limit, and it is then read more often. */
+/**
+ * The row must fit in one PostgreSQL page. Only very long messages hit this limit, and their parts end up being read
+ * more often.
+ */
 const BYTES_MAX = 7_000;
-/** Testing fewer tokens or bits can only return more parts, so it is safe to limit the statement size this way. */
+/**
+ * These limit the size of the statement. This is safe, because testing fewer tokens or bits can only produce extra
+ * candidates.
+ */
 const TOKENS_PER_FORM_MAX = 12;
 const PROBES_PER_QUERY_MAX = 600;
 
@@ -29,13 +38,13 @@ export function buildFilter(hashes: ReadonlySet<number>, textBytes: number): Uin
   return filter;
 }
 
-/** A condition on the columns `filter` and `bits`. It is true for every part that may match. */
+/** Builds a SQL condition on the `filter` and `bits` columns that is true for every part that might match. */
 export function buildFilterCondition(query: TokenQuery<number>): string {
   const probesPerForm = Math.ceil(PROBES_PER_QUERY_MAX / query.flat().length);
   const formCondition = (hashes: readonly number[]): string => {
-    // Sorting by hash samples a long form evenly.
+    // Sorting by hash gives an even sample of the tokens when there are too many.
     const sample = hashes.toSorted((a, b) => a - b).slice(0, TOKENS_PER_FORM_MAX);
-    // Test one bit of every token first, because any missing token short-circuits the evaluation.
+    // Test one bit from each token first, because any missing token short-circuits the evaluation.
     const tests = Array.from({ length: PROBES }, (_, probe) =>
       sample.map((hash) => `get_bit(filter, ${computeProbe(hash, probe)} % bits) = 1`),
     );
@@ -44,7 +53,7 @@ export function buildFilterCondition(query: TokenQuery<number>): string {
   return query.map((forms) => `(${forms.map(formCondition).join(' or ')})`).join(' and ') || 'true';
 }
 
-/** A non-negative 31-bit number, mixed with the finalizer of MurmurHash3. */
+/** Returns a non-negative 31-bit number, mixed using the MurmurHash3 finalizer. */
 function computeProbe(hash: number, probe: number): number {
   let mixed = (hash + Math.imul(probe, 0x9e3779b9)) | 0;
   mixed = Math.imul(mixed ^ (mixed >>> 16), 0x85ebca6b);

@@ -1,6 +1,6 @@
-/** The records of the search index. */
+/** The record types used by the search index. */
 
-/** Consecutive messages of one conversation. */
+/** A run of consecutive messages from one conversation. */
 export interface IndexedPart {
   readonly conversation: Uint8Array;
   readonly block: number;
@@ -34,11 +34,11 @@ export interface IndexProgress {
   readonly epoch: number;
   readonly through: number;
   readonly changesThrough: number;
-  /** The number of steps that have written to the newest block since its last full build. */
+  /** The number of steps that have written to the newest block since it was last fully rebuilt. */
   readonly fragments: number;
 }
 
-/** The writes of one indexer step. */
+/** The data written by one indexer step. */
 export interface IndexStep {
   readonly parts: readonly IndexedPart[];
   readonly through: readonly IndexProgress[];
@@ -56,11 +56,11 @@ export interface Backfill extends IndexedBlock {
   readonly changesThrough: number;
 }
 
-/** The writes of one step of the upgrade. */
+/** The data written by one upgrade step. */
 export interface BackfillStep extends Pick<IndexStep, 'parts' | 'stale'> {
   /** Each conversation's state when the step read it, and the block at which its backfill continues. */
   readonly next: readonly (Backfill & { readonly nextBlock: number })[];
 }
 
-/** Parts never cross a multiple of this many rows, so an edit rebuilds only a few parts. */
+/** Parts never span a boundary between blocks of this many rows, so an edit only has to rebuild a few parts. */
 export const BLOCK_ROWS = 64;

@@ -25,7 +25,7 @@ interface IndexUpgradeOptions {
   readonly shards: number;
   /** The shards that this worker indexes. */
   readonly getOwnedShards: () => readonly number[];
-  /** True once nodes with an older version can no longer run. */
+  /** Resolves to true once nodes running an older version can no longer be part of the cluster. */
   readonly areNodesUpgraded: () => Promise<boolean>;
   /** Throttles the backfill after each step, in the same way as the indexer. */
   readonly throttle: (workedMs: number) => Promise<void>;
@@ -35,7 +35,7 @@ interface IndexUpgradeOptions {
 const CONVERSATIONS_AT_ONCE = 16;
 /** The number of blocks that fit in one broker page. */
 const BLOCKS_AT_ONCE = 3;
-/** New messages wait at most this long, plus one step and its throttle delay, to be indexed. */
+/** New messages wait at most this long to be indexed, plus the time for one step and its throttle delay. */
 const TURN_MS = 300;
 /** The poll interval while only other workers have work left, or while the upgrade is on hold. */
 const POLL_MS = 2_000;
@@ -50,7 +50,7 @@ export class IndexUpgrade {
     this.#options = options;
   }
 
-  /** The parts that may match in either index, newest first. */
+  /** Returns the candidate parts from both indexes, newest first. */
   async find(
     query: string,
     labels: readonly string[],

@@ -84,7 +84,7 @@ function createFixture(messages: object[], page: number) {
     const gone = { ...messages[sequence - 1], deleted: true, content: undefined };
     messages[sequence - 1] = gone;
     changed.push(gone);
-    // The deletion is itself a row.
+    // The deletion adds a row of its own.
     messages.push({ sequence: messages.length + 1 });
   };
   const clear = (): void => {

@@ -1,7 +1,7 @@
 /**
  * Indexes messages as a journal consumer (services/consumers). It reads the current state of each conversation's
- * changed rows and adds their tokens. A block with an edited or deleted message is reread in full, so no trace of the
- * removed text remains.
+ * changed rows and adds their tokens to the index. If a message is edited or deleted, its whole block is reindexed, so
+ * that the removed text does not leave any trace.
  */
 import { sameBytes } from '../../core/bytes.ts';
 import type { Clock } from '../../core/clock.ts';
@@ -23,7 +23,7 @@ interface IndexerOptions {
   readonly resetPosition: (shard: number) => Promise<void>;
   /** Called after each step with its duration. Resolves when the chat load is low enough to run the next step. LeaseLostError aborts all work. */
   readonly throttle: (workedMs: number) => Promise<void>;
-  /** True if all changes are consumed and nothing has happened since, so rounds skip polling. */
+  /** True if all changes have been consumed and nothing has happened since, in which case a round can skip polling. */
   readonly isIdle: () => boolean;
   readonly clock: Clock;
 }
@@ -31,7 +31,7 @@ interface IndexerOptions {
 /** A conversation with rows left to index. */
 interface PendingConversation {
   readonly conversation: Uint8Array;
-  /** The conversation's newest row at the first read, or undefined before that read. */
+  /** The conversation's newest row as of the first read. Undefined until then. */
   readonly head?: number;
 }
 
@@ -48,11 +48,11 @@ const POLL_MS = 500;
 /** The number of conversations read concurrently. Each may use half a megabyte. */
 const CONVERSATIONS_AT_ONCE = 32;
 /**
- * Messages that arrive one at a time are each stored in their own part. At this number of parts, the block is rebuilt
- * into a few large parts.
+ * When messages arrive one at a time, each is stored in its own part. Once a block has this many parts, it is rebuilt
+ * into a few large ones.
  */
 const FRAGMENTS_MAX = 5;
-/** A full block has a lower rebuild threshold, because it will not be written again. */
+/** A full block has a lower rebuild threshold, because nothing more will be appended to it. */
 const FULL_BLOCK_FRAGMENTS_MAX = 3;
 
 export class SearchIndexer implements Consumer {
@@ -144,7 +144,7 @@ export class SearchIndexer implements Consumer {
     return tables.put({ parts, through, stale, continued });
   }
 
-  /** Appends a conversation's new messages, and rebuilds its blocks that were edited, trimmed or fragmented. */
+  /** Appends a conversation's new messages, and rebuilds any of its blocks that were edited, trimmed or fragmented. */
   async #buildStep(
     epoch: number,
     { conversation, before, answer }: FetchedPage,
@@ -182,7 +182,10 @@ export class SearchIndexer implements Consumer {
   }
 }
 
-/** Changes made since the first read appear in the journal again, so a constantly busy conversation cannot starve the others. */
+/**
+ * Changes made after the first read will show up in the journal again, so we can stop here. This keeps a constantly
+ * busy conversation from starving the others.
+ */
 function isUnfinished({ head, answer }: FetchedPage): boolean {
   return answer.hasMore && Math.min(answer.through, answer.changesThrough) < head;
 }

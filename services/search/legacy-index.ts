@@ -42,7 +42,7 @@ export class LegacyIndex {
     return rows.length > 0;
   }
 
-  /** The parts that may match and that the current index does not cover, newest first. */
+  /** Returns the candidate parts that the current index does not cover yet, newest first. */
   async find(
     query: string,
     labels: readonly string[],
@@ -54,7 +54,7 @@ export class LegacyIndex {
     const rows = await this.#database.query(
       {
         name: 'search_legacy_find',
-        // An edit rebuilds its whole block in the current index, even ahead of the backfill.
+        // An edit rebuilds its whole block in the current index, even if the backfill has not reached that block yet.
         text: `select conversation_id, first_sequence, least(last_sequence, legacy_through) as last_sequence, last_at
           from ${SCHEMA}.parts p join ${SCHEMA}.progress using (conversation_id)
           where ${IN_SCOPE} and first_sequence <= legacy_through and block >= backfill_block

@@ -1,4 +1,4 @@
-/** Turns messages into the parts of the index. */
+/** Builds index parts from messages. */
 import { buildFilter } from './bloom-filter.ts';
 import { BLOCK_ROWS, type IndexedBlock, type IndexedPart } from './contract.ts';
 import type { TokenHashes } from './token-hashes.ts';
@@ -8,12 +8,12 @@ export type ConversationState = NonNullable<Awaited<ReturnType<BrokerJournal['st
 type Message = ConversationState['messages'][number];
 
 /**
- * The maximum number of distinct tokens per part, which corresponds to about 3 kB of text. Larger parts repeat fewer
- * tokens, but each hit requires more reading, and more parts contain all of a word's tokens without containing the word
- * itself.
+ * The maximum number of distinct tokens per part, which corresponds to about 3 kB of text. Larger parts store fewer
+ * duplicate tokens, but each hit takes more reading, and a part is more likely to contain all of a word's tokens
+ * without containing the word itself.
  */
 const PART_TOKENS = 1_200;
-/** Used to avoid requesting row changes. */
+/** Passed as `changesThrough` so that the response does not include any row changes. */
 const ALL_CHANGES = 2 ** 40;
 
 export class PartBuilder {
@@ -25,7 +25,7 @@ export class PartBuilder {
     this.#hashes = hashes;
   }
 
-  /** `messages` are in sequence order. */
+  /** `messages` must be sorted by sequence number. */
   build(conversation: Uint8Array, messages: readonly Message[]): readonly IndexedPart[] {
     const parts: IndexedPart[] = [];
     const live = messages.filter(

@@ -1,4 +1,4 @@
-/** The tables of the search index. Migrations 1 and 2 create the legacy index, which older nodes still use. */
+/** The schema of the search index. Migrations 1 and 2 create the legacy index, which older nodes still use. */
 import type { Migration } from '../database/migrate.ts';
 
 export const SCHEMA = 'parley_search';

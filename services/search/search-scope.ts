@@ -1,4 +1,4 @@
-/** The SQL that limits and orders a search, shared by the current and the legacy index. */
+/** The SQL fragments that scope and order a search, shared by the current and the legacy index. */
 import { sameBytes } from '../../core/bytes.ts';
 import { decodeUuid, encodeUuid, ID_BYTES, splitRawIds } from '../../core/ids.ts';
 import type { Row, Value } from '../database/database.ts';
@@ -8,7 +8,10 @@ import type { PartMatch, SearchScope } from './contract.ts';
 const IN_RANGE = 'conversation_id = any($1::uuid[]) and last_at >= $2 and first_at <= $3';
 const AFTER_CURSOR = '(last_at, conversation_id, first_sequence) < ($4, $5, $6)';
 export const IN_SCOPE: string = `${IN_RANGE} and ${AFTER_CURSOR}`;
-/** Also matches the part that the cursor's part was merged into. That part sorts before the cursor but has unread rows. */
+/**
+ * Also matches a part that the cursor's part has since been merged into. The merged part sorts before the cursor, but
+ * contains rows that have not been searched yet.
+ */
 export const IN_SCOPE_OR_MERGED: string = `${IN_RANGE} and (${AFTER_CURSOR}
   or (conversation_id = $5 and first_sequence < $6 and last_sequence >= $6))`;
 export const NEWEST_FIRST =
@@ -31,7 +34,10 @@ export function toScopeValues(scope: SearchScope): readonly Value[] {
   ];
 }
 
-/** Reduces a merged part to its unread rows. The result sorts after the cursor, so paging never moves backwards. */
+/**
+ * Trims a merged part to the rows that have not been searched yet. The result sorts after the cursor, so paging never
+ * moves backwards.
+ */
 export function clipToCursor(part: PartMatch, after: PartMatch | undefined): PartMatch {
   if (after === undefined || !sameBytes(part.conversation, after.conversation)) return part;
   if (part.first >= after.first || part.last < after.first) return part;

@@ -1,4 +1,4 @@
-/** Reads and writes the search index in the accounts' PostgreSQL. */
+/** Reads and writes the search index, which is stored in the PostgreSQL accounts database. */
 import { encodeUuid } from '../../core/ids.ts';
 import type { Database, DatabaseSession } from '../database/database.ts';
 import { inTransaction, migrate } from '../database/migrate.ts';
@@ -28,7 +28,7 @@ import type { TokenQuery } from './tokens.ts';
 const LOCK_MS = 120_000;
 const WRITE_MS_MAX = 60_000;
 const FIND_MS_MAX = 10_000;
-/** The shard of a conversation, matching `slotOf` in core/ids.ts. $1 is the number of shards. */
+/** Computes a conversation's shard in the same way as `slotOf` in core/ids.ts. $1 is the number of shards. */
 const SHARD = `((get_byte(uuid_send(conversation_id), 14) & 15) * 256
   + get_byte(uuid_send(conversation_id), 15)) % $1::integer`;
 
@@ -210,11 +210,11 @@ export class SearchTables {
     );
   }
 
-  /** The parts that may match, newest first. */
+  /** Returns the candidate parts, newest first. */
   find(query: TokenQuery<number>, scope: SearchScope): Promise<readonly PartMatch[]> {
     return this.#database.session(async (session) => {
-      // Compiling the long condition would take longer than the scan. The `case` keeps the planner from estimating and
-      // reordering each bit test.
+      // JIT-compiling the long condition would take longer than the scan itself. The `case` keeps the planner from
+      // estimating and reordering each bit test.
       await session.run('begin read only; set local jit = off');
       const rows = await session.run(
         `select conversation_id, first_sequence, last_sequence, last_at from ${SCHEMA}.filters
@@ -241,7 +241,7 @@ export class SearchTables {
     return { parts: Math.max(0, Number(row?.['parts'])), bytes: Number(row?.['bytes']) };
   }
 
-  /** Empties the index. Tables are locked in the order in which `put` uses them. */
+  /** Empties the index. Locks the tables in the same order as `put`. */
   async clear(): Promise<void> {
     await this.#database.query(
       { name: 'search_clear', text: `truncate ${SCHEMA}.progress, ${SCHEMA}.filters` },

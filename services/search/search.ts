@@ -1,4 +1,4 @@
-/** The message search component of a node. Populates the node's share of the index and serves queries from gateways. */
+/** A node's message search service. It populates the node's share of the index and serves queries from gateways. */
 import { hkdfSync } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -141,7 +141,10 @@ export class Search implements SearchPort, SearchHandlers {
     this.#isRebalancing = !(await this.#positions.isSettled(this.#follower.shards.length));
   }
 
-  /** A throttled step can outlast a lease, and the follower renews leases only while it delivers changes. */
+  /**
+   * Renew leases on a timer, because a throttled step can outlast a lease and the follower only renews them while it is
+   * delivering changes.
+   */
   #advanceUpgrade(): Promise<boolean> {
     const renewal = REAL_TIMERS.every(RENEW_MS, () => {
       this.#renewLeases().catch(() => undefined);
@@ -175,7 +178,7 @@ export class Search implements SearchPort, SearchHandlers {
   readonly rebuildSearch: SearchHandlers['rebuildSearch'] = async () => {
     await this.#prepare();
     // Reset the positions before clearing, so that a crash cannot leave an empty index that is marked complete. Reset
-    // them again afterwards, because a scan that started in between found nothing to index.
+    // them again afterwards, because a scan that started in between would have found nothing to index.
     await this.#positions.reset();
     await this.#tables.clear();
     await this.#positions.reset();
@@ -193,7 +196,10 @@ export class Search implements SearchPort, SearchHandlers {
     ];
   }
 
-  /** A backlog can take hours and must not block a shutdown, a rebuild or a new worker. Data already indexed is kept. */
+  /**
+   * Working through a backlog can take hours, and must not block a shutdown, a rebuild or a new worker. Anything that
+   * has already been indexed is kept.
+   */
   async #pause(workedMs: number): Promise<void> {
     await this.#throttle.pause(workedMs);
     if (!this.#isRebalancing && !this.#follower.isStopped) return;

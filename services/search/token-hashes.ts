@@ -1,4 +1,7 @@
-/** Keyed hashes of tokens. Without the key file, the database cannot be used to test whether a part contains a given word. */
+/**
+ * Computes keyed hashes of tokens, so that someone who has the database but not the key file cannot test whether a part
+ * contains a given word.
+ */
 import { createHmac } from 'node:crypto';
 import {
   isOfKind,
@@ -11,7 +14,7 @@ import {
 } from '../../core/search-normalization.ts';
 import { tokenizeQuery, tokenizeText, type TokenQuery } from './tokens.ts';
 
-/** Most text uses a small set of distinct words, and hashing costs a hundred times as much as a cache lookup. */
+/** Most text uses a small set of distinct words, and hashing is a hundred times slower than a cache lookup. */
 const TOKENS_CACHED_MAX = 200_000;
 const WORDS_CACHED_MAX = 100_000;
 const CACHED_WORD_UNITS_MAX = 24;
@@ -25,7 +28,7 @@ export class TokenHashes {
     this.#key = key;
   }
 
-  /** A signed 32-bit integer. */
+  /** Returns a signed 32-bit integer. */
   hash(token: string): number {
     const cached = this.#tokens.get(token);
     if (cached !== undefined) return cached;

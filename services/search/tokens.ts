@@ -1,11 +1,11 @@
 /**
- * Computes the tokens under which the index stores a text, and the tokens that a query requires. If
- * core/message-query.ts matches a form in a text, the text contains all tokens of that form. Changing the tokens
- * requires a new index format.
+ * Computes the tokens that a text is indexed under, and the tokens that a query requires. If core/message-query.ts
+ * matches a form of a query term in a text, the text is guaranteed to contain all of that form's tokens. Changing the
+ * tokens requires a new index format.
  *
- * The tokens of a word are: every sequence of four consecutive characters, the first two and first three characters,
- * and the last three characters plus a space. For scripts written without spaces, the tokens are every character and
- * every pair of characters.
+ * The tokens of a word are: every run of four consecutive characters, the first two and first three characters, and the
+ * last three characters plus a space. For scripts written without spaces, the tokens are every character and every pair
+ * of characters.
  */
 import { parseQuery, type Form } from '../../core/message-query.ts';
 import {

@@ -2,7 +2,7 @@
 import { closeSync, fsyncSync, openSync, renameSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 
-/** The file is durable under its final name on return. Only the current OS user can read it. */
+/** When this returns, the file is durable under its final name. Only the current OS user can read it. */
 export function writeFileAtomic(path: string, text: string): void {
   const file = openSync(`${path}.tmp`, 'w', 0o600);
   try {

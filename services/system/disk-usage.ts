@@ -10,13 +10,13 @@ interface DiskUsage {
   readonly freeBytes: number;
 }
 
-/** Skips files that disappear during the scan or that this account cannot read. */
+/** Skips files that disappear during the scan or that the current OS user cannot read. */
 export async function measureDiskUsage(folder: string): Promise<DiskUsage> {
   const { freeBytes } = await getDiskSpace(folder);
   return { usedBytes: await measureDirectory(folder), freeBytes };
 }
 
-/** Returns the disk that holds a directory. For a directory that does not exist yet, it uses the parent's disk. */
+/** Returns the free and total space of the disk that holds a directory. If the directory does not exist yet, uses its parent. */
 export async function getDiskSpace(
   folder: string,
 ): Promise<{ readonly freeBytes: number; readonly totalBytes: number }> {

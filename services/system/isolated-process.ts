@@ -14,7 +14,7 @@ export interface Program {
   readonly msMax: number;
   /** Defaults to 256. */
   readonly heapMb?: number;
-  /** Defaults to the lowest priority, at which the program makes little progress on a constantly busy machine. */
+  /** Defaults to the lowest priority, which means that the program barely makes progress if the machine is always busy. */
   readonly priority?: number;
 }
 
@@ -54,7 +54,7 @@ export async function* runIsolated({
   const ended = new Promise<void>((done, fail) =>
     child.once('close', () => done()).once('error', fail),
   );
-  // A spawn failure rejects before the output has ended.
+  // If the spawn fails, this promise rejects before we have finished reading the output.
   ended.catch(() => undefined);
   child.stdin.on('error', () => undefined);
   child.stdin.end(input);
@@ -69,9 +69,9 @@ export async function* runIsolated({
 }
 
 /**
- * Linux may divide CPU time between sessions first (autogroup), in which case a priority applies only within a session.
- * The process leads its own session, so that session's priority is lowered too. This keeps image processing from
- * delaying messages.
+ * With autogroup scheduling, Linux divides CPU time between sessions first, and a process's priority only applies
+ * within its session. The process is a session leader, so lower the session's priority too. This keeps image processing
+ * from delaying messages.
  */
 async function lowerPriority(pid: number, priority: number): Promise<void> {
   for (let tries = 0; tries < 5; tries++)

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { describe, it } from 'mocha';
 import { runProgram } from './launcher-client.ts';
 
-/** On a busy machine, the lowest priority gets 1% of a core or less. */
+/** On a busy machine, a process at the lowest priority gets 1% of a core or less. */
 const LOWEST_MS_MAX = 120_000;
 
-/** Prints its priority once it has reached the minimum, or after ten seconds. */
+/** Prints its own priority once that has dropped to the minimum, or after ten seconds. */
 const PROGRAM = `
 import { existsSync, readFileSync } from 'node:fs';
 import { getPriority } from 'node:os';

@@ -7,7 +7,10 @@ import type { Program } from './isolated-process.ts';
 
 const LAUNCHER = fileURLToPath(resolveThreadFile('./launcher', import.meta.url));
 
-/** Child processes do not inherit any secrets, only the path to ffmpeg and the scanner, and the trusted certificates. */
+/**
+ * Child processes must not inherit any secrets. They only get the path needed to find ffmpeg and the scanner, and the
+ * trusted certificates.
+ */
 const INHERITED = [
   'PATH',
   'NODE_EXTRA_CA_CERTS',

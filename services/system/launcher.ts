@@ -1,6 +1,6 @@
 /**
- * A small process that spawns the file-processing programs. Spawning copies the parent's page tables. For the server
- * process that takes up to 100 ms, during which it cannot serve requests.
+ * A small process that spawns the file-processing programs. Spawning copies the parent's page tables, which would take
+ * up to 100 ms in the server process and block it from serving requests.
  */
 import { killAll, runIsolated, type Program } from './isolated-process.ts';
 
@@ -29,8 +29,8 @@ async function handleRequest({ id, program }: LaunchRequest): Promise<LaunchResu
 process.on('message', (order: LaunchRequest) => {
   void handleRequest(order).then((outcome) => process.send?.(outcome));
 });
-// These signals are sent to all processes of a terminal or service. The server decides when the launcher exits, and the
-// launcher then kills its children.
+// These signals are sent to every process in a terminal or service, so ignore them. The server decides when the
+// launcher exits, and the launcher then kills its children.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
 // The server has exited, for whatever reason.
 process.on('disconnect', () => {

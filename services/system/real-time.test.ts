@@ -7,7 +7,7 @@ describe('aligned timers', () => {
   it('fire repeatedly, at most once per period, until they cancel themselves', async () => {
     const beganMs = REAL_CLOCK.monotonicMs();
     let fired = 0;
-    // These timers do not keep the process alive.
+    // The timers under test do not keep the process alive, so add one that does.
     const alive = setInterval(() => undefined, 1000);
     await new Promise<void>((done) => {
       const timer = REAL_TIMERS.every(100, () => {

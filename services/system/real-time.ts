@@ -13,7 +13,7 @@ export const REAL_RANDOM: Random = {
   unit: () => randomBytes(4).readUInt32LE(0) / 2 ** 32,
 };
 
-/** Timers with a shorter period are not aligned, because they are used for in-flight work or elections. */
+/** Timers with a period shorter than this are not aligned, because they are used for in-flight work or elections. */
 const IN_STEP_MS_MIN = 100;
 const STEP_MS_MAX = 1_000;
 
@@ -33,8 +33,8 @@ export const REAL_TIMERS: Timers = {
 };
 
 /**
- * Aligns the timer to round times on the monotonic clock, so that a thread's timers share one wakeup. Waking an idle
- * thread costs more than the work that it then does. Because of the alignment, the first period may be up to a second
+ * Aligns the timer to round values of the monotonic clock, so that all of a thread's timers share one wakeup. Waking an
+ * idle thread costs more than the work it then does. Because of the alignment, the first period may be up to a second
  * shorter.
  */
 function startAlignedTimer(periodMs: number, fire: () => void): Timer {

@@ -4,12 +4,12 @@ import type { FieldCipher } from '../database/field-cipher.ts';
 
 /** A URL that receives the events of selected topics. */
 export interface Webhook {
-  /** `whk_…` */
+  /** An ID of the form `whk_…`. */
   readonly id: string;
   readonly url: string;
   readonly topics: readonly string[];
   readonly createTimeMs: number;
-  /** No delivery has been accepted since this time. Undefined if the latest delivery was accepted. */
+  /** The time since which every delivery has failed. Undefined if the latest delivery was accepted. */
   readonly failingSinceMs: number | undefined;
   /** While paused, nothing is sent until an operator resumes the webhook. */
   readonly pausedMs: number | undefined;
@@ -17,16 +17,16 @@ export interface Webhook {
 }
 
 export interface KeyedWebhook extends Webhook {
-  /** True if an operator removed the webhook. Its worker deletes it once it has stopped. */
+  /** True if an operator has removed the webhook. The worker deletes the webhook after stopping it. */
   readonly isRemoved: boolean;
   /** The valid secrets, newest first. */
   readonly secrets: readonly Uint8Array[];
-  /** Specific to this webhook. Keeps user content from being stored in the database as plaintext. */
+  /** Encrypts this webhook's data so that user content is not stored in the database as plaintext. */
   readonly sealer: FieldCipher;
 }
 
 export interface DueDelivery {
-  /** Increases in the order of the events in the topic. */
+  /** A number that increases with the event's position in the topic. */
   readonly number: number;
   readonly eventId: string;
   readonly key: string;
@@ -34,7 +34,7 @@ export interface DueDelivery {
   readonly tries: number;
 }
 
-/** `failed` means that the delivery was retried for more than a day while the receiver accepted other deliveries. */
+/** `failed` means that the delivery kept failing for more than a day even though the receiver was accepting other deliveries. */
 export type DeliveryState = 'waiting' | 'taken' | 'failed';
 
 export interface DeliveryOutcome {

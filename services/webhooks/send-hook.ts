@@ -1,6 +1,6 @@
 /**
- * A webhook that applies the operator's own rules to user messages. It is called before each message is sent, and the
- * sender waits for the response. The deadline is therefore short, and an unresponsive hook is skipped for one minute.
+ * A webhook that applies the operator's own rules to user messages. It is called before each message is sent, while the
+ * sender waits. For that reason the deadline is short, and a hook that stops responding is skipped for one minute.
  */
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -63,7 +63,7 @@ export class SendHook implements Metered {
       this.#count(verdict.is === 'later' ? 'unanswered' : verdict.is);
       return verdict;
     } catch (thrown) {
-      // Even a malformed response shows that the hook is reachable. Otherwise, users could disable the hook by sending
+      // Even a malformed response counts as the hook being reachable. Otherwise users could disable the hook by sending
       // text that breaks it.
       if (thrown instanceof ParleyError) this.#recordMiss(thrown.message);
       else this.#logBadResponse(thrown);

@@ -18,7 +18,7 @@ interface WebhookAdminOptions {
   readonly clock: Clock;
 }
 
-/** Limited because each webhook reads its topics independently. */
+/** The number of webhooks is limited because each one reads its topics independently. */
 const WEBHOOKS_MAX = 100;
 const URL_CHARS_MAX = 2_000;
 const FORMER_SECRET_MS = 24 * 3600 * 1000;
@@ -117,7 +117,10 @@ export class WebhookAdminService {
     return { deliveries: found.slice(0, limit), hasMore: found.length > limit };
   }
 
-  /** Replays one event or, if the id is '', all events since the given time. Returns the number of events to be resent. */
+  /**
+   * Replays a single event, or all events since the given time if the ID is empty. Returns the number of events that
+   * will be resent.
+   */
   async replay(webhookId: string, eventId: string, sinceMs: number): Promise<number> {
     const { tables, clock } = this.#options;
     await this.#requireWebhook(webhookId);

@@ -12,7 +12,7 @@ interface WebhookClientDependencies {
 }
 
 const DEADLINE_MS = 10_000;
-/** Only the status matters, so at most this much of a response is read. */
+/** The maximum number of response bytes to read. Only the status code matters. */
 const ANSWER_BYTES_MAX = 64 * 1024;
 const GONE = 410;
 

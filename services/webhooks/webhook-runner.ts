@@ -1,6 +1,6 @@
 /**
- * Runs one webhook: one reader per topic adds events to the ledger, and a sender delivers them from there. A slow or
- * unavailable receiver therefore does not block anything else, and its events stay queued.
+ * Runs a single webhook. One reader per topic adds events to the ledger, and a sender delivers them from there. This
+ * way, a slow or unavailable receiver does not block anything else, and its events stay queued.
  */
 import type { Clock, Timers } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';

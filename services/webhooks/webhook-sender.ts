@@ -30,11 +30,11 @@ interface Attempt {
 
 const ROUND_MAX = 256;
 const AT_ONCE_MAX = 16;
-/** If this many initial requests all fail, the rest of the round is deferred. */
+/** If the first requests in a round all fail, give up on the rest of the round after this many. */
 const FAILURES_ENOUGH = 8;
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
-/** The retry delay after each attempt, 28 hours in total. */
+/** The delay before each retry. These add up to 28 hours. */
 const AGAIN_MS: readonly number[] = [
   ...[5_000, 30_000, 2 * MINUTE_MS, 10 * MINUTE_MS, 30 * MINUTE_MS],
   ...[HOUR_MS, 2 * HOUR_MS, 4 * HOUR_MS, 8 * HOUR_MS, 12 * HOUR_MS],

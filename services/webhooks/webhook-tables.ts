@@ -48,7 +48,7 @@ export interface ListedDelivery {
 
 export interface DeliveriesQuery {
   readonly webhookId: string;
-  /** Lists the deliveries that are older than this event. If '', the list starts from the newest delivery. */
+  /** Only deliveries older than this event are listed. If empty, the list starts from the newest delivery. */
   readonly after: string;
   readonly limit: number;
   readonly onlyUntaken: boolean;
@@ -233,7 +233,7 @@ export class WebhookTables implements WebhookLedger {
     );
   }
 
-  /** Newest first. */
+  /** Returns the matching deliveries, newest first. */
   async list({
     webhookId,
     after,

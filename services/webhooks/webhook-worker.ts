@@ -1,6 +1,7 @@
 /**
- * Runs one worker's webhooks. Workers divide webhooks among themselves using leases. If a worker dies, another takes
- * over its webhooks within 10 s. A stalled worker may send an event a second time, with the same id.
+ * Runs the webhooks assigned to one worker. Workers use leases to divide the webhooks among themselves. If a worker
+ * dies, another takes over its webhooks within 10 s. A stalled worker may send an event a second time, with the same
+ * ID.
  */
 import { msUntilNextPeriod, type Clock, type Random, type Timers } from '../../core/clock.ts';
 import type { Logger, Metered, MetricSample } from '../../core/observe.ts';
@@ -30,7 +31,10 @@ interface WebhookWorkerOptions {
   readonly log: Logger;
 }
 
-/** The number of slots that workers divide among themselves. Each webhook maps to a slot by its id. Never change this value. */
+/**
+ * The number of slots that workers divide among themselves. Each webhook is mapped to a slot based on its ID. Never
+ * change this value.
+ */
 export const SLOTS = 16;
 const PRUNE_MS = 3_600_000;
 
@@ -138,7 +142,7 @@ export class WebhookWorker implements Metered {
   }
 }
 
-/** The last character of the id is random. */
+/** The last character of the ID is random. */
 function getSlot(webhookId: string): number {
   return (webhookId.codePointAt(webhookId.length - 1) ?? 0) % SLOTS;
 }

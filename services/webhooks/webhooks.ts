@@ -1,4 +1,4 @@
-/** A node's webhook service (services/webhooks): its share of deliveries, and the operator API. */
+/** A node's webhook service (services/webhooks). Handles the node's share of deliveries and provides the operator API. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError } from '../../core/errors.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';

@@ -17,7 +17,7 @@ export interface StoredRecord extends ShardRecord {
   readonly position: number;
 }
 
-/** Below a Kafka broker's default size limit. */
+/** Stays below a Kafka broker's default size limit. */
 export const RECORD_BYTES_MAX: number = 900 * 1024;
 
 /** The durability guarantee for acknowledged records, given the engine's configuration. */
@@ -28,11 +28,14 @@ export interface Durability {
   readonly warnings: readonly string[];
 }
 
-/** `first` > `last` means that no records are stored. A log that has never had a record has `first` 1 and `last` 0. */
+/** `first` > `last` means that the log is empty. If the log has never been written to, `first` is 1 and `last` is 0. */
 export interface LogBounds {
   /** Records below this position have been trimmed. */
   readonly first: number;
-  /** At least as high as the position of every record that was acknowledged to any writer before the call. */
+  /**
+   * Greater than or equal to the position of every record acknowledged before this call, regardless of which writer
+   * appended it.
+   */
   readonly last: number;
 }
 
@@ -48,16 +51,16 @@ export interface FeedListener {
   readonly onError: (cause: unknown) => void;
 }
 
-/** The listener is never called from inside one of these calls. */
+/** These methods never call the listener synchronously. */
 export interface Feed {
   /** Delivers the shard's records after the given position, replacing any pending deliveries for that shard. */
   follow(shard: number, after: number): void;
-  /** Stops delivering the shard until it is followed again. This bounds the backlog of a slow reader. */
+  /** Stops delivering the shard's records until `follow` is called again. This limits the backlog of a slow reader. */
   unfollow(shard: number): void;
   close(): Promise<void>;
 }
 
-/** Every call has a deadline, rejects with a ParleyError, and reconnects after an engine outage. */
+/** Every call has a deadline and rejects with a ParleyError on failure. The client reconnects automatically after an outage. */
 export interface LogEngine {
   /** Creates any missing logs. Rejects logs that belong to another cluster or have a different shard count. */
   open(logs: { readonly cluster: string; readonly shards: number }): Promise<Durability>;
@@ -77,7 +80,7 @@ export interface LogEngine {
 
 /** Encrypts records to hide their contents from the engine and its operators. */
 export interface RecordCipher {
-  /** Adds less than 1 KiB. */
+  /** Encryption adds less than 1 KiB of overhead. */
   readonly seal: (shard: number, bytes: Uint8Array) => Uint8Array;
   /** Returns undefined if the record is corrupt or belongs to another key file, cluster or shard. */
   readonly open: (shard: number, bytes: Uint8Array) => Uint8Array | undefined;

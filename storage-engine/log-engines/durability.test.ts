@@ -4,7 +4,7 @@ import type { Durability } from './contract.ts';
 import { assessKafkaDurability } from './kafka-topics.ts';
 import { assessPostgresDurability } from './postgres-driver.ts';
 
-/** Returns the durability promise, followed by the advice in each warning. */
+/** Returns the durability guarantee, followed by the advice from each warning. */
 const gistOf = ({ promise, warnings }: Durability): string[] => [
   promise,
   ...warnings.map((warning) => warning.replace(/.*: /, '')),

@@ -5,12 +5,12 @@ import { RECORD_BYTES_MAX, type LogEngine, type ShardRecord } from './contract.t
 
 export type LogIdentity = Parameters<LogEngine['open']>[0];
 
-/** A possibly transient error. The caller retries. */
+/** An error that may be transient, so the caller retries. */
 export function unavailableError(message: string, cause?: unknown): ParleyError {
   return new ParleyError('BACKEND_UNAVAILABLE', message, {}, { cause, retryAfterMs: 1_000 });
 }
 
-/** An error that persists until an operator changes the setting or the engine. */
+/** An error that persists until an operator fixes the setting or reconfigures the engine. */
 export function configError(message: string, cause?: unknown): ParleyError {
   return new ParleyError('BAD_FIELD', message, { field: 'logUrl' }, { cause });
 }

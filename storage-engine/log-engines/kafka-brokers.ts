@@ -32,7 +32,7 @@ export type Partition = metadataV7.MetadataResponsePartition;
 export const BROKER_WAIT_MS = 8_000;
 const REQUEST_DEADLINE_MS = BROKER_WAIT_MS + 2_000;
 const CONNECT_DEADLINE_MS = 5_000;
-/** Stop retrying after this time. An orderly leader change is discovered well within this limit. */
+/** Stop retrying after this long. A graceful leader change is detected well within this limit. */
 const ATTEMPTS_MS_MAX = 3_000;
 const ATTEMPT_PAUSE_MS = 100;
 /** Errors that retrying cannot fix: authentication, authorization and topic constraints. */

@@ -30,7 +30,7 @@ import type { Lane, LogDriver, ReadCursor, ReadResult } from './log-driver.ts';
 const LOGS_FORMAT = 1;
 /** New topics take a while to elect leaders. */
 const OPEN_MS_MAX = 15_000;
-/** Upper bounds for the overhead that Kafka's format adds per batch and per record. */
+/** Upper bounds on Kafka's per-batch and per-record overhead. */
 const OVERHEAD_BYTES = { batch: 128, record: 32 } as const;
 const READ_BYTES = { all: 16 * 1024 * 1024, partition: 2 * 1024 * 1024 } as const;
 const OFFSET_OUT_OF_RANGE = 1;
@@ -157,7 +157,7 @@ export class KafkaDriver implements LogDriver {
     return { cluster: owner, shards: Number(count) };
   }
 
-  /** `stored` is called for each durable batch, even if other batches fail. */
+  /** Calls `stored` for each batch that was durably written, even if other batches fail. */
   #produce(
     topic: string,
     batches: ReadonlyMap<number, readonly ShardRecord[]>,
@@ -220,7 +220,7 @@ export class KafkaDriver implements LogDriver {
     return found;
   }
 
-  /** Offsets, by shard. */
+  /** Returns the offset for each shard. */
   async #listOffsets(
     lane: Lane,
     shards: readonly number[],

@@ -80,7 +80,8 @@ export function assessKafkaDurability({ topic, replicas, settings }: TopicInfo):
   const warnings: string[] = [];
   const warn = (what: string, fix: string): void =>
     void warnings.push(`the topic ${topic} ${what} loses acknowledged messages: ${fix}`);
-  // Only Redpanda has `write.caching`. It acknowledges once a majority has synced, unless that setting is on.
+  // `write.caching` exists only in Redpanda. Unless it is enabled, Redpanda acknowledges a write once a majority of
+  // replicas have synced it.
   const caching = settings.get('write.caching') ?? undefined;
   const flush = settings.get('flush.messages') ?? undefined;
   const inSync =

@@ -1,4 +1,7 @@
-/** The engine-specific requests of an external log engine. `RemoteLogEngine` builds a LogEngine on top of them. */
+/**
+ * The engine-specific operations that a driver implements for an external log engine. `RemoteLogEngine` builds a
+ * LogEngine on top of them.
+ */
 import type { Durability, LogBounds, ShardRecord, StoredRecord } from './contract.ts';
 import type { LogIdentity } from './engine-errors.ts';
 
@@ -19,7 +22,7 @@ export interface LogDriver {
   open(logs: LogIdentity): Promise<Durability>;
   /** Only one call may be in flight at a time. Resolves with the position of each record. */
   write(records: readonly ShardRecord[]): Promise<readonly number[]>;
-  /** Does not wait for records. */
+  /** Does not wait for new records to arrive. */
   read(from: readonly ReadCursor[]): Promise<ReadResult>;
   bounds(): Promise<readonly LogBounds[]>;
   trim(shard: number, through: number): Promise<void>;

@@ -25,7 +25,7 @@ import {
 const WEAK = { rejected: 0.03, doubled: 0.05, slow: 0.03 } as const;
 const USUAL_MS_MAX = 4;
 const SLOW_MS_MAX = 400;
-/** Longer than an election, so that an owner's record can arrive after the next owner's claim. */
+/** Longer than an election takes, so that a record from the old owner can arrive after the new owner has claimed the shard. */
 const LATE_MS_MAX = 8_000;
 /** While the engine is unavailable, calls are rejected and feeds poll again after this delay. */
 const UNAVAILABLE_MS = 200;
@@ -41,7 +41,7 @@ export class MemoryLogs {
   /** May be changed at any time. Operations already delayed in weak mode still complete. */
   isWeak: boolean;
   #isUnavailable = false;
-  /** Counts each weak behavior, so that a test can verify that it was exercised. */
+  /** Counts how often each weak-mode behavior occurred, so that tests can verify that it was exercised. */
   readonly liberties = { rejected: 0, doubled: 0, late: 0 };
   readonly timers: Timers;
   readonly random: Random;

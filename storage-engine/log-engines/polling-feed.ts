@@ -7,7 +7,7 @@ import type { LogDriver, ReadResult } from './log-driver.ts';
 
 const PAUSE_MS_MIN = 50;
 const PAUSE_MS_MAX = 200;
-/** After a read of this size there may be more records, so the next read follows immediately. */
+/** A read this large suggests that more records are waiting, so the next read starts immediately. */
 export const LAG_THRESHOLD = { records: 256, bytes: 131_072 } as const;
 
 /** `follow` creates a new cursor, which invalidates any read in flight. */
@@ -53,7 +53,7 @@ export class PollingFeed implements Feed {
     return Promise.resolve();
   }
 
-  /** Only the very next position is guaranteed to have no gap before it. */
+  /** Delivers a record only if it directly follows the cursor. Any later position might skip over other records. */
   onAcknowledged(records: readonly StoredRecord[]): void {
     const shown: StoredRecord[] = [];
     for (const record of records) {

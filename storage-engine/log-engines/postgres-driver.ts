@@ -1,6 +1,6 @@
 /**
- * Stores the shards' logs in PostgreSQL. See postgres-statements.ts for the tables, and for why readers never see
- * records too early or miss any.
+ * Stores the shards' logs in PostgreSQL. See postgres-statements.ts for the tables, and for why readers never miss a
+ * record or see one too early.
  */
 import { randomInt } from 'node:crypto';
 import type pg from 'pg';
@@ -19,9 +19,12 @@ export interface PostgresLogTarget {
 
 /** The byte budget for one read, shared among its shards. At least one record is returned for each shard. */
 const READ_BYTES = 16 * 1024 * 1024;
-/** Readers that pick the same row of `proofs` merely wait for each other's commit. */
+/** If two readers pick the same row in `proofs`, one just waits for the other to commit. */
 const READERS_MAX = 1024;
-/** A reader that does not find any records still writes at this interval. Otherwise it would stay connected to a deposed primary. */
+/**
+ * A reader writes at this interval even if it does not find any records. Otherwise it could stay connected to a deposed
+ * primary.
+ */
 const PROOF_PERIOD_MS = 5_000;
 /** SQLSTATEs for a duplicate name, which mean that another node is creating the same object concurrently. */
 const TAKEN = /^(23505|42P06|42P07|42710)$/;
@@ -37,7 +40,7 @@ export class PostgresDriver implements LogDriver {
   constructor({ hosts, schema }: PostgresLogTarget) {
     this.#schema = schema;
     this.#statements = buildStatements(schema);
-    // Another host in the URL may be a completely different server.
+    // Check every connection, because the other hosts in the URL could be completely unrelated servers.
     const check = async (client: pg.Client): Promise<void> => {
       if (this.#logs === undefined) return;
       this.#checkLogs((await client.query<Row>(this.#statements.logs)).rows, this.#logs);
@@ -75,7 +78,8 @@ export class PostgresDriver implements LogDriver {
       values: [
         ...[[...counts.keys()], [...counts.values()]],
         ...[records.map(({ shard }) => shard), nths, starts, sizes],
-        // As a single value, the bytes are sent in binary. In an array, the library would hex-encode them.
+        // Pass the bytes as a single value so that they are sent in binary. The library would hex-encode them if they
+        // were in an array.
         Buffer.concat(records.map(({ bytes }) => bytes)),
       ],
     });
@@ -112,8 +116,8 @@ export class PostgresDriver implements LogDriver {
   }
 
   /**
-   * Locks the head only to record the trim position. The rows are deleted afterward in batches, along with any rows
-   * left over from an interrupted trim.
+   * The head row is locked only long enough to record the trim position. The rows are then deleted in batches, along
+   * with any rows left over from an interrupted trim.
    */
   async trim(shard: number, through: number): Promise<void> {
     const [head] = await this.#runMaintenance(this.#statements.markTrimmed, [shard, through]);

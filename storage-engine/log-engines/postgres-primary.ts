@@ -16,9 +16,9 @@ const CONNECT_DEADLINE_MS = 5_000;
 const QUERY_DEADLINE_MS = 10_000;
 const WAITING_MAX = 1_000;
 /**
- * The server times out before the client, so that statements from callers that have given up do not pile up behind a
- * lock. With stricter isolation, writers to the same shard would fail instead of waiting. A canceled wait for the
- * standby is reported only as a warning, so warnings must not be suppressed.
+ * The server times out before the client does, so that abandoned statements do not pile up behind a lock. A stricter
+ * isolation level would make concurrent writers to a shard fail instead of wait. Warnings must stay enabled, because
+ * PostgreSQL reports only a warning when the wait for the standby is canceled.
  */
 const SESSION = `set statement_timeout = ${QUERY_DEADLINE_MS - 1_000};
   set client_min_messages = warning;
@@ -49,7 +49,7 @@ export class PostgresPrimary {
     this.#options = options;
   }
 
-  /** Runs one transaction. Resolves only if the commit waited for everything that the server's settings require. */
+  /** Runs one transaction. Resolves only if the commit is as durable as the server's settings require. */
   async query(name: Lane, query: pg.QueryConfig): Promise<pg.QueryResult<Row>> {
     const lane = this.#getLane(name);
     if (lane.waiting >= WAITING_MAX)

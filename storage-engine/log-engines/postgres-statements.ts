@@ -1,19 +1,20 @@
 /**
- * The log tables, all in one schema, and every statement run against them. No extensions, functions, advisory locks or
- * LISTEN are used.
+ * Defines the log tables, which all live in one schema, and every statement that runs against them. No extensions,
+ * functions, advisory locks or LISTEN are used.
  *
  * - logs: one row that identifies the owner of these logs
- * - heads: one row per shard, with its last position and the position it was trimmed through
+ * - heads: one row per shard, with its last position and its trim position
  * - records: shard, position, bytes
  * - proofs: rows that readers write so that they have a commit to wait for
  *
- * A writer allocates positions from the shard's head and keeps that row locked until its commit is visible. Positions
- * therefore have no gaps and become visible in order, and a reader never skips a position that is still uncommitted.
+ * A writer allocates positions from the shard's head row and keeps that row locked until its commit is visible.
+ * Positions therefore have no gaps and become visible in order, and a reader never skips a position that is still
+ * uncommitted.
  *
- * A primary exposes a commit only once the synchronous standby has it, except after a restart or a canceled wait, when
- * it exposes data that a failover would lose. For that reason, a read that finds records also writes. Its commit comes
- * later in the server's log than everything it read, and is acknowledged only once the standby has it. A deposed
- * primary never acknowledges it.
+ * Normally, a commit becomes visible on the primary only after the synchronous standby has it. After a restart or a
+ * canceled wait, however, the primary can expose data that would be lost in a failover. To guard against this, any read
+ * that finds records also performs a write. That write commits later in the server's log than everything that was read,
+ * and is acknowledged only once the standby has it. A deposed primary never acknowledges the write.
  */
 import pg from 'pg';
 import type { LogIdentity } from './engine-errors.ts';

@@ -14,7 +14,7 @@ const SALT_BYTES = 16;
 const NONCE_AT = 1 + SALT_BYTES;
 const HEAD_BYTES = NONCE_AT + 12;
 const TAG_BYTES = 16;
-/** The maximum number of cached keys from other processes. */
+/** The maximum number of other processes' keys to cache. */
 const KEYS_MAX = 256;
 
 /** `secret` is 32 bytes from the key file. */

@@ -39,7 +39,7 @@ class Bench {
     this.start();
   }
 
-  /** Kills the current process and starts a new one that resumes where it stopped. */
+  /** Simulates killing the current process and starting a new one that picks up where it left off. */
   start(): void {
     this.disk.kill();
     const { tail } = recoverWal({ disk: this.disk, keys: TEST_KEYS });
@@ -49,7 +49,7 @@ class Bench {
     this.#writer.start();
   }
 
-  /** Writes one frame as a replica does, with the commit index before the entries. */
+  /** Writes one frame the way a replica does, with the commit index before the entries. */
   write(from: number, through: number, more: Written = {}): void {
     const { shard = 1, term = 1, committed, truncate } = more;
     const frame = new FrameWriter();

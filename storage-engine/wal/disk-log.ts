@@ -1,7 +1,7 @@
 /**
- * Rereads the log while it is still being written, for replicas that need entries that are no longer in memory. An
- * entry is returned only once it is known to be committed. Until then, another leader's entry may replace it, in which
- * case the on-disk log contains both.
+ * Reads back the log while it is still being written, for replicas that need entries that are no longer in memory. An
+ * entry is only returned once it is known to be committed. Until then, an entry from another leader may replace it, in
+ * which case the on-disk log contains both.
  */
 import type { Index, ShardId, Term } from '../../core/ids.ts';
 import {
@@ -49,7 +49,7 @@ interface ShardProgress {
 }
 
 const READ_BYTES: number = 1 << 20;
-/** Segment headers and first frames are small, and many may have to be read. */
+/** Keep this read small, because segment headers and first frames are small and we may have to read many of them. */
 const FIRST_READ_BYTES: number = 1 << 14;
 const NOWHERE: LogPosition = { term: 0 as Term, index: 0 as Index };
 
@@ -70,7 +70,10 @@ export class DiskLog implements CommittedLog {
     this.#deps = deps;
   }
 
-  /** Opens the log at a point that covers all committed entries after these indexes, or at the beginning if there is no such point. */
+  /**
+   * Opens the log at a position early enough to include all committed entries after the given indexes, or at the
+   * beginning if there is no such position.
+   */
   static async open(
     deps: DiskLogDependencies,
     after: ReadonlyMap<number, number>,
@@ -98,7 +101,7 @@ export class DiskLog implements CommittedLog {
       this.#collectCommitted(runs);
     }
     if (isEnd) {
-      // Everything that was durable when the caller checked has been read.
+      // We have now read everything that was durable when the caller looked up the commit indexes.
       for (const [shard, reading] of this.#shards)
         reading.committed = Math.max(reading.committed, committed.get(shard) ?? 0);
       this.#collectCommitted(runs);
@@ -142,7 +145,7 @@ export class DiskLog implements CommittedLog {
       const next = await this.#readHeader(this.#segment + 1);
       if (next === undefined) return undefined;
       if (next.previousEndOffset !== this.#offset) {
-        // The writer advanced between the two checks.
+        // The writer appended another frame between our two reads.
         const late = await this.#readFrame(READ_BYTES);
         if (late === undefined) throw this.#corruptionError();
         return late;
@@ -231,7 +234,7 @@ export class DiskLog implements CommittedLog {
       case RECORD_KIND.truncate:
         while ((reading.pending.at(-1)?.index ?? 0) > index) reading.pending.pop();
         reading.last = { term, index };
-        // The truncated entries were written before the first segment that was read, and were skipped.
+        // The truncated entries were written before the first segment that we read, so we never saw them.
         if (index < reading.previous.index) reading.previous = reading.last;
         return;
       case RECORD_KIND.hardState:

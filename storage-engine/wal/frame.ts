@@ -1,6 +1,6 @@
 /**
- * The binary format of records and the frames that carry them. A frame buffer is an ArrayBuffer that the store loop
- * fills and posts to the sync thread, which then returns it. Its records are then read in place.
+ * The binary format of WAL records and the frames that contain them. A frame buffer is an ArrayBuffer that the store
+ * loop fills and posts to the sync thread, which later hands it back. Its records are then read in place.
  *
  * All values are little-endian.
  *
@@ -58,8 +58,8 @@ export class FrameWriter {
   }
 
   /**
-   * Appends a record whose payload the caller writes into `view(at, length)` before `take`, and returns the payload's
-   * offset. The caller must write every byte, because the buffer still contains data from an earlier frame.
+   * Appends a record and returns the offset of its payload, which the caller must write into `view(at, length)` before
+   * calling `take`. The caller must write every byte, because the buffer still contains data from an earlier frame.
    */
   reserve(kind: RecordKind, shard: number, position: RecordPosition, length: number): number {
     const at = this.#used;
@@ -96,8 +96,8 @@ export class FrameWriter {
   }
 
   /**
-   * Accepts a buffer that is no longer being read, for reuse. The larger buffer is kept, because otherwise, under load,
-   * every frame would have to grow from the minimum size and reallocate.
+   * Recycles a buffer that is no longer being read. If there is already a spare, we keep the larger of the two, because
+   * otherwise every frame would have to grow from the minimum size and reallocate under load.
    */
   recycle(buffer: ArrayBuffer): void {
     const { byteLength } = buffer;

@@ -6,9 +6,9 @@
 import type { Disk } from '../contract.ts';
 import { isDiskFull, storageError } from '../storage-error.ts';
 
-/** The minimum write size, except for the last piece. Each piece costs one sync, regardless of its size. */
+/** The minimum write size, except for the last chunk. Each chunk costs one sync, regardless of its size. */
 const PIECE_BYTES_MIN: number = 256 << 10;
-/** The maximum write size, which also limits how far the allowance can get ahead of the writes. */
+/** The maximum write size. This also caps how much unused write budget can accumulate. */
 const PIECE_BYTES_MAX: number = 4 << 20;
 
 export class Preallocator {
@@ -17,11 +17,11 @@ export class Preallocator {
   readonly #onError: (thrown: unknown) => void;
   #isRunning = false;
   #isAbandoned = false;
-  /** The file's size, the bytes allowed so far, and the bytes written or being written. */
+  /** The file's target size, the number of bytes we are allowed to write so far, and the number written or in flight. */
   #bytes = 0;
   #allowedBytes = 0;
   #writtenBytes = 0;
-  /** Set while a piece is waiting to be written. Call it to recheck whether the write is allowed. */
+  /** Set while a chunk is waiting to be written. Call it to recheck whether the write is allowed. */
   #wake: (() => void) | undefined;
   #settled: Promise<void> = Promise.resolve();
 
@@ -61,14 +61,14 @@ export class Preallocator {
       });
   }
 
-  /** Allows writing up to this size, in steps. */
+  /** Raises the write budget toward this total size, by at most one chunk at a time. */
   allowUpTo(bytes: number): void {
     const ahead = Math.min(Math.floor(bytes), this.#writtenBytes + PIECE_BYTES_MAX);
     this.#allowedBytes = Math.max(this.#allowedBytes, ahead);
     this.#wake?.();
   }
 
-  /** Allows this many more bytes. */
+  /** Adds this many bytes to the write budget. */
   grant(bytes: number): void {
     this.allowUpTo(this.#allowedBytes + bytes);
   }
@@ -84,13 +84,14 @@ export class Preallocator {
       await this.#disk.prepare(this.#path, bytes, (left) => this.#nextChunk(left));
     } catch (thrown) {
       await this.#disk.discard(`${this.#path}.tmp`);
-      // Without a spare, the next segment grows as it is written. Without a reserve, the disk runs low sooner. Neither
-      // affects acknowledged data. Any other error is a disk failure.
+      // A full disk is tolerable here. Without a spare file, the next segment just grows as it is written, and without
+      // a reserve file, we run out of space sooner. Neither affects acknowledged data. Any other error is a disk
+      // failure.
       if (!isDiskFull(thrown)) throw thrown;
     }
   }
 
-  /** Resolves to the size of the next piece once it may be written. */
+  /** Waits until the next chunk may be written, and resolves to its size. */
   #nextChunk(left: number): Promise<number> {
     const least = Math.min(left, PIECE_BYTES_MIN);
     return new Promise((give, refuse) => {

@@ -24,7 +24,7 @@ const OPTIONS = {
 };
 const SHARDS = 3;
 
-/** Thrown by the disk at the chosen moment to simulate a power failure in the middle of a call. */
+/** Thrown by the disk at a chosen point to simulate a power failure in the middle of a call. */
 class PowerCut extends DiskFault {
   constructor() {
     super('POWER');
@@ -36,7 +36,7 @@ class History {
   readonly disk: MemoryDisk;
   readonly #random: Random;
   readonly #clock = new VirtualTime();
-  /** The texts written to each shard's log. */
+  /** The strings written to each shard's log. */
   readonly written: string[][] = Array.from({ length: SHARDS }, () => []);
   /** The number of acknowledged entries per shard. */
   acknowledged: number[] = Array<number>(SHARDS).fill(0);

@@ -84,9 +84,9 @@ class ShardLogBuilder {
   }
 
   /**
-   * Processes the records that a segment carries over. They provide new information only in the first segment that is
-   * read, and later segments merely repeat them. The exception is a shard whose state was replaced between two process
-   * runs, because its log continues after a new snapshot.
+   * Processes the records that a segment carries over from earlier segments. They only provide new information in the
+   * first segment that we read, and later segments merely repeat them. The exception is a shard whose state was
+   * replaced between two process runs, because its log continues after a new snapshot.
    */
   beginSegment(carried: readonly WalRecord[]): void {
     const replaced = new Set<number>();
@@ -148,7 +148,10 @@ class ShardLogBuilder {
   }
 }
 
-/** Returns the latest segment whose predecessors are all fully reflected in the state. */
+/**
+ * Returns the first segment that needs to be read, which is the latest one for which all earlier segments are already
+ * reflected in the state.
+ */
 function findFirstSegment(
   carried: readonly (readonly WalRecord[])[],
   applied: ReadonlyMap<number, number> | undefined,
@@ -161,7 +164,10 @@ function findFirstSegment(
   return 0;
 }
 
-/** The contents of older segments must be in the state, because they were removed only after becoming durable there. */
+/**
+ * Checks that the state covers everything before the first segment. It should, because older segments are only removed
+ * once their contents are durable in the state store.
+ */
 function checkLogStart(
   segments: readonly VerifiedSegment[],
   carried: readonly (readonly WalRecord[])[],
@@ -180,7 +186,10 @@ function checkLogStart(
   }
 }
 
-/** Everything in the state was written to the WAL first, and the last segment is never removed. */
+/**
+ * Checks that the WAL extends at least as far as the state. It should, because everything in the state was written to
+ * the WAL first, and the last segment is never removed.
+ */
 function checkLogEnd(
   segments: readonly VerifiedSegment[],
   remains: ShardLogBuilder,

@@ -1,4 +1,7 @@
-/** The Wal of a store loop whose frames are written by a sync thread. It is the other end of a SyncLoop's port. */
+/**
+ * A Wal for a store loop that delegates its writes to a sync thread. It communicates with the SyncLoop on the other end
+ * of the port.
+ */
 import { ParleyError, isReason } from '../../core/errors.ts';
 import type { Index, ShardId } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';

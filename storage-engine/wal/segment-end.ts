@@ -9,7 +9,10 @@ import { SEGMENT_HEADER_BYTES, decodeSegmentHeader, segmentPath } from './segmen
 
 const READ_BYTES: number = 4 << 20;
 
-/** Returns the segment's length in bytes. The next segment records it, if there is one. For the last segment, its frames are scanned. */
+/**
+ * Returns the segment's length in bytes. If there is a next segment, the length is read from its header. For the last
+ * segment, we scan the frames instead.
+ */
 export async function findSegmentEnd(disk: Disk, id: number): Promise<number> {
   if (disk.getSize(segmentPath(id + 1)) !== undefined) {
     const head = decodeSegmentHeader(await disk.load(segmentPath(id + 1), 0, SEGMENT_HEADER_BYTES));

@@ -1,7 +1,7 @@
 /**
- * Preallocates segment files. The spare is zero-filled so that syncing its frames does not change file system metadata,
- * which makes a sync take 0.6 times as long. The reserve is released when the disk is full. Both files are prepared in
- * the background, at a reduced rate while acknowledgments are pending.
+ * Preallocates two files: a spare that becomes the next segment, and a reserve that is released when the disk is full.
+ * The spare is zero-filled so that syncing frames does not have to update file system metadata, which cuts sync time by
+ * 40%. Both files are prepared in the background, at a reduced rate while acknowledgments are pending.
  */
 import { invariant } from '../../core/invariant.ts';
 import type { Disk, DiskFile } from '../contract.ts';
@@ -9,19 +9,22 @@ import { isDiskFull } from '../storage-error.ts';
 import { Preallocator } from './preallocator.ts';
 import { SEGMENT_HEADER_BYTES, WAL_DIRECTORY } from './segment.ts';
 
-/** A zero-filled file, durable under this name. */
+/** The spare segment file. Once it has this name, it is zero-filled and durable. */
 const SPARE = `${WAL_DIRECTORY}/spare`;
-/** A segment that is being started without a spare. */
+/** The temporary name of a new segment that is created when there is no spare. */
 const FRESH = `${WAL_DIRECTORY}/fresh.tmp`;
 const RESERVE = `${WAL_DIRECTORY}/reserve`;
 const ZERO_SLICE_BYTES: number = 1 << 20;
-/** The spare is prepared this many times faster than the current segment fills. */
+/** The spare is prepared this many times faster than the current segment fills up. */
 const SPARE_LEAD = 2;
 /** How much of each file to prepare per tick while the log is idle. This amounts to 40 MiB per second. */
 const IDLE_STEP_BYTES: number = 2 << 20;
 /** How much of the reserve to prepare per tick while the log is busy. */
 const BUSY_STEP_BYTES: number = 128 << 10;
-/** Free space counts as sufficient again at this multiple of the low-space threshold. */
+/**
+ * Once the disk is low on space, it is not considered recovered until free space reaches this multiple of the low-space
+ * threshold.
+ */
 export const LOW_SPACE_HYSTERESIS = 1.2;
 /** If there is no spare at startup, the first segment is smaller, to keep startup fast. */
 const FIRST_SEGMENT_BYTES: number = 8 << 20;
@@ -37,7 +40,7 @@ export class SegmentFiles {
   readonly #segmentBytes: number;
   readonly #reserveBytes: number;
   readonly #freeShareMin: number;
-  /** The name of the file that `take` returned and `name` has not renamed yet. */
+  /** The name of the file that was returned by `take` but has not been renamed by `name` yet. */
   #taken: string | undefined;
   #isStarting = true;
   #discarded: Promise<void> = Promise.resolve();
@@ -65,13 +68,13 @@ export class SegmentFiles {
     return this.#spare.isRunning || this.#reserve.isRunning;
   }
 
-  /** Resolves when nothing is being prepared or removed. */
+  /** Resolves once all pending file preparation and removal has finished. */
   get settled(): Promise<void> {
     const all = [this.#spare.settled, this.#reserve.settled, this.#discarded];
     return Promise.all(all).then(() => undefined);
   }
 
-  /** Resolves when nothing is being removed. */
+  /** Resolves once all pending removals have finished. */
   get discarded(): Promise<void> {
     return this.#discarded;
   }
@@ -82,9 +85,10 @@ export class SegmentFiles {
   }
 
   /**
-   * Called on every log tick. `filled` is the used fraction of the segment (0 to 1), and `isIdle` is true if no
-   * acknowledgment is waiting for the log. The spare is ready by the time the segment is half full, or earlier if there
-   * is idle time. The reserve is never urgent. Throws any background errors since the last call.
+   * Called on every log tick. `filled` is the fraction of the segment that is in use (0 to 1), and `isIdle` is true if
+   * there are no acknowledgments waiting on the log. The spare is ready by the time the segment is half full, or
+   * earlier if there is idle time. Preparing the reserve is never urgent. Throws if a background error has occurred
+   * since the last call.
    */
   preallocate(filled: number, isIdle: boolean): void {
     if (this.#failure !== undefined) throw this.#failure;
@@ -93,7 +97,7 @@ export class SegmentFiles {
     this.#reserve.grant(isIdle ? IDLE_STEP_BYTES : BUSY_STEP_BYTES);
   }
 
-  /** Called when disk space is low. Frees the space of files that are still being prepared. */
+  /** Called when disk space is low. Frees the space used by files that are still being prepared. */
   abandon(): void {
     this.#spare.abandon();
     this.#reserve.abandon();
@@ -121,7 +125,7 @@ export class SegmentFiles {
     return { file: this.#createFresh(capacityBytes), capacityBytes };
   }
 
-  /** Durably renames the taken file and starts preparing the next spare. */
+  /** Durably renames the file returned by `take` and starts preparing the next spare. */
   renameTaken(path: string): void {
     invariant(this.#taken !== undefined, 'segment-files.taken-before-named');
     this.#disk.rename(this.#taken, path);
@@ -151,8 +155,9 @@ export class SegmentFiles {
   }
 
   /**
-   * A process's first segment is zero-filled, because no acknowledgments are pending yet. A later segment without a
-   * spare, or any segment on a disk that is short of space, grows as it is written.
+   * The first segment after startup is zero-filled, because there are no pending acknowledgments to delay yet. Later
+   * segments that are created without a spare grow as they are written, as does any segment when the disk is short of
+   * space.
    */
   #createFresh(bytes: number): DiskFile {
     return this.withReserve(() => {
@@ -176,7 +181,7 @@ export class SegmentFiles {
     const head = new Uint8Array(SEGMENT_HEADER_BYTES);
     file.read(0, head);
     file.close();
-    // The spare has a header if a process died between writing the header and renaming the file.
+    // The spare may already contain a header if a process died after writing the header but before renaming the file.
     return head.every((byte) => byte === 0);
   }
 

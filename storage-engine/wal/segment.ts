@@ -1,13 +1,13 @@
 /**
- * Segments are the WAL's files, named `wal/<id, 12 digits>.wal` with consecutive increasing IDs. A process appends only
- * to segments that it started itself, using its own data key. The header chains a segment to the previous one and
- * records where that one ended, which permanently settles any torn tail.
+ * The WAL is stored in segment files, named `wal/<id, 12 digits>.wal` with consecutive IDs. A process only appends to
+ * segments that it created itself, using its own data key. Each header links the segment to the previous one and
+ * records where that one ended, so any torn tail in the previous segment is permanently excluded.
  *
  * Header, little-endian: 0 'PWS1' · 4 u8 version · 8 u64 id · 16 u32 data key number · 24 u64 created ms · 32 u64 end
  * offset of the previous segment · 40 u64 its frame count · 48 zeros · 60 u32 crc32 of the preceding bytes.
  *
- * Frames follow the header. The first frame carries over what each shard needs (carried, hardState and snapshot
- * records), so that older segments can be removed.
+ * Frames follow the header. The first frame carries over the state that each shard needs (carried, hardState and
+ * snapshot records), so that older segments can be removed.
  */
 import { crc32 } from 'node:zlib';
 import { readU53, toDataView, writeU53 } from '../../core/bytes.ts';

@@ -1,6 +1,6 @@
 /**
- * Tracks where each shard's log ends and what a new segment must carry over for it. The writer and recovery both use
- * this class, so they follow the same rules and cannot diverge.
+ * Tracks where each shard's log ends and what state must be carried over into a new segment. Both the writer and
+ * recovery use this class, so they follow the same rules and cannot diverge.
  */
 import { EMPTY, toDataView } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';
@@ -64,8 +64,8 @@ export class ShardTracker {
   }
 
   /**
-   * Processes one record in log order. An entry must directly follow the shard's last entry, because the log has no
-   * gaps and no overwrites without a preceding `truncate`.
+   * Processes the next record in log order. An entry must directly follow the shard's last entry, because the log
+   * cannot have gaps, and entries can only be overwritten after a `truncate`.
    */
   applyRecord(record: WalRecord): void {
     const shard = this.#getShard(record.shard);
@@ -104,7 +104,7 @@ export class ShardTracker {
     return this.#shards.get(shard)?.lastIndex ?? 0;
   }
 
-  /** Returns 0 if the shard's log has never started after a snapshot. */
+  /** Returns 0 if the shard's log has never been reset to start from a snapshot. */
   getSnapshotIndex(shard: number): number {
     return this.#shards.get(shard)?.snapshot?.index ?? 0;
   }
@@ -144,7 +144,7 @@ export function encodeCarryOver(carried: readonly WalCarryover[]): Uint8Array | 
   if (carried.length === 0) return undefined;
   const writer = new FrameWriter();
   for (const { shard, lastTerm, lastIndex, hardState, snapshot } of carried) {
-    // Write the snapshot first, so that `carried` then sets where the log ended, overriding what the snapshot implied.
+    // Write the snapshot record first, so that the `carried` record overrides it and sets the actual end of the log.
     if (snapshot !== undefined) writer.add(RECORD_KIND.snapshot, shard, snapshot, snapshot.payload);
     writer.add(RECORD_KIND.carried, shard, { term: lastTerm, index: lastIndex }, EMPTY);
     if (hardState !== undefined)

@@ -1,7 +1,8 @@
 /**
- * The sync thread's main loop. It receives a frame, encrypts, writes and syncs it, and returns the same buffer. Nothing
- * else runs on this thread in the meantime. The thread's entry file only creates a disk, a WalWriter and a port and
- * passes them in. Any failure is reported and then terminates the process. Operations are never retried.
+ * The sync thread's main loop. It receives a frame, encrypts, writes and syncs it, and then returns the same buffer.
+ * Nothing else runs on this thread in the meantime. The thread's entry file just creates a disk, a WalWriter and a port
+ * and passes them in. On any failure, the loop reports the error and terminates the process. Operations are never
+ * retried.
  */
 import type { Timer, Timers } from '../../core/clock.ts';
 import { getFrameBody } from './frame.ts';
@@ -47,7 +48,7 @@ interface SyncLoopDependencies {
 export const IDLE_MARK_MS = 50;
 /** The number of ticks between free space checks. */
 const SPACE_TICKS = 20;
-/** After this many idle ticks, the thread wakes only to check free space until work arrives. */
+/** After this many idle ticks, the thread goes to sleep until more work arrives, waking up only to check free space. */
 const REST_AFTER_TICKS = 40;
 
 export class SyncLoop {
@@ -117,7 +118,7 @@ export class SyncLoop {
     const isSpaceDue = ++this.#ticks % SPACE_TICKS === 0 || this.#isDormant;
     if (isSpaceDue && this.#writer.checkSpace())
       this.#port.post({ kind: 'space', isLow: this.#writer.isLow }, []);
-    // Files are prepared incrementally on each tick.
+    // Keep ticking while a file is being prepared, because each tick only prepares part of it.
     if (this.#writer.isPreparing) this.#markActive();
     else if (++this.#idleTicks === REST_AFTER_TICKS) {
       this.#isDormant = true;

@@ -1,6 +1,6 @@
 /**
- * Reads the segments of a WAL directory and determines where they end. A frame that fails to decrypt is either a torn
- * tail or corruption. A torn tail is the last frame of the last segment, was never acknowledged, and is dropped.
+ * Reads the segments in a WAL directory and determines where they end. If a frame fails to decrypt, it is either a torn
+ * tail or corrupt. A torn tail is the last frame of the last segment. It was never acknowledged, so it is dropped.
  * Corruption of synced data is reported as an error with the file and offset, and is never repaired silently.
  */
 import { isZero } from '../../core/bytes.ts';
@@ -36,7 +36,7 @@ export interface WalEnd {
 /** A segment whose header is intact and consistent with its neighbors. */
 export interface VerifiedSegment extends SegmentHeader {
   readonly bytes: number;
-  /** The end of the segment's frames, if a later segment records it. */
+  /** Where the segment's frames end, if a later segment recorded it. */
   readonly settledEnd: WalEnd | undefined;
 }
 
@@ -135,8 +135,8 @@ export class WalReader {
     const count = file.read(0, bytes);
     file.close();
     const head = decodeSegmentHeader(bytes.subarray(0, count));
-    // A segment receives its final name only after its header is durable, so this cannot be a partially created
-    // segment.
+    // A segment is only given its final name once its header is durable, so a bad header here cannot be the result of a
+    // partially created segment.
     if (head === undefined || head.id !== id)
       throw corruptFile(segmentPath(id), 0, 'the segment header is damaged');
     return head;
@@ -166,7 +166,7 @@ export class WalReader {
   }
 }
 
-/** Builds a segment error that states what is wrong, where, and what to do. */
+/** Builds an error that says what is wrong with a segment, where the problem is, and what to do about it. */
 export function corruptFile(file: string, offset: number, what: string): ParleyError {
   return storageError('corrupt', `${file}: ${what} (offset ${offset}); ${WHAT_TO_DO}`, {
     file,
@@ -184,7 +184,7 @@ function getPreviousEnd(next: SegmentHeader): WalEnd {
   return { endOffset: previousEndOffset, frames: previousFrames, isClosed: true, tornBytes: 0 };
 }
 
-/** First frames hold a few hundred bytes per shard, so reading this much is usually enough. */
+/** A segment's first frame takes a few hundred bytes per shard, so reading this much is usually enough. */
 function getInitialReadSize(segmentBytes: number): number {
   return Math.min(segmentBytes, 1 << 16);
 }

@@ -20,7 +20,7 @@ import { ShardTracker, encodeCarryOver } from './shard-tracker.ts';
 
 export interface WalOptions {
   readonly segmentBytes: number;
-  /** A non-empty segment is closed at this age, so that deleted data is eventually removed from the disk. */
+  /** A non-empty segment is closed once it reaches this age, so that deleted data is eventually removed from the disk. */
   readonly rollMs: number;
   /** Flushed segments are retained up to this size and age, so that a state store can be rebuilt from them. */
   readonly retentionBytes: number;
@@ -28,8 +28,8 @@ export interface WalOptions {
   /** The size of the reserve file, which is released when the disk is full so that votes and trims can continue. 0 disables the reserve. */
   readonly reserveBytes: number;
   /**
-   * The fraction of free space (0 to 1) below which the disk is considered low on space. Sends are then rejected, but
-   * votes and trims continue.
+   * The disk is considered low on space when the free fraction (0 to 1) drops below this value. Sends are then
+   * rejected, but votes and trims continue.
    */
   readonly freeShareMin: number;
 }
@@ -45,7 +45,7 @@ export const WAL_OPTIONS: WalOptions = {
 
 interface WalWriterOptions {
   readonly disk: Disk;
-  /** A key created for this process run and used only by this writer, because the nonces count from 0. */
+  /** A key that is generated each time the process starts. Only this writer may use it, because its nonces start from 0. */
   readonly key: DataKey;
   /** The WAL's tail, as found by recovery. */
   readonly tail: WalTail;
@@ -75,11 +75,14 @@ export class WalWriter {
   #frameNumber: number;
   #capacityBytes = 0;
   #hasUnsynced = false;
-  /** True if frames were written since the last mark, in which case there is no proof on disk yet that the latest frame was synced. */
+  /**
+   * True if frames have been written since the last mark frame, in which case the log does not show yet that the latest
+   * frame was synced.
+   */
   #isUnmarked = false;
   #hasData = false;
   #isLowOnSpace = false;
-  /** The argument of the last `trim` call. */
+  /** The argument passed to the last `trim` call. */
   #flushed: ReadonlyMap<number, number> | undefined;
 
   constructor(options: WalWriterOptions) {
@@ -96,7 +99,7 @@ export class WalWriter {
     this.#files = new SegmentFiles(options.disk, options.options);
   }
 
-  /** Starts this process's first segment, which is durable when this returns. */
+  /** Creates the first segment for this process. The segment is durable by the time this returns. */
   start(): void {
     invariant(this.#state === 'new', 'wal-writer.started-once');
     this.#state = 'open';
@@ -117,12 +120,12 @@ export class WalWriter {
     return this.#files.isPreparing;
   }
 
-  /** Resolves when no file is being prepared or removed. */
+  /** Resolves once all pending file preparation and removal has finished. */
   get settled(): Promise<void> {
     return this.#files.settled;
   }
 
-  /** Resolves when no segment is being removed. */
+  /** Resolves once all pending segment removals have finished. */
   get discarded(): Promise<void> {
     return this.#files.discarded;
   }
@@ -138,7 +141,8 @@ export class WalWriter {
     this.#assertOpen();
     this.#guard(() => {
       const end = this.#offset + ENCRYPTED_HEADER_BYTES + body.length;
-      // Roll before the records are counted, because the next segment must only carry over state from earlier segments.
+      // Roll over before tracking this frame's records, because the new segment must only carry over state from earlier
+      // segments.
       if (end > this.#capacityBytes && this.#hasData) this.#roll();
       // Validate before writing, because an invalid record must never reach the disk.
       this.#tracker.applyFrame(body);
@@ -163,7 +167,10 @@ export class WalWriter {
     this.#guard(() => this.#files.preallocate(filled, isIdle));
   }
 
-  /** Called about every 50 ms while idle. Marks the last frame as synced and rolls the segment by age. */
+  /**
+   * Called about every 50 ms while idle. Marks the last frame as synced, and rolls over to a new segment if the current
+   * one is too old.
+   */
   tick(): void {
     this.#assertOpen();
     this.#guard(() => {
@@ -198,7 +205,7 @@ export class WalWriter {
     return removed;
   }
 
-  /** Checks the disk's free space and trims again. Returns whether `isLow` changed. */
+  /** Checks the disk's free space and runs the last trim again. Returns true if `isLow` changed. */
   checkSpace(): boolean {
     this.#assertOpen();
     const { freeBytes, totalBytes } = this.#guard(() => this.#disk.getSpace());
@@ -209,8 +216,9 @@ export class WalWriter {
     else this.#files.ensureReserve();
     const changed = isLow !== this.#isLowOnSpace;
     this.#isLowOnSpace = isLow;
-    // If disk space is low, segments retained for a rebuild are removed immediately. Old segments are always trimmed
-    // here, because without sends (for example while they are being rejected) there are no flushes to trigger a trim.
+    // If disk space is low, segments that were only retained for a rebuild are removed immediately. Always trim old
+    // segments here, because trims are normally triggered by flushes, and there are no flushes without sends (for
+    // example, while sends are being rejected).
     if (this.#flushed !== undefined) this.trim(this.#flushed);
     return changed;
   }
@@ -302,7 +310,7 @@ export class WalWriter {
     if (previous.id > 0) this.#truncateSegment(previous.id, previous.endOffset);
   }
 
-  /** Truncates the zeros or torn bytes after the end of the segment. The end offset is recorded in the next segment's header. */
+  /** Truncates any zeros or torn data past the end of the segment. The end offset is recorded in the next segment's header. */
   #truncateSegment(id: number, endOffset: number): void {
     const path = segmentPath(id);
     if ((this.#disk.getSize(path) ?? 0) <= endOffset) return;

@@ -1,5 +1,5 @@
 // @requires alertmanager curl
-/** Real senders post to an incoming webhook: Alertmanager with its default Slack template, and curl. */
+/** Tests incoming webhooks with real senders: Alertmanager with its default Slack template, and curl. */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';

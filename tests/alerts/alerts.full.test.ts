@@ -1,5 +1,8 @@
 // @requires promtool
-/** Tests the alert rules in deploy/monitoring with Prometheus's own tool. Each rule's scenarios must fire only that rule. */
+/**
+ * Tests the alert rules in deploy/monitoring with Prometheus's own test tool. Each rule's scenarios must trigger that
+ * rule and no others.
+ */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-1
-/** Cases 52 and 53: every screen in both themes, and the whole journey by keyboard. */
+/** Cases 52 and 53: checks every screen in both themes, and completes the whole user journey using only the keyboard. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
@@ -234,7 +234,7 @@ describe('accessibility in a browser', () => {
     await page.getByText('You are no longer in this conversation.').waitFor();
     await press('Escape');
     await boPage.locator('[data-member], .service', { hasText: 'Ana Keys' }).last().waitFor();
-    // Tab backwards, because tabbing forwards would leave the page for the browser's own controls.
+    // Tab backward, because tabbing forward would move focus out of the page and into the browser's own controls.
     await tabTo(/^Settings/, 'Shift+Tab');
     await press('Enter');
     await tabTo(/^Sign out of this device$/);
@@ -252,11 +252,12 @@ describe('accessibility in a browser', () => {
 const TARGET_PX = 44;
 
 /** Finds tap targets that are too small, using the page's own hit testing. Points 21 px from the center must still hit the target. */
-/** `within` limits the check, so that elements half covered by an open menu are skipped. */
+/** `within` restricts the check to part of the page, so that elements that are half covered by an open menu are skipped. */
 function smallTargets(page: Page, within = 'body'): Promise<string[]> {
   return page.evaluate(
     async ({ px, box }) => {
-      // A canceled animation rejects, for example when its element is removed.
+      // Use allSettled, because `finished` rejects if an animation is canceled, for example when its element is
+      // removed.
       await Promise.allSettled(document.getAnimations().map((each) => each.finished));
       const small: string[] = [];
       for (const node of document.querySelectorAll<HTMLElement>(
@@ -269,7 +270,7 @@ function smallTargets(page: Page, within = 'body'): Promise<string[]> {
         };
         const { width } = node.getBoundingClientRect();
         if (width <= 1 || !isHere(0, 0)) continue;
-        // A target at the edge of a scroll container is partly hidden.
+        // Scroll the target into view, because it may be partly hidden at the edge of a scroll container.
         node.scrollIntoView({ block: 'nearest' });
         const reach = px / 2 - 1;
         const isWide = isHere(-reach, 0) && isHere(reach, 0);
@@ -296,7 +297,7 @@ const TABS_MAX = 40;
 function keyboardOf(page: Page): Keyboard {
   const press = async (key: string): Promise<void> => {
     await page.keyboard.press(key);
-    // Other keys change the page, so wait for that first.
+    // Keys other than Tab can change the page, so wait for it to update before checking the focus.
     if (!key.endsWith('Tab')) await page.waitForTimeout(60);
     await checkFocus(page, key);
   };

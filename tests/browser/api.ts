@@ -1,4 +1,4 @@
-/** REST calls that a test makes outside its browsers. */
+/** REST calls that tests make directly rather than through a browser. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { type Credential, createClient } from '@parley/sdk';
@@ -24,13 +24,13 @@ export async function logIn(url: string, username: string): Promise<Caller> {
   return { url, token: answer.tokens.accessToken, userId: answer.tokens.userId };
 }
 
-/** `to` is a conversation id or `direct:usr_…`. `message` is in the form that a client sends. */
+/** `to` is a conversation ID or `direct:usr_…`. `message` has the same format that a client would send. */
 export async function sendMessage(caller: Caller, to: string, message: unknown): Promise<void> {
   const path = `${caller.url}/v1/conversations/${encodeURIComponent(to)}/messages`;
   await call(`POST ${path}`, { body: { message } }, caller.token);
 }
 
-/** Sends many texts in order. The SDK keeps several in flight and retries those that were not accepted. */
+/** Sends many text messages in order. The SDK keeps several in flight and retries any that were not accepted. */
 export async function sendTexts(
   { url, token, userId }: Caller,
   to: string,

@@ -22,7 +22,7 @@ export interface TestUser {
   page: Page;
 }
 
-/** Test push services, webhooks and linked pages all run on this machine. */
+/** The push services, webhooks and linked pages used in tests all run on this machine. */
 const SETTINGS = {
   PARLEY_PUSH_PRIVATE: 'on',
   PARLEY_WEBHOOK_PRIVATE: 'on',
@@ -59,7 +59,7 @@ export class BrowserFixture {
     return { device, name, username, page: await signUp(device, username, name) };
   }
 
-  /** Creates a device without a signed-in user. `at` selects a server other than the shared one. */
+  /** Creates a device that is not signed in. Pass `at` to use a server other than the shared one. */
   async newDevice(
     options: BrowserContextOptions = {},
     at: RunningServer = this.server,

@@ -1,4 +1,4 @@
-/** The processes of one browser, with a temporary home folder. */
+/** Manages the processes of a single browser, which run with a temporary home directory. */
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -39,7 +39,7 @@ export class BrowserProcesses {
     return child;
   }
 
-  /** Retries `attempt` while the programs start. A timeout reports their output. */
+  /** Retries `attempt` while the programs are starting. On timeout, the error includes their output. */
   async waitForStart<T>(attempt: () => T | Promise<T>): Promise<T> {
     return waitForSuccess(attempt, { timeoutMs: START_MS }).catch((cause: unknown) => {
       throw new Error(`The browser did not start. ${String(cause)}\n${this.#log}`);

@@ -18,7 +18,7 @@ const PLAYWRIGHT_OFF = [
   'AimEnabled',
   'PreconnectToSearch',
 ];
-/** The address bar's hidden pages, which cost half a second of CPU time per new window. */
+/** Hidden pages used by the address bar. They cost half a second of CPU time for each new window. */
 const POPUPS = ['WebUIOmniboxPopup', 'WebUIOmniboxAimPopup', 'WebUIOmniboxFullPopup'];
 
 const FLAGS = [
@@ -33,7 +33,7 @@ const FLAGS = [
   '--use-fake-ui-for-media-stream',
 ];
 
-/** Runs with as few processes as possible, which saves a fifth of the CPU time of a test. */
+/** Launches Chromium with as few processes as possible, which cuts a test's CPU time by a fifth. */
 export function openBrowser(): Promise<Browser> {
   return launch(
     ['SpareRendererForSitePerProcess'],

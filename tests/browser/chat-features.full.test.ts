@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-1
-/** Message and conversation features beyond sending: replies, formatting, mentions, menus and settings. */
+/** Tests message and conversation features beyond basic sending: replies, formatting, mentions, menus and settings. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';

@@ -1,4 +1,4 @@
-/** The path of Chromium, if it is installed. */
+/** The path to the Chromium binary, if it is installed. */
 import { existsSync } from 'node:fs';
 
 const PLACES = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];

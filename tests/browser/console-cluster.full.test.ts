@@ -1,5 +1,8 @@
 // @requires chromium
-/** Tests the console and `parley status` while nodes are drained, die and come back. A page that stays open must keep updating. */
+/**
+ * Tests the console and `parley status` while nodes are drained, killed and restarted. A page that is left open must
+ * keep updating.
+ */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -35,7 +38,7 @@ describe('the console on a three-node cluster', () => {
     await cluster.remove();
   });
 
-  /** Uses the directory from the ready line, which does not belong to any node. */
+  /** Runs the CLI against the cluster's data directory, as printed in the ready line, rather than that of any one node. */
   const parley = (...args: string[]): { status: number | null; stdout: string } =>
     spawnSync(process.execPath, [PARLEY, '--data-dir', cluster.dataDir, ...args], {
       encoding: 'utf8',

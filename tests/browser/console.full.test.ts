@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-1
-/** Tests the admin console page by page, as used by someone who has just become an admin. */
+/** Tests the admin console page by page, from the point of view of a new admin. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';

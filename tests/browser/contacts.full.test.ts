@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-2
-/** Contacts, blocking, reports and user profiles. */
+/** Tests contacts, blocking, reports and user profiles. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'mocha';

@@ -24,7 +24,7 @@ const PACKAGES = join(ROOT, 'node_modules');
 const MANUAL = readFileSync(join(ROOT, 'docs/build/protocol.md'), 'utf8');
 const SEEN_MS = 20_000;
 
-/** The paths that a bundler would resolve. */
+/** Maps import specifiers to the paths that a bundler would resolve them to. */
 const IMPORTS = {
   '@connectrpc/connect': '/node_modules/@connectrpc/connect/dist/esm/index.js',
   '@connectrpc/connect/protocol': '/node_modules/@connectrpc/connect/dist/esm/protocol/index.js',

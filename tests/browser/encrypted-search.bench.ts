@@ -20,7 +20,7 @@ const PAUSE_MS = 300;
 /** The time that a user takes to type the first word. */
 const FIRST_WORD_MS = 1_500;
 const TURNS = 5;
-/** The time until a new account has its keys. */
+/** How long a new account takes to set up its keys. */
 const KEYS_MS = 3_000;
 
 describe('search in an encrypted conversation', () => {
@@ -92,7 +92,7 @@ async function keepMessages(count: number): Promise<void> {
 async function timeOfFinding(text: string): Promise<number> {
   const field = document.querySelector<HTMLInputElement>('input[type=search]');
   const write = (value: string): void => {
-    // React notices typed input, but not a value set programmatically.
+    // Use the native setter, because React does not detect a value that is assigned directly.
     const set = Object.getOwnPropertyDescriptor(HTMLInputElement.prototype, 'value')?.set;
     set?.call(field, value);
     field?.dispatchEvent(new Event('input', { bubbles: true }));

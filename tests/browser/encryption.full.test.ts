@@ -367,7 +367,7 @@ function isOnDisk(folder: string, text: string): boolean {
       try {
         return readFileSync(join(entry.parentPath, entry.name)).includes(text);
       } catch {
-        // The database removed the file in the meantime.
+        // The database deleted the file in the meantime.
         return false;
       }
     });

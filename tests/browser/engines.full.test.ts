@@ -1,5 +1,5 @@
 // @requires firefox webkit xvfb
-/** One user in Firefox and one in WebKit chat with each other, so each engine both sends and receives. */
+/** A user in Firefox chats with a user in WebKit, so that each browser engine both sends and receives. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
@@ -32,7 +32,7 @@ interface User {
 }
 
 describe('the web client in Firefox and WebKit', function () {
-  // Each test continues from the one before it.
+  // Stop at the first failure, because each test depends on the previous one.
   this.bail(true);
   const server = new RunningServer();
   const processes: BrowserProcesses[] = [];
@@ -55,7 +55,7 @@ describe('the web client in Firefox and WebKit', function () {
   it('signs up through the form', async () => {
     await firefox.page.goto(server.url);
     await signUp(firefox);
-    // Only the first user of a server starts at the sign-up form.
+    // The sign-up form is only shown by default for a server's first user.
     await webkit.page.goto(server.url);
     await webkit.page.click('form > .gate-swap:last-child button');
     await signUp(webkit);
@@ -140,7 +140,7 @@ async function sendPhoto(sender: User, recipient: User, colour: readonly number[
   await waitForPhoto(recipient, colour);
 }
 
-/** The colour identifies the photo, and proves that the browser decoded it. */
+/** The color identifies the photo and proves that the browser decoded it. */
 async function waitForPhoto({ page }: User, colour: readonly number[]): Promise<void> {
   const photo = await page.waitForResult(
     readLastPhoto,

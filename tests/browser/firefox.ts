@@ -11,10 +11,10 @@ import type { BrowserProcesses } from './browser-processes.ts';
 import { WebDriverPage } from './webdriver.ts';
 
 const PREFERENCES = {
-  // Without DNS, Firefox cannot reach its vendor's services. The server's URL has an IP address.
+  // Disable DNS so that Firefox cannot reach Mozilla's services. The test server is addressed by IP.
   'network.dns.disabled': true,
   'dom.push.connection.enabled': false,
-  // Spare processes only cost CPU time.
+  // Prelaunched processes would only waste CPU time.
   'dom.ipc.processPrelaunch.enabled': false,
   'ui.prefersReducedMotion': 1,
 };
@@ -66,7 +66,7 @@ async function createMarionetteClient(
   };
 }
 
-/** A packet is its length in bytes, a colon, and JSON. */
+/** Each packet consists of its length in bytes, a colon, and the JSON payload. */
 async function* readPackets(socket: Socket): AsyncGenerator {
   let buffer = Buffer.alloc(0);
   for await (const chunk of socket) {

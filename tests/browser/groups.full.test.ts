@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-1
-/** Group features beyond messaging: invite links, guests, member permissions and ownership. */
+/** Tests group features beyond messaging: invite links, guests, member permissions and ownership. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';

@@ -27,7 +27,7 @@ const AT_ONCE = 24;
 const ROWS_MAX = 60;
 /** Two frames at 60 Hz. */
 const SLOW_FRAME_MS = 34;
-/** The distance per frame of a fast mouse wheel scroll. */
+/** The distance scrolled per frame when the mouse wheel is spun quickly. */
 const WHEEL_PX = 400;
 const CACHED_MS_MAX = 120_000;
 

@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-1
-/** Link previews, the camera, and user and group avatars. */
+/** Tests link previews, the camera, and user and group avatars. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';

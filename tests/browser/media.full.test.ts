@@ -129,7 +129,7 @@ describe('files in a browser (R060, R061)', () => {
   it('a voice message recorded on the phone plays on the desktop', async () => {
     const beganMs = performance.now();
     await bo.page.getByRole('button', { name: 'Record a voice message' }).click();
-    // Enabled once the microphone delivers audio.
+    // The send button is enabled once the microphone starts delivering audio.
     const finish = bo.page.locator('.voice .send:enabled');
     await finish.waitFor();
     await deliberatePause(800, 'the length of the recording');
@@ -158,7 +158,7 @@ describe('files in a browser (R060, R061)', () => {
     await waitForImages(bo.page, 4);
   });
 
-  /** Sends a file from the desktop, and returns the phone's download of it. */
+  /** Sends a file from the desktop, downloads it on the phone and returns its contents. */
   async function download(file: TestFile): Promise<Buffer> {
     await sendStaged(ana.page);
     const saving = bo.page.waitForEvent('download');
@@ -168,7 +168,7 @@ describe('files in a browser (R060, R061)', () => {
     return readFileSync(await saved.path());
   }
 
-  /** Sends an image from the desktop, and returns the phone's download of it, which has the name `savedAs`. */
+  /** Sends an image from the desktop, downloads it on the phone as `savedAs` and returns its contents. */
   async function viewImage(file: TestFile, savedAs: string): Promise<Buffer> {
     await chooseFiles(ana.page, file);
     await sendStaged(ana.page);

@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-2
-/** Unread counts, edits, deletes, drafts, groups and the status tab, tested between real users. */
+/** Tests unread counts, edits, deletions, drafts, groups and the status tab with real user accounts. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
@@ -354,7 +354,7 @@ describe('chatting in a browser', () => {
     await sendTexts(caller, direct, ['the Känguru hops']);
     const noise = Array.from({ length: 150 }, (_, i) => `noise ${i}`);
     await sendTexts(caller, direct, noise);
-    // The index lags slightly behind the messages, and the page searches only once.
+    // Wait for the search index to catch up with the messages, because the page only searches once.
     const search = `GET ${server.url}/v1/search/messages?query=kangu`;
     const isIndexed = async (): Promise<boolean> =>
       JSON.stringify(await call(search, undefined, caller.token)).includes('Känguru');

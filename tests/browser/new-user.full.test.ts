@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-2
-/** Problems that new users ran into on their first day. */
+/** Regression tests for problems that new users ran into on their first day. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
@@ -51,7 +51,7 @@ describe('a new user’s first day in a browser', () => {
     const { page } = ana;
     await page.getByRole('button', { name: 'New conversation' }).first().click();
     const people = page.getByRole('searchbox', { name: 'People', exact: true });
-    // A small server lists all users before anything is typed.
+    // On a small server, all users are listed before anything is typed.
     await page.locator('.person.pick', { hasText: cy.username }).waitFor();
     for (const [i, { username }] of [bo, cy].entries()) {
       await page.keyboard.type(username);

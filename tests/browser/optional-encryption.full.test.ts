@@ -1,5 +1,5 @@
 // @requires chromium
-/** On a server with default settings: turn on encryption in a DM, then link two devices by QR code. */
+/** Tests enabling encryption in a DM and then linking two devices by QR code, on a server with default settings. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
@@ -43,7 +43,7 @@ describe('optional encryption in browsers', () => {
     await openSettings(bob.page);
     await bob.page.keyboard.press('Escape');
     const phone = await newPhone(bob.username);
-    // The settings page confirms that the locked device has detected its missing keys. Even so, it must not open a
+    // The settings page shows that the locked device has noticed that its keys are missing. Even so, it must not open a
     // dialog.
     await phone.getByRole('button', { name: 'Settings' }).click();
     await phone.getByRole('button', { name: 'Encryption', exact: true }).waitFor();
@@ -67,7 +67,7 @@ describe('optional encryption in browsers', () => {
     await alice.page.getByText('Your search terms are still sent to the server').waitFor();
     await alice.page.keyboard.press('Escape');
 
-    // The phone shows a QR code. The laptop prompts, and opens the link as a camera app would.
+    // The phone shows a QR code. The laptop prompts the user, and the test opens the link there as a camera app would.
     await phone.getByRole('button', { name: 'Link this device' }).click();
     const link = await scan(phone);
     await checkAccessibility(phone, 'linking this device');

@@ -1,7 +1,7 @@
 // @requires chromium
 // @group browser-2
 // @no-rerun
-/** Cases 5, 7, 9–12: server and tab crashes, days without a network, tokens, sessions and clocks. */
+/** Cases 5, 7, 9–12: tests server and tab crashes, being offline for days, and the handling of tokens, sessions and clocks. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
@@ -152,7 +152,7 @@ describe('outages in a browser', () => {
     await waitForRows(anaPage, (rows) => rows.length === lives * 4 + 1);
     const refreshes = ana.proxy.countRequests('/v1/auth/refresh') - before;
     // With such a short lifetime, the server warns at the halfway point, so a token lasts four to eight seconds. On a
-    // busy machine the sends also take time, during which more tokens expire.
+    // busy machine the sends take longer, so more tokens expire during the test.
     const lived = Math.ceil((performance.now() - beganMs) / TOKEN_MS);
     assert.ok(refreshes >= lives - 1 && refreshes <= lived * 2 + 1, `${refreshes} refreshes`);
     assert.equal(await anaPage.getByLabel('Password').count(), 0);
@@ -244,7 +244,7 @@ describe('outages in a browser', () => {
         return [...draft, ...rows].join(' and ');
       };
       await waitFor(async () => (await place()) !== '');
-      // A message that arrives later shows that the new tab has loaded its storage and caught up.
+      // Once a later message arrives, we know that the new tab has loaded its storage and caught up.
       const marker = `marker ${found.length}`;
       await send(bo.page, marker);
       await waitForRows(

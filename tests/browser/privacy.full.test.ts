@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-2
-/** Deleting an account from its settings, and what the account's chat partners see afterwards. */
+/** Tests deleting an account from the settings page, and what the user's chat partners see afterward. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -58,7 +58,7 @@ describe('a browser whose pages are closed', () => {
       return (await registration.getNotifications()).map(({ title, body }) => ({ title, body }));
     });
 
-  /** Whether the notification with this text alerts when it replaces another. */
+  /** Whether the notification with this text alerts the user again when it replaces an earlier one. */
   const renotifies = async (text: string): Promise<boolean | undefined> => {
     await waitFor(async () => (await shown())[0]?.body === text, `the notification "${text}"`);
     return worker.evaluate(async () => {
@@ -83,7 +83,7 @@ describe('a browser whose pages are closed', () => {
       registrationId = registrations.at(-1)?.registrationId ?? registrationId;
     });
     await debug.send('ServiceWorker.enable');
-    // Grant the permission only now, because the page subscribes automatically as soon as it notices.
+    // Wait until now to grant the permission, because the page subscribes automatically as soon as it has permission.
     await device.context.grantPermissions(['notifications']);
     const caller = await logIn(company.server.url, bo.username);
     const hasPush = async (): Promise<boolean> => {

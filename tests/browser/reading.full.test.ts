@@ -1,6 +1,6 @@
 // @requires chromium
 // @group browser-2
-/** Cases 33, 35, 36, 42–44, and a second tab: the displayed content stays readable and accurate. */
+/** Cases 33, 35, 36, 42–44, plus a second tab: tests that the displayed content stays readable and accurate. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
@@ -111,7 +111,7 @@ describe('reading in a browser', () => {
       code: 'Enter',
       windowsVirtualKeyCode: 229,
     });
-    // If that Enter had sent anything, its row would precede the next message and be counted below.
+    // If that Enter keypress had sent anything, its row would precede the next message and be counted below.
     await devtools.send('Input.insertText', { text: '日本' });
     await getComposer(ana.page).press('Enter');
     await waitForRows(ana.page, (rows) => rows.at(-1)?.text === '日本');
@@ -166,7 +166,7 @@ describe('reading in a browser', () => {
     await ana.page.keyboard.press('Escape');
     await send(ana.page, 'without Bo');
     await waitForRows(ana.page, (rows) => rows.at(-1)?.text === 'without Bo' && areSettled(rows));
-    // A later message reaches Bo over the same connection.
+    // Send Bo a later message over the same connection. Once it arrives, the earlier one would have arrived too.
     await openFromList(ana.page, 'Bo Lind');
     await send(ana.page, 'only for Bo');
     await bo.page.locator('.list-row', { hasText: 'only for Bo' }).waitFor();
@@ -213,10 +213,11 @@ describe('reading in a browser', () => {
   });
 });
 
-/** Returns elements that extend past the sides of the window, where the user cannot scroll. */
+/** Returns the elements that overflow the window horizontally, where the user cannot scroll to them. */
 function outOfView(page: Page): Promise<string[]> {
   return page.evaluate(async () => {
-    // A canceled animation rejects, for example when the pointer leaves a button.
+    // Use allSettled, because `finished` rejects if an animation is canceled, for example when the pointer leaves a
+    // button.
     await Promise.allSettled(document.getAnimations().map((each) => each.finished));
     const inside = 'dialog[open] button, dialog[open] input, .row .bubble, .row .text, .head *';
     return [...document.querySelectorAll(inside)].flatMap((node) => {

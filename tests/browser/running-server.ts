@@ -1,4 +1,4 @@
-/** A real server with its own data directory and any free port, which a test can kill and restart. */
+/** A real server that tests can kill and restart. It has its own data directory and listens on an arbitrary free port. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,7 +8,7 @@ import { findFreePort } from '../../core/testing/free-port.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const MAIN = join(ROOT, 'server/main.ts');
-/** Startup takes a second or two, but many times longer on a busy machine. */
+/** Startup normally takes a second or two, but can take much longer on a busy machine. */
 const READY_MS = 110_000;
 const STOP_MS = 15_000;
 const LOG_KEPT = 4_000_000;
@@ -27,7 +27,7 @@ export class RunningServer {
     this.#env = env;
   }
 
-  /** The URL from the first start. Restarts keep the same port. */
+  /** The URL assigned when the server was first started. Restarts keep the same port. */
   get url(): string {
     return this.#url;
   }

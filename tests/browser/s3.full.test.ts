@@ -1,5 +1,5 @@
 // @requires chromium minio
-/** Users exchange files in browsers, which upload to and download from the object store directly. */
+/** Tests file sharing between browsers that upload to and download from the object store directly. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'mocha';

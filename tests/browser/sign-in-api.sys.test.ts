@@ -1,4 +1,4 @@
-/** SSO, e-mail and 2FA through the SDK and a real server. sign-in.full.test.ts does the same in a browser. */
+/** Tests SSO, email sign-in and 2FA through the SDK against a real server. sign-in.full.test.ts does the same in a browser. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -104,7 +104,7 @@ describe('signing in without a browser', () => {
   });
 });
 
-/** Submits the provider's login and consent forms, and returns the URL to which it redirects back. */
+/** Submits the provider's login and consent forms, and returns the URL that the provider redirects back to. */
 async function logInAtProvider(start: string, login: string): Promise<string> {
   const cookies = new Map<string, string>();
   const prompts = ['login', 'consent'];

@@ -41,7 +41,7 @@ describe('signing in', () => {
   const provider = new SsoProvider();
   const inbox = new Inbox();
   let server: RunningServer;
-  /** Passkeys work only with hostnames. */
+  /** Passkeys require a hostname rather than an IP address. */
   let address: string;
   let browser: Browser;
 
@@ -60,7 +60,7 @@ describe('signing in', () => {
     page.getByRole('button', { name, exact: true }).click();
   const toProvider = (page: Page): Promise<void> => press(page, 'Sign in with Harbour & Sons');
   const parley = (...args: string[]): Promise<CommandOutput> => parleyAt(server, args);
-  /** The command exits with 1 for any finding, such as a slow disk. */
+  /** The command exits with 1 if it finds any problem at all, such as a slow disk. */
   const doctor = async (): Promise<string> =>
     (await parley('doctor', '--json').catch((failed: CommandOutput) => failed)).stdout;
 
@@ -376,7 +376,7 @@ function parleyAt({ dataDir }: RunningServer, args: readonly string[]): Promise<
   return promisify(execFile)(process.execPath, [PARLEY, '--data-dir', dataDir, ...args]);
 }
 
-/** Creates an Auth as a non-browser application would. It does not persist its session. */
+/** Creates an Auth the way a non-browser application would. The session is not persisted. */
 function newAuth({ url }: RunningServer): Auth {
   const sessions = { load: async () => undefined, save: async () => undefined };
   return createAuth({ url, sessions, device: { name: 'a script' } });

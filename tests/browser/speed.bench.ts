@@ -1,6 +1,6 @@
 /**
- * Benchmark: the longest main-thread task in a long conversation and in a busy one (cases 23, 24 in part),
- * and the time until a sent message appears.
+ * Measures the longest main-thread task in a long conversation and in a busy one (cases 23, 24 in part), and how long
+ * it takes for a sent message to appear.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
@@ -133,7 +133,7 @@ describe('speed in a browser', function () {
   });
 });
 
-/** Uses a single connection, which is three times as fast as separate requests. */
+/** Sends over a single connection, which is three times as fast as making separate requests. */
 async function writeRows(from: Caller, to: string): Promise<void> {
   const url = `${from.url.replace('http', 'ws')}/v1/ws`;
   const client = new TestClient({ url, format: 'proto' });
@@ -165,7 +165,7 @@ function check({ longestMs, tasks, rows, elements }: Seen): void {
   assert.ok(elements <= ELEMENTS_MAX, `${elements} elements`);
 }
 
-/** Starts recording the longest task and the largest page size in any frame. */
+/** Starts recording the longest task, and the highest number of rows and DOM elements in any frame. */
 async function watch(page: Page): Promise<void> {
   await page.evaluate(() => {
     const notes = window as unknown as { seen: { -readonly [K in keyof Seen]: Seen[K] } };
@@ -193,7 +193,7 @@ function readMeasurements(page: Page): Promise<Seen> {
   return page.evaluate(() => (window as unknown as { seen: Seen }).seen);
 }
 
-/** Scrolls by one flick per frame until the first row is rendered. */
+/** Scrolls with one flick gesture per frame until the first row is rendered. */
 async function flickToBeginning(page: Page): Promise<void> {
   const isThere = await page.evaluate(
     ([px, msMax]) =>

@@ -89,7 +89,7 @@ describe('opening the app', () => {
     assert.match(await kept(page), /Dan Early/);
     await page.getByRole('button', { name: 'Settings' }).click();
     await page.getByRole('button', { name: /^Sign out of this device/ }).click();
-    // The previous test left an encrypted chat, and this is the only device with its keys.
+    // The previous test left an encrypted chat behind, and this is the only device that has its keys.
     await page.getByRole('button', { name: 'Sign out anyway' }).click();
     await page.getByLabel('Password').waitFor();
     await page.reload();
@@ -124,7 +124,7 @@ describe('opening the app', () => {
   });
 });
 
-/** Returns a function that lets the chat load. */
+/** Reloads the page with the chat bundle blocked. Returns a function that unblocks it. */
 async function reloadWithoutChat(page: Page): Promise<() => void> {
   let load = (): void => undefined;
   const held = new Promise<void>((done) => {

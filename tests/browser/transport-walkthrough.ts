@@ -27,7 +27,10 @@ interface Walk {
   readonly whileSending?: () => Promise<void>;
 }
 
-/** Two users meet, chat, lose their network and reconnect. Each message must appear once, in the same order for both. */
+/**
+ * Two users find each other, chat, go offline and reconnect. Each message must appear exactly once, and in the same
+ * order for both users.
+ */
 export async function runTransportWalkthrough({
   transport,
   newDevice,

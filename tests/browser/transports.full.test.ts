@@ -2,8 +2,8 @@
 // @group browser-1
 // @no-rerun
 /**
- * A short version of the walkthrough behind a proxy that blocks WebSockets. Users meet, chat, lose their network and
- * reconnect, using only long polling and then only Connect (S15).
+ * A short version of the walkthrough behind a proxy that blocks WebSockets. Users find each other, chat, go offline and
+ * reconnect, first using only long polling and then using only Connect (S15).
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

@@ -144,7 +144,7 @@ function printPercentiles(what: string, took: readonly number[]): void {
   process.stdout.write(`      ${what}: ${p50.toFixed(0)} ms (P50), ${p99.toFixed(0)} ms (P99)\n`);
 }
 
-/** Runs in the page. Records when Enter was pressed for each text and when its row was painted. */
+/** Runs in the page. For each message, records when Enter was pressed and when its row was painted. */
 function noteTimes(): void {
   const notes: Notes = { pressed: {}, painted: {} };
   (window as unknown as { notes: Notes }).notes = notes;

@@ -1,4 +1,4 @@
-/** Helpers that act as a user in their own browser, who signs up, sends and reads through the UI. */
+/** Helpers for acting as a user who signs up, sends and reads messages through the UI in their own browser. */
 import { type Auth, createAuth, type SessionStore, type StoredSession } from '@parley/sdk/auth';
 import type { Browser, BrowserContext, BrowserContextOptions, Page } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
@@ -32,8 +32,8 @@ export interface Device {
 export const pageErrors: string[] = [];
 
 /**
- * Matches expected browser messages about responses and connections that a test broke, the missing push service in a
- * fresh profile, and a blocked service worker.
+ * Matches browser console messages that are expected: requests and connections that a test deliberately broke, the
+ * missing push service in a fresh profile, and a blocked service worker.
  */
 const NETWORK_NOTE =
   /^Failed to load resource|^WebSocket connection to|does not support the Push API in incognito|^Service Worker registration blocked by Playwright/;
@@ -81,7 +81,7 @@ export async function closeDevice(device: Device): Promise<void> {
 
 let named = 0;
 
-/** Returns a username that is unique in this run and is not a prefix of another. */
+/** Returns a username that is unique in this run and is not a prefix of any other username. */
 export function uniqueUsername(stem: string): string {
   named += 1;
   return `${stem}.${process.pid}.${String(named).padStart(4, '0')}`;
@@ -239,7 +239,7 @@ export function areSettled(rows: readonly RenderedRow[]): boolean {
   return rows.every((row) => row.sequence > 0 && (row.state === '' || SETTLED.has(row.state)));
 }
 
-/** Fires the browser's event for a restored network. */
+/** Fires the browser's `online` event, as if the network had been restored. */
 export async function goOnline(device: Device): Promise<void> {
   device.proxy.clearFaults();
   await device.context.setOffline(true);

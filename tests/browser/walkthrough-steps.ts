@@ -7,8 +7,8 @@ import { areSettled, getComposer, type RenderedRow, waitForRows } from './user-a
 const LATE_MS = 40_000;
 
 /**
- * Asserts that all users have the same rows at the same positions, that each text appears once, and that each user's
- * messages are in send order.
+ * Asserts that all users have the same rows at the same positions, that each message appears exactly once, and that
+ * each user's messages are in the order they were sent.
  */
 export async function assertSameRows(
   people: readonly TestUser[],
@@ -36,7 +36,7 @@ export function formatRow(row: RenderedRow): string {
   return `${row.sequence} ${row.key} ${row.text}`;
 }
 
-/** Records each state that the user's first row goes through. */
+/** Records each delivery state that the user's first message goes through. */
 export async function watchStates(page: Page): Promise<void> {
   await page.evaluate(() => {
     const notes = window as unknown as { states: string[] };
@@ -55,7 +55,10 @@ export async function watchStates(page: Page): Promise<void> {
   });
 }
 
-/** Returns the recorded states without duplicates. The stored state, used while no recipient is connected, counts as sent. */
+/**
+ * Returns the recorded states without duplicates. The "stored" state, which is used while none of the recipients are
+ * connected, counts as "sent".
+ */
 export async function getWatchedStates(page: Page): Promise<string[]> {
   const states = await page.evaluate(() => (window as unknown as { states: string[] }).states);
   return [...new Set(states.map((state) => (state === 'STORED' ? 'SENT' : state)))];

@@ -2,10 +2,10 @@
 // @group browser-2
 // @no-rerun
 /**
- * The full walkthrough. Users find each other, chat in a direct conversation and in a group of three, and see sent,
- * delivered and read states. One user loses the network while everyone keeps sending, and then reconnects. The same is
- * repeated with the server killed in between (R016, R020, R021, R138, R139, R141). Every message appears exactly once,
- * in the same order for everyone.
+ * The full walkthrough. Users find each other, chat in a direct conversation and in a group of three, and see the sent,
+ * delivered and read states. One user goes offline while everyone keeps sending, and then reconnects. This is then
+ * repeated, with the server killed partway through (R016, R020, R021, R138, R139, R141). Every message must appear
+ * exactly once, in the same order for everyone.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
@@ -35,7 +35,7 @@ describe('the walkthrough in browsers', () => {
   let ana: TestUser;
   let bo: TestUser;
   let cy: TestUser;
-  /** The sent texts by conversation, in the order that each user sent them. */
+  /** The messages sent in each conversation, in the order that each user sent them. */
   const said = { direct: [] as string[], group: [] as string[] };
 
   before(async () => {

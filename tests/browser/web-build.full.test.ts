@@ -1,4 +1,7 @@
-/** Constraints on the web client's production build: its size budgets, and no inline or third-party resources. */
+/**
+ * Checks that the web client's production build stays within its size budgets and does not use any inline or
+ * third-party resources.
+ */
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,8 +13,8 @@ const DIST = fileURLToPath(new URL('../../clients/web/dist', import.meta.url));
 const KB = 1_000;
 /**
  * Limits on compressed sizes. `signIn` is what the page loads initially, `chat` is what it needs to show a chat, and
- * `rare` is loaded later: rarely opened screens and one more language. Encryption is loaded only if the server offers
- * it, and the console only by operators.
+ * `rare` is what it loads later (rarely opened screens and one additional language). The encryption code is only loaded
+ * if the server offers encryption, and the console is only loaded by operators.
  */
 const BUDGET = {
   signIn: 87 * KB,

@@ -48,7 +48,7 @@ export class WebDriverPage {
     await this.#withElement(selector, async () => {});
   }
 
-  /** Runs `script` in the page, so it cannot use any of the test's variables. */
+  /** Runs `script` in the page, which means that it cannot use any of the test's variables. */
   async evaluate<T>(script: () => T): Promise<Awaited<T>> {
     const body = `return (${script.toString()})();`;
     return (await this.#send('ExecuteScript', { script: body, args: [] })) as Awaited<T>;

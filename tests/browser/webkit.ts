@@ -30,7 +30,7 @@ export async function openWebKit(processes: BrowserProcesses): Promise<WebDriver
 
 /** Xvfb chooses a free display, and prints its number when it is ready. */
 async function startDisplay(processes: BrowserProcesses): Promise<string> {
-  // The screen is narrower than the web client's wide layout, so details always open as a dialog.
+  // The screen is too narrow for the web client's wide layout, so the details pane always opens as a dialog.
   const args = '-displayfd 1 -screen 0 1200x900x24 -nolisten tcp -nolisten unix -extension GLX';
   let output = '';
   processes.start('Xvfb', args.split(' ')).stdout.on('data', (chunk) => {

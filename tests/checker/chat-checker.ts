@@ -1,8 +1,9 @@
 /**
- * The chat checker validates a history in linear time. It is independent of the implementation and checks only these
- * guarantees: no lost acknowledged messages, gapless order, one sequence per (outbox, clientSeq), no phantoms, the same
- * order for everyone, FIFO per outbox, real-time order, cursors that never move backward, no delivery to removed
- * members, and no deleted message served again.
+ * The chat checker validates a history in linear time. It is independent of the implementation and only checks the
+ * following guarantees: acknowledged messages are never lost, sequence numbers have no gaps, each (outbox, clientSeq)
+ * has a single sequence number, there are no phantom messages, everyone sees the same order, each outbox is FIFO,
+ * real-time order is respected, cursors never move backward, removed members do not receive messages, and deleted
+ * messages are never served again.
  */
 import { appendFileSync } from 'node:fs';
 import { CLOCK_CORRECTION_MS_MIN } from '../../core/clock.ts';
@@ -60,7 +61,7 @@ const VIOLATIONS_MAX = 100;
 
 export function checkHistory(history: History): Verdict {
   const verdict = new Checker(history).run();
-  // The test runner detects violations through this file, and never reruns a test file after a violation.
+  // The test runner uses this file to detect violations. It never reruns a test file after a violation.
   const file = process.env['VIOLATIONS_FILE'];
   if (file !== undefined && verdict.violations.length > 0) appendFileSync(file, '');
   return verdict;
@@ -75,11 +76,11 @@ interface Op {
 class Checker {
   readonly #history: History;
   readonly #violations: Violation[] = [];
-  /** Pushed rows that skipped a sequence. */
+  /** Pushed rows that skipped a sequence number. */
   readonly #skips: { readonly event: SeenEvent; readonly before: number }[] = [];
   readonly #ops = new Map<string, Op>();
   readonly #byName = new Map<string, Op>();
-  /** Maps each conversation to its rows by sequence, taken from its first final log. */
+  /** Maps each conversation to its rows, keyed by sequence number. The rows come from the conversation's first final log. */
   readonly #logs = new Map<string, Map<number, FinalRow>>();
 
   constructor(history: History) {
@@ -159,7 +160,7 @@ class Checker {
     for (const row of log.rows) {
       if (row.sequence !== previous + 1)
         this.#broken('not-dense', `${log.conversation}: ${row.sequence} follows ${previous}`);
-      // Timestamps may decrease by more than this threshold after a clock correction.
+      // A decrease larger than this threshold is allowed, because it can be caused by a clock correction.
       if (row.timeMs < stamp && stamp - row.timeMs <= CLOCK_CORRECTION_MS_MIN)
         this.#broken('stamp-falls', `${log.conversation}: the stamp falls at ${row.sequence}`);
       previous = row.sequence;
@@ -251,7 +252,7 @@ class Checker {
     return false;
   }
 
-  /** Within one outbox and conversation, client numbers increase with sequences. */
+  /** Within one outbox and conversation, client sequence numbers must increase in log order. */
   #checkFifo(): void {
     for (const [conversation, rows] of this.#logs) {
       const last = new Map<string, number>();
@@ -268,7 +269,7 @@ class Checker {
     }
   }
 
-  /** A send that starts after another send has committed must have a higher sequence (G4). */
+  /** A send that starts after another send has committed must have a higher sequence number (G4). */
   #checkRealTime(events: readonly HistoryEvent[]): void {
     const highest = new Map<string, { at: number; sequence: number; before: number }>();
     const floor = new Map<string, number>();

@@ -1,7 +1,7 @@
 /**
- * The externally observed history, which is the chat checker's input. Simulations, real processes under kill -9 and
- * power failures, and benchmarks all record the same events. `at` comes from the observer's single monotonic clock, and
- * equal times count as concurrent.
+ * The externally observed history, which is the input to the chat checker. Simulations, benchmarks, and tests that
+ * subject real processes to kill -9 and power failures all record the same events. `at` comes from the observer's
+ * single monotonic clock, and events with equal times are treated as concurrent.
  */
 
 /** A send was passed to a client or transmitted. `op` identifies the logical operation, not an individual retry. */
@@ -10,7 +10,7 @@ export interface InvokedEvent {
   readonly at: number;
   readonly op: string;
   readonly user: string;
-  /** Empty for callers without an outbox. */
+  /** Empty if the caller does not use an outbox. */
   readonly outbox: string;
   readonly clientSeq: number;
   readonly clientMessageId: string;
@@ -35,11 +35,11 @@ export interface Refused {
   readonly reason: string;
 }
 
-/** A row reached a reader by push, page or sync. `from` specifies which. */
+/** A reader received a row through a push, a page or a sync. `from` says which one. */
 export interface SeenEvent {
   readonly is: 'seen';
   readonly at: number;
-  /** Identifies a device's view, whose rows are checked for order and duplicates. */
+  /** Identifies a device's view of the conversation. The rows in each view are checked for ordering and duplicates. */
   readonly reader: string;
   readonly user: string;
   readonly from: 'push' | 'page' | 'rows';
@@ -49,18 +49,24 @@ export interface SeenEvent {
   readonly clientMessageId: string;
   readonly outbox: string;
   readonly clientSeq: number;
-  /** Empty if the row has no body, because it is a stub on the sending connection or was erased. */
+  /**
+   * Empty if the row does not have a body, either because it was erased or because it is the stub that the sending
+   * connection receives.
+   */
   readonly content: string;
   readonly timeMs: number;
 }
 
-/** The reader jumped because a gap was announced or its store is new. Order checking restarts at this point. */
+/**
+ * The reader skipped ahead, either because a gap was announced or because its store is new. Order checking restarts
+ * from this point.
+ */
 export interface Jumped {
   readonly is: 'jumped';
   readonly at: number;
   readonly reader: string;
   readonly conversation: string;
-  /** The reader resumes at this sequence. 0 means that it may resume at any sequence. */
+  /** The sequence number at which the reader resumes. 0 means that it may resume anywhere. */
   readonly to: number;
 }
 
@@ -69,7 +75,7 @@ export interface RemovedEvent {
   readonly at: number;
   readonly user: string;
   readonly conversation: string;
-  /** The sequence of the row that removed the user, who must not receive later rows until rejoining. */
+  /** The sequence number of the row that removed the user. The user must not receive any later rows unless they rejoin. */
   readonly sequence: number;
 }
 
@@ -85,7 +91,7 @@ export interface Deleted {
   readonly is: 'deleted';
   readonly at: number;
   readonly conversation: string;
-  /** Sequence of the deleted message, once the deletion was acknowledged. */
+  /** The sequence number of the deleted message. Recorded once the deletion has been acknowledged. */
   readonly sequence: number;
 }
 
@@ -127,13 +133,13 @@ export interface FinalRow {
   readonly clientMessageId: string;
   /** Empty if erased. */
   readonly content: string;
-  /** True if the server generated the row, so it has no corresponding send. */
+  /** True if the server generated the row, in which case there is no corresponding send. */
   readonly server: boolean;
 }
 
 export interface History {
   readonly events: readonly HistoryEvent[];
-  /** One log per replica or reader that read everything. All must be identical. */
+  /** One log for each replica or reader that read everything. All of the logs must be identical. */
   readonly finals: readonly FinalLog[];
   /**
    * True if pushes may be lost, as when another store takes over a shard. A skipped row must then reach the device

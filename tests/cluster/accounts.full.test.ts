@@ -1,5 +1,5 @@
 // @group cluster
-/** Accounts shared by several nodes on one PostgreSQL. */
+/** Tests accounts that several nodes share through a single PostgreSQL database. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ClusterProcess } from '../../bench/cluster-process.ts';

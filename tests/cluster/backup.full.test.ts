@@ -1,4 +1,4 @@
-/** One cluster node is backed up while users send through the others, and then continues standalone from that backup. */
+/** Backs up one cluster node while users keep sending through the others, then runs that backup as a standalone server. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';

@@ -1,4 +1,4 @@
-/** Two SDK users who continuously message each other, and a record of what each saw. */
+/** Two SDK users who continuously message each other, and a record of what each of them saw. */
 import { type Client, createClient, type Timeline } from '@parley/sdk';
 import { createAuth } from '@parley/sdk/auth';
 import { nodeWebSocket } from '@parley/sdk/node';
@@ -11,13 +11,16 @@ interface Person {
   readonly userId: string;
 }
 
-/** One participant: what it sent, when that was acknowledged, and the sequences at which it saw each text. */
+/**
+ * Tracks one participant: the messages they sent, when those were acknowledged, and the sequence number at which they
+ * saw each message.
+ */
 class Side {
   readonly sent: Promise<void>[] = [];
-  /** Texts keyed by their acknowledged sequence. */
+  /** Message texts, keyed by the sequence number in their acknowledgment. */
   readonly accepted: Map<number, string> = new Map();
   readonly seen: Map<number, string> = new Map();
-  /** Sequences that previously held a different text, and texts that failed to send. */
+  /** Records sequence numbers whose text changed, and messages that failed to send. */
   readonly wrong: string[] = [];
   readonly #name: string;
   readonly #person: Person;
@@ -79,7 +82,7 @@ export class ChatTraffic {
     this.sides = [new Side('ana', ana, bob.userId), new Side('bob', bob, ana.userId)];
   }
 
-  /** `url` is one URL for both users or one for each. Without a transport, both use WebSockets. */
+  /** `url` is either a single URL for both users or one URL for each. If no transport is given, both use WebSockets. */
   static async create(
     url: string | readonly [string, string],
     one = 'ana',

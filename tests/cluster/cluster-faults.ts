@@ -14,8 +14,8 @@ const SHARDS = 16;
 const IN_FLIGHT_ENTRIES = 50;
 
 /**
- * Injects a fault into one node and returns when all nodes have caught up, because losing two disks at once would mean
- * losing a majority.
+ * Injects a fault into one node, then waits for all nodes to catch up. Otherwise the next fault could take out a second
+ * disk, and with it the majority.
  */
 export async function injectFault(cluster: ClusterProcess, random: () => number): Promise<string> {
   const node = cluster.nodes[Math.floor(random() * cluster.nodes.length)];
@@ -46,7 +46,8 @@ export async function waitForCatchUp({
     );
     return each.reduce((sum, value) => sum + value, 0);
   };
-  // Require two consecutive checks, because a leader learns of a lost disk only from that node's next response.
+  // Require two consecutive successful checks, because a leader only finds out that a node lost its disk when that node
+  // next responds.
   let calm = 0;
   let state = '';
   const isCalm = async (): Promise<boolean> => {
@@ -55,7 +56,8 @@ export async function waitForCatchUp({
         overAll,
       ),
     );
-    // All reads go to leaders and a divergent follower repairs itself, so only this metric would reveal divergence.
+    // This metric is the only way to detect divergence, because all reads go to leaders and a follower that has
+    // diverged repairs itself.
     if (differences !== 0) throw new TypeError('replicas diverged after applying the same entry');
     const isLevel = led === SHARDS && lacking === 0 && (lag ?? 0) <= IN_FLIGHT_ENTRIES;
     calm = isLevel ? calm + 1 : 0;
@@ -68,7 +70,7 @@ export async function waitForCatchUp({
   });
 }
 
-/** Waits until these nodes lead all shards. */
+/** Waits until every shard is led by one of these nodes. */
 export async function waitForLeadership(nodes: readonly { readonly url: string }[]): Promise<void> {
   let each: number[] = [];
   await waitFor(

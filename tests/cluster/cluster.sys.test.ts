@@ -29,7 +29,7 @@ describe('three nodes on one machine', () => {
       return ((await answer.json()) as { url: string }[]).map((gateway) => gateway.url).sort();
     };
     for (const url of urls) {
-      // A node polls the other nodes every few seconds.
+      // Each node only polls the other nodes every few seconds.
       await waitFor(async () => (await named(url)).length >= urls.length);
       assert.deepEqual(await named(url), urls);
     }

@@ -1,4 +1,7 @@
-/** The findings of `parley doctor`. Disk findings are excluded, because the disk is shared with other programs on the test machine. */
+/**
+ * Checks the problems that `parley doctor` reports. Disk problems are ignored, because the disk is shared with other
+ * programs on the test machine.
+ */
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { Finding } from '../../cli/findings.ts';
 
@@ -15,7 +18,7 @@ export async function getFindings(ask: RunCli): Promise<string> {
     .join('\n');
 }
 
-/** Waits until the cluster has this many nodes and no findings. */
+/** Waits until the cluster has this many nodes and does not report any problems. */
 export async function waitUntilHealthy(ask: RunCli, nodes: number): Promise<void> {
   let wrong = '';
   const isWell = async (): Promise<boolean> => {

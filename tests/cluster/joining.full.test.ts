@@ -1,5 +1,8 @@
 // @no-rerun
-/** A cluster grows with `parley node add` and `parley join`, and shrinks with `parley node remove`, while users are sending. */
+/**
+ * Grows a cluster with `parley node add` and `parley join`, and shrinks it with `parley node remove`, while users are
+ * sending messages.
+ */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -41,7 +44,7 @@ async function parley(dataDir: string, ...args: string[]): Promise<Ended> {
 }
 
 describe('adding and removing a cluster node', function () {
-  // The test runs seven sequential startups and moves shards twice.
+  // The test starts nodes seven times in a row and moves shards twice.
   this.timeout(1_200_000);
   const root = mkdtempSync(join(tmpdir(), 'parley-joining-'));
   const accounts = join(root, 'accounts');
@@ -78,7 +81,7 @@ describe('adding and removing a cluster node', function () {
 
   const ask = (...args: string[]): Promise<Ended> => parley(nodes[0]?.dataDir ?? '', ...args);
 
-  /** Performs the rolling restart that `node add` and `node remove` call for. */
+  /** Performs the rolling restart that is required after `node add` and `node remove`. */
   async function restartInTurn(
     setting: string,
     whileDown?: (down: ServerUnderTest) => Promise<void>,
@@ -140,7 +143,7 @@ describe('adding and removing a cluster node', function () {
     };
     await waitFor(mayGo, 'the cluster to do without node 4', { timeoutMs: LEVEL_MS });
     assert.equal(`${shorter},4=${place}`, longer);
-    // Node 4 still votes. Without it, most shards would have no majority during the last restart.
+    // Node 4 is still a voter. Without it, most shards would lose their majority during the last restart.
     await restartInTurn(shorter, (down) =>
       waitForLeadership([...nodes, added].filter((node) => node !== down)),
     );

@@ -6,7 +6,7 @@ import { waitForLeadership, waitForCatchUp } from './cluster-faults.ts';
 import type { Direction } from './machine-network.ts';
 import type { Machine, Machines } from './machines.ts';
 
-/** Longer than an election, and often longer than the timeout for a silent connection. */
+/** Outages last longer than an election, and often longer than the timeout for an unresponsive connection. */
 const OUTAGE_MS_MIN = 1000;
 const OUTAGE_MS_MAX = 8000;
 
@@ -51,7 +51,7 @@ const ALL_FAULTS: readonly Fault[] = [
   },
   async ({ a, random }) => {
     await a.server.kill();
-    // Cut the power to clear the journal, because a new disk would never have received those writes.
+    // Cut the power to clear the journal, because a replacement disk would not have any of those writes.
     a.power.cut(random);
     rmSync(a.server.dataDir, { recursive: true });
     await a.start();
@@ -78,7 +78,10 @@ export class MachineFaults {
     this.#random = random;
   }
 
-  /** Returns when all nodes have caught up, because losing two disks at once would mean losing a majority. */
+  /**
+   * Waits for all nodes to catch up before returning. Otherwise the next fault could take out a second disk, and with
+   * it the majority.
+   */
   async inject(served: () => Promise<void>): Promise<string> {
     const machines = this.#machines;
     const random = this.#random;
@@ -121,7 +124,7 @@ function between(one: Machine, other: Machine): Direction[] {
   return [way(one, other), way(other, one)];
 }
 
-/** Half of these outages end after an arbitrary time. The others last until the cluster is serving without `a`. */
+/** Half of these outages end after a random amount of time. The rest last until the cluster is serving requests without `a`. */
 async function waitOutSingleOutage(struck: Struck): Promise<void> {
   const isWaitedFor = struck.random() < 0.5;
   await Promise.all([waitOutOutage(struck), isWaitedFor ? struck.goOn() : undefined]);

@@ -11,13 +11,13 @@ const OWN_HOST = 254;
 /** An unused MAC address. Packets sent to it are silently dropped. */
 const NOWHERE = '02:00:00:00:00:00';
 
-/** Whether this process can create such networks, which requires root, `unshare`, `nsenter` and `ip`. */
+/** Returns true if this process can create these networks, which requires root, `unshare`, `nsenter` and `ip`. */
 export function canCreateNetworks(): boolean {
   const bridge = ['--net', 'nsenter', 'ip', 'link', 'add', BRIDGE, 'type', 'bridge'];
   return spawnSync('unshare', bridge, { stdio: 'ignore' }).status === 0;
 }
 
-/** Whether this process is in a namespace that has not been configured yet. */
+/** Returns true if this process is in a network namespace that has not been configured yet. */
 export function hasEmptyNetwork(): boolean {
   return execFileSync('ip', ['-o', 'link', 'show', 'up'], { encoding: 'utf8' }) === '';
 }
@@ -27,7 +27,10 @@ export function getAddress(machine: number): string {
 }
 
 export class MachineNetwork {
-  /** A namespace exists as long as a process is in it. These processes exit when their stdin closes, so they end with this process. */
+  /**
+   * One process per namespace, because a namespace only exists while it contains a process. They exit when their stdin
+   * closes, so they do not outlive this process.
+   */
   readonly #keepers = new Map<number, ChildProcess>();
 
   async start(machines: readonly number[]): Promise<void> {

@@ -1,6 +1,6 @@
 // @requires cc namespaces
 // @no-rerun
-/** The short version of `npm run nemesis -- --nodes 3`, which needs its own network and therefore its own process. */
+/** Runs the short version of `npm run nemesis -- --nodes 3`. It needs its own network, so it has to run in its own process. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';

@@ -13,7 +13,7 @@ import { getAddress, MachineNetwork } from './machine-network.ts';
 const NUMBERS = [1, 2, 3];
 const HTTP_PORT = 8080;
 const NODE_PORT = 8082;
-/** Allows for three nodes starting at once on a busy machine. */
+/** Long enough for three nodes to start at once on a busy machine. */
 const START_MS_MAX = 180_000;
 
 export class Machine {

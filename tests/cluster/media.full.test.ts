@@ -1,5 +1,5 @@
 // @group cluster
-/** Files in a cluster: any node accepts and serves them, and the other nodes take over if it goes down. */
+/** Tests file handling in a cluster. Any node can accept and serve files, and the other nodes take over if one goes down. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ClusterProcess } from '../../bench/cluster-process.ts';

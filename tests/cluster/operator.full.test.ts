@@ -1,4 +1,4 @@
-/** Operator commands in a cluster. They are sent to one node, but apply to and report on all nodes. */
+/** Tests operator commands in a cluster. Each command is sent to one node, but applies to and reports on all nodes. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -19,11 +19,11 @@ import { CLEAN_ENV } from '../clean-env.ts';
 import { getFindings, waitUntilHealthy } from './doctor-findings.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
-/** A node starts in seconds, but takes much longer on a busy machine. */
+/** A node normally starts in seconds, but can take much longer on a busy machine. */
 const LEVEL_MS = 90_000;
 const QUIET = '--disable-warning=ExperimentalWarning';
 
-/** Reads the lock file, because a rejected node never reports that it is serving. */
+/** Reads the PID from the lock file, because a node that is rejected never reports that it is serving. */
 function pidIn(dataDir: string): number {
   return (JSON.parse(readFileSync(join(dataDir, 'lock'), 'utf8')) as { pid: number }).pid;
 }

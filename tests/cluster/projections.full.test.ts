@@ -1,4 +1,4 @@
-/** The PostgreSQL projection tables with several nodes: one node populates them, and another resumes where it stopped. */
+/** Tests the PostgreSQL projection tables with several nodes. One node populates them, and another picks up where it left off. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import pg from 'pg';
@@ -9,7 +9,7 @@ import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts'
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** Enough time for a lease to expire and for population to resume. */
+/** Long enough for the lease to expire and for another node to resume populating the tables. */
 const TAKEN_OVER_MS = 60_000;
 
 describe('PostgreSQL projections in a cluster', () => {

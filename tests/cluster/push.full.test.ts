@@ -1,4 +1,7 @@
-/** Notifications, bots and webhooks in a cluster. A dedicated worker node sends them, and the gateways take over if it goes down. */
+/**
+ * Tests notifications, bots and webhooks in a cluster. A dedicated worker node delivers them, and the gateways take
+ * over if it goes down.
+ */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';

@@ -47,7 +47,8 @@ describe('cluster recovery', function () {
       /has already started epoch \d+/,
     );
     await startNodes(first, second, third);
-    // Another survivor's shard is not reported as missing here until its leader has added this node.
+    // A shard from another survivor is not reported as missing on this node until the shard's leader has added this
+    // node.
     const holdsAll = async (): Promise<boolean> => {
       const { out } = await new BackupRunner(first).run(['node', 'list', '--json']);
       return (JSON.parse(out) as { shardsHeld: number }[])[0]?.shardsHeld === SHARDS;

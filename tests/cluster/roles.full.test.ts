@@ -153,7 +153,7 @@ describe('nodes with one role each', () => {
     await waitFor(() => isAt(west, 'open'), 'people may sign up again');
   });
 
-  /** Returns the broker that leads this user's only conversation. */
+  /** Returns the broker that is the leader for this user's only conversation. */
   async function leaderFor(username: string): Promise<ServerUnderTest> {
     const [, , west] = parts();
     const authorization = await signedIn(west.url, 'login', username);

@@ -8,7 +8,7 @@ import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 
-/** Allows for five nodes starting at once on a busy machine. */
+/** Long enough for five nodes to start at once on a busy machine. */
 const START_MS_MAX = 180_000;
 
 interface NodesApartOptions {
@@ -23,7 +23,7 @@ export class SeparateNodes {
   readonly #postgres: EmbeddedPostgres;
   readonly brokers: ServerUnderTest[] = [];
   readonly gateways: ServerUnderTest[] = [];
-  /** Node 6, if it was requested. */
+  /** The worker node (node 6), if one was requested. */
   worker: ServerUnderTest | undefined;
   readonly #options: NodesApartOptions;
 

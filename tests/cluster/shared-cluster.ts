@@ -1,4 +1,7 @@
-/** One cluster shared by the files in `@group cluster`. The first file that needs it starts it, and the last removes it. */
+/**
+ * A single cluster shared by all test files in `@group cluster`. It is started by the first file that needs it and torn
+ * down by the last one.
+ */
 import { after, before } from 'mocha';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 

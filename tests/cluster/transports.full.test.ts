@@ -1,7 +1,7 @@
 // @no-rerun
 /**
- * Tests clients without WebSockets against several nodes. Each request may reach a node other than the one that holds
- * the session, and any node may die.
+ * Tests clients that do not use WebSockets against a multi-node cluster. Any request may reach a node other than the
+ * one that holds the session, and any node may die.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

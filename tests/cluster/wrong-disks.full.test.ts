@@ -1,4 +1,4 @@
-/** Real processes that try to join a running cluster with the wrong data. */
+/** Tests real processes that try to join a running cluster with the wrong data directory. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { cpSync, readFileSync } from 'node:fs';

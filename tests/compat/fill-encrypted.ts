@@ -1,6 +1,7 @@
 /**
- * `node tests/compat/fill-encrypted.ts <url> <commit>` writes an end-to-end encrypted DM and group with the
- * packed SDK of that commit, and saves the keys to `<commit>/encrypted.json`. The server needs PARLEY_ENCRYPTION=on.
+ * `node tests/compat/fill-encrypted.ts <url> <commit>` creates an end-to-end encrypted DM and group using the packed
+ * SDK from that commit, and saves the keys to `<commit>/encrypted.json`. The server must be running with
+ * PARLEY_ENCRYPTION=on.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

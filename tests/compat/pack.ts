@@ -1,4 +1,4 @@
-/** Packs a data directory and its key in the format of the fixtures here. Requires `tar`. */
+/** Packs a data directory and its key into the format used by the fixtures in this directory. Requires `tar`. */
 import { spawn } from 'node:child_process';
 import { createWriteStream } from 'node:fs';
 import { pipeline } from 'node:stream/promises';

@@ -1,4 +1,4 @@
-/** A user's device that runs either the current SDK or a released one. It uses released names only. */
+/** A user's device, running either the current SDK or a released version. It only uses APIs that have been released. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type * as main from '@parley/sdk';
@@ -10,7 +10,7 @@ import { installSdk, getReleasedTarball } from './packed-sdk.ts';
 
 export type Sdk = typeof main & typeof auth & typeof e2ee & typeof node;
 
-/** The data that exists only on the device. The cache is omitted, so a restored device must decrypt again. */
+/** The data that only exists on the device. The cache is omitted, so a restored device has to decrypt its messages again. */
 export interface DeviceState {
   readonly username: string;
   readonly session: auth.StoredSession | undefined;
@@ -70,7 +70,7 @@ export class SdkDevice {
     return this.#start('ready');
   }
 
-  /** Signs in as the same device with the password, because the stored tokens expire. */
+  /** Signs in again as the same device, using the password because the stored tokens expire. */
   async restore({ username, session, own }: DeviceState): Promise<this> {
     await this.#store.writeOwn(own, await this.#store.claim());
     await this.#sessions.save(session);
@@ -78,7 +78,7 @@ export class SdkDevice {
     return this.#start('ready');
   }
 
-  /** Signs in as a new device, which has no keys until it enters the recovery code. */
+  /** Signs in as a new device, which does not have any keys until the recovery code is entered. */
   async recover(username: string, recoveryCode: string): Promise<this> {
     this.userId = (await this.#auth.logIn({ username, password: PASSWORD })).userId;
     await this.#start('locked');

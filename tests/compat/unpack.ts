@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { constants, createBrotliDecompress } from 'node:zlib';
 
 const BLOCK_BYTES = 512;
-/** The number of bytes read at a time. All-zero pieces are written as holes, because a fresh log is mostly zeros. */
+/** The number of bytes to read at a time. All-zero chunks are written as sparse holes, because a fresh log is mostly zeros. */
 const PIECE_BYTES = 128 * BLOCK_BYTES;
 const ZEROS = Buffer.alloc(PIECE_BYTES);
 

@@ -20,7 +20,10 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const SERVER = 'http://127.0.0.1:8090';
 const SETTINGS = '/etc/parley/parley.env';
 const KEY = '/var/lib/parley/data.key';
-/** A fake systemctl for a running service. It records whether the server's files were the old or the new ones. */
+/**
+ * A fake systemctl that reports the service as running. For each call, it records whether the old or the new server
+ * files were installed at the time.
+ */
 const SYSTEMCTL = `#!/bin/sh
 [ "$1" = is-active ] && exec echo active
 echo "$1 $([ -s /usr/lib/parley/README.md ] && echo new || echo old)" >>/run/asked
@@ -136,7 +139,7 @@ END`);
     assert.equal((await server.ended).code, 0, server.getOutput());
   }
 
-  /** Returns the systemctl calls since the last invocation. */
+  /** Returns the systemctl calls made since this function was last called. */
   function asked(): string[] {
     const lines = readFileSync(machine.toHostPath('/run/asked'), 'utf8').trim().split('\n');
     rmSync(machine.toHostPath('/run/asked'));

@@ -34,7 +34,7 @@ trustedProxies: [10.0.0.0/8]
 grpc: { enabled: true }
 stop: { drainSeconds: 1 }
 `;
-/** Relays the socket of this test's PostgreSQL to the pods' network. */
+/** Forwards connections from the pod network to this test's PostgreSQL socket. */
 const RELAY = `const net = require('node:net'), { pipeline } = require('node:stream');
 net.createServer((pod) => pipeline(pod, net.connect(process.argv[1]), pod, () => {})).listen(5432, process.argv[2]);
 process.stdin.resume().on('end', () => process.exit());`;

@@ -1,3 +1,3 @@
 // @requires helm namespaces curl
-/** The long version, in which every pod is replaced in turn. */
+/** The soak version of the Helm test, which replaces every pod in turn. */
 import './helm.full.test.ts';

@@ -1,6 +1,6 @@
 /**
- * A disposable machine: the host's files under an in-memory overlay, with its own process, mount and network
- * namespaces. Only changes in the directories mounted into it persist.
+ * A disposable machine that runs on an in-memory overlay of the host's file system, with its own process, mount and
+ * network namespaces. Changes persist only in the directories that are mounted into it.
  */
 import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
@@ -59,7 +59,8 @@ export class Machine {
         `mount --bind -o ${isKept ? 'ro' : 'rw'} '${from}' root${to}`,
       ]),
       isReadOnly ? 'mount -o remount,bind,ro root' : '',
-      // A shell reaps orphans, as init does. It exits with this process, which holds its stdin open.
+      // The shell acts as init and reaps orphans. It exits when this process does, because this process holds its stdin
+      // open.
       `exec chroot root sh -c 'echo up; cat; exit'`,
     ];
     const apart = ['--mount', '--net', '--ipc', '--pid', '--fork', '--kill-child'];
@@ -96,7 +97,7 @@ export class Machine {
     return this.spawn(['sh', '-ec', script]).ended;
   }
 
-  /** Returns the script's output. The script must succeed. */
+  /** Runs a script, asserts that it succeeds, and returns its output. */
   async sh(script: string): Promise<string> {
     const { code, said } = await this.tryShell(script);
     assert.equal(code, 0, `${script}\n${said}`);

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { RETRY, Machine, type ExitResult, type Mount, type RunningProcess } from './machine.ts';
 
-/** From the address range reserved for network testing. The network exists only between these machines. */
+/** Taken from the address range reserved for network testing. This network only connects the test machines to each other. */
 const NETWORK = '198.18.0';
 export const HUB_ADDRESS: string = `${NETWORK}.1`;
 
@@ -173,7 +173,7 @@ export class Pods {
     return `http://${address}:${ports.find(({ name }) => name === port)?.containerPort}`;
   }
 
-  /** Runs a command as `kubectl exec` does. The command must succeed. */
+  /** Runs a command in the pod, like `kubectl exec`, and asserts that it succeeds. */
   async exec(number: number, command: readonly string[]): Promise<string> {
     const { set, machine } = this.#pod(number);
     const env = this.#environment(set, number);
@@ -251,7 +251,7 @@ export class Pods {
   }
 }
 
-/** Returns the variables of a Dockerfile's last stage, merged over those of the Node image. */
+/** Returns the environment variables from the Dockerfile's last stage, layered on top of the Node image's defaults. */
 export function readImageEnv(dockerfile: string): Record<string, string> {
   const stage =
     readFileSync(dockerfile, 'utf8')

@@ -1,4 +1,4 @@
-/** Decoders for client and operator input. Every rejection must have a reason that explains the problem. */
+/** Decoders for client and operator input. They must reject bad input with an error reason that explains the problem. */
 import {
   fromJson,
   toBinary,
@@ -55,7 +55,7 @@ const ADDRESSES = new ClientAddresses(['10.0.0.0/8', 'fd00::/8']);
 const REFRESH = new RefreshTokens(new Uint8Array(32));
 const FORMATS: readonly Format[] = ['json', 'proto'];
 
-/** Decodes the calls within a frame the same way as the client protocol. */
+/** Decodes the calls in a frame the same way the client protocol does. */
 const READER: FrameReader = {
   isOver: () => false,
   frame: ({ call }) => {
@@ -67,7 +67,7 @@ const READER: FrameReader = {
   },
 };
 
-/** Accepts any reason except the one for server bugs. */
+/** Accepts any error reason except the one that indicates a server bug. */
 function isRejection(error: unknown): boolean {
   return error instanceof ParleyError && error.reason !== 'INVARIANT';
 }
@@ -100,7 +100,8 @@ function wrongText(sample: string, random: FuzzRandom): string {
 }
 
 function delimited(frame: Uint8Array): Buffer {
-  // A single length byte works only below 128. Longer frames end up with an incorrect length, which is acceptable here.
+  // A one-byte length prefix only works for lengths below 128. Longer frames end up with the wrong length, which is
+  // fine here.
   return Buffer.concat([Buffer.from([frame.length & 127]), frame]);
 }
 

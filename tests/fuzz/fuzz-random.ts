@@ -1,4 +1,4 @@
-/** Random choices for one input, derived from its number. The same seed and number always produce the same input. */
+/** Makes the random choices for one fuzz input. The same seed and input number always produce the same input. */
 import type { Random } from '../../core/clock.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Feeds a decoder inputs that are almost valid. The decoder may reject them, but must not throw any other error, run
- * for long, or allocate a lot of memory for a tiny input.
+ * Feeds almost-valid inputs to a decoder. The decoder may reject them, but it must not throw any other error, take too
+ * long, or allocate a lot of memory for a tiny input.
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -24,7 +24,7 @@ export interface Span {
 const SLOW_MS = 250;
 /** The number of inputs between memory checks. A check takes longer than decoding most inputs. */
 const MEMORY_CHECK_INTERVAL = 64;
-/** The amount of garbage that can accumulate before the most recent inputs are measured individually. */
+/** Once buffer memory exceeds this limit, the most recent inputs are rerun and measured one at a time. */
 const BUFFERS_BYTES_MAX = 64 * 2 ** 20;
 /** More than the decoded size of the largest body that a client may send. */
 const INPUT_MIB_MAX = 2;
@@ -68,7 +68,7 @@ async function faultOf(decoder: Decoder, seed: number, number: number): Promise<
   return `takes longer than ${SLOW_MS} ms of the processor`;
 }
 
-/** Returns the buffer memory that decoding this input allocates. */
+/** Returns how much buffer memory is allocated while decoding this input. */
 async function mibOf(decoder: Decoder, seed: number, number: number): Promise<number> {
   const before = process.memoryUsage().arrayBuffers;
   try {
@@ -79,7 +79,7 @@ async function mibOf(decoder: Decoder, seed: number, number: number): Promise<nu
   return Math.round((process.memoryUsage().arrayBuffers - before) / 2 ** 20);
 }
 
-/** Returns the MiB of buffers and objects that are still in use. */
+/** Runs garbage collection and returns the memory still used by buffers and objects, in MiB. */
 export async function measureLiveMemory(): Promise<number> {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;

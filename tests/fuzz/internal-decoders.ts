@@ -1,7 +1,7 @@
 /**
- * Decoders for data from other nodes and from disk. This data is encrypted, so a malformed input indicates a fault and
- * may trip an invariant. However, a length field must never cause memory or time use out of proportion to the input's
- * size.
+ * Decoders for data from other nodes and from disk. This data is encrypted, so malformed input indicates a fault and is
+ * allowed to trip an invariant. However, a bad length field must never make a decoder use memory or time out of
+ * proportion to the size of the input.
  */
 import { ByteReader, ByteWriter, EMPTY } from '../../core/bytes.ts';
 import { COMMAND_KIND, encodeSend } from '../../core/command.ts';

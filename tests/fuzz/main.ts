@@ -1,6 +1,6 @@
 /**
- * `npm run fuzz`: feeds all of our own decoders malformed inputs derived from valid ones. The last output line is JSON.
- * The same seed produces the same inputs, and each failure identifies its input.
+ * `npm run fuzz`: mutates valid inputs and feeds the results to all of our own decoders. The last line of output is
+ * JSON. The same seed always produces the same inputs, and each failure reports the input that caused it.
  */
 import { Worker } from 'node:worker_threads';
 import { Command, InvalidArgumentError } from 'commander';

@@ -1,5 +1,8 @@
 // @requires linux git-history
-/** Tests a fresh clone on each Node version in common use: `npm start`, two users chat, kill, restart. */
+/**
+ * Tests a fresh clone on each commonly used Node version: runs `npm start`, has two users chat, then kills and restarts
+ * the server.
+ */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,14 +1,14 @@
-/** A server started from its command line, and two users who chat through it. */
+/** Helpers that start a server from the command line and have two users chat through it. */
 import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { waitForReadyUrl } from '../../bench/server-process.ts';
 
-/** The first start installs and compiles. */
+/** The first start also has to install dependencies and compile. */
 const READY_DEADLINE_MS = 5 * 60_000;
 const OUTPUT_CHARS_MAX = 64 * 1024;
 
-/** This machine's network settings. Without them, a command could not install anything. */
+/** The host's network settings, which commands need in order to install packages. */
 const NETWORK = [
   ...['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY', 'http_proxy', 'https_proxy', 'no_proxy'],
   ...['NODE_EXTRA_CA_CERTS', 'SSL_CERT_FILE', 'SSL_CERT_DIR', 'npm_config_registry'],
@@ -26,7 +26,7 @@ export function getNetworkSettings(): Record<string, string> {
 export interface Command {
   readonly command: string;
   readonly cwd: string;
-  /** Replaces this process's environment, so that the test's Node installation does not leak into the command. */
+  /** Used instead of this process's environment, so that the test's Node installation does not leak into the command. */
   readonly env: Readonly<Record<string, string>>;
 }
 

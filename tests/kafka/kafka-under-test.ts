@@ -1,4 +1,7 @@
-/** A real Apache Kafka on free ports of 127.0.0.1. Parley connects with TLS and a password, and the test reads without either. */
+/**
+ * Runs a real Apache Kafka on free ports of 127.0.0.1. Parley connects with TLS and a password, while the test connects
+ * without either.
+ */
 import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -24,12 +27,12 @@ export class KafkaUnderTest {
   #output = '';
   #ports = { open: 0, secured: 0, controller: 0 };
 
-  /** The address for the test. */
+  /** The address that the test connects to. */
   get address(): string {
     return `127.0.0.1:${this.#ports.open}`;
   }
 
-  /** The URL for Parley. */
+  /** The URL that Parley connects to. */
   get url(): string {
     const options = `sasl=scram-sha-512&ca=${join(this.#directory, 'certificate.pem')}`;
     return `kafkas://parley:s%40cret@127.0.0.1:${this.#ports.secured}/test?${options}`;

@@ -17,7 +17,7 @@ const TOPIC = 'test.message-events';
 const WAIT_MS = 60_000;
 /** The timeout is generous because the machine may be shared. */
 const START_MS_MAX = 180_000;
-/** In a long run, Kafka is killed together with the server only on every Nth kill, because it is slow to start. */
+/** Kafka is slow to start, so long runs only kill it on every Nth server kill. */
 const KAFKA_KILLED_EACH = 15;
 
 interface Got {
@@ -79,7 +79,7 @@ describe('events in Kafka', function () {
           headers: Object.fromEntries(headers),
         }),
       );
-      // The topic is neither compacted nor trimmed, so its end offsets count its events.
+      // The topic is neither compacted nor trimmed, so the sum of its end offsets is the number of events.
       const ends = (await consumer.listOffsets({ topics: [TOPIC] })).get(TOPIC) ?? [];
       const count = ends.reduce((sum, end) => sum + Number(end), 0);
       await waitFor(() => got.length >= count, `${count} events`, { timeoutMs: WAIT_MS });
@@ -110,7 +110,7 @@ describe('events in Kafka', function () {
       return ids.every((id) => found.includes(id));
     };
     await waitFor(isThere, 'all events', { timeoutMs: WAIT_MS });
-    // A duplicate counts at the position of its first occurrence.
+    // If an event is duplicated, only its first occurrence counts.
     assert.deepEqual(
       [...new Set(found)].filter((id) => ids.includes(id)),
       ids,

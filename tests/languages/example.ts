@@ -1,7 +1,7 @@
 /**
- * Tests an example from clients/ in its own language. The example is copied next to the API definitions, built as its
- * README describes, and run while another user messages it for longer than its token lifetime. Its connection therefore
- * closes several times.
+ * Tests one of the language examples in clients/. The example is copied next to the API definitions, built as its
+ * README describes, and then run while another user sends it messages. The run outlasts the token lifetime, so the
+ * example's connection is closed several times.
  */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
@@ -168,7 +168,7 @@ class Writer {
     return count;
   }
 
-  /** The writer's token is just as short-lived and may expire while a request is in flight. */
+  /** The writer's token is also short-lived and may expire while a request is in flight. */
   async send(user: string, text: string): Promise<void> {
     const path = `/v1/conversations/direct:${user}/messages`;
     const body = { message: { text: { body: text } } };

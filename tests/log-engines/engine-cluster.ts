@@ -1,4 +1,4 @@
-/** Three real nodes whose logs are stored in an engine, and users who send messages while faults are injected. */
+/** Runs three real nodes that store their logs in an external engine, with users sending messages while faults are injected. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,7 +9,7 @@ import { checkHistory } from '../checker/chat-checker.ts';
 import { startLoad, NEMESIS_ENV, createRandom } from '../system/nemesis-run.ts';
 
 const EVERY_MS = 30;
-/** The number of sends acknowledged before each fault and after the last one. */
+/** The number of acknowledged sends to wait for before each fault and after the last one. */
 const COMMITS_BETWEEN = 100;
 const WAIT_MS_MAX = 120_000;
 
@@ -29,7 +29,10 @@ export class EngineCluster {
     this.#cluster = await ClusterProcess.start({ ...NEMESIS_ENV, ...settings, ...more });
   }
 
-  /** Each fault receives `goesOn`, which waits for further acknowledgements. The chat checker validates the whole run. */
+  /**
+   * Each fault is passed a `goesOn` callback, which waits for more acknowledgements. The chat checker validates the
+   * whole run.
+   */
   async assertSurvives(
     faults: readonly ((goesOn: () => Promise<unknown>) => Promise<void>)[],
   ): Promise<void> {

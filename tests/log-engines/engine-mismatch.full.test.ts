@@ -1,5 +1,5 @@
 // @requires linux
-/** Two real nodes that store conversations, one of which must not use the engine. */
+/** Tests two real nodes that both store conversations, where one of them must not use the log engine. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
@@ -47,8 +47,8 @@ describe('a node that disagrees with its cluster about the log engine', () => {
   });
 
   it('is rejected without the founding node’s setting, and bootstraps the cluster with it', async () => {
-    // Point the founder at a missing database so that it cannot finish creating the cluster alone. Otherwise the other
-    // node would simply join.
+    // Point the founding node at a nonexistent database so that it cannot finish creating the cluster on its own.
+    // Otherwise the other node would simply join.
     first.spawn({ PARLEY_LOG_URL: onEngine.PARLEY_LOG_URL.replace('/postgres?', '/absent?') });
     await waitFor(() => first.log.includes('waiting for the others'), 'the founder', {
       timeoutMs: WAIT_MS,

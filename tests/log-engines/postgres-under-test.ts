@@ -54,7 +54,10 @@ export class PostgresUnderTest {
     return server;
   }
 
-  /** Creates a pair in which the current primary acknowledges a commit only after the other server has synced it. */
+  /**
+   * Creates a primary and a standby. Whichever server is the primary acknowledges a commit only after the other has
+   * synced it.
+   */
   static async createPair(): Promise<[PostgresUnderTest, PostgresUnderTest]> {
     const primary = await PostgresUnderTest.createPrimary();
     await primary.query("alter system set synchronous_standby_names = '*'");
@@ -103,7 +106,7 @@ export class PostgresUnderTest {
     await this.query('select pg_promote(true, 100)');
   }
 
-  /** Discards all data and becomes a standby of `primary`, which keeps running in the meantime. */
+  /** Discards all data and makes this server a standby of `primary`, which keeps running throughout. */
   async follow(primary: PostgresUnderTest): Promise<void> {
     rmSync(this.#data, { recursive: true, force: true });
     const client = await primary.connect();

@@ -15,7 +15,7 @@ export const FREQUENT_SNAPSHOTS = {
   PARLEY_SNAPSHOT_KEPT_MS: '0',
 } as const;
 
-/** The threshold exceeds a shard's initial records, so the trimmed records include messages. */
+/** The threshold is higher than the number of records that a shard starts with, so the trimmed records must include messages. */
 export async function isTrimmed(postgres: PostgresUnderTest, schema: string): Promise<boolean> {
   return (await postgres.query(`select from ${schema}.heads where trimmed > 10`)).length > 0;
 }

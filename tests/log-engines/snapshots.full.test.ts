@@ -1,6 +1,9 @@
 // @requires linux
 // @no-rerun
-/** Real nodes lose everything except the engine, media storage, the accounts database and the key file. */
+/**
+ * Tests recovery after real nodes lose everything except the log engine, media storage, the accounts database and the
+ * key file.
+ */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

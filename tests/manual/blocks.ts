@@ -10,7 +10,7 @@ const SKIPPED = /^(node_modules|dist.*|data.*|coverage|tests|bench|\..*)$/;
 const SHELL = new Set(['sh', 'bash', 'shell', 'console']);
 
 export interface Block {
-  /** The path from the repository's root. */
+  /** The path relative to the repository root. */
   readonly page: string;
   readonly language: string;
   /** For a `console` block, only the commands after its `$` prompts. */
@@ -23,7 +23,7 @@ export function isShell({ language }: Block): boolean {
   return SHELL.has(language);
 }
 
-/** All blocks of all pages, in reading order. */
+/** Returns the code blocks from every page, in reading order. */
 export function readManualBlocks(folder = ''): Block[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
     const path = join(folder, entry.name);

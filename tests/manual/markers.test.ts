@@ -1,4 +1,4 @@
-/** Checks that every example that shell-examples.full.test.ts skips has a stated reason. */
+/** Checks that a reason is given for every example that shell-examples.full.test.ts skips. */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';

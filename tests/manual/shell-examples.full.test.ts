@@ -44,7 +44,7 @@ describe('the shell examples of the manual', () => {
   /** A mock for the reader's own services, such as a webhook receiver. */
   const receiver = createServer((_request, response) => response.writeHead(204).end());
   let receiverUrl = '';
-  /** Maps the manual's addresses, paths and placeholders to those of this test. */
+  /** Replaces the addresses, paths and placeholders in the manual with this test's values. */
   let replacements: (readonly [RegExp, string])[] = [];
   /** The shell variables that the manual assumes. */
   let variables: Record<string, string> = {};
@@ -192,7 +192,7 @@ describe('the shell examples of the manual', () => {
     return response.body;
   }
 
-  /** Creates a folder with the input files and the example programs, whose default address points to the test server. */
+  /** Creates a folder with the input files and the example programs, and points the programs at the test server by default. */
   async function createWorkingFolder(): Promise<string> {
     const folder = mkdtempSync(join(server.root, 'page-'));
     const examples = join(folder, 'docs/examples');

@@ -1,6 +1,6 @@
 /**
- * A real Postfix on loopback, with its own configuration and queue. It has no queue manager and no delivery agent, so
- * accepted mail stays in the temporary queue and cannot leave the machine.
+ * Runs a real Postfix on loopback, with its own configuration and queue. It runs without a queue manager or delivery
+ * agent, so accepted mail stays in the temporary queue and cannot leave the machine.
  */
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

@@ -23,7 +23,7 @@ describe('email through Postfix', () => {
   before(() => postfix.start());
   after(() => postfix.remove());
 
-  /** Returns the error's reason or `sent`, followed by the log. */
+  /** Returns the error reason (or `sent` on success), followed by the log output. */
   async function send(address: string, to: string, settings = {}): Promise<string> {
     const lines: string[] = [];
     const record = (...line: unknown[]): void => void lines.push(JSON.stringify(line));

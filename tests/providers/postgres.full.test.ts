@@ -1,5 +1,5 @@
 // @requires pgbouncer
-/** Common PostgreSQL setup mistakes, with a real server and a real PgBouncer. */
+/** Tests common PostgreSQL setup mistakes against a real server and a real PgBouncer. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-/** The service checks of `parley doctor`, in one process. */
+/** Tests the service checks in `parley doctor`, all within a single process. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';

@@ -81,7 +81,7 @@ function exampleOf(proxy: string): string {
   return example;
 }
 
-/** Acts as a browser on the public address: signs up from a page, then opens a WebSocket and receives a response. */
+/** Acts like a browser using the public address: signs up from a web page, then opens a WebSocket and waits for a response. */
 async function letsPeopleIn(port: number): Promise<void> {
   const page = { host: NAME, origin: `https://${NAME}`, 'content-type': 'application/json' };
   const target = { host: '127.0.0.1', port, servername: NAME, rejectUnauthorized: false };

@@ -1,5 +1,5 @@
 // @requires redis openssl
-/** Tests a cluster whose nodes share rate limits through Redis with TLS, and what the operator sees. */
+/** Tests a cluster whose nodes share rate limits through Redis over TLS, including what the operator sees. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -60,7 +60,7 @@ describe('three nodes with one Redis', () => {
     for (let i = 0; i < 3 * QUOTA; i++) {
       const { status } = await fetch(`${cluster.nodes[i % 3]?.url}/v1/users/me`, { headers });
       assert.ok(status === 200 || status === 429, `${status}`);
-      // Nodes do not wait for Redis, so each node counts locally while Redis is starved of CPU.
+      // Wait for Redis here. The nodes do not, so they would each count locally if Redis were starved of CPU.
       if (status === 200 && ++granted % 3 === 0) redis.runCli('PING');
     }
     assert.ok(granted >= QUOTA && granted <= QUOTA * 1.2, `${granted}`);

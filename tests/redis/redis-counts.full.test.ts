@@ -13,7 +13,7 @@ import { RedisCounts } from '../../server/redis/redis-counts.ts';
 import { RedisUnderTest, startRedisCluster } from './redis-under-test.ts';
 
 const QUOTA = 600;
-/** Each node allows at most 5% extra, plus the requests that arrive while it queries Redis. */
+/** Each node allows at most 5% over the quota, plus any requests that arrive while it is querying Redis. */
 const GRANTED_MAX = QUOTA + 2 * (QUOTA / 20) + 40;
 
 class Node {
@@ -151,7 +151,7 @@ describe('rate limits in Redis', () => {
       const server = await redis();
       const both = await nodes(2, `redis://${server.address}`);
       await leave(server);
-      // No request waits for Redis.
+      // Requests do not block on Redis.
       const granted = await grantedOf(both, 3 * QUOTA, 'usr_a', { isAway: true });
       assert.equal(granted, 2 * QUOTA);
       await waitFor(() => both.every(({ counts }) => !counts.isUp));
@@ -172,7 +172,7 @@ describe('rate limits in Redis', () => {
     ends.push(() => node.counts.stop());
     await node.counts.start();
     let wasUp = false;
-    // At least 3.5 s of requests.
+    // Send requests for at least 3.5 s.
     for (let i = 0; i < 700; i++) {
       node.take();
       wasUp ||= node.counts.isUp;

@@ -1,5 +1,5 @@
 // @requires redis
-/** Common Redis installations: Sentinels, restricted users, and TLS routing by server name. */
+/** Tests common Redis setups: Sentinel, restricted users, and TLS routing by server name. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
@@ -32,7 +32,7 @@ describe('Redis setups', () => {
       ...`--sentinel monitor chat 127.0.0.1 ${port} 1 --sentinel auth-pass chat secret`.split(' '),
     );
 
-  /** Retries after a timeout, which a busy machine can cause. */
+  /** Retries on timeout, which can happen on a busy machine. */
   const check = (url: string): Promise<string> =>
     waitFor(async () => {
       const result = Object.values((await checkRedis(url)) ?? ['ok']).join('; ');

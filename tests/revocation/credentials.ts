@@ -1,4 +1,4 @@
-/** Issues and probes the credentials in the table's rows. A row can have several forms, and each is tested. */
+/** Issues and probes the credentials listed in the table's rows. A row can have several variants, and each one is tested. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { inspect } from 'node:util';
@@ -17,7 +17,7 @@ import type { Outcome } from './table.ts';
 export interface Credential {
   readonly row: string;
   readonly variant?: string;
-  /** Credentials with the same holder share an account. Separate holders keep probes from affecting each other. */
+  /** Credentials with the same holder share an account. Using separate holders keeps probes from interfering with each other. */
   readonly holder: string;
   /** The runner calls the probe once before the event, and at least once after it. */
   issue(subject: Subject, onCleanup: (cleanup: () => void) => void): Probe | Promise<Probe>;
@@ -94,7 +94,7 @@ function refreshProbe({ scene, session }: Subject, rejections: readonly string[]
   };
 }
 
-/** A device has only one connection, so each transport has its own holder. */
+/** A device can only have one connection, so each transport gets its own holder. */
 function liveConnection(
   variant: string,
   transportAt: (url: string) => ClientTransport,
@@ -128,7 +128,7 @@ function liveConnection(
     );
     return async () => {
       const outcome = holder.isClosed ? 'ends' : await probe();
-      // A connection that is only silent does not count as ended.
+      // A connection that has merely gone quiet does not count as closed.
       return outcome === 'ends' && !holder.isClosed ? 'keeps' : outcome;
     };
   };
@@ -242,7 +242,7 @@ async function resetLink(subject: Subject): Promise<Probe> {
     return toOutcome(response, ...TICKET_ENDED);
   };
   await subject.confirmEmail();
-  // Using a link invalidates all earlier links, so the second link is requested afterwards.
+  // Using a link invalidates all earlier links, so request the second link after using the first.
   const proof = await use(await subject.requestResetLink());
   const ticket = await subject.requestResetLink();
   return singleUseProbe([() => Promise.resolve(proof), () => use(ticket)], (attempt) => attempt());

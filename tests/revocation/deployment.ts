@@ -17,7 +17,7 @@ export type Json = Readonly<Record<string, unknown>>;
 
 export interface Nodes {
   readonly urls: readonly string[];
-  /** The data directory of any one node. */
+  /** The data directory of an arbitrary node. */
   readonly dataDir: string;
   remove(): Promise<void>;
 }
@@ -29,7 +29,7 @@ export class Api {
     this.url = url;
   }
 
-  /** `line` is a method and a path. The result has `reason` if the server rejected the request. */
+  /** `line` is an HTTP method followed by a path. The result includes `reason` if the server rejected the request. */
   async tryCall(line: string, token = '', body?: object): Promise<Json> {
     const [method = '', path = ''] = line.split(' ');
     const response = await fetch(this.url + path, {

@@ -1,4 +1,4 @@
-/** Triggers the events in the table's columns. A column can have several causes, and each is tested. */
+/** Triggers the events listed in the table's columns. An event can be triggered in several ways, and each one is tested. */
 import assert from 'node:assert/strict';
 import { STAFF_GROUP, type Json } from './deployment.ts';
 import { newPassword, toSession, signUp, type Subject } from './subject.ts';

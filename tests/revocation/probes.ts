@@ -26,7 +26,7 @@ export async function probeGroups(
   subject: Subject,
   reaches: (group: string) => Promise<boolean>,
 ): Promise<Outcome> {
-  // With the checks in this order, a revocation that arrives between them cannot trip the assertion.
+  // Checking in this order means that a revocation arriving between the two checks cannot trip the assertion.
   const reachesOtherGroup = await reaches(subject.otherGroup);
   const reachesGroup = await reaches(subject.group);
   if (reachesOtherGroup) return reachesGroup ? 'keeps' : 'group';
@@ -44,13 +44,13 @@ export function singleUseProbe<T>(
   return () => (calls++ === 0 ? use(twins[0]) : (second ??= use(twins[1])));
 }
 
-/** Returns true if the text has arrived. */
+/** Returns true if a message with this text has been received. */
 type Receiver = (text: string) => boolean;
 
 /**
- * Sends messages to each group and reports in which groups the subject receives them. The witness receives the same
- * messages by the same path, so messages count as withheld once the witness has received several in a row and the
- * subject has not received any.
+ * Sends messages to each group and reports which groups the subject still receives them in. The witness receives the
+ * same messages over the same path, so delivery counts as blocked once the witness has received several in a row and
+ * the subject has not received any.
  */
 export function deliveryProbe(subject: Subject, holder: Receiver, witness: Receiver): Probe {
   const { eventNode, owner } = subject.scene;

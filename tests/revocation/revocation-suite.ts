@@ -19,7 +19,7 @@ interface Cell {
 
 type Observed = Map<Credential, Outcome | Error>;
 
-/** `variants` selects whether to test all forms of a row or column, or only the first. */
+/** `variants` controls whether all variants of a row or column are tested, or only the first. */
 export function describeRevocation(
   title: string,
   variants: 'all' | 'first',
@@ -54,7 +54,7 @@ export function describeRevocation(
       describe(withVariant(event.column, event.variant), () => {
         let observed: Observed;
         before(async () => {
-          // The next events run in parallel, and their own hooks report their failures.
+          // Start the next few events in parallel. Any failures are reported by their own hooks.
           for (const next of runs.slice(index, index + PARALLEL_EVENTS))
             next.start().catch(() => undefined);
           observed = await start();
@@ -70,7 +70,7 @@ export function describeRevocation(
   });
 }
 
-/** The nodes rotate with the index. In a cluster, the two nodes are different. */
+/** `index` determines which nodes are used. In a cluster, the two nodes are always different. */
 async function createScene(deployment: Deployment, index: number): Promise<Scenario> {
   const [useNode, eventNode] = [deployment.node(index), deployment.node(index + 1)];
   const invite = { uses: 1000 };
@@ -118,7 +118,7 @@ async function runEvent(scene: Scenario, event: AccessEvent, cells: Cell[]): Pro
   return observed;
 }
 
-/** Waits for a revocation to propagate. A credential that should keep working gets a single attempt. */
+/** Waits for a revocation to propagate. A credential that is expected to keep working is only tried once. */
 async function settle(probe: Probe, expected: Outcome): Promise<Outcome | Error> {
   let outcome: Outcome | undefined;
   try {

@@ -1,6 +1,6 @@
 /**
- * Assigns every secret in the API and the sources to a row of the table "When access ends", or explains why it needs none.
- * inventory.test.ts finds the secrets, and names them as follows:
+ * Maps every secret in the API and the source code to a row of the table "When access ends", or explains why it does
+ * not need one. inventory.test.ts finds the secrets and names them as follows:
  *
  * - `Message.field`: a protobuf field whose name suggests a secret
  * - `abc_`: a token prefix
@@ -36,7 +36,7 @@ export const SECRETS_BY_ROW: Readonly<Record<string, string>> = {
     ContinueRequest.invite_code services/identity/accounts.ts#1`,
 };
 
-/** Secrets that are not affected by any event in the table, grouped by the reason. */
+/** Secrets that are not affected by any event in the table, grouped by why they are exempt. */
 export const EXEMPT_SECRETS: Readonly<Record<string, string>> = {
   'Not a secret': `ServerStatus.url ServerStatus.web_socket_url NodeState.gateway_url PublishError.code
     Error.code ReasonRule.code MakeLinkCardRequest.url LinkCard.url Entity.url User.picture_url

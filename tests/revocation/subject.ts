@@ -12,14 +12,14 @@ export interface Session {
   readonly refreshToken: string;
 }
 
-/** Shared by the subjects of one event. */
+/** The setup shared by all accounts that are tested against one event. */
 export interface Scenario {
   readonly deployment: Deployment;
   /** The node on which credentials are used. */
   readonly useNode: Api;
   /** The node on which the event happens. */
   readonly eventNode: Api;
-  /** Owns all groups. */
+  /** The owner of all the groups. */
   readonly owner: Session;
   readonly signupCode: string;
 }
@@ -44,14 +44,17 @@ export class Subject {
   password: string = newPassword();
   /** The session that holds the credentials. */
   session!: Session;
-  /** Removal and demotion apply to this group. A user or bot subject is an admin of it. */
+  /**
+   * The group that the subject is removed from or demoted in. If the subject is a user or a bot, it is an admin of this
+   * group.
+   */
   group = '';
   /** A group that is not affected by any event. */
   otherGroup = '';
   /** If true, the "Password change" event uses `session` instead of another device. */
   changesPasswordInSession = false;
   guestRequest: Json = {};
-  /** The users that the subject blocks in the event "Block". */
+  /** The users that the subject blocks in the "Block" event. */
   readonly invitees: string[] = [];
   readonly #recoveryCodes: string[] = [];
   #hasEmail = false;
@@ -98,7 +101,7 @@ export class Subject {
     return this.scene.useNode.call(line, this.session.accessToken, body);
   }
 
-  /** Calls the admin API at the event node, as the operator. */
+  /** Calls the admin API on `eventNode` as the operator. */
   callAdmin(method: string, request: object): Promise<Json> {
     const { eventNode, deployment } = this.scene;
     return eventNode.call(toAdminRoute(method), deployment.adminToken, request);
@@ -142,7 +145,7 @@ export class Subject {
     this.#hasEmail = true;
   }
 
-  /** Returns the ticket in the link. */
+  /** Requests a password reset link and returns the ticket in it. */
   async requestResetLink(): Promise<string> {
     const { eventNode, deployment } = this.scene;
     await eventNode.call('POST /v1/auth/forgotten', '', { account: this.username });

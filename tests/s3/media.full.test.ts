@@ -1,5 +1,8 @@
 // @requires minio openssl seaweedfs
-/** Tests files in an S3-compatible store. Clients upload and download directly, using URLs that the store verifies itself. */
+/**
+ * Tests file storage in an S3-compatible store. Clients upload and download directly, using URLs that the store itself
+ * verifies.
+ */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -21,7 +24,7 @@ import { ServerUnderTest } from '../system/server-under-test.ts';
 import { S3UnderTest, type S3Product } from './s3-under-test.ts';
 
 const MIB = 1024 * 1024;
-/** Uploads a two-part file. Its arguments are the server's URL and the recipient. */
+/** A script that uploads a two-part file. It takes the server's URL and the recipient as arguments. */
 const SDK_UPLOAD = `
 import { createClient, memoryStore } from '@parley/sdk';
 import { createAuth } from '@parley/sdk/auth';
@@ -188,7 +191,7 @@ function testFiles(product: S3Product): void {
       await fixFor(store.url.replace(/:\d+\//, `:${await findFreePort()}/`)),
       /is running/,
     );
-    // SeaweedFS creates a missing bucket.
+    // SeaweedFS creates the bucket automatically if it does not exist.
     if (hasChecksums) assert.match(await fixFor(`${store.url}-none`), /create the bucket/);
   });
 
@@ -239,7 +242,7 @@ function testFiles(product: S3Product): void {
       const file = await storeFile(files, 'unchecked');
       assert.equal(String(await buffer(files.read(file))), 'content');
       assert.ok(rejected > 0);
-      // Media.Complete may be repeated after the store has finished the file.
+      // Media.Complete may be called again after the store has already assembled the file.
       assert.equal((await files.listParts(file)).length, 1);
       await files.finish(file);
       // The proxy has no CORS rules.

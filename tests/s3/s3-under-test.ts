@@ -66,7 +66,7 @@ export class S3UnderTest {
     this.#client = client;
     const limit = { timeoutMs: READY_MS };
     await waitForSuccess(() => client.send(new CreateBucketCommand({ Bucket: BUCKET })), limit);
-    // SeaweedFS creates buckets before its volume server is ready.
+    // SeaweedFS allows buckets to be created before its volume server is ready.
     const object = { Bucket: BUCKET, Key: 'ready' };
     await waitForSuccess(() => client.send(new PutObjectCommand({ ...object, Body: 'x' })), limit);
     await client.send(new DeleteObjectCommand(object));

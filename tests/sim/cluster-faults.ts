@@ -1,6 +1,6 @@
 /**
- * Faults between nodes, and concurrent operator actions: drains, transfers, disk replacements and membership changes.
- * At most one disk is lost at a time, as required by the manual.
+ * Injects faults between nodes, along with concurrent operator actions: drains, leadership transfers, disk replacements
+ * and membership changes. At most one disk is lost at a time, as the manual requires.
  */
 import { ParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
@@ -53,7 +53,7 @@ export class ClusterFaults {
       case 'partition':
         return this.#partition(random, node);
       case 'node-away':
-        // The node comes back earlier if the simulation is healed first.
+        // The node comes back sooner if all faults are cleared in the meantime.
         this.#parts.crash(
           random.chance(0.5) ? 'kill' : 'power',
           random.between(3000, 60_000),
@@ -97,7 +97,10 @@ export class ClusterFaults {
     return true;
   }
 
-  /** The machine disappears with everything running on it. Peers only notice when it stops responding or when it comes back. */
+  /**
+   * Makes the machine disappear, along with everything running on it. Peers only notice when it fails to respond or
+   * when it comes back.
+   */
   #vanish(node: VirtualNode, ms: number): boolean {
     if (!node.isAlive) return false;
     const { here, cluster, gateways, startLater } = this.#parts;
@@ -113,7 +116,7 @@ export class ClusterFaults {
     return true;
   }
 
-  /** Skipped while another node is missing data, because data lost on both nodes would be unrecoverable. */
+  /** Skipped while another node is missing data, because data that is lost on both nodes would be unrecoverable. */
   #loseDisk(node: VirtualNode, ms: number): boolean {
     if (!this.isQuiet) return false;
     this.#parts.crash('power', ms, node);
@@ -156,7 +159,7 @@ export class ClusterFaults {
 
   // ---- Membership
 
-  /** True if no node is missing data and the last membership change has completed. */
+  /** True if all nodes have their data and the last membership change has completed. */
   get isQuiet(): boolean {
     const { cluster } = this.#parts;
     const areWhole = cluster.members.every(
@@ -177,7 +180,7 @@ export class ClusterFaults {
     const others = members.filter((member) => member !== node);
     if (doesJoin) {
       cluster.wanted = [...wanted, node.replica].toSorted((a, b) => a - b);
-      // A former node may rejoin with its old data.
+      // A node that was previously removed may rejoin with its old data.
       if (node.lives === 0 || random.chance(0.5)) node.replaceDisk();
       node.voters = cluster.wanted;
       node.start();
@@ -198,7 +201,7 @@ export class ClusterFaults {
     if (node.isAlive) this.#parts.restart(node, 100);
   }
 
-  /** Stops the departing node once no shard depends on it. */
+  /** Stops the node that is being removed, once all shards have stopped depending on it. */
   #stopLeaving(): void {
     const { cluster, here } = this.#parts;
     const node = this.#leaving;

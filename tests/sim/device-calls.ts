@@ -54,7 +54,7 @@ export class DeviceCalls {
     if (i >= 0) this.#calls.splice(i, 1)[0]?.done(answer, '');
   }
 
-  /** Returns false if no call has this frame id. */
+  /** Returns false if there is no call with this frame ID. */
   onRejection(frameId: number, reason: string): boolean {
     const call = this.#calls.find((one) => one.frameId === frameId);
     if (call === undefined) return false;

@@ -28,7 +28,7 @@ export interface DeviceConversation {
   epoch: number;
   /** The device has every readable row up to and including this one. */
   cursor: number;
-  /** The highest row that this device knows of. */
+  /** The highest sequence number that this device knows about. */
   head: number;
   isBehind: boolean;
   isFetching: boolean;
@@ -78,7 +78,7 @@ export class DeviceConversations {
     return { resume: { syncToken: this.#syncToken, cursors } };
   }
 
-  /** Called on a new connection. Lists everything again unless the connection resumed. */
+  /** Called on a new connection. Fetches the full conversation list again unless the connection was resumed. */
   ready(isResumed: boolean): void {
     for (const c of this.byId.values()) c.reported = 0;
     if (!isResumed) this.#listAll();
@@ -99,7 +99,7 @@ export class DeviceConversations {
 
   token(holder: Json): void {
     const token = asString(holder['syncToken']);
-    // Until a listing has completed, a token does not say anything about the data on this device.
+    // A sync token is meaningless for this device until it has completed a full listing.
     if (token !== '' && this.#isListed) this.#syncToken = token;
   }
 
@@ -113,7 +113,7 @@ export class DeviceConversations {
     }
   }
 
-  /** Heads are sent instead of rows, so the ordering check restarts after them. */
+  /** The server sent each conversation's latest position instead of its rows, so the ordering check restarts from there. */
   heads(frame: Json): void {
     for (const item of asList(frame['items'])) {
       const c = this.#conversation(asString(item['conversationId']));
@@ -143,7 +143,7 @@ export class DeviceConversations {
     }
     const c = this.#conversation(asString(gap['conversationId']));
     this.#jumped(c);
-    // A cursor without an epoch would request the first readable row, regardless of the cursor's position.
+    // Without an epoch, the request would start at the first readable row regardless of the cursor's position.
     if (c.epoch === 0) c.epoch = asNumber(gap['epoch']);
     c.isBehind = true;
     c.head = Math.max(c.head, asNumber(gap['head']));
@@ -156,7 +156,8 @@ export class DeviceConversations {
       this.#environment.events.push({
         is: 'marked',
         at: this.#environment.nowMs(),
-        // Another gateway may be behind. Markers never decrease within a connection, but they may across connections.
+        // Another gateway may be lagging. Markers never go backward within a connection, but they can from one
+        // connection to the next.
         reader: this.#line.reader,
         user,
         conversation,
@@ -207,7 +208,7 @@ export class DeviceConversations {
     else this.#isIn(c);
     c.epoch = asNumber(item['epoch']);
     const from = asNumber(me['historyFrom']);
-    // Rows that this user may not read do not count as missing.
+    // Rows that this user is not allowed to read do not count as missing.
     if (c.cursor < from - 1) {
       c.cursor = from - 1;
       this.#jumped(c);
@@ -324,8 +325,8 @@ export class DeviceConversations {
       c.isBehind = false;
       c.isMember = false;
     } else if (reason === 'CURSOR_TRUNCATED') {
-      // The user has rejoined and is not allowed to read the rows missed in between. The view reports where the
-      // readable rows start.
+      // The user has rejoined and is not allowed to read the rows that were added while they were not a member. The
+      // view indicates where the readable rows start.
       this.#calls.call('Conversations.Get', { conversationId: c.id }, (answer) => {
         c.isBehind = false;
         if (answer === undefined) c.isMember = false;

@@ -6,7 +6,7 @@ import type { SimRandom } from './sim-random.ts';
 import type { DeviceSocketEvents } from './virtual-socket.ts';
 import type { Json } from './wire.ts';
 
-/** The device's end of a connection: simulated, or a real WebSocket. */
+/** The device's end of a connection, which is either simulated or a real WebSocket. */
 export interface DeviceSocket {
   say(text: string): void;
   disconnect(): void;
@@ -36,14 +36,14 @@ export interface DeviceOptions<S extends DeviceSocket = DeviceSocket> {
 /** The current connection, as seen by a device's components. */
 export interface DeviceConnection {
   readonly isReady: boolean;
-  /** This connection's reader name in the history. */
+  /** The name that identifies this connection as a reader in the history. */
   readonly reader: string;
   send(frame: Json): void;
-  /** Sends a request frame and returns its id, which the response also carries. */
+  /** Sends a request frame and returns its ID. The response carries the same ID. */
   request(frame: Json): number;
 }
 
-/** Returns the log's ID for the conversation that this address refers to for the given user. */
+/** Resolves an address to the conversation ID used in the log, from the given user's point of view. */
 export function resolveConversationId(userId: string, to: string): string {
   if (!to.startsWith('direct:')) return to;
   const other = parseId('usr', to.slice('direct:'.length), 'to');

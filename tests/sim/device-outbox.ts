@@ -1,4 +1,7 @@
-/** A device's outbox. Sends keep their numbers, are pipelined in order, and are retried until they receive a final response. */
+/**
+ * A device's outbox. Messages are pipelined in order and retried with the same sequence number until they receive a
+ * final response.
+ */
 import { encodeUuid } from '../../core/ids.ts';
 import {
   resolveConversationId,
@@ -82,7 +85,7 @@ export class DeviceOutbox {
     return op;
   }
 
-  /** Called on a new connection. Retransmits all unacknowledged sends. */
+  /** Called on a new connection. Retransmits all unacknowledged messages. */
   ready(): void {
     for (const to of this.#lanes.keys()) this.#pump(to);
   }
@@ -127,7 +130,7 @@ export class DeviceOutbox {
     return lane;
   }
 
-  /** Transmits all eligible sends, in order. */
+  /** Transmits all messages that are ready to be sent, in order. */
   #pump(to: string): void {
     if (!this.#line.isReady || this.#lane(to).isRetrying) return;
     const sends = this.#pending.filter((send) => send.to === to);
@@ -153,7 +156,7 @@ export class DeviceOutbox {
     return i < 0 ? undefined : this.#pending.splice(i, 1)[0];
   }
 
-  /** Recomputes `after` as the preceding send in the outbox or, if there is none, the last accepted send. */
+  /** Sets `after` to the previous message in the outbox or, if there is none, to the last message that was accepted. */
   #renumber(send: Pending): void {
     const before = this.#pending.findLast(
       (one) => one.to === send.to && one.clientSeq < send.clientSeq,

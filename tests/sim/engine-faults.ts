@@ -1,6 +1,6 @@
 /**
- * Faults in the engine and in media storage, and log moves by the operator. While the engine stores the logs, any
- * number of disks may be lost at once.
+ * Injects faults in the engine and in media storage, and simulates the operator moving logs. While the logs are stored
+ * in the engine, any number of disks may be lost at once.
  */
 import { isEngineEra } from '../../broker/consensus/log-backend.ts';
 import type { ShardReport } from '../../broker/runtime/peers/store-report.ts';
@@ -38,7 +38,7 @@ export class EngineFaults {
   readonly #parts: EngineFaultsParts;
   #isMoving = false;
   #hasMoved = false;
-  /** The operator's target location for the logs. */
+  /** Where the operator wants the logs to be stored. */
   #url: string | undefined;
   /** The number of completed moves. */
   moves = 0;
@@ -48,12 +48,12 @@ export class EngineFaults {
     this.#url = parts.engine.setting;
   }
 
-  /** True while a move is unfinished. The move continues after the simulation is healed. */
+  /** True while a move is in progress. The move continues after all faults have been cleared. */
   get isMoving(): boolean {
     return this.#isMoving;
   }
 
-  /** True if every shard is on the engine and has a snapshot, as after `parley log move` completes. */
+  /** True if every shard is stored in the engine and has a snapshot, which is the case after `parley log move` completes. */
   get mayLoseDisks(): boolean {
     const { cluster, isQuiet } = this.#parts;
     if (this.#url === undefined || this.#isMoving) return false;
@@ -92,7 +92,7 @@ export class EngineFaults {
     }
   }
 
-  /** Loses the disks of all nodes, or of all nodes but one. The node that keeps its disk may be unavailable for a long time. */
+  /** Simulates disk loss on all nodes, or on all but one. The node that keeps its disk may be unavailable for a long time. */
   #loseDisks(random: SimRandom, node: VirtualNode): boolean {
     const { cluster, engine, crash } = this.#parts;
     if (!this.mayLoseDisks) return false;

@@ -1,4 +1,7 @@
-/** A short version of `npm run sim -- --engine`: full clusters on an engine that exercises every behavior its contract allows. */
+/**
+ * A short version of `npm run sim -- --engine`. Runs full clusters on an engine that exhibits every behavior that its
+ * contract allows.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { SimRandom } from './sim-random.ts';

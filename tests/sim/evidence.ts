@@ -1,4 +1,4 @@
-/** Collects what users see at the end of a simulation run, for checking against the logs. */
+/** Collects what users see at the end of a simulation run, so that it can be checked against the logs. */
 import { encodeId } from '../../core/ids.ts';
 import type { ExpectedConversation } from './final-log.ts';
 import { asList, asObject, type Json } from './wire.ts';
@@ -14,7 +14,7 @@ export interface ListedConversation {
 
 const LIST_MAX = 200;
 
-/** Returns active memberships by user id, according to the account logs. */
+/** Returns each user's active memberships according to the account logs, keyed by user ID. */
 export async function readDirectories(simulation: Simulation): Promise<Map<string, Set<string>>> {
   const found = new Map<string, Set<string>>();
   if (!simulation.cluster.isUp) return found;

@@ -1,6 +1,6 @@
 /**
- * Injects and records faults until the simulation is healed. A store exit or an out-of-order row is acceptable only if
- * it can be explained by an injected fault.
+ * Injects and records faults until the simulation enters its recovery phase. A store exit or an out-of-order row is
+ * only acceptable if it can be explained by an injected fault.
  */
 import { DiskFault } from '../../storage-engine/memory-disk.ts';
 import { SimRandom } from './sim-random.ts';
@@ -29,10 +29,10 @@ export interface FaultsParts {
 }
 
 const RESTART_MS = 400;
-/** A store that has exited this many times will never start, so the run is aborted. */
+/** If a store has exited this many times, assume that it will never start and abort the run. */
 const STORE_ENDS_MAX = 100;
 const DAY_MS = 86_400_000;
-/** A send window is discarded after 90 idle days, so a later retry would create a duplicate. */
+/** The deduplication window is discarded after 90 days of inactivity, so a retry after that would create a duplicate. */
 const JUMPED_MS_MAX = 80 * DAY_MS;
 
 export class FaultInjector {
@@ -71,12 +71,15 @@ export class FaultInjector {
       });
   }
 
-  /** True if a disk fault was injected, which allows the store to exit. */
+  /** True if a disk fault was injected, in which case the store is allowed to exit. */
   get isDiskGuilty(): boolean {
     return this.#isDiskGuilty;
   }
 
-  /** True if a gateway lost its Link or fell behind and kept running. Rows then arrive before the gap is announced. */
+  /**
+   * True if a gateway kept running after it lost its Link or fell behind. In that case, rows can arrive before the gap
+   * is announced.
+   */
   get haveLinksBroken(): boolean {
     return this.#haveLinksBroken;
   }
@@ -100,7 +103,7 @@ export class FaultInjector {
     const random = new SimRandom(fault.seed);
     const { cluster, swarm, here, gateways, devices, sdks } = this.#parts;
     const isAlone = cluster.nodes.length === 1;
-    // Do not draw a random number for a single node, so that single-node runs stay unchanged.
+    // Do not draw a random number if there is only one node, so that single-node runs are not affected.
     const node = isAlone ? cluster.first : random.pick(cluster.members);
     const store = node.replica - 1;
     this.#parts.trace?.(`-- ${fault.kind}${isAlone ? '' : ` at node ${node.replica}`}`);
@@ -183,7 +186,10 @@ export class FaultInjector {
     if (node.wallOffsetMs + ms <= JUMPED_MS_MAX) node.jumpClock(ms);
   }
 
-  /** If no two clocks agree, the leader's clock is used. If it is an hour behind, messages expire an hour late. */
+  /**
+   * Synchronizes the nodes' clocks. When they all disagree, the leader's clock is used, so if it is an hour behind,
+   * messages expire an hour late.
+   */
   alignClocks(): void {
     const { nodes } = this.#parts.cluster;
     const latestMs = Math.max(...nodes.map(({ wallOffsetMs }) => wallOffsetMs));
@@ -218,7 +224,7 @@ export class FaultInjector {
     node.stop(() => node.start());
   }
 
-  /** Ends all faults. */
+  /** Clears all faults. */
   heal(): void {
     const { cluster, swarm, gateways, devices, sdks } = this.#parts;
     this.#isHealed = true;

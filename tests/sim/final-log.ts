@@ -22,17 +22,17 @@ const ROWS_MAX = 1_000_000;
 export interface TrueRow extends FinalRow {
   readonly isCountable: boolean;
   readonly isMessage: boolean;
-  /** Target of an edit or a delete. */
+  /** The message that an edit or delete applies to. */
   readonly target: number;
   readonly body: Json;
 }
 
-/** A message as every user must see it, with edits and deletes applied by this model. */
+/** A message as every user should see it, after this model has applied its edits and deletes. */
 export interface ExpectedMessage {
   text: string;
   isDeleted: boolean;
   editCount: number;
-  /** Emoji → user ids, in the order of first use. */
+  /** Maps each emoji to the IDs of the users who reacted with it, in order of first use. */
   readonly reactions: Map<string, Set<string>>;
 }
 
@@ -43,7 +43,7 @@ export interface ExpectedConversation extends FinalLog {
   readonly head: number;
   readonly rows: readonly TrueRow[];
   readonly isHistoryAll: boolean;
-  /** Maps each user id to the user's readable rows and read and delivery markers. */
+  /** Maps each user ID to the rows that the user can read and to their read and delivery markers. */
   readonly members: ReadonlyMap<string, TrueMember>;
 }
 
@@ -110,7 +110,7 @@ export function countUnread(
   ).length;
 }
 
-/** Returns the current state of each message, by sequence. */
+/** Returns the current state of each message, keyed by sequence number. */
 export function deriveMessages(log: ExpectedConversation): Map<number, ExpectedMessage> {
   const messages = new Map<number, ExpectedMessage>();
   for (const { sequence, sender, body, isMessage, target: aimedAt } of log.rows) {

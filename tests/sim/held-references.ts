@@ -1,6 +1,6 @@
 /**
- * A weak reference that never releases its target. The seed does not control garbage collection, so the simulation must
- * not depend on it.
+ * A fake weak reference that never releases its target. Garbage collection is not controlled by the seed, so the
+ * simulation must not depend on it.
  */
 class HeldReference<T extends WeakKey> implements WeakRef<T> {
   readonly [Symbol.toStringTag] = 'WeakRef';

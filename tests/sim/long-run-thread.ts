@@ -1,4 +1,4 @@
-/** A worker thread for long-run.ts that runs the simulations it is assigned. */
+/** A worker thread that runs the simulations assigned to it by long-run.ts. */
 import { parentPort } from 'node:worker_threads';
 import { createLongSwarm } from './long-scenarios.ts';
 import type { LongScenario } from './long-run.ts';

@@ -1,6 +1,6 @@
 /**
- * Runs hours of virtual time across distinct seeds, with one simulation per core. On a signal, it finishes the running
- * simulations and prints the seed to continue from.
+ * Simulates hours of virtual time across many different seeds, running one simulation per core. When it receives a
+ * signal, it lets the running simulations finish and prints the seed to continue from.
  */
 import { Worker } from 'node:worker_threads';
 import type { Outcome } from './simulation.ts';
@@ -21,7 +21,7 @@ interface LongRunOptions extends Omit<LongScenario, 'seed'> {
 
 const HOUR_MS = 3_600_000;
 const REPORT_EVERY_HOURS = 5;
-/** A simulation takes seconds of CPU time, but much more wall time on a busy machine. */
+/** A simulation only takes seconds of CPU time, but can take much longer in wall-clock time on a busy machine. */
 const WORLD_CPU_MS_MAX = 600_000;
 const WORLD_MS_MAX = HOUR_MS;
 const POLL_INTERVAL_MS = 5_000;
@@ -126,7 +126,7 @@ export class LongRun {
   }
 }
 
-/** A string result explains why there is no outcome. */
+/** If the run does not produce an outcome, resolves to a string that explains why. */
 function outcomeOf(worker: Worker, life: LongScenario): Promise<Outcome | string> {
   return new Promise((resolve) => {
     // A thread that has just started cannot report its CPU usage.

@@ -1,4 +1,4 @@
-/** Long cluster simulations for which `npm run sim -- --hours` has reported a problem in the past. */
+/** Regression tests: long cluster simulations in which `npm run sim -- --hours` once found a problem. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { IS_SOAK } from '../../core/testing/soak.ts';

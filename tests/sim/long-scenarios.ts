@@ -8,7 +8,7 @@ import type { LongScenario } from './long-run.ts';
 import { FAULTS, withEngine, createSwarm, type Fault, type Swarm } from './swarm.ts';
 
 const MINUTE_MS = 60_000;
-/** An idle cluster spends most of its time on heartbeats. Slower heartbeats cut the cost of a run to a quarter. */
+/** An idle cluster spends most of its time on heartbeats, so slowing them down makes a run four times cheaper. */
 const SLOW_TICK_MS = 100;
 /** The fraction of faults that immediately follow the previous fault. */
 const BUNCHED = 0.4;
@@ -37,8 +37,8 @@ function ownLifeOf({ seed, nodes, minutes }: LongScenario): Swarm {
       limits: {
         ...limits,
         tickMs: draw.chance(0.2) ? limits.tickMs : SLOW_TICK_MS,
-        // With a lower limit, the messages written while a store starts up after a state transfer exceed the retained
-        // log.
+        // With a lower limit, the retained log would be too small to hold the messages that are written while a store
+        // starts up after a state transfer.
         keptLogBytes: Math.max(limits.keptLogBytes, KEPT_BYTES_MIN),
       },
     },

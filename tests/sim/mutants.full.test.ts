@@ -1,6 +1,6 @@
 /**
- * Checks that a broken node is detected. Each faulty twin must be caught within a few runs, by the check for the
- * guarantee that it violates.
+ * Checks that the simulation detects a broken node. Each deliberately faulty component must be caught within a few
+ * runs, by the check for the guarantee that it violates.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
@@ -13,7 +13,7 @@ import { Simulation } from './simulation.ts';
 const WORLDS_MAX = 12;
 const ACTS = 60;
 
-/** The only faults are power failures, so any violation is caused by the twin. */
+/** The only injected faults are power failures, so any violation must be caused by the faulty component. */
 function swarm(seed: number, nodes = 1): Swarm {
   const made = createSwarm(seed, new SimRandom(seed).fork('swarm'), ACTS, nodes);
   const cut = { kind: 'power-cut', atMs: made.chaosMs / 2, seed } as const;

@@ -1,7 +1,7 @@
 /**
- * Faulty versions ("twins") of server components that deliberately violate a guarantee. A run that uses a twin must
- * fail, which proves that the checker works. One twin is weak but valid: a log that may append a send twice, like an
- * engine that retries (the ShardLog contract allows this).
+ * Faulty versions of server components that deliberately violate a guarantee. A run that uses one of them must fail,
+ * which proves that the checker works. The one exception is a log that may append a send twice, like an engine that
+ * retries. That behavior is valid, because the ShardLog contract allows it.
  */
 import { hex, allocateChunk } from '../../core/bytes.ts';
 import { COMMAND_KIND, SEND_OFFSET, SendView, commandKind } from '../../core/command.ts';
@@ -19,12 +19,12 @@ import type {
 } from '../../storage-engine/contract.ts';
 import { SimRandom } from './sim-random.ts';
 
-/** The byte offset of the field that holds the number of the preceding send. */
+/** The byte offset of the field that holds the previous send's sequence number. */
 const AFTER_AT = 72;
 
-/** The components of a node to replace. */
+/** Specifies which of a node's components to replace. */
 export interface Mutant {
-  /** In a cluster, applies only to this node. */
+  /** In a cluster, only this node is affected. */
   readonly at?: number;
   readonly log?: (log: ShardLog) => ShardLog;
   readonly machine?: () => PackedConversationMachine;
@@ -33,13 +33,13 @@ export interface Mutant {
   readonly disk?: (disk: Disk) => Disk;
 }
 
-/** Appends a send twice under the same number. The send window distinguishes the duplicate from a new send. */
+/** Appends a send twice with the same client sequence number. The send window can tell the duplicate apart from a new send. */
 export function duplicatesSends(seed: number): Mutant {
   const random = new SimRandom(seed).fork('repeats');
   return { log: (log) => new WeakLog(log, (sends) => sends.filter(() => random.chance(0.3))) };
 }
 
-/** Behaves as if the send window had forgotten what it accepted. */
+/** Behaves as if the send window had forgotten which sends it already accepted. */
 export function appliesTwice(seed: number): Mutant {
   const random = new SimRandom(seed).fork('twice');
   const again = (sends: readonly Uint8Array[]): Uint8Array[] =>
@@ -48,7 +48,7 @@ export function appliesTwice(seed: number): Mutant {
       .map((send) => {
         const copy = send.slice();
         copy.set(random.uuid(), SEND_OFFSET.outbox);
-        // Make the copy the first send of its outbox.
+        // Make the copy look like the first send from its outbox.
         copy.fill(0, AFTER_AT, AFTER_AT + 8);
         return copy;
       });
@@ -70,12 +70,12 @@ export function acknowledgesUnsynced(seed: number): Mutant {
   };
 }
 
-/** Loses the last entry of each shard on every start. */
+/** Loses the last entry of each shard on every startup. */
 export function losesTail(): Mutant {
   return { recovery: (recovery) => eachLog(recovery, (log) => log.slice(0, -1)) };
 }
 
-/** Applies two adjacent entries in reverse order on every start. */
+/** Swaps the order of two adjacent entries on every startup. */
 export function replaysOutOfOrder(): Mutant {
   const swapped = (log: readonly WalRecord[]): readonly WalRecord[] => {
     const i = log.findIndex((record, at) => isSend(record) && isSend(log[at + 1]));
@@ -86,7 +86,7 @@ export function replaysOutOfOrder(): Mutant {
   return { recovery: (recovery) => eachLog(recovery, swapped) };
 }
 
-/** Reports lower read and delivery markers to members than it reported before. */
+/** Makes the read and delivery markers that are reported to members move backward. */
 export function regressesMarkers(seed: number): Mutant {
   const random = new SimRandom(seed).fork('marks');
   const lower = (me: MyView): MyView =>

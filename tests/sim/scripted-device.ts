@@ -1,7 +1,7 @@
 /**
- * A minimal device that honors the contract: an outbox, calls, conversation state, and a simulated or real connection.
- * It records everything it does and sees. It is simpler and more aggressive than the SDK: it pipelines as much as
- * allowed and disconnects at any time.
+ * A minimal client that follows the contract. It has an outbox, calls, conversation state, and a simulated or real
+ * connection, and it records everything it does and sees. It is simpler and more aggressive than the SDK: it pipelines
+ * as many requests as allowed and may disconnect at any time.
  */
 import { type ResponseCallback, DeviceCalls } from './device-calls.ts';
 import { DeviceOutbox } from './device-outbox.ts';
@@ -175,7 +175,7 @@ export class ScriptedDevice<S extends DeviceSocket = DeviceSocket> {
     });
   }
 
-  /** Detects a half-open connection, which is one that has been silent for too long. */
+  /** Treats a connection that has been silent for too long as half-open. */
   #watch(): void {
     const silentMs = this.#options.time.monotonicMs() - this.#lastReceivedMs;
     if (this.#isOffline || this.#events === undefined || silentMs < SILENCE_MS) return;

@@ -11,7 +11,7 @@ const DAY_MS = 24 * 3_600_000;
 
 type Over = Partial<Omit<Swarm, 'node'>> & { readonly limits?: object; readonly node?: object };
 
-/** Creates two users with one device each, who only perform scripted actions. */
+/** Creates two users with one device each. They do not do anything unless the script tells them to. */
 function quiet(over: Over = {}): Simulation {
   const made = createSwarm(1, new SimRandom(1).fork('swarm'), 0, 1);
   const { limits = {}, node = {}, ...rest } = over;
@@ -108,8 +108,8 @@ describe('single-node scenarios', () => {
     const stamps = slipped.flatMap(({ rows }) => rows.map(({ timeMs }) => timeMs));
     assert.equal(stamps.length, 9);
     assert.ok(Math.max(...stamps) - Math.min(...stamps) < DAY_MS);
-    // A clock jump that persists is accepted. When it is reverted, timestamps stop advancing for a while and then
-    // become correct again.
+    // If a clock jump persists, it is accepted. When the clock is set back, timestamps stop advancing for a while and
+    // then become correct again.
     world.node.jumpClock(31 * DAY_MS);
     sendMessages(device, world, 1);
     await pass(world, 70_000);
@@ -167,7 +167,7 @@ describe('single-node scenarios', () => {
     const group = owner.client.createGroup({ name: 'crew', members: [phone.userId] });
     world.people.groups.add(group.id);
     await settle();
-    // The phone is not notified of its removal and keeps sending.
+    // The phone misses the notification that its user was removed, and keeps sending.
     phone.goOffline(1000);
     const removal = group.members.remove(phone.userId);
     await pass(world, 500);
@@ -191,7 +191,7 @@ describe('single-node scenarios', () => {
     assert.ok(reader !== undefined);
     sendMessages(device, world, 1);
     await pass(world, 2000);
-    // Stall the return path to the gateway until its credit is exhausted.
+    // Stall the link back to the gateway until it runs out of credit.
     world.gateways[0]?.getLink()?.stallInbound(1500);
     for (let round = 0; round < 20; round++) {
       sendMessages(device, world, 4);
@@ -200,7 +200,8 @@ describe('single-node scenarios', () => {
     const cursorOf = (): number =>
       Math.max(0, ...[...reader.conversations.values()].map((c) => c.cursor));
     assert.ok(cursorOf() < 81);
-    // This is well below the five-minute check interval, so the drop itself must have been announced.
+    // This wait is much shorter than the five-minute check interval, so the reader can only catch up if it was told
+    // that pushes were dropped.
     await pass(world, 20_000);
     assert.equal(cursorOf(), 81);
     await endsSound(world, 81);
@@ -219,7 +220,7 @@ describe('single-node scenarios', () => {
       await pass(world, 100);
     }
     await world.time.runUntil(20_000, () => reader.isReady);
-    // The 25 conversations span two pages. These five are on the second page when the first is read.
+    // The 25 conversations span two pages. These five are on the second page at the time that the first page is read.
     for (const peer of peers.slice(0, 5)) {
       greet(peer);
       await pass(world, 15);

@@ -1,4 +1,4 @@
-/** Checks what the SDK shows its user at the end of a run against the ground truth. */
+/** At the end of a run, checks what the SDK shows to its user against the ground truth. */
 import type { Client, MessageRow, Row, Timeline } from '@parley/sdk';
 import { EXPECTED_REJECTIONS } from './device-outbox.ts';
 import {
@@ -19,7 +19,7 @@ const EXPECTED: ReadonlySet<string> = new Set([
   'CANCELED',
 ]);
 
-/** Returns every row that a client shows. Requires virtual time to advance. */
+/** Returns every row that a client shows. Virtual time must be advancing for this to resolve. */
 export async function readShownRows(
   client: Client,
   logs: readonly ExpectedConversation[],
@@ -47,7 +47,7 @@ async function wholeOf(timeline: Timeline, device: SdkDevice): Promise<readonly 
     const hasHole = state.rows.some((row) => row.is === 'hole');
     if (state.head === 0 || (reached > 0 && reached <= state.first && !hasHole)) break;
     await timeline.more('older');
-    // The timeline fills interior gaps on its own.
+    // Wait for the timeline to fill in gaps between rows, which it does automatically.
     if (hasHole) await new Promise<void>((done) => device.scope.after(PAUSE_MS, done));
   }
   return [...rows.values()];
@@ -95,7 +95,8 @@ function checkSends(
       broken(`${device.name}: ${key} in ${conversation} failed with ${reason}`);
     if (is === 'message' && device.mustExist(said) && !there.has(key))
       broken(`${device.name}: ${key} in ${conversation} was kept, and is neither there nor failed`);
-    // Deleting an already deleted message is accepted without creating a row. The same applies to a duplicate reaction.
+    // Only check messages and edits. Deleting a message that was already deleted is accepted without creating a row,
+    // and so is a duplicate reaction.
     if ((is === 'message' || is === 'edit') && isKept && outcome === 'accepted' && !there.has(key))
       broken(`${device.name}: ${key} in ${conversation} was accepted and is not there`);
   }
@@ -145,7 +146,7 @@ function checkRows({ where, log, userId, broken }: Place, rows: readonly Row[]):
       broken(`${where}: does not show ${sequence}`);
 }
 
-/** Sorted, because a client that received two emoji at once may order them differently. */
+/** The reactions are sorted, because a client that receives two emoji at once may put them in a different order. */
 function shownReactions({ reactions }: MessageRow): string {
   return reactions
     .map(({ emoji, count = 0, me }) => `${emoji} ${count}${me === true ? ' and mine' : ''}`)
@@ -153,7 +154,10 @@ function shownReactions({ reactions }: MessageRow): string {
     .join();
 }
 
-/** Considers only the current membership interval. Rows that were readable before a removal may or may not be present. */
+/**
+ * Only considers the user's current period of membership. Rows that were readable before the user was removed may or
+ * may not be present.
+ */
 function isReadable(log: ExpectedConversation, userId: string, sequence: number): boolean {
   const last = log.members.get(userId)?.intervals.at(-1);
   return log.kind === 'direct' || log.isHistoryAll || (last !== undefined && sequence >= last.from);

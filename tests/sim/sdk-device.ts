@@ -1,7 +1,7 @@
 /**
- * A device that runs the real SDK on virtual time, storage and network. The client is killed and restarted from its
- * persisted state. The device records the user-facing guarantees for the checker: what was sent, what was accepted, and
- * what the live connection delivered.
+ * A device that runs the real SDK with virtual time, storage and networking. The client can be killed and restarted
+ * from its persisted state. The device records what the checker needs to verify the user-facing guarantees: what was
+ * sent, what was accepted, and what the live connection delivered.
  */
 import {
   createClient,
@@ -44,7 +44,7 @@ export interface SdkDeviceParts {
   readonly deviceId: string;
   readonly token: string;
   readonly chance: SimRandom;
-  /** Whether the owner crashes the device, loses the network, and restores backups. */
+  /** Whether the device is subjected to crashes, network outages and restores from backup. */
   readonly isRough: boolean;
   readonly world: SdkWorld;
 }
@@ -54,7 +54,7 @@ export interface TrackedSend {
   readonly key: string;
   readonly conversation: string;
   readonly is: 'message' | 'edit' | 'delete' | 'reaction';
-  /** True if the send reached the durable outbox, so it must be delivered or rejected. */
+  /** True if the send was persisted in the outbox, in which case it must eventually be delivered or rejected. */
   isKept: boolean;
   outcome: 'open' | 'accepted' | 'failed';
   reason: string;
@@ -62,7 +62,10 @@ export interface TrackedSend {
   failedMs: number;
 }
 
-/** A restored backup. It may contain sends from before the backup was taken, but it does not record any later failures. */
+/**
+ * A backup that was restored. It may contain sends from before the backup was taken, but it does not know about any
+ * that failed afterward.
+ */
 interface Restored {
   readonly madeMs: number;
   readonly atMs: number;
@@ -71,7 +74,7 @@ interface Restored {
 /** Everything is persisted within this time, unless the device crashes. */
 const STORED_MS = 5_000;
 
-/** The probabilities of the owner's actions. */
+/** The probability of each thing that can happen to the device. */
 export interface Habits {
   /** The probabilities of losing the network and of crashing the device. */
   readonly unplugs: number;
@@ -158,7 +161,7 @@ export class SdkDevice {
     );
   }
 
-  /** Explains why the device has not settled yet, for reports of failed runs. */
+  /** Explains why the device has not settled yet. Used in the report for a failed run. */
   get owes(): string {
     const client = this.client;
     if (client === undefined) return 'does not run';
@@ -242,7 +245,10 @@ export class SdkDevice {
     );
   }
 
-  /** After a crash or a restore, the device does not know that its owner retried or discarded a failed send. */
+  /**
+   * Checks the timeline for failed sends again, because after a crash or a restore, the device may have forgotten that
+   * the user retried or discarded them.
+   */
   #reconcileSends(conversation: Conversation): void {
     const timeline = conversation.timeline('latest');
     for (const row of timeline.get().rows) {
@@ -387,7 +393,10 @@ export class SdkDevice {
     }
   }
 
-  /** Whether the send must still exist. It may be lost if a backup that does not include it was restored. */
+  /**
+   * Returns true if the send must still exist. A send may be lost if the device was restored from a backup that does
+   * not include it.
+   */
   mustExist({ isKept, outcome, saidMs }: TrackedSend): boolean {
     const isForgotten = this.#restored.some(({ madeMs }) => madeMs <= saidMs + STORED_MS);
     return isKept && outcome === 'open' && !isForgotten;
@@ -397,8 +406,8 @@ export class SdkDevice {
     if (reason === 'COMMIT_UNKNOWN') return false;
     // The device may have crashed before recording the failure, and then resent the message.
     if (this.#diedMs.some((ms) => failedMs <= ms && ms < failedMs + STORED_MS)) return false;
-    // If the send is in a restored backup, the restored device may resend it, or the abandoned attempt may have been
-    // received.
+    // If the send is in a restored backup, the restored device may resend it, or the server may have received the
+    // abandoned attempt.
     return !this.#restored.some(
       ({ madeMs, atMs }) =>
         saidMs <= madeMs && (failedMs >= atMs || madeMs <= failedMs + STORED_MS),

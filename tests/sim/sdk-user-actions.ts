@@ -90,7 +90,7 @@ export class SdkUserActions {
     const u = chance.unit();
     const change =
       u < 0.5 ? members.add([userId]) : u < 0.85 ? members.remove(userId) : members.leave();
-    // The log determines the outcome of a failed change.
+    // Ignore errors. The log shows whether the change actually took effect.
     change.catch(() => undefined);
   }
 

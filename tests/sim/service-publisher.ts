@@ -54,7 +54,10 @@ export class ServicePublisher {
     return this.#unanswered.size;
   }
 
-  /** Publishes more messages from one user to one conversation than a key ring holds. */
+  /**
+   * Publishes a burst of messages from one user to one conversation, large enough to overflow the ring buffer of recent
+   * message IDs.
+   */
   publishBurst(): void {
     const { time, chance, users, events, nowMs } = this.#options;
     if (this.#published === 0) time.every(RECONNECT_MS, () => this.#reconnect());

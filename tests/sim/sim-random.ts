@@ -1,4 +1,7 @@
-/** A seeded random source with the few helpers that the simulation needs. Forks are independent of each other. */
+/**
+ * A seeded random number generator with the few helpers that the simulation needs. Forked generators are independent of
+ * each other.
+ */
 import type { Random } from '../../core/clock.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 
@@ -11,7 +14,7 @@ export class SimRandom implements Random {
     this.#random = seededRandom(seed);
   }
 
-  /** Creates a named stream, so that a change in one stream does not shift the others. */
+  /** Creates a separate named stream of random numbers, so that changing how one stream is used does not affect the others. */
   fork(name: string): SimRandom {
     let hash = this.#seed | 0;
     for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x01000193);

@@ -9,8 +9,8 @@ const WORLDS = 10;
 const ACTS = 60;
 const AT_ONCE = 10;
 /**
- * Longer runs that once found bugs: edits numbered twice, a redelivered commit that undid an edit, a wait that never
- * ended, and a join undone by an older removal.
+ * Seeds of longer runs that have found bugs in the past: edits that were assigned two sequence numbers, a redelivered
+ * commit that undid an edit, a wait that never ended, and a join that was undone by an older removal.
  */
 const PINNED: readonly number[] = [
   10050, 10188, 10309, 10784, 10970, 11091, 20007, 20313, 22562, 23074, 50321, 50507, 51562,

@@ -1,5 +1,5 @@
 /**
- * One simulation run from one seed: devices, gateways, a store, a network and disks that fail as determined by the
+ * A single simulation run, with devices, gateways, a store, a network and disks that fail in ways determined by the
  * seed. All faults are then healed. The system must converge, and its guarantees must have held throughout.
  *
  *   chaos → heal → converge (every send answered, every device caught up) → read everything →
@@ -37,7 +37,7 @@ import { asString } from './wire.ts';
 export interface Outcome {
   readonly seed: number;
   readonly violations: readonly string[];
-  /** A digest of every message on every socket and of every row. The same seed gives the same digest. */
+  /** A digest of every row and of every message sent on any socket. The same seed always produces the same digest. */
   readonly digest: string;
   readonly counts: Readonly<Record<string, number>>;
   /** Fault counts by kind. */
@@ -186,8 +186,8 @@ export class Simulation {
         this.swarm.nodes === 1 ? 'the store did not come up' : 'the stores did not come up',
       );
     for (const who of this.#laggards()) this.reportViolation(`did not converge: ${who}`);
-    // Gaps that a device cannot know about (a join whose push was lost, a rejected marker) are found by the check that
-    // runs every five minutes.
+    // A device cannot detect some gaps by itself, such as a join whose push was lost or a rejected marker. These are
+    // found by the check that runs every five minutes.
     for (let waitMs = QUIET_MS; mayWait(); waitMs = Math.min(waitMs * 2, QUIET_MAX_MS)) {
       await this.time.runUntil(this.time.nowMs + waitMs);
       const logs = await this.readAll();
@@ -253,7 +253,8 @@ export class Simulation {
 
   #schedulePublishes(): void {
     const { publishBursts, chaosMs, faults } = this.swarm;
-    // A clock that jumps by a day ends the deduplication window, and retries are then stored twice.
+    // Skip runs with clock jumps. If the clock jumps by a day, the deduplication window expires and retries are stored
+    // twice.
     if (publishBursts === 0 || faults.some(({ kind }) => kind === 'clock-jump')) return;
     const chance = this.chance.fork('service');
     const publisher = new ServicePublisher({
@@ -369,7 +370,7 @@ export class Simulation {
 
   // ---- final checks
 
-  /** Reads every conversation that may exist, in full. */
+  /** Reads the full contents of every conversation that could exist. */
   async readAll(): Promise<ExpectedConversation[]> {
     const raws = new Map<string, Uint8Array>();
     for (const a of this.users)
@@ -392,7 +393,7 @@ export class Simulation {
     return logs;
   }
 
-  /** Waits for work that requires virtual time to advance. */
+  /** Advances virtual time until `work` completes. */
   async advanceUntilDone(work: () => Promise<void>): Promise<void> {
     let isDone = false;
     const running = work().then(
@@ -449,7 +450,7 @@ export class Simulation {
       warn: (message, fields) => say('warn', message, fields),
       error: (message, fields) => {
         say('error', message, fields);
-        // A weak engine fails occasionally, and those failures are logged.
+        // The engine is allowed to fail occasionally, so these logged errors are expected.
         if (this.engine !== undefined && message.startsWith('the log engine is unavailable'))
           return;
         if (!this.faults.isDiskGuilty)

@@ -1,6 +1,6 @@
 /**
- * The configuration derived from one seed: sizes, speeds and faults. Each fault is enabled independently, so some runs
- * have only one kind and some have nearly all ("swarm" testing).
+ * The configuration generated from a seed, covering sizes, speeds and faults. Each kind of fault is enabled
+ * independently, so some runs have only one kind and others have nearly all of them ("swarm" testing).
  */
 import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import { RETAINED_LOG_BYTES, LAN_TICKS } from '../../broker/runtime/store-options.ts';
@@ -41,18 +41,18 @@ export interface Swarm {
   readonly seed: number;
   readonly users: number;
   readonly devicesEach: number;
-  /** The share of users who also have a device that runs the SDK. */
+  /** The fraction of users who also have a device that runs the SDK. */
   readonly sdkShare: number;
   /** If true, nearly all activity happens on SDK devices, which are subjected to crashes, network loss and restores. */
   readonly isAboutPhones: boolean;
   /** The number of nodes, each with a replica of every shard. */
   readonly nodes: number;
-  /** Machines that may become nodes. */
+  /** The number of spare machines that may be added as nodes. */
   readonly spares: number;
   readonly gateways: number;
   /** The number of user actions. */
   readonly acts: number;
-  /** Bursts that a service publishes through `broker.v1`. */
+  /** The number of bursts that a service publishes through `broker.v1`. */
   readonly publishBursts: number;
   readonly chaosMs: number;
   readonly socketDelayMaxMs: number;
@@ -66,7 +66,7 @@ export interface Swarm {
 
 export const EPOCH = 1_800_000_000;
 
-/** The share of runs that get three nodes when the node count is not specified. */
+/** The fraction of runs that use three nodes when the node count is not specified. */
 const CLUSTERS = 1 / 3;
 
 export function createSwarm(seed: number, random: SimRandom, acts: number, nodes?: number): Swarm {
@@ -75,7 +75,10 @@ export function createSwarm(seed: number, random: SimRandom, acts: number, nodes
   return count === 1 ? swarm : clusterOf(swarm, count, random.fork('cluster'));
 }
 
-/** Returns the same run with an engine added, plus engine faults: one of each kind about every `pauseMs`. */
+/**
+ * Returns the same configuration with an engine added, along with engine faults. Each kind of fault occurs about once
+ * every `pauseMs`.
+ */
 export function withEngine(swarm: Swarm, pauseMs = 4000): Swarm {
   const random = new SimRandom(swarm.seed).fork('engine');
   const { chaosMs } = swarm;
@@ -109,7 +112,7 @@ export function withEngine(swarm: Swarm, pauseMs = 4000): Swarm {
   };
 }
 
-/** Returns the same users and phones, running against several nodes. */
+/** Returns a configuration with the same users and phones, but with several nodes. */
 function clusterOf(swarm: Swarm, nodes: number, random: SimRandom): Swarm {
   const { chaosMs, node } = swarm;
   const kinds = CLUSTER_FAULTS.filter(() => random.chance(0.5));
@@ -130,7 +133,7 @@ function clusterOf(swarm: Swarm, nodes: number, random: SimRandom): Swarm {
       ...node,
       limits: {
         ...node.limits,
-        // Each shard adds heartbeat traffic.
+        // Limit the number of shards, because each one adds heartbeat traffic.
         shards: Math.min(node.limits.shards, 4),
         keptLogBytes: random.pick([4096, 32_768, RETAINED_LOG_BYTES]),
       },
@@ -167,7 +170,7 @@ function swarmOfOne(seed: number, random: SimRandom, acts: number): Swarm {
   };
 }
 
-/** More than the node count of any run, so every node holds everything. */
+/** Higher than the number of nodes in any run, so that every node has a replica of every shard. */
 const REPLICAS = 16;
 
 function nodeSettings(random: SimRandom): NodeSettings {

@@ -32,12 +32,15 @@ const GROUP_REJECTIONS: ReadonlySet<string> = new Set([
 ]);
 
 export class UserActions {
-  /** The conversation ids of all groups that a user has tried to create. */
+  /** The conversation IDs of all the groups that users have tried to create. */
   readonly groups: Set<string> = new Set();
   readonly deleted: Deletion[] = [];
   readonly #options: PeopleParts;
   #sent = 0;
-  /** Whether users send expiring messages. Waiting for the last one to expire triples the length of a run. */
+  /**
+   * Whether users send expiring messages. This triples the length of a run, because we have to wait for the last one to
+   * expire.
+   */
   readonly #areFleeting: boolean;
 
   constructor(options: PeopleParts) {
@@ -106,7 +109,7 @@ export class UserActions {
       if (reason === 'NOT_A_MEMBER') return;
       if (answer === undefined) reportViolation(`a group was not created: ${reason}`);
       else if (asString(answer['conversationId']) !== id) reportViolation('a group got another id');
-      // Members send immediately, some before the server has notified them of the group.
+      // Members start sending immediately, in some cases before the server has notified them about the group.
       else if (chance.chance(0.5)) device.send(id, this.#message());
     });
   }
@@ -161,7 +164,7 @@ export class UserActions {
     }
   }
 
-  /** Outbox numbers are assigned per address, so each conversation uses a single address. */
+  /** Outbox sequence numbers are assigned per address, so always use the same address for a given conversation. */
   #addressOf(device: ScriptedDevice, c: DeviceConversation): string | undefined {
     if (this.groups.has(c.id)) return c.id;
     for (const { userId } of this.#options.accounts) {

@@ -1,4 +1,4 @@
-/** Simulated accounts: users and tokens that outlive every process. Responses arrive after a delay. */
+/** A simulated accounts service. Its users and tokens outlive every process, and its responses arrive after a delay. */
 import { hex } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId, encodeId } from '../../core/ids.ts';
@@ -60,7 +60,7 @@ export class VirtualAccounts {
     return { token, deviceId: caller.deviceId };
   }
 
-  /** Returns the accounts as seen from one gateway process. */
+  /** Returns a client for the accounts service, scoped to one gateway process. */
   createPort(scope: Scope): IdentityPort & TokenVerifier {
     return new ScopedAccounts(this, scope, this.#random.fork(scope.name));
   }

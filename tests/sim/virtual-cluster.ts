@@ -1,6 +1,6 @@
 /**
- * The nodes of a simulation run and the network between them. Tracks which nodes can reach each other, which store
- * leads each shard, and whether all replicas have the same data. A single node is a cluster of one.
+ * The nodes in a simulation run and the network between them. Tracks which nodes can reach each other, which store
+ * leads each shard, and whether all replicas have the same data. A single node is treated as a one-node cluster.
  */
 import type { StoreReads } from '../../broker/runtime/contract.ts';
 import type { Store } from '../../broker/runtime/store.ts';
@@ -25,14 +25,14 @@ export const KEEPALIVE_MS = 3000;
 export class VirtualCluster implements NodeNetwork {
   /** All machines. */
   readonly nodes: readonly VirtualNode[];
-  /** The replicas that the operator wants, according to the latest configuration. */
+  /** The desired set of replicas, according to the operator's latest configuration. */
   wanted: readonly ReplicaId[];
   readonly #here: Scope;
   #ways: Way[] = [];
   /** Node pairs for which traffic from the first node to the second is blocked. */
   readonly #closed = new Map<string, number>();
 
-  /** `spares` is the number of machines that may become nodes later. */
+  /** `spares` is the number of machines that may be added as nodes later. */
   constructor(options: VirtualNodeOptions, here: Scope, spares = 0) {
     this.#here = here;
     const { replicas } = options;
@@ -53,7 +53,7 @@ export class VirtualCluster implements NodeNetwork {
     return this.wanted.includes(replica);
   }
 
-  /** Whether every store is running and every shard has a leader. */
+  /** True if every store is running and every shard has a leader. */
   get isUp(): boolean {
     const stores = this.members.map(({ store }) => store);
     return (
@@ -64,7 +64,7 @@ export class VirtualCluster implements NodeNetwork {
     );
   }
 
-  /** Whether every shard has a leader and its voters match the members. */
+  /** True if every shard has a leader and its voters match the cluster's members. */
   get isSettled(): boolean {
     const wanted = String(this.wanted.toSorted((a, b) => a - b));
     const shards = this.members[0]?.store?.units ?? [];
@@ -105,7 +105,7 @@ export class VirtualCluster implements NodeNetwork {
     return this.members.map(({ store }) => store?.units.map(({ shard }) => shard.applied) ?? []);
   }
 
-  /** Whether all replicas have applied the same entries and there are no pending state transfers. */
+  /** True if all replicas have applied the same entries and there are no pending state transfers. */
   get isLevel(): boolean {
     if (
       this.members.some(({ store }) => store?.units.some(({ shard }) => shard.isStopped) !== false)
@@ -123,7 +123,7 @@ export class VirtualCluster implements NodeNetwork {
     return this.connect(from.scope, from, node, 'peer');
   }
 
-  /** Connects a process on some node to a node's store. */
+  /** Connects a process running on one node to the store on the same or another node. */
   connect(
     scope: Scope,
     from: VirtualNode,
@@ -162,7 +162,7 @@ export class VirtualCluster implements NodeNetwork {
     return this.#ways.flatMap(({ from, to, link }) => (from === node || to === node ? [link] : []));
   }
 
-  /** Reconnects stalled Links, because the data queued on them would otherwise keep its delayed arrival time. */
+  /** Reconnects stalled Links, because the data already queued on them would otherwise still arrive late. */
   heal(): void {
     for (const [pair, untilMs] of this.#closed) {
       if (untilMs <= this.#here.worldMs) continue;
@@ -178,7 +178,7 @@ export class VirtualCluster implements NodeNetwork {
   }
 }
 
-/** Reads from one replica, leader or not, and returns what it would serve as the leader. */
+/** Reads from a specific replica, whether or not it is the leader, and returns what it would serve if it were. */
 export function createReplicaReads(store: Store): StoreReads {
   const { map, residency, blockReads, budget, units } = store;
   if (residency === undefined || blockReads === undefined)

@@ -1,6 +1,7 @@
 /**
- * The additional components of a run with an engine: the engine itself, which exhibits every behavior that its contract
- * allows, media storage for the snapshots, faults for both, and an operator who moves the logs to the engine and back.
+ * The extra components for a run that uses an engine: the engine itself, which exercises every behavior that its
+ * contract allows, media storage for the snapshots, faults for both, and an operator who moves the logs to the engine
+ * and back.
  */
 import type { EngineOptions } from '../../broker/runtime/log/engine-manager.ts';
 import type { SnapshotLimits } from '../../broker/runtime/snapshots/contract.ts';
@@ -28,7 +29,7 @@ export class VirtualEngine {
   setting: string | undefined;
   readonly #settings: EngineSettings;
   readonly #random: SimRandom;
-  /** The connections of each replica's latest process. */
+  /** The engine connections opened by each replica's most recent process. */
   readonly #ends = new Map<number, MemoryLogEngine[]>();
   readonly #cutOff = new Set<number>();
 
@@ -72,7 +73,7 @@ export class VirtualEngine {
     for (const end of this.#ends.get(replica) ?? []) end.isCutOff = isCutOff;
   }
 
-  /** The engine keeps its weak guarantees, because they are not a fault. */
+  /** Clears all faults. The engine still only provides its weak guarantees, because that is its normal behavior. */
   heal(): void {
     this.logs.isAway = false;
     this.storage.isAway = false;

@@ -94,7 +94,7 @@ export class VirtualGateway {
     this.#sockets.clear();
   }
 
-  /** Simulates a silent machine failure. Returns the Links that the stores still consider open. */
+  /** Simulates a machine that dies without closing its connections. Returns the Links that the stores still consider open. */
   failSilently(): readonly (VirtualLink | undefined)[] {
     if (!this.isAlive) return [];
     this.#scope.kill();

@@ -1,8 +1,8 @@
 /// <reference lib="es2024.arraybuffer" />
 /**
  * A Link between a gateway and a store. Slabs arrive in order after a delay, credits are enforced, and buffers are
- * transferred as they are across a thread boundary (the sender can no longer access them). A cut loses the data in
- * flight in both directions, and either end may notice later than the other.
+ * transferred just as they would be between threads, so the sender can no longer access them. Cutting the Link drops
+ * in-flight data in both directions, and one end may notice later than the other.
  */
 import { ParleyError } from '../../core/errors.ts';
 import type { Link, LinkEvents } from '../../core/link.ts';
@@ -26,7 +26,7 @@ export class VirtualLink implements Link {
   #events: LinkEvents | undefined;
   #isClosed = false;
   #inFlight = 0;
-  /** Credits that are on their way back from another machine. Stores check for capacity but never wait for it. */
+  /** Credits that are on their way back from another machine. Stores check whether there is capacity, but never wait for it. */
   readonly #credits: { readonly atMs: number; readonly size: number }[] = [];
   #wasFull = false;
   #lastAtMs = 0;

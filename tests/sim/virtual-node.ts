@@ -1,6 +1,6 @@
 /**
- * A server node: a disk and a state medium that outlive processes, and a store process on top of them. It is assembled
- * like server/threads/store-thread.ts, but from virtual parts.
+ * A server node, consisting of a disk and state storage that survive process restarts, and a store process that runs on
+ * top of them. It is assembled like server/threads/store-thread.ts, but from virtual components.
  */
 import { allocateSharedChunk } from '../../core/bytes.ts';
 import type { ReplicaId } from '../../core/ids.ts';
@@ -52,11 +52,11 @@ export interface VirtualNodeOptions {
   readonly log: Logger;
   /** The initial members. */
   readonly replicas: readonly ReplicaId[];
-  /** Called when the store process exits on its own, because of a disk failure. */
+  /** Called when the store process exits by itself because of a disk failure. */
   readonly onExit: (node: VirtualNode, error: Error) => void;
   /** Called when the store has received state from other nodes and must restart. */
   readonly onRestartNeeded: (node: VirtualNode) => void;
-  /** The components that are replaced with deliberately faulty versions (weak twins). Empty in a normal run. */
+  /** The components to replace with deliberately faulty versions. Empty in a normal run. */
   readonly weakness: Mutant;
   readonly engine: VirtualEngine | undefined;
 }
@@ -103,7 +103,7 @@ export class VirtualNode {
     return this.#isUp ? this.#store : undefined;
   }
 
-  /** The latest store, even while it is starting. Useful for inspecting a store that fails to come up. */
+  /** The most recent store, even if it is still starting. Useful for inspecting a store that fails to come up. */
   get newestStore(): Store | undefined {
     return this.#store;
   }
@@ -201,7 +201,7 @@ export class VirtualNode {
     this.#isJoining = true;
   }
 
-  /** Whether the node believes that it has all the data that it ever acknowledged. */
+  /** True if the node believes that it still has all the data that it has acknowledged. */
   get isWhole(): boolean {
     return !this.#isJoining && this.store?.report().lacking === 0;
   }

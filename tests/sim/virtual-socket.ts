@@ -20,7 +20,7 @@ export interface SocketParts {
   readonly chance: SimRandom;
   readonly delayMaxMs: number;
   readonly events: DeviceSocketEvents;
-  /** Called with every message, for the run's digest. */
+  /** Called with every message, so that it can be included in the run's digest. */
   readonly trace: (direction: 'up' | 'down', text: string) => void;
 }
 
@@ -120,7 +120,7 @@ export class VirtualSocket implements Socket {
 
   // ---- faults
 
-  /** Breaks the connection. Which end notices, and when, is random. With `isSilent`, neither end notices. */
+  /** Breaks the connection. Which end notices, and when, is chosen at random. If `isSilent` is true, neither end notices. */
   cut(isSilent = false): void {
     if (this.#isBroken) return;
     this.#isBroken = true;

@@ -1,17 +1,17 @@
 /**
- * Virtual time that advances only when there is nothing left to do. Events are kept in a heap and fire in time order,
- * with ties broken by creation order. Every simulated process has its own scope: its timers die with it, and its wall
- * clock can jump without affecting other processes.
+ * A virtual clock that only advances when there is nothing left to do. Events are kept in a heap and fire in time
+ * order, with ties broken by creation order. Every simulated process has its own scope, so its timers are cancelled
+ * when it dies, and its wall clock can jump without affecting other processes.
  *
- * All promises that can settle do so between two events (a tick runs after the microtasks), so a run depends only on
- * its seed.
+ * Every promise that can settle does so before the next event fires (a tick runs after the microtasks), so a run
+ * depends only on its seed.
  */
 import type { Clock, Timer, Timers } from '../../core/clock.ts';
 
 export const SIMULATION_START_MS = 1_800_000_000_000;
 /** Each loop iteration takes a little time, so that code waiting for the next iteration cannot spin forever. */
 const TURN_MS = 0.002;
-/** An iteration of the real event loop costs five times as much as a tick, so it runs only once per this many events. */
+/** Yielding to the real event loop costs five times as much as a tick, so we only do it once per this many events. */
 const BREATH_EVENTS = 1024;
 
 interface Entry {

@@ -1,4 +1,4 @@
-/** Reads JSON frames without trusting their shape. */
+/** Helpers for reading JSON frames without making assumptions about their shape. */
 import { createHash } from 'node:crypto';
 import type { SeenEvent } from '../checker/history.ts';
 
@@ -50,7 +50,7 @@ export function digestContent(body: unknown): string {
   return '';
 }
 
-/** Returns a row as a reader sees it, in the format that histories use. */
+/** Converts a row, as seen by a reader, to the format used in histories. */
 export function toSeenRow(
   row: Json,
 ): Pick<SeenEvent, 'sequence' | 'clientMessageId' | 'outbox' | 'clientSeq' | 'content' | 'timeMs'> {

@@ -1,6 +1,6 @@
 /**
- * The access matrix: calls every method in proto/ as each unauthorized caller, and checks that the call is rejected
- * with the same reason on every transport. The methods come from the descriptors, so a new method fails this test until
+ * Calls every method in proto/ as each kind of unauthorized caller, and checks that the call is rejected with the same
+ * reason on every transport. The method list comes from the descriptors, so adding a method makes this test fail until
  * its allowed callers are declared.
  */
 import assert from 'node:assert/strict';
@@ -110,7 +110,7 @@ const ACCESS: Readonly<Record<string, Access>> = {
     request: ({ owner }) => ({ deviceId: owner.deviceId }),
   },
   'Keys.Put': { serves: 'signed-in' },
-  // Public keys are available to everyone. A package can only be claimed from a user who has uploaded packages.
+  // Anyone can fetch public keys. Claiming a key package only works if the user has uploaded some.
   'Keys.Get': { serves: 'signed-in', request: ({ owner }) => ({ userIds: [owner.userId] }) },
   'Keys.Claim': {
     serves: ['KEYS_EXHAUSTED', 'KEYS_EXHAUSTED'],
@@ -121,7 +121,7 @@ const ACCESS: Readonly<Record<string, Access>> = {
     request: ({ owner }) => ({ name: `device/${owner.deviceId}`, sealed: 'AAAA' }),
   },
   'Keys.GetVault': { serves: 'signed-in', request: () => ({ names: ['recovery'] }) },
-  // For other services only.
+  // Only other services can call this.
   'Notify.Send': {
     serves: ['SCOPE_REQUIRED', 'SCOPE_REQUIRED'],
     request: ({ owner }) => ({ userId: owner.userId, title: 'x' }),
@@ -214,7 +214,7 @@ const ACCESS: Readonly<Record<string, Access>> = {
   // Users cannot see each other's presence unless they share a conversation.
   'Presence.Get': { serves: 'signed-in', request: ({ owner }) => ({ userIds: [owner.userId] }) },
   'Presence.Set': { serves: 'signed-in' },
-  // These methods are the transport for the other methods. A connection belongs to the session that opened it.
+  // The other methods are tunneled through these. A connection belongs to the session that opened it.
   'Session.Open': { serves: 'signed-in' },
   'Session.Poll': { serves: ['CONNECTION_UNKNOWN', 'CONNECTION_UNKNOWN'] },
   'Session.Submit': { serves: ['CONNECTION_UNKNOWN', 'CONNECTION_UNKNOWN'] },
@@ -256,7 +256,7 @@ describe('the access matrix', () => {
     await server.remove();
   });
 
-  /** Creates a group for the owner, from which the former member has been removed. */
+  /** Creates a group for the owner, with one former member who has been removed from it. */
   async function owned(): Promise<{ owned: Owned; stranger: Account; former: Account }> {
     const [owner, stranger, former] = (await people.create(3)) as [Account, Account, Account];
     const rest = transports.find(({ name }) => name === 'REST') as ClientTransport;

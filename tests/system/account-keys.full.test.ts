@@ -1,4 +1,4 @@
-/** End-to-end encryption keys and vaults in the accounts database. */
+/** Tests how end-to-end encryption keys and vaults are stored in the accounts database. */
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import type { Caller } from '../../services/identity/contract.ts';
@@ -52,8 +52,8 @@ describe('account keys', () => {
     const got = (await Promise.all(names.map(() => claimed(ann)))).flat();
     const others = got.filter((name) => name !== 'the last');
     assert.equal(new Set(others).size, others.length);
-    // A caller that finds a package being claimed concurrently skips to the next one, and finally falls back to the
-    // last package.
+    // If a key package is being claimed concurrently, the caller skips to the next one, and eventually falls back to
+    // the last package.
     while (others.length < names.length) others.push(...(await claimed(ann)));
     assert.deepEqual(others.toSorted(), names);
     assert.deepEqual([await claimed(ann), await claimed(ann)], [['the last'], ['the last']]);

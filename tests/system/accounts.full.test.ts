@@ -129,7 +129,7 @@ describe('the accounts service and the admin commands', () => {
     const second = await start({ ...config, postgresUrl: new Secret(externalUrl()) });
     const waits = `select from pg_locks where relation = 'user_words'::regclass and not granted`;
     await waitFor(async () => (await other.query(waits)).rowCount !== 0);
-    // The lock is released only after the stop has finished.
+    // Keep holding the lock until the node has stopped.
     let hasStopped = false;
     const stopping = second.stop().then(() => (hasStopped = true));
     try {

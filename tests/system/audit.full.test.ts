@@ -1,4 +1,7 @@
-/** Tests the audit log on a real PostgreSQL: what can be found, what cannot be read, and which modifications are detected. */
+/**
+ * Tests the audit log on a real PostgreSQL: what can be searched, what stays unreadable, and which kinds of tampering
+ * are detected.
+ */
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';

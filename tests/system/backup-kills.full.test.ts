@@ -62,7 +62,10 @@ describe('backups taken while users write and processes are killed', function ()
   });
 });
 
-/** Checks the history as if nothing had been seen or acknowledged after `timeMs`. Sends that were in flight may be present. */
+/**
+ * Checks the history, ignoring anything that was seen or acknowledged after `timeMs`. Sends that were in flight at that
+ * time may be present.
+ */
 async function judge(load: Load, timeMs: number): Promise<void> {
   const clockMs = Date.now() - performance.now();
   const isBefore = (event: HistoryEvent): boolean =>

@@ -34,7 +34,7 @@ export class BackupRunner {
     return waitForExit(this.start(args, more));
   }
 
-  /** Creates a backup and returns its details. Throws the command's output if it fails. */
+  /** Creates a backup and returns its details. On failure, throws an error with the command's output. */
   async create(): Promise<{ readonly timeMs: number; readonly newBytes: number }> {
     const { code, out, said } = await this.run(['backup', 'to', this.place, '--json']);
     if (code !== 0) throw new TypeError(said);

@@ -1,4 +1,7 @@
-/** Tests bots on a real server: creation by the operator, notification over connections and URLs, and removal. */
+/**
+ * Tests bots on a real server: the operator creates them, they receive updates over a connection or at a URL, and they
+ * can be removed.
+ */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { createHmac, randomUUID } from 'node:crypto';
@@ -102,7 +105,7 @@ describe('bots', () => {
     return api(ana.accessToken, `POST /v1/conversations/${at}/messages`, { body: { message } });
   }
 
-  /** Maps each message text to its sequence. */
+  /** Maps the text of each message to its sequence number. */
   async function textsIn(at: string): Promise<ReadonlyMap<string, number>> {
     const { messages = [] } = await api(ana.accessToken, `GET /v1/conversations/${at}/messages`);
     const texts = (messages as Message[]).flatMap(({ sequence, content }) => {
@@ -112,7 +115,7 @@ describe('bots', () => {
     return new Map(texts);
   }
 
-  /** Returns the number of messages sent without a response from the rules. */
+  /** Returns the number of messages that were sent unchecked because the send hook did not respond or was paused. */
   async function missedByRules(): Promise<number> {
     const page = await (await fetch(`${server.url}/metrics`)).text();
     const missed = /^parley_send_hook_messages_total\{outcome="(?:unanswered|paused)"\} (\d+)$/gm;
@@ -220,7 +223,7 @@ describe('bots', () => {
       200,
       body.includes('secret') ? '{"action":"refuse","text":"Not here"}' : '',
     ];
-    // The rules must respond within 300 ms, or the message is sent unchecked. After three timeouts, the rules are
+    // The send hook must respond within 300 ms, or the message is sent unchecked. After three timeouts, the hook is
     // skipped for a minute.
     let at = '';
     let refused: Record<string, unknown> = {};

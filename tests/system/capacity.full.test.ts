@@ -20,12 +20,12 @@ describe('parley capacity', function () {
   before(() => {
     folder = mkdtempSync(join(tmpdir(), 'parley-operator-'));
     mkdirSync(join(folder, 'data'));
-    // A trial that inherited these settings from the real server would fail to start.
+    // If the trial run inherited these settings from the real server, it would fail to start.
     writeFileSync(join(folder, 'data.env'), "PARLEY_SIGNUP='closed'\n");
   });
   after(() => rmSync(folder, { recursive: true, force: true }));
 
-  /** `interruptAt` sends Ctrl-C once the output matches. */
+  /** If `interruptAt` is given, sends Ctrl-C as soon as the output matches it. */
   async function capacity(flags: string, interruptAt?: RegExp) {
     const env = {
       ...CLEAN_ENV,

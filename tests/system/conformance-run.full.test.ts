@@ -20,7 +20,7 @@ const TRANSPORTS = 7;
 /** Cases that a client cannot trigger on its own. */
 const OUTSIDE = [5, 19, 25, 30, 31, 62];
 
-/** Two servers: one with limits that are never reached, and one with low limits on tokens, groups and rates. */
+/** The tests use two servers: one with limits too high to ever reach, and one with low token, group and rate limits. */
 const GENEROUS = {
   PARLEY_ENCRYPTION: 'on',
   PARLEY_FRAME_RATE: '1000000',
@@ -103,7 +103,7 @@ describe('npm run conformance', function () {
     it('checks a cluster through a load balancer that routes each request to any node', async () => {
       const cluster = await ClusterProcess.start();
       try {
-        // Nodes poll for each other every few seconds.
+        // Nodes only discover each other by polling every few seconds.
         for (const { url } of cluster.nodes)
           await waitFor(async () => (await gatewaysOf(url)).length >= cluster.nodes.length);
         const { code, report } = await runConformance([

@@ -1,3 +1,3 @@
-/** The long versions: 140,000 random frames, and every conformance case on each kind of server. */
+/** The soak versions of the conformance tests: 140,000 random frames, and every case on each kind of server. */
 import './conformance-run.full.test.ts';
 import './conformance/bad-frames.full.test.ts';

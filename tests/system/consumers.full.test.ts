@@ -1,4 +1,4 @@
-/** Workers that share a consumer's shards, tested against a real PostgreSQL. */
+/** Tests workers that share a consumer's shards, against a real PostgreSQL. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';

@@ -1,4 +1,4 @@
-/** Friends, blocks and reports in the accounts database. */
+/** Tests how friends, blocks and reports are stored in the accounts database. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { afterEach, beforeEach, describe, it } from 'mocha';

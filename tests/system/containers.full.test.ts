@@ -1,8 +1,8 @@
 // @requires namespaces
 // @no-rerun
 /**
- * Two containers on one data directory, where the second cannot see the first's processes. Acknowledged data must
- * survive any sequence of stops, kills and starts.
+ * Tests two containers that share a data directory, where the second cannot see the first one's processes. Acknowledged
+ * data must survive any sequence of stops, kills and starts.
  */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** The features that a real server provides for encrypted conversations, even though it sees only ciphertext. */
+/** Tests the features that a real server provides for encrypted conversations even though it only sees ciphertext. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -34,7 +34,7 @@ function noise(mlsEpoch: number, more: Json = {}): Json {
 /** An SDK client in Node, which does not persist anything across restarts. */
 class Program {
   readonly e2ee = endToEnd();
-  /** The message texts that this client was notified of on arrival. */
+  /** The text of each incoming message that this client was notified about. */
   readonly heard: string[] = [];
   client!: Client;
 
@@ -209,8 +209,8 @@ describe('encrypted conversations', () => {
     assert.equal((await laptop.e2ee.keyHolders()).length, 2);
     const newPassword = 'a longer and better passphrase';
     await auth.changePassword({ oldPassword: account.password, newPassword });
-    // Without `removeOtherDevices`, a device finds the server's request when it next connects. Rotation invalidates the
-    // recovery code.
+    // Without `removeOtherDevices`, a device only sees the server's request the next time it connects. Rotating the
+    // keys invalidates the recovery code.
     (laptop.e2ee as unknown as SealingPort).onOnline();
     await waitFor(() => !laptop.e2ee.state.get().hasRecovery, 'the keys are rotated');
     assert.equal((await laptop.e2ee.keyHolders()).length, 1);

@@ -1,5 +1,5 @@
 // @no-rerun
-/** Topics on a server that is killed repeatedly. The Kafka tests do the same with Kafka attached. */
+/** Tests topics on a server that is killed repeatedly. The Kafka tests do the same with Kafka attached. */
 import { after, before, describe, it } from 'mocha';
 import { KILL_TEST_SETTINGS, KILLS, KILLS_MS_MAX, KillsUnderLoad } from './events-kills.ts';
 import { ServerUnderTest } from './server-under-test.ts';

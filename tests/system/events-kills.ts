@@ -1,7 +1,7 @@
 /**
- * Kills a server repeatedly while users write and services consume events. Every acknowledged message must produce an
- * event, and all consumers must see the same history: a REST reader, a gRPC stream, a webhook, a late reader, and any
- * consumer that a test adds. `KILLS=100` kills more often than the regular tests do.
+ * Kills a server repeatedly while users send messages and services consume events. Every acknowledged message must
+ * produce an event, and all consumers must see the same history: a REST reader, a gRPC stream, a webhook, a reader that
+ * starts late, and any consumer that a test adds. Set `KILLS=100` for more kills than in a regular test run.
  */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
@@ -35,7 +35,7 @@ export const KILLS: number = Number(process.env['KILLS'] ?? (IS_SOAK ? 15 : 2));
 export const KILL_TEST_SETTINGS: Readonly<Record<string, string>> = {
   PARLEY_REQUEST_RATE: '1000000',
   PARLEY_WEBHOOK_PRIVATE: 'on',
-  // The writers do not renew their tokens, and a run with many kills outlasts a normal token.
+  // The senders do not renew their tokens, and a run with many kills lasts longer than the default token lifetime.
   PARLEY_ACCESS_TOKEN_TTL_MS: '86400000',
 };
 /** Generous enough for a shared machine. */
@@ -43,7 +43,10 @@ const WAIT_MS = 180_000;
 export const KILLS_MS_MAX: number = (KILLS + 1) * WAIT_MS;
 
 const PAIRS = 8;
-/** Paces the sends so that the consumers keep up. Kills then interrupt new events instead of the same old ones. */
+/**
+ * Throttles sends so that the consumers keep up. That way, each kill interrupts the delivery of new events instead of
+ * the same old ones.
+ */
 const BETWEEN_SENDS_MS = 50;
 const AGAIN_MS = 200;
 const TOPIC = 'message-events';

@@ -216,7 +216,7 @@ describe('topics for other services', () => {
     const again = await mailer.read('message-events', { waitMs: '5000' });
     assert.deepEqual(again.events, [...(one.events ?? []), ...(two.events ?? [])]);
     assert.equal(await mailer.commit('message-events', two.position), 204);
-    // A late commit of an older position does not move the position back.
+    // Committing an older position late does not rewind the consumer.
     assert.equal(await mailer.commit('message-events', begun.position), 204);
     assert.equal((await mailer.read('message-events')).events, undefined);
     const wrong = await mailer.read('message-events', { from: 'yesterday' });

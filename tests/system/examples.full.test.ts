@@ -1,5 +1,5 @@
 // @requires curl
-/** The examples in docs/examples and in the SDK manual run as written. */
+/** Checks that the examples in docs/examples and in the SDK manual run as written. */
 import assert from 'node:assert/strict';
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';

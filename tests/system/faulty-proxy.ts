@@ -13,7 +13,7 @@ import {
 import type { AddressInfo } from 'node:net';
 import { connect, type Socket } from 'node:net';
 
-/** The live protocol's request-based transports and their paths. */
+/** The URL paths of the live protocol's HTTP-based transports. */
 const REQUEST_TRANSPORTS = {
   'long-poll': '/v1/session:',
   connect: '/parley.client.v1.SessionService/',

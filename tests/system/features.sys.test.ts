@@ -1,5 +1,5 @@
 // @no-rerun
-/** Exercises each feature that is not tested against a real server by any other `npm test` file. */
+/** Exercises the features that no other `npm test` file tests against a real server. */
 import assert from 'node:assert/strict';
 import { randomBytes, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';

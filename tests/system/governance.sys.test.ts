@@ -1,4 +1,4 @@
-/** Administering a running server over HTTP with an account or a token, and the resulting audit log entries. */
+/** Tests administering a running server over HTTP with an account or a token, and checks the resulting audit log entries. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';

@@ -1,4 +1,4 @@
-/** The names of erased users under a legal hold, in PostgreSQL and in a hold export. */
+/** Tests how the names of erased users under a legal hold appear in PostgreSQL and in a hold export. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ExportSelection } from '../../services/history/exports.ts';

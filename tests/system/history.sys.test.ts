@@ -27,7 +27,7 @@ const PNG =
 
 const SETTINGS = { history: 'from_join', send: 'admins', add: 'all', slowModeMs: 5000 };
 const JOIN_MS = (START_S + 60) * 1000;
-/** A restricted group whose owner joined between its two messages. Zed only reacted, and has left. */
+/** A restricted group with two messages, whose owner joined after the first one. Zed only added a reaction and has since left. */
 const BOARD = [
   {
     ...{ type: 'conversation', id: 'board', settings: SETTINGS, keepMs: 3e12 },

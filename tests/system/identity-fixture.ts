@@ -51,7 +51,7 @@ export class IdentityFixture {
   /** A fake for the conversation log. */
   propagateContact: (contact: ContactChange) => Promise<void> = () => Promise.resolve();
 
-  /** The user that the identity provider returns next. */
+  /** The user that the identity provider will return next. */
   providerPerson: ProviderUser | undefined;
 
   async start(): Promise<void> {
@@ -112,7 +112,7 @@ export class IdentityFixture {
     return this.createNodeOnPool(stores, settings, secret);
   }
 
-  /** Creates another node on an open pool. */
+  /** Creates another node that uses an already open connection pool. */
   async createNodeOnPool(
     stores: PgStores,
     settings: Partial<IdentitySlice> = {},

@@ -1,6 +1,6 @@
 /**
- * Setup for identity tests. Each suite gets one database, emptied before each test, and a node on it. All suites share
- * one PostgreSQL, which the first suite starts and the last one stops.
+ * Setup for identity tests. Each suite gets its own database, which is emptied before each test, and a node that uses
+ * it. All suites share one PostgreSQL server, which the first suite starts and the last one stops.
  */
 import { after, before, beforeEach } from 'mocha';
 import type { DatabaseTarget } from '../../services/database/database-target.ts';

@@ -3,7 +3,7 @@
 // After the processes are killed, power-cut.ts undoes what no sync had covered. kill -9 alone cannot
 // show a missing fsync: the page cache survives it. While a file POWER_CUT_HOLD exists, syncs do not
 // return, so that a cut meets a disk that is busy.
-// LIMIT: truncation, renaming and creation count as durable at once; only contents are lost.
+// Limitation: truncation, renaming and creation count as durable at once; only contents are lost.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>

@@ -1,4 +1,4 @@
-/** A company's SSO provider: a certified OpenID Connect provider with its own pages, running locally. */
+/** Simulates a company's SSO provider by running a certified OpenID Connect provider locally, with its own sign-in pages. */
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { createServer, type Server } from 'node:http';
@@ -35,7 +35,7 @@ export class SsoProvider {
         {
           client_id: 'parley',
           client_secret: 'a secret of two',
-          // Any port is allowed for a redirect to the user's own machine.
+          // Redirects to localhost may use any port.
           application_type: 'native',
           redirect_uris: ['http://localhost/sign-in'],
         },

@@ -1,6 +1,6 @@
 // @requires git-history
 // @no-rerun
-/** Upgrades and rolls back a single node under load, as docs/operate/upgrades.md describes. */
+/** Upgrades and rolls back a single node under load, following the procedure in docs/operate/upgrades.md. */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -25,7 +25,10 @@ import {
 import { RELEASE, CURRENT_VERSION, extractRelease } from './versions.ts';
 
 const FIRST_FORMAT = fileURLToPath(new URL('../compat/d9f5a09/stopped.tar.br', import.meta.url));
-/** Without a new feature level, there is no upgrade to put on hold, and the released version can always read the data. */
+/**
+ * If this version does not add a feature level, there is no upgrade to put on hold, and the released version can always
+ * read the data.
+ */
 const HAS_NEW_LEVEL = FEATURE_LEVEL_MAX > RELEASE.featureLevel;
 
 describe('an upgrade of one node', () => {
@@ -68,7 +71,7 @@ describe('an upgrade of one node', () => {
     assert.equal(await server.stop(), 0);
     if (HAS_NEW_LEVEL) await assertStartFails(server, released, /written by a newer version/);
 
-    // Putting the upgrade on hold again does not undo it once it has finished.
+    // Once the upgrade has been finalized, putting it on hold again does not undo it.
     await startVersion(server, CURRENT_VERSION, HOLD);
     await waitForProgress(load);
     await waitForNewestLevel(server.url);

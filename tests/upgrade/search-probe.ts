@@ -1,10 +1,10 @@
-/** Checks that search keeps working on nodes of both versions while the index changes its format. */
+/** Checks that search keeps working on both old and new nodes while the index format is being migrated. */
 import assert from 'node:assert/strict';
 import { call, createUsers } from '../../bench/accounts.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { WAIT_MS } from './upgrade-steps.ts';
 
-/** Every version finds the whole word. Only the current index finds its second half. */
+/** Every version can find the whole word, but only the current index format can find its second half. */
 export const WORD = 'Spülmaschine';
 export const PART_OF_WORD = 'maschine';
 
@@ -30,7 +30,7 @@ export class SearchProbe {
     assert.ok(status < 300, `status ${status}`);
   }
 
-  /** Every node finds the earlier messages immediately, and the newer ones shortly afterwards. */
+  /** Checks that every node finds the earlier messages immediately, and the newer ones shortly afterwards. */
   async check(urls: readonly string[]): Promise<void> {
     for (const url of urls)
       assert.ok((await this.#count(url, WORD)) >= this.#confirmed, `${url} lost search results`);

@@ -1,6 +1,6 @@
 // @requires git-history
 // @no-rerun
-/** Upgrades three nodes one at a time under load, as docs/operate/upgrades.md describes. */
+/** Upgrades three nodes one at a time under load, following the procedure in docs/operate/upgrades.md. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -33,7 +33,7 @@ const SHARDS = 4;
 const ENTRIES_IN_FLIGHT = 50;
 
 describe('an upgrade of three nodes under load', function () {
-  // Seven consecutive restarts under load.
+  // The test performs seven consecutive restarts under load.
   this.timeout(1_200_000);
   const nodes: ServerUnderTest[] = [];
   const serving = new Set<ServerUnderTest>();
@@ -78,7 +78,7 @@ describe('an upgrade of three nodes under load', function () {
     await level();
   }
 
-  /** Waits until every shard has a leader and no node lags by more than the in-flight entries. */
+  /** Waits until every shard has a leader and all nodes have caught up, apart from in-flight entries. */
   async function level(): Promise<void> {
     const overAll = async (name: string): Promise<number> => {
       const each = await Promise.all(
@@ -95,7 +95,7 @@ describe('an upgrade of three nodes under load', function () {
         (await overAll('follower_lag_entries')) <= ENTRIES_IN_FLIGHT
       );
     };
-    // Require two consecutive readings, because the first may have been taken before a restart took effect.
+    // Require two consecutive successful checks, because the first may have run before a restart took effect.
     let streak = 0;
     await waitFor(
       async () => {
@@ -120,7 +120,8 @@ describe('an upgrade of three nodes under load', function () {
       await level();
       await search.send(door.url);
       await waitForProgress(running ?? assert.fail('no load runs'));
-      // The old index is maintained only while an old node is running, so a node that is rolled back must catch up.
+      // The old index is only kept up to date while an old node is running, so a node that is rolled back has to catch
+      // up first.
       if (node.command !== CURRENT_VERSION) await search.waitForAll(node.url, WORD);
       await search.check(nodes.map(({ url }) => url));
     }
@@ -142,7 +143,8 @@ describe('an upgrade of three nodes under load', function () {
     await change(nodes.slice(0, 2), (node) => startVersion(node, CURRENT_VERSION));
     await runDataset('fill', door.url, root);
 
-    // The released version stops a shard at the first entry that it cannot read, and `change` checks for that.
+    // The released version would stop a shard at the first entry that it cannot read. `change` checks that this does
+    // not happen.
     await change([last], (node) => startVersion(node, released, HOLD));
     await runDataset('check', last.url, root);
 

@@ -16,7 +16,7 @@ import type { ServerUnderTest } from '../system/server-under-test.ts';
 import type { Version } from './versions.ts';
 
 export const HOLD = { PARLEY_UPGRADE: 'hold' } as const;
-/** The interval between sends for each device in the load. */
+/** The interval between sends for each device in the load generator. */
 export const SEND_INTERVAL_MS = 150;
 export const WAIT_MS = 120_000;
 
@@ -40,7 +40,7 @@ export function startVersion(
 }
 
 /**
- * Asserts that this version refuses to start on the stopped server's data, prints a message matching `words`, and
+ * Asserts that the given version refuses to start on the stopped server's data, prints a message matching `words`, and
  * leaves the store unchanged.
  */
 export async function assertStartFails(
@@ -65,14 +65,14 @@ function storeDigest({ dataDir }: ServerUnderTest): string {
   return digest.digest('hex');
 }
 
-/** Waits until the load has made further progress. */
+/** Waits until the load generator has committed more messages. */
 export async function waitForProgress({ events }: Load): Promise<void> {
   const seen = events.length;
   const commits = (): number => events.slice(seen).filter(({ is }) => is === 'committed').length;
   await waitFor(() => commits() >= COMMITS_A_STEP, 'sends to be answered', { timeoutMs: WAIT_MS });
 }
 
-/** Stops the load and runs the checker on its full history. */
+/** Stops the load generator and runs the checker on its full history. */
 export async function judge(load: Load, mayLosePushes = false): Promise<void> {
   const unanswered = await load.stop();
   const verdict = checkHistory({

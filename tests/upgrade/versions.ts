@@ -1,4 +1,4 @@
-/** Extracts the last release from git history, so that tests can run it alongside the current version. */
+/** Extracts the latest release from the git history, so that tests can run it alongside the current version. */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
@@ -31,8 +31,9 @@ const run = promisify(execFile);
 export const CURRENT_VERSION: Version = [process.execPath, join(ROOT, 'server/main.ts')];
 
 /**
- * The release is extracted inside this clone, so Node resolves this clone's packages from there. Only packages whose
- * version has changed since the release are installed. The optional uWebSockets.js package is never installed.
+ * The release is extracted inside this repository, so that Node can resolve its imports from the packages already
+ * installed here. Only packages whose version has changed since the release are installed separately. The optional
+ * uWebSockets.js package is never installed.
  */
 export async function extractRelease(): Promise<Version> {
   const dependencies = await changedDependencies();
@@ -56,7 +57,7 @@ async function changedDependencies(): Promise<Record<string, string>> {
   return changed;
 }
 
-/** Works in a temporary folder, because test files may run in parallel or be interrupted. */
+/** Extracts into a temporary folder first, because test files may run in parallel or be interrupted. */
 async function extract(folder: string, dependencies: Record<string, string>): Promise<void> {
   mkdirSync(CACHE, { recursive: true });
   const cwd = mkdtempSync(`${folder}-partial-`);

@@ -35,7 +35,10 @@ export function fetchUws(): string {
   return FOLDER;
 }
 
-/** Returns the command prefix that runs Node with a recent enough C library, or an empty prefix if the system's library suffices. */
+/**
+ * Returns the command prefix for running Node with a recent enough C library, or an empty prefix if the system's
+ * library is new enough.
+ */
 export function findGlibcLoader(): string[] {
   if (process.platform !== 'linux') return [];
   const system = execFileSync('getconf', ['GNU_LIBC_VERSION'], { encoding: 'utf8' }).trim();

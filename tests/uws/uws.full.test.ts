@@ -1,5 +1,5 @@
 // @requires uws
-/** Tests the real uWebSockets.js against the WebSocket transport contract and in a server process. */
+/** Tests the real uWebSockets.js, both against the WebSocket transport contract and in a server process. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -55,7 +55,7 @@ describe('uWebSockets.js', () => {
   });
 });
 
-/** Delivers a message over the announced WebSocket URL, and returns that URL. */
+/** Delivers a message through the WebSocket URL that the server advertises, and returns that URL. */
 async function startAndChat(server: ServerUnderTest, logLine: string): Promise<URL> {
   await server.start();
   await waitFor(

@@ -75,7 +75,7 @@ describe('video renditions (R069)', () => {
     assert.equal(small.subarray(4, 8).toString(), 'ftyp');
   });
 
-  /** Runs ffmpeg with output to a file, the way cameras record. */
+  /** Runs ffmpeg and writes the output directly to a file, as a camera would. */
   function record(name: string, options: string): Buffer {
     const path = join(server.root, name);
     const { status, stderr } = spawnSync('ffmpeg', ['-v', 'error', ...options.split(' '), path]);

@@ -70,7 +70,7 @@ function listRoutes(method: MethodName): string[] {
     .map(({ path, route }) => code(`${route.verb} ${path}`));
 }
 
-/** Makes links relative to the page, and links the names of methods. */
+/** Makes links relative to the page, and turns method names into links. */
 function renderComment(comments: ReadonlyMap<string, string>, name: string): string {
   const comment = comments.get(name);
   if (comment === undefined) throw new Error(`${name} has no comment; add one in proto/`);

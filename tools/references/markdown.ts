@@ -1,6 +1,6 @@
 /** Markdown helpers for the generated reference pages. */
 
-/** Joins the non-empty blocks into a page, under a comment that names its source. */
+/** Joins the non-empty blocks into a page, with a comment at the top that says where it was generated from. */
 export function renderPage(source: string, blocks: readonly string[]): string {
   const header = `<!-- Generated from ${source} by \`npm run generate\`; do not edit. -->`;
   return `${header}\n${blocks.filter((block) => block !== '').join('\n\n')}\n`;
@@ -33,7 +33,8 @@ export function toSentence(help: string): string {
     .replaceAll(/\s+/g, ' ')
     .trim()
     .replaceAll(/`[^`]*`|[<*]/g, (match) => (match.length === 1 ? `\\${match}` : match));
-  // A first word that is followed by a colon is a literal value, as in "chat: all permissions".
+  // Do not capitalize the first word if it is followed by a colon, because it is a literal value, as in "chat: all
+  // permissions".
   const capitalized = text.replace(/^[a-z](?=[a-z-]*([ ,]|$))/, (letter) => letter.toUpperCase());
   return /(^|[.…])$/.test(capitalized) ? capitalized : `${capitalized}.`;
 }

@@ -1,6 +1,6 @@
 /**
  * Generates docs/reference/metrics.md from the metric definitions and the alert rules. It parses the source code,
- * because a running server exports only the metrics of the features that are in use.
+ * because a running server only exports metrics for the features that are in use.
  */
 import { globSync, readFileSync } from 'node:fs';
 import { parseSync, Visitor, type Node, type ObjectExpression } from 'oxc-parser';
@@ -70,14 +70,14 @@ function renderAlert({ alert, expr, for: duration, labels, annotations }: AlertR
   ];
 }
 
-/** Finds calls of `counter`, `gauge` and `Histogram.samples`. Throws if a name or help text is not a constant. */
+/** Finds calls to `counter`, `gauge` and `Histogram.samples`. Throws if a name or help text is not a constant. */
 function findMetrics(path: string): Metric[] {
   const source = readFileSync(path, 'utf8');
   if (!/\b(counter|gauge|samples)\(/.test(source) || !source.includes('parley_')) return [];
   // A file can wrap `counter` and `gauge` to add a prefix to each name.
   const prefix = /`(parley_\w+_)\$\{name\}`/.exec(source)?.[1] ?? '';
   const constants = new Map<string, Node | null>();
-  /** The labels of each call in `{ ...counter(…), labels }`. */
+  /** Maps each call to its labels, for calls of the form `{ ...counter(…), labels }`. */
   const labelsByCall = new Map<Node, Node | undefined>();
   const metrics: Metric[] = [];
   const resolve = (node: Node | null | undefined): string => {

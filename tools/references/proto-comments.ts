@@ -1,4 +1,4 @@
-/** Reads the comments of the public API from proto/. The descriptors in proto/gen do not include comments. */
+/** Reads the public API's doc comments from proto/, because the descriptors in proto/gen do not include comments. */
 import { execFileSync } from 'node:child_process';
 import { fromBinary } from '@bufbuild/protobuf';
 import { FileDescriptorSetSchema, type FileDescriptorProto } from '@bufbuild/protobuf/wkt';
@@ -8,7 +8,7 @@ export interface ProtoComments {
   readonly services: ReadonlyMap<string, string>;
   /** Markdown, keyed by a name such as `Auth.LogIn`. */
   readonly methods: ReadonlyMap<string, string>;
-  /** One line that uses JSON field names, keyed by `Message` or `Message.field`. */
+  /** Single-line descriptions that use the JSON field names, keyed by `Message` or `Message.field`. */
   readonly types: ReadonlyMap<string, string>;
 }
 
@@ -17,7 +17,7 @@ const PACKAGES: ReadonlySet<string> = new Set([
   'parley.client.v1',
   'parley.events.v1',
 ]);
-/** Field numbers in descriptor.proto, which form the path that locates a comment. */
+/** Field numbers from descriptor.proto. These make up the path that identifies which element a comment belongs to. */
 const MESSAGES = 4;
 const SERVICES = 6;
 /** The fields of a message, or the methods of a service. */

@@ -18,7 +18,7 @@ export interface Page {
   /** The second-level sections. */
   readonly sections: readonly Omit<Passage, 'text'>[];
   readonly passages: readonly Passage[];
-  /** Paths in the repository. */
+  /** The repository paths that the document links to. */
   readonly targets: readonly string[];
 }
 

@@ -32,7 +32,7 @@ export interface BuiltSite {
 const HERE = fileURLToPath(new URL('.', import.meta.url));
 const FONT = /url\("(@fontsource[^"]+)"\)/;
 const UNLISTED = /^(\.|node_modules$|dist$)/;
-/** The manual comes before the documents about server internals. */
+/** In search results, the manual ranks above documents about server internals. */
 const MANUAL =
   /^(docs\/(concepts|install|operate|administer|build|reference)\/.+|README|CHANGELOG)\.md$/;
 
@@ -74,7 +74,7 @@ function collectPages(root: string): { readonly pages: Page[]; readonly deadLink
   return { pages, deadLinks };
 }
 
-/** A directory is rendered as a listing, and a file that is not a document is rendered as code. */
+/** Renders a directory as a listing, and any file other than a document as a code block. */
 function loadMarkdown(root: string, source: string): string {
   const path = join(root, source);
   if (statSync(path).isDirectory()) {
@@ -108,7 +108,7 @@ function buildStyles(root: string): string {
     const font = readFileSync(fileURLToPath(import.meta.resolve(name)));
     return `url("data:font/woff2;base64,${font.toString('base64')}")`;
   });
-  // A font that loads slightly late does not cause a significant layout shift here.
+  // It's fine if the font loads a little late, since that barely shifts the layout here.
   const own = readFileSync(join(HERE, 'site.css'), 'utf8');
   return `${withFont.replace('font-display: optional', 'font-display: block')}\n${own}`;
 }

@@ -4,7 +4,7 @@ import { cpus } from 'node:os';
 const SAMPLE_MS = 3000;
 const IDLE_CORES_MIN = 0.5;
 
-/** Resolves after a sample in which half a core was idle, or when the signal aborts. */
+/** Resolves once a sample shows that half a core is idle, or when the signal is aborted. */
 export function untilCpuIdle(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     let before = idleMs();

@@ -1,4 +1,4 @@
-/** Loaded before unit tests. Keeps the fast tier fast by rejecting sockets, processes and temporary folders. */
+/** Loaded before unit tests. It keeps them fast by blocking the use of sockets, child processes and temporary folders. */
 import childProcess from 'node:child_process';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';

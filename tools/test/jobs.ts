@@ -1,4 +1,4 @@
-/** Divides test files into jobs, one mocha process each, and runs several jobs at a time. */
+/** Divides test files into jobs, each of which runs in its own mocha process, and runs several jobs at a time. */
 import type { Kind, TestFile } from './test-files.ts';
 
 export interface Job {
@@ -9,14 +9,14 @@ export interface Job {
 
 export interface Concurrency {
   readonly limit: number;
-  /** Resolves when the CPU is partly idle, or when the signal aborts. */
+  /** Resolves when there is spare CPU capacity, or when the signal is aborted. */
   readonly untilIdle?: (signal: AbortSignal) => Promise<void>;
 }
 
-/** Slow test kinds start first, so that a long job does not end up running alone at the end. */
+/** The slowest kinds of tests start first, so that a long job does not end up running alone at the end. */
 const START_ORDER: readonly Kind[] = ['soak', 'full', 'sys', 'int', 'unit'];
 
-/** In-process tests of one module share a process, because loading the module costs more than most tests. */
+/** In-process tests for the same module share a process, because loading the module takes longer than most of the tests. */
 export function planJobs(files: readonly TestFile[]): Job[] {
   const jobs = new Map<string, { name: string; kind: Kind; files: TestFile[] }>();
   for (const file of files) {

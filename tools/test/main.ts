@@ -13,7 +13,10 @@ import { runTests, type RunOptions } from './test-run.ts';
 import { affectedTests, watchSources } from './watch.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-/** Each job may start a cluster and a browser, and takes a block of the ports that tests share. */
+/**
+ * The number of jobs is capped because each one may start a cluster and a browser, and reserves a block of ports from
+ * the range that tests share.
+ */
 const JOBS_MAX = 8;
 
 interface Flags {
@@ -42,7 +45,7 @@ const program = new Command('npm test --')
   .action(main);
 
 async function main(args: readonly string[], flags: Flags): Promise<void> {
-  // npm runs scripts in the root; INIT_CWD is where the user typed the command.
+  // npm runs scripts from the repository root. INIT_CWD is the directory where the user ran the command.
   const paths = args.map((path) => relative(ROOT, resolve(process.env['INIT_CWD'] ?? '', path)));
   const kinds: readonly Kind[] =
     flags.tier === 'all' && flags.skipDefault ? ['full'] : TIERS[flags.tier].kinds;
@@ -75,7 +78,7 @@ async function main(args: readonly string[], flags: Flags): Promise<void> {
       else if (lastError !== '') options.print('The error is resolved. Watching for changes.');
       lastError = '';
     } catch (error) {
-      // Print each error only once, because the output may be redirected into a watched folder.
+      // Print each error only once, because the output may be redirected to a file in a watched folder.
       if (String(error) !== lastError) printError(error);
       lastError = String(error);
     }
@@ -83,8 +86,8 @@ async function main(args: readonly string[], flags: Flags): Promise<void> {
 
 /**
  * Single-server tests often wait for timers, so running one more job than there are cores keeps the cores busy. In the
- * slower tiers, a permanent extra job would starve the clusters and browsers, so an extra job starts only while the CPU
- * is idle.
+ * slower tiers, always running an extra job would starve the clusters and browsers, so extra jobs are only started
+ * while the CPU is idle.
  */
 function concurrencyOf(tier: Tier): Concurrency {
   const cores = Math.min(JOBS_MAX - 1, availableParallelism());

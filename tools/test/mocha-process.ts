@@ -18,7 +18,7 @@ const PROPERTY_SEED = fileURLToPath(
 const IN_MEMORY_ONLY = fileURLToPath(new URL('./in-memory-only.ts', import.meta.url));
 
 const MINUTE_MS = 60_000;
-/** These timeouts exist only to stop tests and jobs that hang, so they are far above the usual durations. */
+/** These timeouts are only meant to stop tests and jobs that hang, so they are much longer than the usual run times. */
 const LIMITS: Readonly<Record<Kind, { readonly testMs: number; readonly jobMs: number }>> = {
   unit: { testMs: 20_000, jobMs: 10 * MINUTE_MS },
   int: { testMs: MINUTE_MS, jobMs: 15 * MINUTE_MS },
@@ -72,7 +72,7 @@ export async function runMocha(job: Job, { root, signal }: MochaOptions): Promis
     env: {
       ...process.env,
       UV_THREADPOOL_SIZE: '16',
-      // The jobs keep every core busy, so thumbnails would not be ready in time at low priority.
+      // The jobs keep every core busy, so at low priority, thumbnails would not be generated in time.
       PARLEY_MEDIA_PRIORITY: 'normal',
       // Fewer heartbeats leave more CPU for the tests. Fault injection tests restore the default.
       PARLEY_ELECTION_TIMEOUT_MS: '1000',
@@ -93,7 +93,7 @@ export async function runMocha(job: Job, { root, signal }: MochaOptions): Promis
   const stop = AbortSignal.any([signal, deadline]);
   await once(child, 'exit', { signal: stop }).catch(() => shutDown(child));
   signalGroup(child, 'SIGKILL');
-  // A process that left the group may hold the pipes open.
+  // Do not wait indefinitely, because a process that has left the process group may be holding the pipes open.
   await Promise.race([closed, sleep(1000, undefined, { ref: false })]);
 
   const report = existsSync(reportFile)
@@ -108,7 +108,8 @@ export async function runMocha(job: Job, { root, signal }: MochaOptions): Promis
       detail: stack.includes(message) ? stack : `${message}\n${stack}`,
     }),
   );
-  // A test that ends the process with status 0 would otherwise hide every test after it.
+  // Treat a missing report as a failure. Otherwise, a test that exits the process with status 0 would silently skip
+  // every test after it.
   if (failures.length === 0 && (report === undefined || child.exitCode !== 0)) {
     const cause = deadline.aborted
       ? `did not finish in ${LIMITS[job.kind].jobMs / MINUTE_MS} minutes`
@@ -140,7 +141,7 @@ async function shutDown(child: ChildProcess): Promise<void> {
   while (performance.now() < deadline && signalGroup(child, 0)) await sleep(100);
 }
 
-/** Returns whether any process in the group is still running. */
+/** Sends a signal to the process group. Returns true if any process in the group is still running. */
 function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals | 0): boolean {
   try {
     return pid !== undefined && process.kill(-pid, signal);

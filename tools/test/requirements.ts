@@ -17,7 +17,7 @@ export interface Requirement {
   readonly isMet: () => boolean;
   /** How to fix an unmet requirement. */
   readonly fix: string;
-  /** The reason that CI is allowed to run without this requirement. Any other missing requirement fails the CI build. */
+  /** Why CI is allowed to run without this requirement. If this is not set, a missing requirement fails the CI build. */
   readonly optionalInCi?: string;
 }
 
@@ -93,7 +93,7 @@ function hasGlibcForUws(): boolean {
   return Number(/^glibc 2\.(\d+)/.exec(stdout)?.[1]) >= 38;
 }
 
-/** Root in a container is often not allowed to mount. */
+/** Inside a container, even root is often not allowed to mount file systems. */
 function canMount(): boolean {
   const folder = mkdtempSync(join(tmpdir(), 'parley-mount-'));
   const mount = ['-t', 'tmpfs', '-o', 'size=1m', 'parley-test', folder];

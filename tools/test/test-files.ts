@@ -24,7 +24,10 @@ export interface TestFile {
   readonly group: string | undefined;
   /** `@lock`: files with the same lock never run at the same time. */
   readonly lock: string | undefined;
-  /** True for an end-to-end file without `@no-rerun`. That annotation marks tests that check for lost, duplicated or reordered messages. */
+  /**
+   * True for end-to-end test files, unless they have `@no-rerun`. That annotation marks tests that check for lost,
+   * duplicated or reordered messages.
+   */
   readonly isRerunnable: boolean;
 }
 
@@ -81,7 +84,7 @@ export function parseTestFile(path: string, text: string): TestFile {
   };
 }
 
-/** Returns the files of these kinds under `paths`, or under any path if `paths` is empty. */
+/** Returns the test files of the given kinds that are under `paths`. If `paths` is empty, files are not filtered by path. */
 export function selectTestFiles(
   files: readonly TestFile[],
   kinds: readonly Kind[],

@@ -17,7 +17,7 @@ const REQUIREMENTS = {
   optional: { isMet: () => false, fix: 'download it', optionalInCi: 'it is not ours' },
 };
 
-/** A test that runs `failure` the first time and passes afterwards. */
+/** Returns the source of a test that runs `failure` the first time and passes afterwards. */
 function failsOnce(failure = "throw new Error('too slow')"): string {
   return `it('fails once', async () => {
     const fs = await import('node:fs');

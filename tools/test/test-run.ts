@@ -1,4 +1,7 @@
-/** Runs a selection of test files: checks requirements, runs the jobs and the one rerun that CI allows, and prints the summary. */
+/**
+ * Runs a selection of test files. It checks their requirements, runs the jobs, performs the single rerun that CI
+ * allows, and prints the summary.
+ */
 import { planJobs, runJobs, type Concurrency, type Job } from './jobs.ts';
 import { runMocha, type JobResult, type MochaOptions } from './mocha-process.ts';
 import type { Requirement } from './requirements.ts';
@@ -12,14 +15,14 @@ export interface RunOptions extends MochaOptions {
   readonly concurrency: Concurrency;
   /** In CI, a file that cannot run counts as a failure. */
   readonly isCi: boolean;
-  /** Whether one failed end-to-end file may run a second time. */
+  /** Whether a single failed end-to-end file may be rerun. */
   readonly mayRerun: boolean;
   readonly print: (line: string) => void;
 }
 
 export interface RunResult {
   readonly isPassed: boolean;
-  /** The FLAKY line of the file that passed only when it was rerun. */
+  /** The FLAKY line to print if a file only passed when it was rerun. */
   readonly flaky: string | undefined;
 }
 
@@ -30,7 +33,7 @@ export async function runTests(
   const { print, signal } = options;
   const began = performance.now();
   const { runnable, skipped, blocked } = checkRequirements(files, options);
-  // Also report these up front, so that the user does not wait for a run that has already failed.
+  // Also report these up front, so that the user does not have to wait for a run that is already going to fail.
   for (const line of blocked) print(line);
   const results = new Map<Job, JobResult>();
   await runJobs(planJobs(runnable), options.concurrency, async (job) => {
@@ -90,8 +93,8 @@ async function runAndPrint(job: Job, options: RunOptions): Promise<JobResult> {
 }
 
 /**
- * If exactly one file failed and timing could explain the failure, reruns its job with no other jobs running. Returns
- * the FLAKY line if the rerun passes.
+ * If exactly one file failed and the failure could be due to timing, reruns that file's job by itself. Returns the
+ * FLAKY line if the rerun passes.
  */
 async function rerun(
   results: Map<Job, JobResult>,
@@ -108,7 +111,7 @@ async function rerun(
   return second.failures.length === 0 ? describeFailures('FLAKY', first)[0] : undefined;
 }
 
-/** Returns one line per failure, because often only the last lines of a log are kept. */
+/** Returns one line per failure, because logs are often truncated to their last few lines. */
 function describeFailures(label: string, { failures }: JobResult): string[] {
   return failures.map(({ file, title, detail }) => {
     const error = detail

@@ -4,7 +4,10 @@ import { join, posix } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isSourcePath, type TestFile } from './test-files.ts';
 
-/** Editors and formatters write several files, or one file several times, in quick succession. */
+/**
+ * Changes are debounced because editors and formatters often write several files, or the same file several times, in
+ * quick succession.
+ */
 const DEBOUNCE_MS = 150;
 const RELATIVE_IMPORT = /(?:from|import\(?)\s*['"](\.[^'"]+)['"]/g;
 
@@ -46,7 +49,7 @@ export function watchSources(root: string, signal: AbortSignal): AsyncIterable<S
   })();
 }
 
-/** The files that changed, or that import a changed file directly or indirectly. */
+/** Returns the test files that changed, or that directly or indirectly import a changed file. */
 export function affectedTests(
   root: string,
   files: readonly TestFile[],

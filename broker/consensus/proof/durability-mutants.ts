@@ -1,4 +1,4 @@
-/** Mutants that break promise messages or the writes that must be durable before those messages are sent. */
+/** Mutants that break the rule that certain messages may only be sent once the writes they depend on are durable. */
 import type { Mutant } from './mutant.ts';
 
 export const DURABILITY_MUTANTS: readonly Mutant[] = [

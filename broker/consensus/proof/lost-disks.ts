@@ -15,7 +15,10 @@ const HEARTBEAT_TICKS = 1;
 const NETWORK_MAX = 100;
 const SETTLE_ROUNDS_MAX = 100;
 
-/** The replica that promised to send state to a wiped replica, and the entry that this state must include. */
+/**
+ * The replica that agreed to transfer its state to a wiped replica, and the log entry that the transferred state must
+ * include.
+ */
 interface Promised {
   readonly by: SimulatedReplica;
   readonly term: Term;
@@ -40,9 +43,12 @@ class LostDisks {
   readonly #random: () => number;
   readonly #replicas: readonly SimulatedReplica[];
   readonly #checker: SafetyChecker;
-  /** The replicas that have lost their state, each mapped to the state transfer that it was promised. */
+  /** Maps each replica that has lost its state to the state transfer it is waiting for, if any. */
   readonly #lacking = new Map<SimulatedReplica, Promised | undefined>();
-  /** The probability that a message is skipped over, which makes some messages arrive very late. */
+  /**
+   * The probability of skipping a queued message when choosing the next one to deliver. This makes some messages arrive
+   * very late.
+   */
   readonly #lateness: number;
   #network: Message[] = [];
   #proposals = 0;

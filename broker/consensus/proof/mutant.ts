@@ -1,7 +1,7 @@
-/** A small textual change to the core that reproduces a bug from a real implementation. */
+/** A small edit to the core's source that reproduces a bug found in a real Raft implementation. */
 export interface Mutant {
   readonly name: string;
-  /** The resulting bug, and the implementation in which it occurred. */
+  /** Describes the bug and names the implementation that had it. */
   readonly fault: string;
   readonly file: string;
   /** The text to replace, which must occur exactly once in the file. Any run of whitespace counts as one space. */

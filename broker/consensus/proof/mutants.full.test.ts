@@ -18,7 +18,10 @@ const PUBLISHED = join(PROOF, 'MUTANTS.md');
 const SEEDS_MAX = 12;
 const STEPS = 1_500;
 
-/** Records what detected a mutant: the script names, and the first failing seed with the rule that it violated. */
+/**
+ * Records how a mutant was caught: the names of the failing scripts, and the first failing seed along with the rule
+ * that it violated.
+ */
 interface Verdict {
   readonly mutant: Mutant;
   readonly scripts: readonly string[];
@@ -106,7 +109,7 @@ function answerOf(run: () => string): string {
   }
 }
 
-/** Returns the first of `count` runs that fails, as `number: rule`, or '' if none does. */
+/** Returns the first of `count` runs to fail, formatted as `number: rule`, or '' if they all pass. */
 function firstFault(count: number, run: (i: number) => void): string {
   for (let i = 0; i < count; i++) {
     try {

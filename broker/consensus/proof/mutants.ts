@@ -1,6 +1,6 @@
 /**
  * Bugs from real Raft implementations, each expressed as a small change to the core's source. `mutants.full.test.ts`
- * applies each change to a copy of the core and requires a script or a random history to detect it.
+ * applies each change to a copy of the core and checks that a scripted scenario or a random history catches it.
  */
 import { DURABILITY_MUTANTS } from './durability-mutants.ts';
 import type { Mutant } from './mutant.ts';

@@ -16,7 +16,7 @@ import type { SimulatedReplica } from './simulated-replica.ts';
 /** The observed state of one replica, retained across crashes. */
 interface Seen {
   hard: HardState;
-  /** Commits have been checked through this index. A crash resets it to 0. */
+  /** The highest commit index checked so far. Reset to 0 after a crash. */
   commit: number;
 }
 
@@ -65,7 +65,7 @@ export class SafetyChecker {
     for (const read of effects.reads) this.#checkRead(read);
   }
 
-  /** Called after writes become durable. `messages` are the messages that were waiting for those writes. */
+  /** Called once writes become durable. `messages` contains the messages that were waiting for those writes. */
   afterSync(replica: SimulatedReplica, messages: readonly Message[]): void {
     for (const message of messages) {
       if (message.kind === 'append-reply')
@@ -210,7 +210,7 @@ export class SafetyChecker {
   }
 }
 
-/** Returns the current configuration and, if its entry is uncommitted, the previous configuration. */
+/** Returns the current configuration, plus the previous one if the current one is not committed yet. */
 function newestConfigurations(raft: Raft): Configuration[] {
   const { first, last, commit, configuration } = raft.status();
   const before: Configuration[] = [];

@@ -1,4 +1,4 @@
-/** The searches that run as part of the test suite. Each finishes within a second. */
+/** The state-space searches that run as part of the test suite. Each one finishes within a second. */
 import type { Action, Scope } from './small-scope.ts';
 
 const LED_BY_1: readonly Action[] = [{ do: 'stand', id: 1 }, { do: 'settle' }];
@@ -14,7 +14,7 @@ export const SCOPES: readonly Scope[] = [
     areDisksSlow: true,
     statesMax: 1_000,
   },
-  // Two replicas with slow disks, from the initial state.
+  // Two replicas with slow disks, starting from the initial state.
   {
     replicas: 2,
     prefix: [],

@@ -12,7 +12,7 @@ import { Raft } from '../raft.ts';
 /** The state that survives a crash. */
 export interface Disk {
   hard: HardState;
-  /** The flushed state. The log starts after it. */
+  /** The flushed state. The log holds the entries that come after this snapshot. */
   snapshot: SnapshotDescriptor;
   entries: Entry[];
 }
@@ -35,7 +35,7 @@ export class SimulatedReplica {
   raft: Raft | undefined;
   /** Writes that have been submitted to the disk but are not yet durable, oldest first. */
   writing: Effects[] = [];
-  /** The disks that this replica has lost. */
+  /** This replica's previous disks, which were lost. */
   readonly #lost: Disk[] = [];
 
   constructor(options: SimulatedReplicaOptions) {
@@ -112,7 +112,7 @@ export class SimulatedReplica {
     return this.disk.snapshot.index + this.disk.entries.length;
   }
 
-  /** Returns true if the current disk or a lost disk contains the entry, either in its log or in its flushed state. */
+  /** Returns true if the entry is in the log or the flushed state of either the current disk or a previously lost disk. */
   hasEntry(entry: { readonly index: Index; readonly term: number }): boolean {
     return [this.disk, ...this.#lost].some(({ snapshot, entries }) => {
       if (entry.index <= snapshot.index) return true;

@@ -18,7 +18,10 @@ const ELECTION_TICKS = 6;
 const HEARTBEAT_TICKS = 2;
 /** The maximum number of in-flight messages. Above this limit, a random message is dropped. */
 const NETWORK_MAX = 60;
-/** The number of rounds (one tick, then delivery of all messages) within which a healed shard must resume serving. */
+/**
+ * The maximum number of rounds that a shard may take to resume serving after faults are healed. A round is one tick
+ * followed by delivery of all messages.
+ */
 const HEAL_ROUNDS_MAX = 120;
 
 interface SimulationResult {
@@ -160,7 +163,7 @@ class Simulation {
     this.#maybeTurn(replica);
   }
 
-  /** One runtime iteration may process the effects of one or several inputs. */
+  /** Sometimes skips the iteration, so that a single runtime iteration can process the effects of several inputs. */
   #maybeTurn(replica: SimulatedReplica): void {
     if (this.#chance(this.#promptness)) this.#turn(replica);
   }
@@ -172,7 +175,7 @@ class Simulation {
     this.#send(effects.sendNow);
   }
 
-  /** As on a real disk, one sync covers some of the pending writes. */
+  /** Syncs only some of the pending writes, as a real disk might. */
   #syncSome(replica: SimulatedReplica): void {
     const count = Math.ceil(this.#random() * replica.writing.length);
     for (let i = 0; i < count; i++) this.#sync(replica);
@@ -254,7 +257,7 @@ class Simulation {
     this.#checker.afterCrash(replica);
   }
 
-  /** Cuts links in one direction, so that partial partitions also occur. */
+  /** Cuts network links in one direction only, so that partial partitions are tested too. */
   #partition(): void {
     if (this.#chance(0.6)) this.#cut.clear();
     else if (this.#chance(0.5)) this.#isolate(this.#id());

@@ -12,12 +12,15 @@ import { formatEntry, formatMessage, formatStatus } from './transcript-format.ts
 
 export interface Scope {
   readonly replicas: number;
-  /** The actions that every history starts with. */
+  /** The actions to run at the start of every history. */
   readonly prefix: readonly Action[];
   readonly candidacies: number;
   readonly proposals: number;
   readonly crashes: number;
-  /** If true, a sync can happen at any time. Otherwise a sync immediately follows each input, which lets the search go deeper. */
+  /**
+   * If true, a sync can happen at any time. Otherwise every input is immediately followed by a sync, which lets the
+   * search go deeper.
+   */
   readonly areDisksSlow: boolean;
   /** The search ends after this many states. */
   readonly statesMax: number;
@@ -62,7 +65,6 @@ function replay(scope: Scope, history: readonly Action[]): ScopedWorld {
   return world;
 }
 
-/** The maximum number of rounds in one `settle`. */
 const SETTLE_ROUNDS_MAX = 100;
 
 /** The maximum number of runtime iterations that one input may cause. */
@@ -176,7 +178,7 @@ class ScopedWorld {
 
   #hand(message: Message): void {
     const replica = this.#replica(message.to);
-    // The search has no clock, so a follower's leader timeout may have expired at any point.
+    // The search does not model time, so assume that a follower's leader timeout can expire at any point.
     if (message.kind === 'vote' || message.kind === 'pre-vote') replica.raft?.forgetLeader();
     replica.raft?.step(message);
     this.#checker.afterInput(replica);

@@ -27,7 +27,6 @@ import { SimulatedReplica } from './simulated-replica.ts';
 import { formatEffects, formatEntry, formatMessage, formatStatus } from './transcript-format.ts';
 import type { Raft } from '../raft.ts';
 
-/** The maximum number of rounds in one `settle`. */
 const SETTLE_ROUNDS_MAX = 200;
 const ELECTION_TICKS = 10;
 const HEARTBEAT_TICKS = 2;
@@ -276,7 +275,7 @@ class ScriptedWorld {
   }
 }
 
-/** `args` contains a link and, optionally, a message kind. */
+/** `args` contains a link such as `1->2` and, optionally, a message kind. */
 function matches(message: Message, args: Arguments): boolean {
   const kind = args.find((arg) => /^[a-z-]+$/.test(arg) && arg !== 'copy');
   return (

@@ -1,7 +1,7 @@
 /**
  * Copies commands out of their slabs and packs them into chunks. The garbage collector frees a chunk once its last
- * command has been trimmed from the log. Retaining the slabs instead would cost 64 KiB for each command that arrived on
- * its own.
+ * command has been trimmed from the log. Holding on to the slabs instead would cost 64 KiB for every command that
+ * arrives in a slab by itself.
  */
 import type { ChunkAllocator } from '../../../core/bytes.ts';
 

@@ -1,6 +1,7 @@
 /**
  * Loads the state that a command needs before it can be proposed or applied: its conversation or account, the row that
- * it changes, and the rows needed to complete a marker. A plain send to a resident conversation costs one lookup.
+ * it changes, and the rows needed to fill in a marker update. A plain send to a conversation that is already in memory
+ * takes a single lookup.
  */
 import { EMPTY } from '../../../core/bytes.ts';
 import type { Timers } from '../../../core/clock.ts';
@@ -17,7 +18,7 @@ import type { Residency } from './residency.ts';
 
 const BODY_KIND_AT = 56;
 const BUSY_MS = 5;
-/** The maximum number of rows in memory at once while completing a marker. */
+/** The maximum number of rows to load at a time while filling in a marker update. */
 const MARK_ROWS_AT_ONCE = 1024;
 
 export interface CommandLoaderDependencies {
@@ -40,7 +41,10 @@ export class CommandLoader {
     this.#deps = deps;
   }
 
-  /** Returns the command in the form to propose, with any marker completed, or undefined if state must be loaded first. */
+  /**
+   * Returns the command, ready to be proposed and with any marker update filled in. Returns undefined if some state has
+   * to be loaded first.
+   */
   tryPrepare(command: Uint8Array): Uint8Array | undefined {
     const { machine, accounts } = this.#deps;
     const kind = commandKind(command);
@@ -65,7 +69,7 @@ export class CommandLoader {
     else this.#loadTarget(command, done);
   }
 
-  /** Whether the state for a log entry is in memory. Markers in the log are already complete. */
+  /** Returns true if the state that a log entry needs is in memory. Marker updates in the log have already been filled in. */
   canApply(command: Uint8Array): boolean {
     const { machine, accounts } = this.#deps;
     const kind = commandKind(command);
@@ -79,7 +83,7 @@ export class CommandLoader {
     this.load({ command, bytes: 0, answerer: NO_ANSWERER, request: 0, isCompleted: true }, done);
   }
 
-  /** Prefetches state for the later entries in the blocked entry's batch, as far as memory allows. */
+  /** While an entry is blocked, prefetches state for the remaining entries in its batch, as far as memory allows. */
   prefetch(commands: Iterable<Uint8Array>): void {
     const { machine, accounts, residency } = this.#deps;
     let room = residency.aheadMax;
@@ -95,7 +99,7 @@ export class CommandLoader {
     }
   }
 
-  /** Keeps the command's state in memory until its entry is applied, which unpins it. */
+  /** Pins the command's state in memory. The state is unpinned when the command's entry is applied. */
   pin(command: Uint8Array): void {
     const kind = commandKind(command);
     if (isAccountCommand(kind)) this.#deps.accounts.pin(commandKey(command));
@@ -139,7 +143,7 @@ export class CommandLoader {
     }
     this.#runPinned('store.mark-rows', held.command, done, async () => {
       const extent = toExtent(view);
-      // LIMIT: this blocks the conversation's other commands, for about a second per 100,000 rows.
+      // Limitation: this blocks all other commands for the conversation for about one second per 100,000 rows.
       for (let from = range.from + 1; from <= range.to; from += MARK_ROWS_AT_ONCE) {
         const through = Math.min(range.to, from + MARK_ROWS_AT_ONCE - 1);
         tally.add(await reads.readRows(extent, from, through));
@@ -186,8 +190,8 @@ export class CommandLoader {
       try {
         tasks.run(name, () => work().then(() => end(), end));
       } catch {
-        // Too many tasks are running, so retry shortly. The budget limits the total number of commands, so the number
-        // waiting here is also limited.
+        // Too many tasks are running, so retry shortly. The number of commands waiting here cannot grow without limit,
+        // because the budget caps the total number of commands.
         timers.after(BUSY_MS, begin);
       }
     };

@@ -6,7 +6,10 @@ import type { Responder } from './pending-responses.ts';
 import { InFlightCommands, type InFlightCommandsOptions } from './in-flight-commands.ts';
 import { StoreBudget } from './store-budget.ts';
 
-/** Sets up commands for a shard whose state is loaded when the `loads` callbacks are called. The log accepts every command. */
+/**
+ * Sets up commands for a shard whose state only finishes loading when the test calls the `loads` callbacks. The log
+ * accepts every command.
+ */
 function setUp(): {
   readonly commands: InFlightCommands;
   readonly loads: (() => void)[];

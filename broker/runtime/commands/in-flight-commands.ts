@@ -39,7 +39,7 @@ export class InFlightCommands {
     return this.#pending.size + this.#lanes.size;
   }
 
-  /** Accepts a command that has been charged to the budget. Exactly one response is sent for the command. */
+  /** Accepts a command that has already been counted against the budget. The command always receives exactly one response. */
   accept(bytes: Uint8Array, answerer: Responder, request: number): void {
     const { arena, needs } = this.#options;
     const command = arena.copy(bytes);
@@ -60,13 +60,13 @@ export class InFlightCommands {
     this.#load(opened);
   }
 
-  /** Adds a command whose state is resident. `bytes` is the amount charged to the budget. */
+  /** Adds a command whose state is already in memory. `bytes` is how much of the budget it uses. */
   add(command: Uint8Array, answerer: Responder, request: number, bytes: number): void {
     this.#pending.add(command, answerer, request, bytes);
     if (this.#pending.toPropose === 1) this.#options.schedule();
   }
 
-  /** Appends all ready commands, with the same timestamp. */
+  /** Appends all ready commands to the log, giving them all the same timestamp. */
   propose(log: ShardLog): void {
     if (!this.hasReady) return;
     const commands = this.#pending.getUnproposed();
@@ -76,8 +76,8 @@ export class InFlightCommands {
     for (const command of commands) stampCommand(command, stamp, aheadMs);
     const appended = log.append(commands);
     if (appended.ok) this.#pending.markProposed(appended.first, appended.term);
-    // Keep the commands during a leadership transfer. If they were rejected and this node remained the leader, their
-    // retries would be ordered after later commands.
+    // Keep the commands queued during a leadership transfer. If we rejected them and this node then stayed the leader,
+    // their retries would end up behind later commands.
     else if (appended.why !== 'handing_over')
       this.#drop(
         this.#pending.takeUnproposed(),
@@ -85,7 +85,7 @@ export class InFlightCommands {
       );
   }
 
-  /** Whether the entry was proposed on this node, in which case its state is resident. */
+  /** Returns true if the entry was proposed on this node, in which case its state is already in memory. */
   isNext(index: number, term: number): boolean {
     return this.#pending.isNext(index, term);
   }
@@ -104,10 +104,10 @@ export class InFlightCommands {
     for (const lane of this.#lanes.all()) this.#dropLane(lane, 'notLeader');
   }
 
-  /** Called when no more entries will be applied. */
+  /** Called when the shard stops applying entries. */
   stop(): void {
-    // This response was dequeued for the entry that failed. Processing the entry's effects threw before the response
-    // could be sent.
+    // If an entry threw while its effects were being processed, its response has already been dequeued but has not been
+    // sent.
     this.#pending.answerer?.refused(this.#pending.request, REJECTIONS.unknown);
     this.#drop(this.#pending.takeProposed(), 'unknown');
     this.#drop(this.#pending.takeUnproposed(), 'stopped');

@@ -11,11 +11,11 @@ const LANE_COMMANDS_MAX = 1024;
 
 export interface QueuedCommand {
   command: Uint8Array;
-  /** The amount charged to the budget. */
+  /** How much of the budget the command uses. */
   readonly bytes: number;
   readonly answerer: Responder;
   readonly request: number;
-  /** True if `command` is a marker that has been completed or needs no completion. */
+  /** True if `command` is a marker update that has already been filled in or does not need to be. */
   isCompleted: boolean;
 }
 
@@ -59,7 +59,7 @@ export class Lanes {
     this.#lanes.set(lane.key, lane);
     return lane;
   }
-  /** If a load finished late, the key may already have a newer lane, which must be kept. */
+  /** If a load finished late, the key may already have a newer lane. Do not delete that one. */
   close(lane: Lane): void {
     if (this.#lanes.get(lane.key) === lane) this.#lanes.delete(lane.key);
   }

@@ -1,38 +1,38 @@
 /**
- * A shard's pending responses, in log order. The response to a command is sent when its entry is applied. If the term
- * in which the command was proposed ends before then, the outcome is unknown, because the entry may still commit under
+ * A shard's pending responses, in log order. The response to a command is sent when its entry is applied. If the
+ * leader's term ends before that happens, the outcome is unknown, because the entry may still be committed under
  * another leader.
  */
 import { invariant } from '../../../core/invariant.ts';
 import type { ErrorFields } from '../../../core/link-payload.ts';
 
-/** The response to an applied command. The object is reused, so read it before the call returns. */
+/** The response to an applied command. This object is reused, so callbacks must read it before they return. */
 export interface CommitResponse {
   shard: number;
-  /** The conversation, or the user for an account command. */
+  /** The conversation ID, or the user ID for an account command. */
   key: Uint8Array;
   sequence: number;
   timeMs: number;
   replayed: boolean;
-  /** Recipients without a connected device. */
+  /** The number of recipients who do not have a connected device. */
   queued: number;
   index: number;
   head: number;
 }
 
-/** The recipient of responses: a gateway's Link, the courier, or the store itself. */
+/** Receives responses to commands. This can be a gateway's Link, the dispatcher, or the store itself. */
 export interface Responder {
   onCommit(request: number, answer: CommitResponse): void;
   refused(request: number, rejection: ErrorFields): void;
 }
 
-/** A recipient that only needs to know whether the command succeeded. */
+/** A response handler that only needs to know whether the command succeeded. */
 export interface SimpleResponder {
   onCommit(request: number): void;
   refused(request: number): void;
 }
 
-/** A pending response. `bytes` is the amount charged to the budget for the command. */
+/** A pending response. `bytes` is how much of the budget the command uses. */
 export interface PendingResponse {
   readonly command: Uint8Array;
   readonly answerer: Responder;
@@ -43,8 +43,9 @@ export interface PendingResponse {
 const COMPACT_AT = 4096;
 
 /**
- * The commands awaiting a response, oldest first: those already in the log, then those not yet proposed. They are
- * stored in arrays that are reused once empty, which avoids allocating an object per send and resizing per batch.
+ * The commands that are waiting for a response, oldest first. Commands that are already in the log come before those
+ * that have not been proposed yet. The backing arrays are reused once they are empty, which avoids allocating an object
+ * for each send and resizing the arrays for each batch.
  */
 export class PendingResponses {
   readonly #commands: (Uint8Array | undefined)[] = [];
@@ -59,7 +60,7 @@ export class PendingResponses {
   #proposed = 0;
   #end = 0;
 
-  // The result of `take`. The code that sends the response clears `answerer`, so that a response is never sent twice.
+  // Set by `take`. The code that sends the response clears `answerer`, so that a response is never sent twice.
   answerer: Responder | undefined;
   request = 0;
   bytes = 0;
@@ -99,7 +100,10 @@ export class PendingResponses {
     return at < this.#proposed && this.#indexes[at] === index && this.#terms[at] === term;
   }
 
-  /** Returns whether a response is pending for this entry. If so, dequeues it into the public fields. */
+  /**
+   * Returns true if a response is pending for this entry, in which case the response is dequeued and stored in the
+   * public fields.
+   */
   take(index: number, term: number): boolean {
     const at = this.#head;
     if (at >= this.#proposed) return false;

@@ -1,6 +1,6 @@
 /**
- * The runtime's rejection errors. They are preallocated without stack traces, so that an overloaded store can reject
- * requests cheaply.
+ * The errors that the runtime uses to reject requests. They are preallocated and have no stack traces, so that an
+ * overloaded store can reject requests cheaply.
  */
 import { ParleyError } from '../../../core/errors.ts';
 import type { ErrorFields } from '../../../core/link-payload.ts';

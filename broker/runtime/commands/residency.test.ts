@@ -26,7 +26,7 @@ interface Loaded {
   readonly ranges: number;
 }
 
-/** Loads the conversation from these entries. Its header names the given users, if any. */
+/** Loads the conversation from these entries. If `named` is given, the header lists those users. */
 async function load(
   entries: readonly StateEntry[],
   named: Uint8Array | undefined,

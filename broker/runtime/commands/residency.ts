@@ -1,8 +1,8 @@
 /**
- * Loads conversations and accounts from the state store into the state machines, and evicts them. All loads in the same
- * event loop iteration are batched. An ID that is not in the store is cached as absent, so the first message in a
- * conversation costs one extra lookup and does not need a scan. State only changes while it is resident, so a batch
- * never loads data that is older than the stored version.
+ * Loads conversations and accounts from the state store into the state machines, and evicts them. Loads requested in
+ * the same event loop iteration are batched. If an ID is not in the store, the miss is cached, so the first message in
+ * a conversation costs one extra lookup rather than a scan. State can only change while it is in memory, so a batch
+ * never loads stale data.
  */
 import { EMPTY } from '../../../core/bytes.ts';
 import type { Timers } from '../../../core/clock.ts';
@@ -36,7 +36,7 @@ const SENDERS_AT_ONCE = 1024;
 const BUSY_MS = 5;
 /** The maximum number of user directories kept in memory per shard. */
 const ACCOUNTS_RESIDENT_MAX = 16_384;
-/** The minimum assumed size of a conversation, used when there are too few conversations to measure. */
+/** A lower bound on the estimated size of a conversation, used when there are too few conversations to measure. */
 const CONVERSATION_BYTES_MIN = 512;
 /** The key part under which an account's directory is stored. Page 0 is the head. */
 export const ACCOUNT_PART = 0;
@@ -53,7 +53,7 @@ interface ResidencyOptions {
   readonly state: StateStore;
   readonly timers: Timers;
   readonly tasks: Tasks;
-  /** The limit on resident bytes across all state machines. */
+  /** The maximum number of bytes held in memory across all state machines. */
   readonly bytesMax: number;
   readonly machines: readonly ConversationMachine[];
   readonly accounts: readonly AccountMachine[];
@@ -73,7 +73,7 @@ export class Residency {
     this.#options = options;
   }
 
-  /** The number of loads not yet assigned to a batch. */
+  /** The number of loads that have not been assigned to a batch yet. */
   get waiting(): number {
     return this.#queue.length;
   }
@@ -85,8 +85,9 @@ export class Residency {
   }
 
   /**
-   * The number of conversations that one shard may prefetch. They may use at most half of the shard's share of memory,
-   * so that they are not evicted before they are needed. Zero while unflushed state occupies all the memory.
+   * The number of conversations that a shard may prefetch. Prefetched conversations can use up to half of the shard's
+   * share of memory, so that they are not evicted before they are needed. Returns 0 while memory is full of unflushed
+   * state.
    */
   get aheadMax(): number {
     const { bytesMax, machines } = this.#options;
@@ -97,7 +98,7 @@ export class Residency {
     return Math.floor(bytesMax / machines.length / 2 / average);
   }
 
-  /** Calls `done` in a later event loop iteration, once the conversation is resident or known to be absent. */
+  /** Calls `done` in a later event loop iteration, once the conversation has been loaded or is known not to exist. */
   loadConversation(machine: ConversationMachine, raw: Uint8Array, done: () => void): void {
     this.#enqueue(this.#conversations, raw, { machine, accounts: undefined }, done);
   }
@@ -106,7 +107,7 @@ export class Residency {
     this.#enqueue(this.#accounts, user, { machine: undefined, accounts }, done);
   }
 
-  /** Evicts flushed state in LRU order, down to 90% of the limits. */
+  /** Evicts flushed state in LRU order until usage is down to 90% of the limits. */
   shrink(): void {
     for (const accounts of this.#options.accounts) this.#shrinkAccounts(accounts);
     this.#shrinkConversations();
@@ -207,7 +208,7 @@ export class Residency {
   /**
    * Looks up headers and first pages by key. Every stored item has a header or a first page, and RocksDB's filters make
    * misses cheap. A small conversation's header lists the users who have sender records, so those records are also
-   * looked up by key. Only the remaining units need range scans, each of which costs as much as fifty lookups.
+   * looked up by key. Only the remaining units need a range scan, which is as expensive as fifty lookups.
    */
   async #read(batch: readonly Load[]): Promise<(readonly StateEntry[])[]> {
     const { state } = this.#options;
@@ -271,7 +272,7 @@ export async function readUnits(state: StateStore, id: Uint8Array): Promise<Stat
   return (await readRange(state, headerUnitsRange(id))).map(toUnit);
 }
 
-/** Reads a range to the end. Treating a partially read conversation as complete would lose send windows. */
+/** Reads the entire range. If a partially read conversation were treated as complete, some of its send windows would be lost. */
 async function readRange(state: StateStore, { gte, lt }: KeyRange): Promise<StateEntry[]> {
   const entries = await state.range({ gte, lt });
   for (let part = entries; part.length === STATE_RANGE_LIMIT_MAX; entries.push(...part))

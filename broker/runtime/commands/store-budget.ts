@@ -15,8 +15,8 @@ interface StoreBudgetOptions {
   readonly shardBytesMax: number;
   readonly storeBytesMax: number;
   /**
-   * The bytes of rows waiting to be flushed. A value above `unflushedBytesMax` means that the state store cannot keep
-   * up with the log.
+   * The total size of the rows waiting to be flushed. A value above `unflushedBytesMax` means that the state store
+   * cannot keep up with the log.
    */
   readonly unflushedBytes: () => number;
   readonly unflushedBytesMax: number;
@@ -57,7 +57,7 @@ export class StoreBudget {
     return undefined;
   }
 
-  /** Becomes false when the current flush finishes, because the next flush takes all waiting rows. */
+  /** Resets to false when the current flush finishes, because the next flush picks up all pending rows. */
   get isBehind(): boolean {
     return this.#options.unflushedBytes() > this.#options.unflushedBytesMax;
   }
@@ -82,9 +82,10 @@ export class StoreBudget {
 }
 
 /**
- * Whether a command is accepted while the disk is nearly full. This allows commands that free space (deletes), commands
- * that protect users or keep logs consistent (removals, blocks, session revocations, joins being forwarded to account
- * logs), and small, infrequent commands (gateways coalesce markers). New content and new members are rejected.
+ * Whether a command is still accepted when the disk is nearly full. Allowed commands are those that free up space
+ * (deletes), those that protect users or keep logs consistent (removals, blocks, session revocations, and joins being
+ * forwarded to account logs), and those that are small and infrequent (such as markers, which gateways coalesce). New
+ * content and new members are rejected.
  */
 export function isAllowedOnLowDisk(command: Uint8Array): boolean {
   switch (commandKind(command)) {

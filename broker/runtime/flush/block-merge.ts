@@ -1,6 +1,6 @@
 /**
- * Merges a conversation's small blocks. Readers request a merge when a page had to open many blocks, and merges run
- * between flushes. Merging on every flush would triple the flush's CPU time and double its writes.
+ * Merges a conversation's small blocks. A reader requests a merge when it had to open many blocks to read one page, and
+ * merges run between flushes. Merging on every flush would triple the flush's CPU time and double its writes.
  */
 import { decodeBlock, mergeBlocks, BLOCK_ROWS_MAX } from '../../../storage-engine/block.ts';
 import type { StateEntry, StateStore } from '../../../storage-engine/contract.ts';
@@ -8,7 +8,7 @@ import { blockKey, blockRange, readBlockKey } from '../../../storage-engine/keys
 
 /** The maximum number of blocks that one merge reads. */
 const MERGE_BLOCKS_MAX = 64;
-/** The maximum number of queued requests. Additional requests are dropped, and the next reader requests the merge again. */
+/** The maximum number of queued merge requests. Any more are dropped, and the next reader will request the merge again. */
 export const PENDING_MERGES_MAX = 1024;
 
 export interface MergeRequest {
@@ -20,7 +20,7 @@ export interface MergeRequest {
   readonly through: number;
 }
 
-/** Merges the requested blocks and returns the reduction in the block count. No other writer may be running. */
+/** Merges the requested blocks and returns how many blocks were eliminated. Must not run concurrently with any other writer. */
 export async function mergeStored(state: StateStore, request: MergeRequest): Promise<number> {
   const { conversation, bucket, from, through } = request;
   const range = blockRange(bucket, conversation, from, through + 1);

@@ -1,6 +1,7 @@
 /**
- * Triggers a full compaction of the state store after bodies have been erased, so that they are gone from disk within a
- * day. Compaction runs concurrently with flushes, because blocking flushes would cause sends to be rejected.
+ * Triggers a full compaction of the state store after message bodies have been erased, so that they are removed from
+ * disk within a day. Compaction runs concurrently with flushes, because blocking flushes would cause sends to be
+ * rejected.
  */
 import type { Clock } from '../../../core/clock.ts';
 import type { Tasks } from '../../../core/tasks.ts';
@@ -10,7 +11,10 @@ import { SHARD_PART } from './shard-meta.ts';
 
 /** A compaction costs as much as copying the whole store, so erasures are batched for almost a day. */
 const COMPACT_MS = 20 * 60 * 60 * 1000;
-/** The delay used when markers are found at startup, so that stores that restart daily still get compacted. */
+/**
+ * The compaction delay when erasure markers are found at startup. This ensures that a store that restarts daily still
+ * gets compacted.
+ */
 const COMPACT_AT_START_MS = 60_000;
 
 interface CompactionDependencies {
@@ -21,8 +25,8 @@ interface CompactionDependencies {
 }
 
 /**
- * The value of SHARD_PART.erased: u8 version · u8 1 · u32 0. Servers before RocksDB 11 used it to list what to compact.
- * Now all files are compacted regardless of the value.
+ * The value of SHARD_PART.erased: u8 version · u8 1 · u32 0. Before RocksDB 11, the server used this value to list what
+ * needed compacting. Now all files are compacted regardless of the value.
  */
 export const ERASED_MARKER: Uint8Array = Uint8Array.of(1, 1, 0, 0, 0, 0);
 
@@ -59,7 +63,7 @@ export class ErasedShards {
 
 export class Compaction {
   readonly #deps: CompactionDependencies;
-  /** The last time that a compaction finished or there was nothing to compact. */
+  /** The last time a compaction finished or was skipped because there was nothing to compact. */
   #idleSinceMs: number;
   #stage: 'resting' | 'running' | 'ended' = 'resting';
 
@@ -69,7 +73,7 @@ export class Compaction {
     if (!deps.erased.isEmpty) this.#idleSinceMs -= COMPACT_MS - COMPACT_AT_START_MS;
   }
 
-  /** Starts a compaction if one is due, without waiting for it to finish. Called while no other writer is running. */
+  /** Starts a compaction if one is due, without waiting for it to finish. Only called when no other writer is running. */
   async step(): Promise<void> {
     if (this.#stage === 'running') return;
     const { erased, clock } = this.#deps;

@@ -1,6 +1,6 @@
 /**
- * Erases the bodies of deleted rows, keeping each row's fixed part and hash. Bodies are erased immediately in memory,
- * and in the state store on the next flush, which rewrites the blocks that contain the rows.
+ * Erases the bodies of deleted rows, keeping each row's fixed-size fields and hash. Bodies are erased from memory
+ * immediately, and from the state store on the next flush, which rewrites the blocks that contain the rows.
  */
 import { IdMap } from '../../../core/id-map.ts';
 import { invariant } from '../../../core/invariant.ts';
@@ -16,7 +16,7 @@ export interface Erasure {
   readonly sequence: number;
   /** The bucket that contains the row's block. */
   readonly bucket: number;
-  /** If set, a copy of the stored row is preserved first. */
+  /** If set, a copy of the stored row is saved before its body is erased. */
   readonly isHeld?: boolean;
 }
 
@@ -43,7 +43,7 @@ export class Erasures {
     return rows && new Set(rows);
   }
 
-  /** Returns the held rows whose bodies exist only in stored blocks. */
+  /** Returns the rows on hold whose bodies only exist in stored blocks. */
   listHeld(conversation: Uint8Array): readonly number[] {
     const isOf = (one: Erasure): boolean =>
       one.isHeld === true && isSameConversation(one, { conversation });

@@ -58,15 +58,18 @@ export interface FlushCut {
 
 const LOOKUP_BATCH_SIZE = 256;
 const ROWS_PER_STEP: number = 2 * BLOCK_ROWS_MAX;
-/** All blocks share one buffer, because a batch encrypts its input before `put` returns. */
+/** All blocks can share one buffer, because the batch encrypts its input before `put` returns. */
 const blockBuffer = createReusingAllocator();
 
-/** Whether the cut erases data that older store files still contain: message bodies, or keys that include an erased user's ID. */
+/**
+ * Whether this flush erases data that is still present in older store files: message bodies, or keys that contain an
+ * erased user's ID.
+ */
 export function hasErasures({ erasures, pages }: FlushCut): boolean {
   return erasures.length > 0 || pages.some(({ value }) => value.length === 0);
 }
 
-/** Adds the cut to the batch, yielding to the event loop between slices. */
+/** Adds the captured changes to the batch, periodically yielding to the event loop. */
 export async function writeCut(
   cut: FlushCut,
   batch: StateBatch,
@@ -104,7 +107,7 @@ export async function writeCut(
   batch.put(shardKey(shard, SHARD_PART.applied), encodeApplied(cut.applied));
 }
 
-/** Writes one block, or several if a block fills up or a bucket ends. */
+/** Writes the rows as one block, or as several if they overflow a block or cross a bucket boundary. */
 function putRows(
   batch: StateBatch,
   conversation: Uint8Array,
@@ -134,7 +137,7 @@ function encodeUnitKey(unit: DirtyUnit): Uint8Array {
   return senderRecordKey(unit.conversation, unit.user);
 }
 
-/** The change index has one key per changed row, so the key of the older change is deleted. */
+/** The change index has only one key per changed row, so the key for the row's previous change is deleted. */
 async function putOverlays(
   overlays: readonly PendingOverlay[],
   batch: StateBatch,

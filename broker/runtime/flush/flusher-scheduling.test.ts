@@ -70,7 +70,7 @@ async function flusherOver(): Promise<{
   readonly medium: StateMedium;
   readonly flusher: Flusher;
   readonly shards: readonly CountingShard[];
-  /** The shards in flush order. */
+  /** The shards, in the order they were flushed. */
   readonly flushes: number[];
   readonly trims: ReadonlyMap<number, number>[];
 }> {

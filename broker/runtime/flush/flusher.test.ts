@@ -27,7 +27,7 @@ interface Bench {
   append(): void;
 }
 
-/** Creates a flusher for one shard over a state store whose writes complete on demand. */
+/** Creates a flusher for one shard, backed by a state store whose writes only complete when the test says so. */
 function bench(): Bench {
   const time = new VirtualTime();
   const done: string[] = [];

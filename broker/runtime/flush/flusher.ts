@@ -19,9 +19,12 @@ import { TimeSlicer } from './time-slicer.ts';
 
 /** The flusher's interface to a shard. */
 export interface FlushableShard {
-  /** Takes the changes applied since the last cut. Returns undefined if there are none or the shard has stopped. */
+  /** Captures the changes applied since the previous call. Returns undefined if there are none or the shard has stopped. */
   cut(): FlushCut | undefined;
-  /** Reports that the cut is durable, so its state may be evicted and the log may drop its entries. */
+  /**
+   * Reports that the captured changes are durable, so the state can be evicted from memory and the log can drop the
+   * corresponding entries.
+   */
   onFlushed(cut: FlushCut): void;
 }
 
@@ -42,8 +45,8 @@ interface FlusherOptions {
   /** Called when a flush erases bodies that older files still contain. Returns the marker to store with the flush. */
   readonly onErase: (shard: number) => Uint8Array;
   /**
-   * Runs other work between flushes. It must be short, because the next flush waits for it. It must not write while a
-   * shard is held.
+   * Runs maintenance work between flushes. The work must be quick, because the next flush waits for it, and it must not
+   * write while any shard is held.
    */
   readonly maintain: (mayWrite: boolean) => Promise<void>;
 }
@@ -64,7 +67,7 @@ export class Flusher {
   /** The next shard to flush. */
   #next = 0;
   #flushed = new Map<number, number>();
-  /** Shards that are not written until they are released. */
+  /** Shards whose writes are paused until they are released. */
   readonly #held = new Set<number>();
   flushes = 0;
   flushMs = 0;
@@ -103,8 +106,8 @@ export class Flusher {
   }
 
   /**
-   * Flushes until everything is written or the deadline passes. The next startup recovers the rest from the log. Do not
-   * apply any entries after calling this.
+   * Flushes until everything is written or the deadline passes. Anything left over is recovered from the log at the
+   * next startup. Do not apply any entries after calling this.
    */
   async stop(untilMs: number): Promise<void> {
     this.#timer?.cancel();
@@ -116,8 +119,8 @@ export class Flusher {
   }
 
   /**
-   * Flushes the shard and then holds it until `release`, so that its state can be read in multiple steps. During the
-   * hold, nothing is written for this shard, and only new rows are written for other shards.
+   * Flushes the shard and then pauses its writes until `release` is called, so that its state can be read in multiple
+   * steps. In the meantime, only new rows are written for the other shards.
    */
   async hold(shard: number): Promise<void> {
     while (this.#isRunning) await this.#sleep();

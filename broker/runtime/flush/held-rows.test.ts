@@ -8,7 +8,7 @@ import { ANA, DIRECT, buildMessage } from '../testing/test-commands.ts';
 import { TestNode } from '../testing/test-node.ts';
 
 const SECRET = 'the-held-one';
-/** Long enough for the scan for released rows, which runs one minute after startup. */
+/** Long enough to include the scan for released rows, which runs one minute after startup. */
 const FIRST_SCAN_WAIT_MS = 75_000;
 
 /** Returns true if the state store contains the bytes anywhere. */

@@ -25,12 +25,12 @@ export interface HeldRow {
   readonly row: Uint8Array;
 }
 
-/** Preserved rows that have not been written to the state store yet. */
+/** Preserved rows that have not yet been written to the state store. */
 export class HeldRows {
   #queued: HeldRow[] = [];
   #flushing: HeldRow[] = [];
 
-  /** Copies the row. */
+  /** Adds a copy of the row. */
   add({ conversation, sequence, row }: HeldRow): void {
     if (!isRedacted(row)) this.#queued.push({ conversation, sequence, row: row.slice() });
   }
@@ -51,7 +51,10 @@ export class HeldRows {
   }
 }
 
-/** Skips a row whose body was already erased, because it has nothing to preserve and must not overwrite a preserved copy. */
+/**
+ * Skips the row if its body was already erased, because there is nothing to preserve and an existing copy must not be
+ * overwritten.
+ */
 export function putHeld({ conversation, sequence, row }: HeldRow, batch: StateBatch): void {
   if (!isRedacted(row)) batch.put(erasedKey(conversation, sequence), row);
 }
@@ -77,7 +80,7 @@ const ROWS_AT_ONCE = 256;
 export class HeldRowPurger {
   readonly #deps: HeldRowPurgerDependencies;
   #lastScanMs: number;
-  /** The shard being scanned, or undefined if none. */
+  /** The shard being scanned, or undefined if no scan is in progress. */
   #shard: number | undefined;
 
   constructor(deps: HeldRowPurgerDependencies) {
@@ -85,7 +88,7 @@ export class HeldRowPurger {
     this.#lastScanMs = deps.clock.monotonicMs() - SCAN_INTERVAL_MS + FIRST_SCAN_DELAY_MS;
   }
 
-  /** Performs one bounded step of pending work. No other writer runs concurrently. */
+  /** Performs a limited amount of pending work. Never runs concurrently with another writer. */
   async step(): Promise<void> {
     const { clock, machines } = this.#deps;
     const nowMs = clock.monotonicMs();
@@ -133,7 +136,7 @@ export class HeldRowPurger {
   }
 }
 
-/** Returns the stored rows after the given sequence, oldest first. */
+/** Returns the stored rows after the given sequence number, oldest first. */
 export async function readStoredHeldRows(
   state: StateStore,
   conversation: Uint8Array,

@@ -1,6 +1,6 @@
 /**
  * On-disk formats for shard metadata: the last entry included in the shard's state, and the cursors of the shard's
- * courier. Each is a single value, written in the same batch as the state.
+ * dispatcher. Each is stored as a single value and written in the same batch as the state.
  */
 import { ByteReader, ByteWriter } from '../../../core/bytes.ts';
 import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
@@ -19,13 +19,16 @@ export const SHARD_PART = {
 } as const;
 
 const VERSION = 1;
-/** The format version of `applied` after the log has moved. Releases without engine support must not open state in this format. */
+/**
+ * The format version used for `applied` once the log has been moved. Releases that do not support engines must not open
+ * state in this format.
+ */
 const MOVED_VERSION = 2;
 
 export interface AppliedMeta {
   /** The last entry included in the stored state. */
   readonly at: SnapshotDescriptor;
-  /** The highest timestamp applied, stored so that timestamps do not decrease across a restart. */
+  /** The highest timestamp applied so far. It is stored so that timestamps never go backward after a restart. */
   readonly stampMs: number;
 }
 
@@ -54,7 +57,10 @@ export function decodeApplied(bytes: Uint8Array): AppliedMeta {
   return { at: hasMoved ? { ...at, keeper: decodeBackend(input.rest()) } : at, stampMs };
 }
 
-/** One cursor per destination shard. Membership changes at or below that source index have been delivered. */
+/**
+ * Encodes one cursor per destination shard. All membership changes up to and including that index in the source shard
+ * have been delivered.
+ */
 export function encodeCouriers(cursors: Float64Array): Uint8Array {
   const out = new ByteWriter(8 + cursors.length * 8).u8(VERSION).u16(cursors.length);
   for (const cursor of cursors) out.u53(cursor);
@@ -75,7 +81,7 @@ export function decodeEpochStart(bytes: Uint8Array): number {
   return openReader(bytes).u53();
 }
 
-/** The configuration that shards have adopted from this node. It is only compared, never decoded. */
+/** Encodes the configuration that the shards have adopted from this node. The result is only ever compared, never decoded. */
 export function encodeConfigured(settings: ShardSettings): Uint8Array {
   const { membersMax, editWindowMs, editsMax } = settings;
   return new ByteWriter(24).u8(VERSION).u32(membersMax).u53(editWindowMs).u32(editsMax).finish();
@@ -84,11 +90,11 @@ export function encodeConfigured(settings: ShardSettings): Uint8Array {
 /** Records that the shard's state comes from another store. */
 export interface ReplacedMeta {
   /**
-   * The last entry included in the state when the transfer completed. 0 means that the transfer is incomplete, so the
-   * stored state is unusable and the replica must not vote.
+   * The last entry included in the state when the transfer completed. 0 means that the transfer is incomplete, in which
+   * case the stored state is unusable and the replica must not vote.
    */
   readonly index: number;
-  /** The stores that may have the state. */
+  /** The stores that may have a copy of the state. */
   readonly members: readonly ReplicaId[];
 }
 

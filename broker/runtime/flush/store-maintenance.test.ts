@@ -72,7 +72,7 @@ describe('the journal of a busy server', () => {
     await time.advance(WEEK_MS + 1);
     for (let shard = 0; shard < SHARDS; shard++)
       await write(state, { shard, first: 241, count: 10 }, time.nowMs());
-    // Simulates a flush about once a second, each followed by a step.
+    // Simulate a flush about once a second, each followed by a maintenance step.
     for (let steps = 0; steps < 60; steps++) await maintenance.step();
     assert.deepEqual(await left(), [10, 10, 10]);
   });

@@ -6,7 +6,7 @@ import type { StampClock } from '../log/stamp-clock.ts';
 import type { Compaction } from './compaction.ts';
 
 const JOURNAL_TRIM_MS = 60 * 60 * 1000;
-/** Journal values with timestamps further in the future than this were written with an incorrect clock. */
+/** A journal record whose timestamp is further in the future than this must have been written while the clock was wrong. */
 const AHEAD_MS_MAX: number = 24 * 60 * 60 * 1000;
 
 interface StoreMaintenanceDependencies {
@@ -14,7 +14,7 @@ interface StoreMaintenanceDependencies {
   readonly clock: Clock;
   readonly stamps: StampClock;
   readonly compaction: Compaction;
-  /** Returns, for each shard, the index up to which the courier no longer needs the journal. */
+  /** Returns, for each shard, the index up to which the dispatcher no longer needs the journal. */
   readonly getCourierFloors: () => readonly number[];
 }
 
@@ -30,7 +30,7 @@ export class StoreMaintenance {
     this.#lastTrimMs = deps.clock.monotonicMs();
   }
 
-  /** Performs one bounded step of pending work. No other writer runs concurrently. */
+  /** Performs a limited amount of pending work. Never runs concurrently with another writer. */
   async step(): Promise<void> {
     const nowMs = this.#deps.clock.monotonicMs();
     if (this.#trimShard === undefined && nowMs - this.#lastTrimMs >= JOURNAL_TRIM_MS) {
@@ -42,9 +42,9 @@ export class StoreMaintenance {
   }
 
   /**
-   * Drops a batch of old values from one shard and returns the shard to trim next. Trimming stays on the same shard
-   * until all of its old values are gone, because a busy shard writes more in an hour than one step can drop. Trimming
-   * pauses while the clock is unreliable.
+   * Drops a batch of old journal records from one shard and returns the shard to trim next. Trimming stays on the same
+   * shard until all of its old records are gone, because a busy shard writes more in an hour than one step can drop.
+   * Trimming pauses while the clock is unreliable.
    */
   async #trim(shard: number): Promise<number | undefined> {
     const { state, stamps, getCourierFloors } = this.#deps;

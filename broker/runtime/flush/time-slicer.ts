@@ -1,7 +1,8 @@
 /**
- * Splits long-running work into 2 ms slices and lets the store's event loop run between them. Building a flush in one
- * go would block the loop for hundreds of ms, long enough for followers to elect another leader. Slices grow with the
- * backlog, because a busy loop would otherwise starve the flush (one flush took 32 s with 10^5 changed conversations).
+ * Splits long-running work into 2 ms time slices and yields to the store's event loop between them. Building a flush in
+ * one go would block the loop for hundreds of milliseconds, long enough for followers to elect another leader. Slices
+ * get longer as the backlog grows, because a busy event loop would otherwise starve the flush (one flush took 32 s with
+ * 10^5 changed conversations).
  */
 import type { Clock, Timers } from '../../../core/clock.ts';
 

@@ -91,7 +91,8 @@ describe('the courier', () => {
 
   it('keeps delivering to other destinations when one rejects permanently', async () => {
     const asked: Submission[] = [];
-    // Destination 0 rejects deliveries as a stopped shard would. The other destination comes after it in every round.
+    // Destination 0 rejects deliveries, as a stopped shard would. The other destination is tried after it in every
+    // round.
     const [courier, time] = createCourier(asked, (destination) => destination === 0);
     courier.activate();
     courier.addScanned([change(1, 2), change(2, 1)]);
@@ -143,8 +144,8 @@ describe('the courier', () => {
       asked.map(({ user }) => user[15]),
       [6, 5],
     );
-    // Another replica is the leader for a while. This replica then becomes the leader again before it learns of the
-    // other's progress.
+    // Another replica leads for a while. This replica then becomes the leader again before it finds out how far the
+    // other one got.
     courier.onCommit(asked[0]?.request ?? 0);
     courier.stop();
     await time.advance(2000);

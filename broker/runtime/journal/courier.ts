@@ -1,6 +1,7 @@
 /**
- * A shard's courier delivers applied membership changes to the users' account logs, which are stored in the shards that
- * own the users' slots. One cursor per destination shard records the index up to which changes have been delivered.
+ * A shard's dispatcher delivers applied membership changes to the users' account logs, which are stored in the shards
+ * that own the users' slots. One cursor per destination shard records the index up to which changes have been
+ * delivered.
  *
  * Every replica tracks the undelivered changes. The leader delivers them and publishes its progress in a log entry, so
  * a new leader resumes where the previous one stopped. Cursors are flushed with the shard's state, and later changes
@@ -15,12 +16,12 @@ import { TransientMap } from '../../../core/transient-map.ts';
 import type { SimpleResponder } from '../commands/pending-responses.ts';
 import type { JournalMembership } from './journal.ts';
 
-/** The courier's name as a journal consumer. */
+/** The name that identifies the dispatcher as a journal consumer. */
 export const COURIER = 'courier';
 /** The maximum number of in-flight commands to one destination. */
 export const COURIER_WINDOW = 256;
 const RETRY_MS = 100;
-/** The minimum interval between writing cursors to the log. */
+/** The minimum interval between cursor writes to the log. */
 const PUBLISH_MS = 1000;
 
 interface Delivery {
@@ -33,7 +34,7 @@ interface Delivery {
 
 interface Route {
   readonly destination: number;
-  /** Ordered by index in the shard's log. The first delivery is always incomplete. */
+  /** Ordered by index in the shard's log. The first delivery in the list is always still pending. */
   readonly deliveries: Delivery[];
   /** All deliveries before this position have been sent. */
   next: number;
@@ -72,7 +73,7 @@ export class Courier implements SimpleResponder {
   #isComplete = false;
   #scanWaiters: (() => void)[] = [];
   #publishTimer: Timer | undefined;
-  /** True once a cursors entry has appeared in the log, which proves that all replicas can read this entry type. */
+  /** True once the log has contained a cursor entry, which proves that all replicas can read this entry type. */
   isPublished = false;
 
   constructor(options: CourierOptions) {
@@ -110,14 +111,14 @@ export class Courier implements SimpleResponder {
     return this.#epochStart;
   }
 
-  /** The lowest cursor. This courier no longer needs the journal up to this index. */
+  /** The lowest cursor. The dispatcher no longer needs the journal up to this index. */
   get floor(): number {
     return this.#cursors.reduce((low, cursor) => Math.min(low, cursor), Infinity);
   }
 
-  /** Adds the changes from one journal value. After startup, the journal is scanned from the floor. */
+  /** Adds the changes from one journal record. After startup, the journal is scanned starting at `floor`. */
   addScanned(changes: readonly JournalMembership[]): void {
-    // Copy the change, because it is a view that would keep the entire journal value in memory.
+    // Copy the change, because it is a view that would keep the entire journal record in memory.
     for (const change of changes)
       this.#add({
         ...change,
@@ -199,7 +200,7 @@ export class Courier implements SimpleResponder {
     return this.#cursors.slice();
   }
 
-  /** Applies the log entry at `index`, which records the progress of the leader's courier. */
+  /** Applies the log entry at `index`, which records the progress of the leader's dispatcher. */
   applyCursors(cursors: readonly number[], index: number): void {
     this.isPublished = true;
     if (index <= this.#epochStart) return;
@@ -235,7 +236,7 @@ export class Courier implements SimpleResponder {
     this.#send(route);
   }
 
-  /** Retries later. All shard rejections are transient, and duplicate deliveries are harmless. */
+  /** Schedules a retry. Rejections from a shard are always transient, and duplicate deliveries are harmless. */
   refused(request: number): void {
     const pending = this.#inFlight.get(request);
     if (pending === undefined) return;
@@ -263,7 +264,7 @@ export class Courier implements SimpleResponder {
     if (cursor > (this.#cursors[destination] ?? 0)) this.#cursors[destination] = cursor;
   }
 
-  /** Removes the first `count` deliveries, which are complete, from the queue. */
+  /** Removes the first `count` deliveries from the queue after they have completed. */
   #drop(route: Route, count: number): void {
     if (count === 0) return;
     const dropped = route.deliveries.splice(0, count);
@@ -277,7 +278,7 @@ export class Courier implements SimpleResponder {
     const route = this.#routes[destination];
     invariant(route !== undefined, 'courier.destination-known', { destination });
     if (change.index <= (this.#cursors[destination] ?? 0)) return undefined;
-    // Changes from the journal are older than those applied since startup, so they are inserted first.
+    // Changes read from the journal are older than the ones applied since startup, so insert them ahead of those.
     const { deliveries } = route;
     let at = deliveries.length;
     while (at > 0 && (deliveries[at - 1]?.change.index ?? 0) > change.index) at--;

@@ -1,6 +1,6 @@
 /**
- * Waits until the couriers of all shards, on whichever nodes lead them, have delivered everything committed for a user.
- * The conversation list is read only after that, because a client would treat an incomplete list as complete.
+ * Waits until every shard's dispatcher, on whichever node leads that shard, has delivered all committed changes for a
+ * user. The conversation list is not read until then, because a client would mistake a partial list for a complete one.
  */
 import type { Clock, Timer, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
@@ -20,7 +20,7 @@ interface DeliveryBarrierOptions {
   readonly shards: readonly DeliveringShard[];
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Asks the store that leads these shards to wait for their couriers. */
+  /** Asks the store that leads these shards to wait for their dispatchers. */
   readonly request: (
     replica: ReplicaId,
     question: { readonly user: Uint8Array; readonly shards: readonly number[] },
@@ -28,7 +28,7 @@ interface DeliveryBarrierOptions {
   ) => void;
 }
 
-/** The maximum time that a list request waits for couriers before it is rejected. */
+/** How long a list request waits for the dispatchers before it is rejected. */
 const WAIT_MS_MAX = 3000;
 /** The retry delay for shards that have no leader or whose leader has changed. */
 const AGAIN_MS = 50;
@@ -44,7 +44,7 @@ export class DeliveryBarrier {
   /** Resolves once everything committed before the call is delivered. Rejects on timeout. */
   async wait(user: Uint8Array): Promise<void> {
     const { shards, clock, timers } = this.#options;
-    // Fast path for the common single-node case: with a sole replica and no pending deliveries, there is nothing to
+    // Fast path for the common single-node case: with only one replica and no pending deliveries, there is nothing to
     // wait for.
     const open = [...shards.keys()].filter((shard) => !this.#isSettled(shard, user));
     if (open.length === 0) return;
@@ -108,7 +108,7 @@ export class DeliveryBarrier {
     const one = this.#options.shards[number];
     if (one === undefined) return false;
     const { shard, log, courier } = one;
-    // A stopped shard no longer accepts changes, and it must not block its users' access to their other conversations.
+    // A stopped shard no longer accepts changes, and it must not block users from accessing their other conversations.
     if (shard.isStopped && !shard.isLeading) return log.leader === this.#options.replica;
     if (!log.isAlone && !shard.isStopped) {
       // A deposed leader does not know what the next leader has committed.

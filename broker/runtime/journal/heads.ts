@@ -23,7 +23,7 @@ export class Heads {
   readonly #userChanges: RecentTable;
   readonly #mixed: Uint8Array = new Uint8Array(ID_BYTES);
 
-  /** `floor` is the applied index at startup. It decreases as the journal is read back. */
+  /** `floor` is the applied index at startup. It is lowered as older changes are loaded from the journal. */
   constructor(floor: number, cap: number = HEADS_MAX) {
     this.#conversations = new RecentTable(floor, cap);
     this.#userChanges = new RecentTable(floor, cap);
@@ -72,14 +72,14 @@ export class Heads {
     return this.#userChanges.putOldest(this.#combineKey(conversation, user), head);
   }
 
-  /** Records that everything at or above the index has been refilled. */
+  /** Records that all changes at or above this index have been reloaded. */
   lowerFloor(index: number): void {
     this.#conversations.lowerFloor(index);
     this.#userChanges.lowerFloor(index);
   }
 
-  // A collision between two pairs is as unlikely as a collision between two IDs, and would only cause a spurious change
-  // to be reported.
+  // A collision between two (conversation, user) pairs is as unlikely as one between two IDs, and would only cause a
+  // spurious change to be reported.
   #combineKey(conversation: Uint8Array, user: Uint8Array): Uint8Array {
     for (let i = 0; i < ID_BYTES; i++)
       this.#mixed[i] = (conversation[i] ?? 0) ^ (user[(i + 5) & 15] ?? 0);

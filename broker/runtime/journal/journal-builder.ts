@@ -1,6 +1,6 @@
 /**
- * Collects a shard's changes since its last flush into a journal value. The data is packed into numeric arrays, because
- * with one object per conversation and register, garbage collection cost more than the send itself.
+ * Collects a shard's changes since its last flush into a journal record. The data is packed into typed arrays, because
+ * allocating an object for every conversation and register made garbage collection more expensive than the send itself.
  */
 import { ByteWriter } from '../../../core/bytes.ts';
 import { IdMap } from '../../../core/id-map.ts';
@@ -23,7 +23,7 @@ export interface ChangedConversation {
   readonly firstRow: number;
 }
 
-/** The journal value for one flush, stored under its first index. */
+/** The journal record for one flush, keyed by its first index. */
 export interface JournalCut {
   readonly firstIndex: number;
   readonly value: Uint8Array;
@@ -75,8 +75,8 @@ export class JournalBuilder implements JournalPart {
   }
 
   /**
-   * Records a change that is visible to all members but has no row, such as a peer's markers in a direct conversation
-   * or a block.
+   * Records a change that is visible to all members but does not add a row, such as blocking a user or updating the
+   * other user's markers in a direct conversation.
    */
   addChange(
     index: number,
@@ -90,7 +90,7 @@ export class JournalBuilder implements JournalPart {
     this.#fields[at + ORDINAL] = now.ordinal;
   }
 
-  /** Records a change to a member's own markers or settings, made when `head` was the latest row. */
+  /** Records a change to a member's own markers or settings. `head` is the latest row at the time of the change. */
   addRegister(index: number, conversation: Uint8Array, user: Uint8Array, head: number): void {
     const place = this.#getPosition(index, conversation);
     this.#fields[place * FIELDS + HEAD] = head;
@@ -163,7 +163,10 @@ export class JournalBuilder implements JournalPart {
     }
   }
 
-  /** Finishes the current value and starts the next. Returns undefined if nothing was applied. `timeMs` is the last timestamp. */
+  /**
+   * Finishes the current journal record and starts a new one. Returns undefined if nothing was applied. `timeMs` is the
+   * latest timestamp.
+   */
   cut(timeMs: number): JournalCut | undefined {
     if (this.#firstIndex === 0) return undefined;
     const firstIndex = this.#firstIndex;
@@ -210,7 +213,7 @@ export class JournalBuilder implements JournalPart {
     return out.raw(order).finish();
   }
 
-  /** Returns the position of the conversation's change. */
+  /** Returns the position of the conversation's entry in the list of changes. */
   #getPosition(index: number, conversation: Uint8Array): number {
     this.recordEntry(index);
     const known = this.#positions.get(conversation);

@@ -1,8 +1,8 @@
 /**
  * The change feed for readers outside the broker. It lists the conversations in a shard that changed after a given
  * index, using both the stored journal and unflushed changes. For a new reader, it lists all stored conversations. Each
- * reader keeps its own cursor. The journal does not wait for readers, so a reader whose cursor is older than the first
- * journal value must start over.
+ * reader keeps its own cursor. The journal is trimmed without waiting for readers, so a reader whose cursor is older
+ * than the oldest journal record has to start over.
  */
 import { compareBytes, sameBytes } from '../../../core/bytes.ts';
 import { IdMap } from '../../../core/id-map.ts';
@@ -26,7 +26,7 @@ const UNITS_AT_ONCE = 64;
 const CONVERSATIONS_AT_ONCE = 1024;
 
 export interface JournalChanges {
-  /** Contains no duplicates, but may include unchanged conversations. */
+  /** Does not contain duplicates, but may include conversations that have not changed. */
   readonly conversations: readonly ChangedConversation[];
   /** The result is complete up to and including this index. */
   readonly through: number;
@@ -72,7 +72,7 @@ export async function readChanges(
   };
 }
 
-/** Returns the conversations that changed after the index. */
+/** Returns the conversations that changed after the given index. */
 export function filterChanged({ changes }: JournalValue, after: number): ChangedConversation[] {
   return changes
     .filter((change) => change.index > after || change.registers.some((own) => own.index > after))
@@ -82,7 +82,7 @@ export function filterChanged({ changes }: JournalValue, after: number): Changed
     }));
 }
 
-/** Removes duplicates. If a conversation appears twice, the lower first-row sequence is kept. */
+/** Removes duplicates. If a conversation appears twice, keeps the lower of the two first sequence numbers. */
 function dedupeChanges(changes: readonly ChangedConversation[]): readonly ChangedConversation[] {
   const found = new IdMap<ChangedConversation>();
   for (const change of changes) {
@@ -105,7 +105,7 @@ export async function listStored(
   const found: Uint8Array[] = [];
   const settings = getSettingsKey(partition.shard);
   const isFirst = after.length !== ID_BYTES;
-  // Start after all units of the last conversation returned.
+  // Skip past all the units that belong to the last conversation we returned.
   let behind = isFirst ? undefined : headerUnitsRange(after).lt;
   const rangeOf = (slot: number): KeyRange => slotRange(PREFIX.header, slot);
   const firstSlot = isFirst ? partition.shard : getSlot(after);

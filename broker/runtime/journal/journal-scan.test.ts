@@ -72,7 +72,8 @@ describe('journal scans', () => {
           isComplete = true;
         },
       };
-      // Two values are newer than the start. The courier was notified of them when they were applied.
+      // Two values are newer than the starting point. The dispatcher was already notified of them when they were
+      // applied.
       await resumeCourier(await journal(20), { shard: SHARD, applied: 90 }, courier);
       assert.ok(isComplete);
       const above = Array.from({ length: Math.max(0, 90 - floor) }, (_, i) => floor + 1 + i);

@@ -1,6 +1,7 @@
 /**
- * Scans of the stored journal: forward to resume a courier, backward to fill the heads, and from the start to drop old
- * values. Each scan reads a few values at a time and yields to the store's event loop in between.
+ * Scans over the stored journal: forward to resume a dispatcher, backward to repopulate the heads table, and from the
+ * beginning to trim old records. Each scan reads a few records at a time and yields to the store's event loop in
+ * between.
  */
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import { journalKey, journalRange } from '../../../storage-engine/keys.ts';
@@ -8,22 +9,22 @@ import type { Courier } from './courier.ts';
 import type { Heads } from './heads.ts';
 import { decodeJournal, decodeSpan } from './journal.ts';
 
-/** The retention period for journal values. They are kept longer if a courier still needs them. */
+/** The retention period for journal records. They are kept longer if a dispatcher still needs them. */
 export const JOURNAL_RETENTION_MS: number = 7 * 24 * 3600 * 1000;
 const VALUES_AT_ONCE = 16;
 
-/** Passes all membership changes after the courier's cursors to the courier, up to the stored index `applied`. */
+/** Feeds the dispatcher all membership changes from its cursors up to the stored index `applied`. */
 export async function resumeCourier(
   state: StateStore,
   { shard, applied }: { readonly shard: number; readonly applied: number },
   courier: Pick<Courier, 'floor' | 'addScanned' | 'finishScan'>,
 ): Promise<void> {
   if (courier.floor >= applied) return courier.finishScan();
-  // Values are keyed by their first index, so the value containing the first undelivered change may start below that
-  // change.
+  // Records are keyed by their first index, so the record that contains the first undelivered change may have a lower
+  // key than that change.
   let from = await findValueStart(state, shard, courier.floor + 1);
   for (;;) {
-    // The courier has already been notified of entries applied since startup, even if they have been flushed by now.
+    // The dispatcher has already been notified of entries applied since startup, even if they have since been flushed.
     const range = journalRange(shard, from, applied + 1);
     const entries = await state.range({ ...range, limit: VALUES_AT_ONCE });
     for (const { value } of entries) {
@@ -36,7 +37,7 @@ export async function resumeCourier(
   courier.finishScan();
 }
 
-/** Fills the heads with changes from below the current floor, newest first, until there is no more room. */
+/** Repopulates the heads table with changes from below its current floor, newest first, until the table is full. */
 export async function refillHeads(state: StateStore, shard: number, heads: Heads): Promise<void> {
   let below = heads.floor + 1;
   for (;;) {
@@ -60,9 +61,9 @@ export async function refillHeads(state: StateStore, shard: number, heads: Heads
 }
 
 /**
- * Drops the oldest values if they are stamped before `sinceMs` or after `untilMs`. Values after `untilMs` were stamped
- * by a clock that ran ahead, and would otherwise prevent all later values from being trimmed. Returns the number of
- * values dropped. Must not run concurrently with another writer.
+ * Drops the oldest records if their timestamp is before `sinceMs` or after `untilMs`. A timestamp after `untilMs` comes
+ * from a clock that was running ahead, and such a record would otherwise prevent all later records from being trimmed.
+ * Returns the number of records dropped. Must not run concurrently with another writer.
  */
 export async function trimJournal(
   state: StateStore,
@@ -83,7 +84,10 @@ export async function trimJournal(
   return dropped;
 }
 
-/** Returns the first index of the value that contains this index, or 0 if the journal starts later or is empty. */
+/**
+ * Returns the first index of the journal record that contains the given index, or 0 if the journal is empty or starts
+ * after it.
+ */
 export async function findValueStart(
   state: StateStore,
   shard: number,

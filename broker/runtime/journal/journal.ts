@@ -1,13 +1,13 @@
 /**
- * The journal records a shard's changes, one value per flush. After startup, it is used to fill the heads and resume
- * the courier. The format of a value is:
+ * The journal tracks a shard's changes, with one record per flush. After startup, it is used to repopulate the heads
+ * table and resume the dispatcher. Record format:
  *
  *   u8 version · u53 first index · u53 last index · u53 stamp of the last entry
  *   u32 conversations, each: id 16 · u53 index of the last change visible to all (0 = none) ·
  *     u53 stamp · u53 head · u53 ordinal · u53 first new sequence · u32 new rows ·
  *     u32 kinds (bit = body kind) · u16 registers, each: user 16 · u53 index
  *   u32 memberships, each: conversation 16 · user 16 · u8 joined · u53 sequence · u53 index
- *   the row order (row-order.ts), absent in values written by older versions
+ *   the row order (row-order.ts), absent in records written by older versions
  */
 import { ByteReader, type ByteWriter } from '../../../core/bytes.ts';
 import { invariant } from '../../../core/invariant.ts';
@@ -23,7 +23,10 @@ export interface JournalChange {
   readonly conversation: Uint8Array;
   readonly index: number;
   readonly timeMs: number;
-  /** The latest row at the time the conversation last changed, or 0 if the value was written by an older version that did not record it. */
+  /**
+   * The latest row at the time the conversation last changed, or 0 if the record was written by an older version that
+   * did not store this field.
+   */
   readonly head: number;
   readonly ordinal: number;
   readonly firstSequence: number;
@@ -49,7 +52,7 @@ interface JournalSpan {
 export interface JournalValue extends JournalSpan {
   readonly changes: readonly JournalChange[];
   readonly memberships: readonly JournalMembership[];
-  /** The encoded row order. Empty if an older version wrote the value. */
+  /** The encoded row order. Empty if the record was written by an older version. */
   readonly order: Uint8Array;
 }
 

@@ -1,6 +1,6 @@
 /**
- * One page of a shard's rows and markers after an index, in log order. Topics for other services are built from these
- * pages. A page holds only references, and the rows and current markers are read afterwards.
+ * One page of a shard's rows and markers after a given index, in log order. The topics that other services consume are
+ * built from these pages. A page only holds references; the rows and current markers are read afterwards.
  */
 import type { JournalValue } from './journal.ts';
 import { RowOrder } from './row-order.ts';
@@ -13,7 +13,7 @@ export interface RegisterEntry {
   readonly head: number;
 }
 
-/** One journal value, either stored or still being built. */
+/** A single journal record, either stored or still being built. */
 export interface JournalPart {
   /** 0 if the part is empty. */
   readonly lastIndex: number;
@@ -25,7 +25,7 @@ export interface JournalPart {
 }
 
 export interface LogFilter {
-  /** Bit n requests rows of body kind n. A page may also contain other kinds. */
+  /** Set bit n to request rows of body kind n. A page may also contain other kinds. */
   readonly kinds: number;
   readonly marks: boolean;
 }
@@ -51,7 +51,7 @@ export class LogPage {
   readonly #filter: LogFilter;
   rows: RowRef[] = [];
   readonly marks: MarkerRef[] = [];
-  /** The page contains everything requested up to and including this index. */
+  /** The page contains all requested items up to and including this index. */
   through: number;
   isFull = false;
 
@@ -80,7 +80,8 @@ export class LogPage {
       const place = order.positionAt(row);
       if ((part.getKinds(place) & this.#filter.kinds) === 0) continue;
       const index = order.indexAt(row);
-      // Keep rows with the same index together, because values written by older versions do not distinguish them.
+      // Keep rows with the same index on the same page, because records written by older versions cannot tell them
+      // apart.
       if (this.rows.length >= ROWS_MAX && index !== this.rows.at(-1)?.index) {
         this.through = index - 1;
         this.isFull = true;
@@ -129,7 +130,7 @@ export class LogPage {
   }
 }
 
-/** A journal value read from storage. */
+/** A journal record read from storage. */
 export class StoredPart implements JournalPart {
   readonly #value: JournalValue;
   readonly order: RowOrder;
@@ -163,8 +164,8 @@ export class StoredPart implements JournalPart {
 }
 
 /**
- * Builds a row order for values written by older versions, which did not store one. Each row is assigned the latest
- * index it could have had, so a reader may see some rows twice but never misses a row.
+ * Builds a row order for records written by older versions, which did not store one. Each row is assigned the highest
+ * index it could have had, so a reader may see some rows twice but will never miss one.
  */
 function buildLegacyOrder({ changes }: JournalValue): RowOrder {
   const rows = changes.flatMap(({ index, rows: count, firstSequence }, place) =>

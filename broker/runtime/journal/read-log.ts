@@ -14,7 +14,10 @@ export interface UnflushedLog {
 }
 
 const VALUES_AT_ONCE = 4;
-/** After this many values, the page is returned even if it has few results, and the reader requests the next page. */
+/**
+ * After scanning this many journal records, return the page even if it has few results. The reader then requests the
+ * next page.
+ */
 const VALUES_MAX = 256;
 
 export async function readLogAfter(
@@ -35,7 +38,7 @@ export async function readLogAfter(
     const range = { ...journalRange(shard, first), limit: VALUES_AT_ONCE };
     const values = await state.range(range);
     for (const { value } of values) page.addPart(new StoredPart(decodeJournal(value)));
-    // Any entries after the last value are internal to the log.
+    // Any entries after the last journal record are internal to the log.
     if (values.length < VALUES_AT_ONCE && !page.isFull)
       page.through = Math.max(page.through, flushedIndex);
   }

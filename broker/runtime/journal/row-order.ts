@@ -1,10 +1,10 @@
 /**
  * The rows that a shard has appended since its last flush, in log order. This lets a reader outside the broker resume
- * exactly after its last index, regardless of which replica leads or when each replica flushes. Each row takes two or
- * three bytes at the end of a journal value:
+ * exactly where it left off, regardless of which replica is the leader or when each replica flushes. Each row takes two
+ * or three bytes at the end of a journal record:
  *
- *   u32 rows, each: varint index delta from the previous row, or from the value's first entry ·
- *     varint position of its conversation among the value's conversations
+ *   u32 rows, each: varint index delta from the previous row, or from the record's first entry ·
+ *     varint position of its conversation among the record's conversations
  */
 import { u32At, toDataView } from '../../../core/bytes.ts';
 import { invariant } from '../../../core/invariant.ts';
@@ -72,7 +72,10 @@ export class RowOrder {
     return bytes.subarray(0, at);
   }
 
-  /** `firstSequences` contains the sequence of each conversation's first row in this value, indexed by the conversation's position. */
+  /**
+   * `firstSequences` holds the sequence number of each conversation's first row in this journal record, indexed by the
+   * conversation's position.
+   */
   static decode(
     bytes: Uint8Array,
     firstIndex: number,

@@ -1,7 +1,7 @@
 /**
- * Keeps a gateway's commands to one shard in order. After a transient rejection, the gateway resends the command in a
- * new round. Commands that it sent before learning of the rejection are also rejected, even if this store now leads the
- * shard, and are resent in their original order.
+ * Preserves the order of the commands that a gateway sends to one shard. After a transient error, the gateway resends
+ * the command in a new round. Any commands that it sent before seeing the error are also rejected, even if this store
+ * has since become the shard's leader, so that they are resent in their original order.
  */
 import { TRANSIENT_REASONS } from '../../../core/errors.ts';
 import type { ErrorFields } from '../../../core/link-payload.ts';

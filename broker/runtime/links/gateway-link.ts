@@ -176,7 +176,7 @@ export class GatewayLink implements Outlet, Responder {
         this.#setFollowing(payloadAt(slab, at), kind === RECORD.subscribe);
         return;
       default:
-        // A newer gateway may send kinds that this store does not know yet.
+        // A newer gateway may send record kinds that this store does not recognize.
         log.warn('a gateway sent a record of an unknown kind', { kind });
     }
   }

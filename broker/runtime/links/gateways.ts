@@ -44,7 +44,7 @@ export class Gateways {
   }
 
   attach(link: Link): void {
-    // When the gateway retries, it connects to the store that replaces this one.
+    // When the gateway retries, it will connect to this store's replacement.
     if (this.#isClosed) return link.close();
     const { map, budget, log, schedule, submit } = this.#options;
     const gateway = new GatewayLink({
@@ -102,7 +102,7 @@ export class Gateways {
 
   #handleTyping(conversation: Uint8Array, user: Uint8Array, state: number): void {
     const unit = this.#store?.units[this.#options.map.getShard(conversation)];
-    // A typing event is not worth loading a conversation for, and a conversation in which users are typing is already
+    // It is not worth loading a conversation just for a typing event. If users are typing in it, it should already be
     // in memory.
     const view = unit?.machine.view(conversation);
     if (unit === undefined || view === undefined || !unit.shard.isServing) return;

@@ -92,7 +92,7 @@ describe('unread counts after messages are deleted', () => {
     assert.ok(told.length <= 1);
     await time.settle();
     await swept;
-    // The author has no unread messages. The member who had read the messages is not notified.
+    // The author does not have any unread messages. The member who had already read the messages is not notified.
     const unread = told.map((payload) => payload.is === 'me' && payload.unreadCount);
     assert.deepEqual(unread, [0, ...readers.slice(1).map(() => 1)]);
   });

@@ -1,7 +1,7 @@
 /**
- * Sends counts at most once per second per conversation, because the counts go to many users. In groups, connected
- * authors of the latest 100 rows receive the delivery and read counts for those rows. After a delete, connected members
- * who had not read the message receive their new unread count.
+ * Sends count updates, at most once per second per conversation because they fan out to many users. In groups, the
+ * authors of the latest 100 rows receive delivery and read counts for those rows if they are connected. After a delete,
+ * connected members who had not read the message receive their new unread count.
  */
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { IdMap } from '../../../core/id-map.ts';
@@ -24,7 +24,7 @@ interface WatchedGroup {
   /** The latest row deleted since the last sweep, or 0 if none. */
   deletedThrough: number;
   quietSweeps: number;
-  /** Maps each sequence to the counts last sent for it. */
+  /** Maps each sequence number to the counts that were last sent for it. */
   told: Map<number, string>;
 }
 
@@ -49,7 +49,7 @@ export class GroupCounts {
     this.#slices = new TimeSlicer(options.clock, options.timers);
   }
 
-  /** Set once the store is assembled. */
+  /** Called once the store has been fully constructed. */
   setReads(reads: BlockReads): void {
     this.#reads = reads;
   }
@@ -63,7 +63,7 @@ export class GroupCounts {
     watched.deletedThrough = Math.max(watched.deletedThrough, sequence);
   }
 
-  /** Called once per second. Yields to the event loop as it goes, and sweeps do not overlap. */
+  /** Called once per second. Periodically yields to the event loop. Only one sweep runs at a time. */
   async sweep(): Promise<void> {
     if (this.#isSweeping) return;
     this.#isSweeping = true;
@@ -121,7 +121,7 @@ export class GroupCounts {
     const view = machines[watched.shard]?.view(watched.conversation);
     if (view === undefined || this.#reads === undefined) return;
     const from = Math.max(1, view.head - ROWS_COUNTED + 1);
-    // LIMIT: rows that are no longer in memory are not counted here. Clients request the counts for those rows when
+    // Limitation: rows that are no longer in memory are not counted here. Clients request the counts for those rows when
     // displaying them.
     const rows = this.#reads.peekLatest(toExtent(view), from, view.head);
     const isReachable = (user: Uint8Array): boolean => routes.get(user) !== undefined;

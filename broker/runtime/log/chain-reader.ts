@@ -11,8 +11,8 @@ import type { Raft } from '../../consensus/raft.ts';
 import type { EngineConnection, RecordListener } from './engine-connection.ts';
 
 /**
- * lacking: this replica needs entries that the engine never had or has trimmed, and a leader or snapshot must supply
- * them. lost: data that the engine acknowledged is missing or damaged.
+ * `lacking`: this replica needs entries that the engine never had or has trimmed, so they must come from a leader or a
+ * snapshot. `lost`: data that the engine acknowledged is missing or corrupt.
  */
 export type ChainFault = 'lacking' | 'lost';
 
@@ -60,7 +60,7 @@ export class ChainReader implements RecordListener {
     this.#isFollowing = false;
   }
 
-  /** Stops reading and discards the read progress. */
+  /** Stops reading and resets the read position. */
   fail(fault: ChainFault): void {
     this.unfollow();
     this.seen = 0;
@@ -69,8 +69,8 @@ export class ChainReader implements RecordListener {
   }
 
   /**
-   * Called when the engine has stored this replica's record at `position`. If no other record can precede it, there is
-   * no need to wait for the feed.
+   * Called when the engine has stored this replica's record at `position`. If there cannot be any unread records before
+   * it, we do not need to wait for the feed.
    */
   onWritten(position: number, record: ChainRecord, bytes: number): void {
     if (this.#isFollowing && position === this.seen + 1)
@@ -101,8 +101,7 @@ export class ChainReader implements RecordListener {
       this.bytes += bytes;
       this.#commit(record);
     } else if (record.term > raft.term && record.writer !== this.#options.writer) {
-      // The claim came too late, but the owner steps down anyway. If it kept writing, every later claim would lose the
-      // race too.
+      // The claim lost the race, but the owner steps down anyway. If it kept writing, every later claim would lose too.
       if (raft.role === 'leader') raft.assumeRole(raft.term, 'follower');
       this.#options.onOtherWriter(record);
     }
@@ -115,7 +114,7 @@ export class ChainReader implements RecordListener {
     if (previous.index > log.commit) log.commitTo(previous.index);
     if (isClaim(record) && record.writer === writer && term > raft.term) {
       log.dropUncommitted();
-      // A new leader starts with the entry contained in the claim.
+      // A new leader's first entry is the one in its claim.
       raft.assumeRole(term, 'leader');
     } else if (raft.role !== 'leader' || term !== raft.term) {
       if (term > raft.term) raft.assumeRole(term, 'follower');

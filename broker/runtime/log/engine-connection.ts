@@ -47,13 +47,16 @@ export interface EngineCounts {
 type ResultCallback<T> = (answer: T | undefined) => void;
 
 /**
- * With two concurrent calls, a record does not have to wait for the first call to finish. Higher concurrency would only
- * make the batches smaller.
+ * Allowing two concurrent calls means that a record does not have to wait for the previous call to finish. Any more
+ * would only make the batches smaller.
  */
 const APPENDS_AT_ONCE = 2;
-/** How quickly an idle store detects that the engine has become unavailable or has recovered. */
+/** The polling interval, which determines how quickly an idle store notices that the engine has gone down or recovered. */
 const PROBE_MS = 1000;
-/** How long a failed append is reported as a problem. Without an expiry, a store that has stopped writing would never clear the problem. */
+/**
+ * How long to keep reporting a failed append as a problem. Without this expiry, a store that has stopped writing would
+ * never clear the error.
+ */
 const APPEND_ERROR_TTL_MS = 3000;
 
 export class EngineConnection {
@@ -135,7 +138,7 @@ export class EngineConnection {
     this.#schedule();
   }
 
-  /** The query always reaches the engine after this call. An earlier query is never reused. */
+  /** Always sends a new query to the engine after this call, and never reuses the result of an earlier one. */
   queryBounds(answered: ResultCallback<readonly LogBounds[]>): void {
     this.#boundsQueries.push(answered);
     this.#schedule();

@@ -17,7 +17,7 @@ import { EngineConnection, type EngineCounts } from './engine-connection.ts';
 import type { EngineAccess, EngineShardLog } from './engine-shard-log.ts';
 
 export interface EngineOptions {
-  /** New shards start on the engine at this URL. The URL also overrides any address recorded in a log. */
+  /** The URL of the engine that new shards are created on. It also overrides any address recorded in a log. */
   readonly url: string | undefined;
   /**
    * Identifies the cluster that owns the logs when the ID is not enough, because a restored copy has the same ID as its
@@ -102,7 +102,7 @@ export class EngineManager implements EngineAccess {
   readonly onFault = (shard: number, fault: ChainFault): void =>
     this.#options.options.log[fault === 'lost' ? 'error' : 'warn'](FAULTS[fault], { shard });
 
-  /** Returns undefined if no local shard is on an engine. */
+  /** Returns undefined if none of the local shards use an engine. */
   getReport(): EngineReport | undefined {
     const backend = this.#options.getLogs().find((log) => log.engineState !== 'own')?.keeper;
     if (backend === undefined) return undefined;
@@ -124,7 +124,7 @@ export class EngineManager implements EngineAccess {
     }
   }
 
-  /** Checks that this store could follow a move to the given engine, and rejects if not. Does not change any log. */
+  /** Checks that this store would be able to use the given engine after a move, and rejects if not. Does not modify any logs. */
   async prepare(url: string): Promise<void> {
     if (this.resolveUrl(url) === url && (this.getReport()?.url ?? url) !== url)
       throw new ParleyError(

@@ -1,8 +1,8 @@
 /**
- * Linearizable reads for a shard whose log is stored in an engine. A feed may lag, so the absence of a newer claim
- * proves nothing. Instead, the owner queries the engine for the end of its log. If the owner has read up to that point
- * and still owns the shard, it has seen everything that was acknowledged before the query. This does not depend on any
- * clock.
+ * Linearizable reads for a shard whose log is stored in an engine. The feed may lag, so not having seen a newer claim
+ * does not prove that we still own the shard. Instead, the owner queries the engine for the end of its log. If the
+ * owner has read up to that point and still owns the shard, it has seen everything that was acknowledged before the
+ * query. This does not rely on clocks.
  */
 import { RAFT_LIMITS } from '../../consensus/contract.ts';
 import type { EngineConnection } from './engine-connection.ts';
@@ -23,7 +23,7 @@ export class EngineReads {
   readonly #shard: number;
   readonly #line: EngineConnection;
   readonly #onAdvance: () => void;
-  /** The engine has not been queried for these reads yet, so more reads can still join them. */
+  /** Reads that we have not queried the engine for yet. New reads can still be added to this batch. */
   #queued: number[] = [];
   #rounds: Round[] = [];
   #count = 0;
@@ -46,14 +46,14 @@ export class EngineReads {
     return true;
   }
 
-  /** Queries the engine for the reads added in this event loop iteration, and returns the reads that are ready for a response. */
+  /** Queries the engine for the reads added in this event loop iteration, and returns the reads that are ready to be served. */
   take(commit: number): readonly Read[] {
     if (this.#queued.length > 0) this.#startRound(commit);
     this.#count -= this.#settled.length;
     return this.#settled.splice(0);
   }
 
-  /** Called when the replica has read through this position and still owns the shard. */
+  /** Called when the replica has read up to this position and still owns the shard. */
   confirm(seen: number): void {
     while ((this.#rounds[0]?.last ?? Infinity) <= seen)
       this.#settled.push(...(this.#rounds.shift()?.reads ?? []));

@@ -38,14 +38,14 @@ export interface EngineReplicaOptions {
 
 /** Measured in election timeouts. */
 const WAITS = {
-  /** How long to wait for a new owner's first heartbeat, or for the current owner's heartbeat after startup. */
+  /** How long to wait for the first heartbeat from a new owner, or from the current owner after startup. */
   leader: 2,
   /**
    * How long a node waits if it can reach only a few other nodes and may therefore be partitioned. The wait doubles
    * each time the node is deposed.
    */
   alone: 8,
-  /** How long a successor keeps trying to take over while the owner is still in contact with it. */
+  /** How long a successor keeps trying to take over while it is still hearing from the owner. */
   heir: 8,
   /** An owner steps down after its calls have failed for this long, because another node may be able to reach the engine. */
   troubled: 8,
@@ -57,7 +57,10 @@ const WAITS = {
   fault: 20,
 } as const;
 const DOUBLINGS_MAX = 4;
-/** If only a Link failed, a heartbeat arrives within this many ticks. Also used as the backoff after a failed call. */
+/**
+ * If the only failure was a dropped Link, a heartbeat will arrive within this many ticks. Also used as the backoff
+ * after a failed call.
+ */
 const SHORT_TICKS = 4;
 const ENTRIES_BYTES_MAX = RECORD_BYTES_MAX - 2048;
 const UNAPPLIED_MAX = 8192;
@@ -168,7 +171,10 @@ export class EngineReplica {
     this.#options.schedule();
   };
 
-  /** Whether the move to the engine has been committed and a move away from the engine has not. */
+  /**
+   * Whether the log is on this engine according to the committed entries: the move to it has been committed, and a move
+   * away from it has not.
+   */
   get #isEraActive(): boolean {
     const { keepers, commit } = this.#options.raft.log;
     return keepers.at(commit).era === this.#options.era;
@@ -305,7 +311,7 @@ export class EngineReplica {
     if (unapplied > UNAPPLIED_TO_CLAIM_MAX) return false;
     const voters = getVoters(log.configuration);
     const isSole = voters.length === 1;
-    // This replica would be unable to apply entries, and would block the replicas that can.
+    // With a stalled disk, this replica could not apply entries and would only block the replicas that can.
     if (raft.isDiskStalled && !isSole) return false;
     if (this.#isSuccessor || (isSole && this.#deposedCount === 0)) return true;
     // Rank by placement order, so that a new cluster starts with its shards spread across nodes.

@@ -60,7 +60,7 @@ export class EngineShardLog extends RaftShardLog {
     this.#isSilent = options.restored.isSuspect;
   }
 
-  /** The keeper as of the last committed entry. */
+  /** Where the log is stored, as of the last committed entry. */
   get keeper(): LogBackend {
     const { keepers, commit } = this.raft.log;
     return keepers.at(commit);
@@ -113,8 +113,8 @@ export class EngineShardLog extends RaftShardLog {
   }
 
   /**
-   * Reads are rejected once a move is in the log, because the next era may start on another replica without a majority
-   * being aware of it.
+   * Reject reads once a move has been appended to the log, because the next era can start on another replica without a
+   * majority knowing about it.
    */
   override readIndex(context: number): boolean {
     if (this.#isMoving) return false;
@@ -150,7 +150,7 @@ export class EngineShardLog extends RaftShardLog {
 
   override step(message: Message): void {
     if (isEngineTerm(message.term)) {
-      // Only versions that lack engine support request votes during an engine term.
+      // Only older versions without engine support request votes during an engine term.
       if (message.kind === 'vote' || message.kind === 'pre-vote') return;
       if (message.kind === 'timeout-now' && message.term === this.raft.term)
         this.#engineReplica?.becomeSuccessor();
@@ -198,7 +198,7 @@ export class EngineShardLog extends RaftShardLog {
       this.#options.events.onRead(context, index);
   }
 
-  /** Whether this replica leads an era whose final entry is already in its log. */
+  /** Whether this replica is the leader and has already appended the entry that ends the current era. */
   get #isMoving(): boolean {
     const { log, term, role } = this.raft;
     return role === 'leader' && log.keepers.findEraEnd(term) !== Infinity;
@@ -211,12 +211,12 @@ export class EngineShardLog extends RaftShardLog {
     return isQuorum(configuration, (voter) => voter === id || well.some((one) => one.id === voter));
   }
 
-  /** Switches to the keeper recorded in the log. */
+  /** Switches to the storage backend recorded in the log. */
   #syncBackend(): void {
     const { current } = this.raft.log.keepers;
     if ((current.era === 0 && this.#engineReplica === undefined) || this.#isSilent) return;
     const { keeper: backend } = this;
-    // A move may already be committed without this replica knowing it. Reading from the engine would reveal that.
+    // A move may already have been committed without this replica knowing. It can find out by reading from the engine.
     const engine = isEngineEra(backend.era) || !isEngineEra(current.era) ? backend : current;
     const { engines } = this.#options;
     const url = engines.resolveUrl(engine.url);
@@ -243,7 +243,7 @@ export class EngineShardLog extends RaftShardLog {
     const { log } = raft;
     const hasLed = raft.role === 'leader';
     const isDue = getEra(raft.term) < era;
-    // The owner first responds to all the commands that it accepted.
+    // The owner must first respond to all the commands that it has accepted.
     if (isDue && hasLed && log.appliedIndex < log.commit) return;
     if (isDue) raft.assumeRole(getFirstTerm(era), 'follower');
     const next = log.termAt((log.commit + 1) as Index);

@@ -81,7 +81,7 @@ export class RaftShardLog implements ShardLog {
   #committed: number;
   #leaderTerm = 0;
   #forgotten: number;
-  /** Messages that must not be sent until their token's writes are durable, oldest first. */
+  /** Messages that must not be sent until the writes for their token are durable, oldest first. */
   #deferred: { readonly token: PersistToken; readonly messages: readonly Message[] }[] = [];
   /** The newest token whose writes are in the frame being packed. */
   #packed: PersistToken | undefined;
@@ -151,9 +151,9 @@ export class RaftShardLog implements ShardLog {
 
   /**
    * A replica without peers drops entries from memory as soon as they are applied, because it reads them from disk
-   * after a restart. Keeping entries until the flush used as much memory as the resulting rows and accounted for half
-   * of the garbage collector's marking work. LIMIT: the base may be ahead of the flushed index, so the first replica
-   * that joins must be sent a state that was flushed at or after the base (replication).
+   * after a restart. When we kept them until the flush, they used as much memory as the resulting rows and accounted
+   * for half of the GC marking time. Limitation: the log's base index may be ahead of the flushed index, so the first
+   * replica to join must be sent a state that was flushed at or after the base index (replication).
    */
   reportApplied(index: number): void {
     this.#raft.reportApplied(index as Index);
@@ -221,8 +221,8 @@ export class RaftShardLog implements ShardLog {
   }
 
   /**
-   * A heartbeat's commit index never exceeds what this replica has acknowledged. If that entry is not in the log, the
-   * disk must have lost it.
+   * The commit index in a heartbeat never exceeds what this replica has acknowledged. If that entry is missing from the
+   * log, it must have been lost from disk.
    */
   hasLostEntries(message: Message): boolean {
     if (message.kind !== 'heartbeat' || message.term < this.#raft.term) return false;
@@ -261,7 +261,7 @@ export class RaftShardLog implements ShardLog {
     return !this.#isRetired && this.#raft.hasEffects();
   }
 
-  /** Executes the core's effects and packs its writes into the frame. Returns true if anything was written. */
+  /** Executes the Raft core's effects and packs its writes into the frame. Returns true if anything was written. */
   collect(frame: FrameWriter): boolean {
     const effects = this.#raft.take();
     const before = frame.records;
@@ -287,13 +287,13 @@ export class RaftShardLog implements ShardLog {
     this.#packed = undefined;
   }
 
-  /** Called when the in-flight frame is durable. The next frame may be submitted before the core is notified. */
+  /** Called when the in-flight frame is durable. The next frame may be submitted before the Raft core is notified. */
   onDurable(): void {
     this.#durable = this.#inFlight ?? this.#durable;
     this.#inFlight = undefined;
   }
 
-  /** Notifies the core of the durable writes, and sends the messages that were waiting for them. */
+  /** Notifies the Raft core that the writes are durable, and sends the messages that were waiting on them. */
   notifyPersisted(): void {
     const token = this.#durable;
     if (token === undefined) return;
@@ -327,7 +327,7 @@ export class RaftShardLog implements ShardLog {
     return voters.length === 1 && outgoing.length === 0 && learners.length === 0;
   }
 
-  /** Returns the highest index through which the log can be dropped while retaining the newest entries. */
+  /** Returns the highest index that the log can be compacted to while still retaining the newest entries. */
   #findTrimIndex(flushed: number): number {
     const { first } = this.#raft.status();
     let bytes = 0;

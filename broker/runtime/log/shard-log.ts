@@ -29,7 +29,7 @@ export interface ShardLogEntry {
 }
 
 export interface ShardLog {
-  /** True if this replica owns the shard and its claim is applied. */
+  /** True if this replica owns the shard and its claim has been applied. */
   readonly isReady: boolean;
   /** True if another replica owns the shard, as far as this replica knows. */
   readonly isFollowing: boolean;
@@ -42,7 +42,7 @@ export interface ShardLog {
   append(payloads: readonly Uint8Array[]): AppendResult;
   /** Returns a committed entry that has not been applied yet. */
   getEntry(index: number): ShardLogEntry;
-  /** Reports that everything up to `index` is applied and will not be requested again. */
+  /** Reports that everything up to `index` has been applied and will not be requested again. */
   reportApplied(index: number): void;
   /**
    * Requests the index that must be applied before a linearizable read can be served. Returns false if that is not
@@ -54,8 +54,8 @@ export interface ShardLog {
 /** The callbacks from a log to its shard. They are never called from inside `append`. */
 export interface ShardLogEvents {
   /**
-   * `context` may be served once `index` is applied. An undefined index means that the read was rejected and should be
-   * retried on the new owner.
+   * The read identified by `context` can be served once `index` has been applied. An undefined index means that the
+   * read was rejected and should be retried on the new owner.
    */
   readonly onRead: (context: number, index: number | undefined) => void;
   /** Called when this replica gains or loses leadership. Pending commands from an older term have an unknown outcome. */

@@ -73,7 +73,7 @@ describe('the stamp clock', () => {
     const hands = new Hands();
     const fell: number[] = [];
     const clock = new StampClock(hands, (byMs) => fell.push(byMs));
-    // A timestamp found in the log from the earlier run.
+    // A timestamp left in the log by the previous run.
     const found = hands.wall + 2 * HOUR_MS;
     clock.observe(found);
     for (let seconds = 0; seconds < 60; seconds++) {
@@ -84,7 +84,7 @@ describe('the stamp clock', () => {
     assert.equal(clock.now(), hands.wall);
     assert.equal(clock.aheadMs, 0);
     assert.deepEqual(fell, [2 * HOUR_MS - 60_000]);
-    // In-flight entries with the old timestamps are applied only now.
+    // In-flight entries with the old timestamps only get applied now.
     clock.observe(found);
     hands.pass(1000);
     assert.equal(clock.now(), hands.wall);

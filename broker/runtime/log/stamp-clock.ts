@@ -6,22 +6,22 @@
  * If the clock moves back by a few seconds, timestamps stop advancing until it catches up. If a clock that was far
  * ahead is corrected, timestamps move back once it has stayed correct for a minute. In a cluster, other nodes can
  * confirm that this clock is correct. In that case the change takes effect immediately, and timestamps from a leader
- * whose clock is ahead are ignored. LIMIT: when a single node restarts, it reads the highest timestamps from the log
+ * whose clock is ahead are ignored. Limitation: when a single node restarts, it reads the highest timestamps from the log
  * again and has to wait another minute.
  */
 import { CLOCK_CORRECTION_MS_MIN, type Clock } from '../../../core/clock.ts';
 
 const CLOCK_JUMP_MS = 500;
 export const CLOCK_CONFIRM_MS = 60_000;
-/** How long a confirmation from other nodes is valid. It also allows for small clock skew. */
+/** How long a confirmation from other nodes remains valid. Also used as the tolerance for small amounts of clock skew. */
 const AGREED_MS = 5000;
 
 export class StampClock {
   readonly #clock: Clock;
   readonly #onRewind: (byMs: number) => void;
-  /** The offset between the wall clock and the monotonic clock that timestamps currently use. */
+  /** The offset between the wall clock and the monotonic clock that is currently used to compute timestamps. */
   #offset: number;
-  /** A different offset, and the monotonic time at which it was first observed. */
+  /** A new offset that has not been accepted yet, and the monotonic time at which it was first observed. */
   #candidate: { readonly offset: number; readonly sinceMs: number } | undefined;
   #last = 0;
   #aheadMs = 0;
@@ -29,7 +29,7 @@ export class StampClock {
   #aheadSinceMs: number | undefined;
   /** Timestamps up to this value came from a clock that has since been corrected, so `observe` ignores them. */
   #invalidUntilMs = 0;
-  /** Timestamps above this value come from an incorrect clock. */
+  /** Any timestamp above this value must have come from an incorrect clock. */
   #highestMs = Infinity;
 
   /** `fell` is called when timestamps move back after a clock correction. */
@@ -49,7 +49,7 @@ export class StampClock {
     return this.#aheadMs;
   }
 
-  /** False while a wall clock jump is unconfirmed. Time-based trimming must not run while this is false. */
+  /** False while a wall clock jump is still unconfirmed. Time-based trimming must not run during that period. */
   get isConfirmed(): boolean {
     return this.#candidate === undefined;
   }
@@ -60,7 +60,7 @@ export class StampClock {
       this.#last = timeMs;
   }
 
-  /** Reports whether a majority of nodes agree with this node's time. Call this about once per second. */
+  /** Records whether a majority of nodes agree with this node's time. Call this about once per second. */
   setAgreement(isAgreed: boolean): void {
     this.#highestMs = Infinity;
     if (!isAgreed) return;

@@ -4,7 +4,7 @@ import { type LogFields, type Logger, NOOP_LOGGER } from '../../../core/observe.
 import { TestCluster } from '../testing/test-cluster.ts';
 import { TestNode } from '../testing/test-node.ts';
 
-/** A logger that records the election lines that an operator sees, as `message` plus fields. */
+/** A logger that records the election log lines visible to an operator, as `message` plus fields. */
 function recorder(): { readonly log: Logger; readonly lines: (LogFields & { message: string })[] } {
   const lines: (LogFields & { message: string })[] = [];
   const keep = (message: string, fields: LogFields = {}): void => {

@@ -7,8 +7,8 @@ import type { Logger } from '../../../core/observe.ts';
 import type { Transition } from '../../consensus/contract.ts';
 
 /**
- * Elections take well under a second. If a shard has no leader after this long, most of its replicas are missing or the
- * disk is unresponsive.
+ * Elections take well under a second. If a shard still has no leader after this long, either most of its replicas are
+ * down or the disk is unresponsive.
  */
 const START_MS = 5000;
 
@@ -19,7 +19,7 @@ interface TransitionLogOptions {
 
 export class TransitionLog {
   readonly #options: TransitionLogOptions;
-  /** During startup, the latest transition of each shard that has a leader. */
+  /** The latest transition of each shard that has a leader. Only used during startup. */
   readonly #latest = new Map<number, Transition>();
   #isStarting = true;
   /** The number of shards that take part in elections on this store. */
@@ -53,7 +53,7 @@ export class TransitionLog {
   #logTransition(shard: number, { role, term, leader, cause, from }: Transition): void {
     const { log } = this.#options;
     const fields = { shard, term, cause, from: from || undefined, leader: leader || undefined };
-    // An isolated replica keeps repeating pre-votes with no effect, so log them at debug level.
+    // An isolated replica keeps retrying pre-votes that go nowhere, so only log them at debug level.
     if (role === 'pre-candidate') log.debug(`becomes ${role}`, fields);
     else log.info(`becomes ${role}`, fields);
   }

@@ -2,7 +2,7 @@
  * Converts Raft's writes to WAL records (one per entry and one for the hard state, in Effects order), and restores a
  * replica from the records found at startup.
  *
- * The first byte distinguishes a claim from a command: commands start with their version (1).
+ * The first byte distinguishes claims from commands, since a command always starts with its version (1).
  */
 import { EMPTY, readU53, toDataView, writeU53 } from '../../../core/bytes.ts';
 import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
@@ -27,7 +27,7 @@ export function encodeClaim(id: ReplicaId): Uint8Array {
   return payload;
 }
 
-/** Packs the writes of `effects` into the frame. */
+/** Packs the writes in `effects` into the frame. */
 export function packEffects(shard: number, effects: Effects, frame: FrameWriter): void {
   const { hard } = effects;
   if (hard !== undefined) {
@@ -37,7 +37,7 @@ export function packEffects(shard: number, effects: Effects, frame: FrameWriter)
   }
   if (effects.truncateTo !== undefined)
     frame.add(RECORD_KIND.truncate, shard, effects.truncateTo, EMPTY);
-  // LIMIT: snapshots from peers are part of replication. A single replica never installs one.
+  // Limitation: snapshots from peers only occur with replication, so a standalone replica never installs one.
   invariant(effects.installSnapshot === undefined, 'store.no-snapshot-yet', { shard });
   for (const entry of effects.append) {
     const kind = entry.kind === 'config' ? RECORD_KIND.config : RECORD_KIND.entry;

@@ -1,7 +1,7 @@
 /**
- * Receives state from other stores to replace the local state. Once the first record arrives, the shard's stored data
- * is invalid, so this store keeps requesting the state from the current leader until it is complete. When no more state
- * is arriving, the store restarts from what it has received.
+ * Replaces local shard state with state received from other stores. Once the first record arrives, the shard's stored
+ * data is invalid, so this store keeps requesting the state from the current leader until it has all of it. When all
+ * transfers have finished, the store restarts with the new state.
  */
 import type { Clock, Timer, Timers } from '../../../core/clock.ts';
 import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
@@ -31,7 +31,7 @@ interface MissingState {
    * replica as a member.
    */
   readonly members: readonly ReplicaId[];
-  /** Any state at or after this entry contains everything that this replica has acknowledged. 0 if unknown. */
+  /** State from this index or later includes everything that this replica has acknowledged. 0 if unknown. */
   readonly from: number;
 }
 
@@ -53,12 +53,15 @@ const REQUEST_MS = 500;
 const REQUEST_NEXT_MS = 20;
 /** A sender that has not sent anything for this long is assumed to be down. */
 const SILENT_MS = 5000;
-/** Shards arrive one at a time. The restart waits this long for a shard that has not been requested yet. */
+/** Shards arrive one at a time, so wait this long before restarting in case a shard has not been requested yet. */
 const LAST_MS = 1000;
-/** The restart waits this long for a shard that has been requested, because each restart interrupts all shards. */
+/**
+ * How long to delay the restart for a shard that has already been requested. Waiting is worthwhile because every
+ * restart interrupts all shards.
+ */
 const NEXT_MS = 10_000;
 const NOTHING = new Uint8Array(0);
-/** The placeholder stored for a shard whose state should not be requested from any replica. */
+/** The placeholder that is stored for a shard when this store should not request its state from anywhere. */
 const NO_STATE = encodeApplied({
   at: {
     index: 0 as Index,
@@ -93,7 +96,7 @@ export class InboundTransfers {
   #restoring: number | undefined;
   #requestTimer: Timer | undefined;
   #nextTimer: Timer | undefined;
-  /** The time when data last arrived or the wait began. */
+  /** When data last arrived, or when the wait began if nothing has arrived yet. */
   #lastReceivedMs = 0;
   /** The number of shards fully received since the store started. */
   #completed = 0;
@@ -112,7 +115,7 @@ export class InboundTransfers {
     for (const { members } of this.#missing.values()) if (members.length > 0) lacking++;
     return lacking;
   }
-  /** Whether the shard is not assigned to this store and has no local state. */
+  /** True if the shard is not assigned to this store and there is no local state for it. */
   isAbsent(shard: number): boolean {
     return this.#missing.get(shard)?.members.length === 0;
   }

@@ -8,8 +8,8 @@ import type { ReplicaId } from '../../../core/ids.ts';
 import { LEADERS_FLAG } from '../../../core/record-flags.ts';
 
 /**
- * A drained store announces its status every second. If no announcement arrives for this long, the store is either down
- * or no longer drained.
+ * A drained store announces its status every second. If it has been silent for this long, it is either down or no
+ * longer drained.
  */
 const DRAINED_MS = 5000;
 
@@ -38,7 +38,7 @@ export class LeaderPreferences {
     return this.isDrained || this.isClockOff || this.isDiskLow;
   }
 
-  /** Whether the given store can accept leadership of shards. */
+  /** Whether the given store can take over as a shard leader. */
   canLead(replica: ReplicaId): boolean {
     return this.#clock.monotonicMs() - (this.#drained.get(replica) ?? -Infinity) > DRAINED_MS;
   }

@@ -4,12 +4,12 @@ import type { Placement } from '../../placement/replica-placement.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import type { LeaderPreferences } from './leader-preferences.ts';
 
-/** The number of successful health checks, one second apart, before a store that has rejoined becomes a leader again. */
+/** The number of health checks, one second apart, that a store must pass after rejoining before it becomes a leader again. */
 const HEALTHY_CHECKS = 10;
 
 /**
- * Offers leadership of each shard that this store leads to the shard's most up-to-date voter. A drained voter is chosen
- * only if this store is shutting down. Returns the number of shards that this store leads.
+ * Offers leadership of each shard that this store leads to the shard's most up-to-date voter. A drained voter is only
+ * chosen if this store is shutting down. Returns the number of shards that this store still leads.
  */
 export function handOverLeadership(units: readonly ShardUnit[], wishes: LeaderPreferences): number {
   let led = 0;

@@ -1,7 +1,8 @@
 /**
- * Sends a lagging replica the entries that exist only in the on-disk log. They are sent the same way as in-memory
- * entries, so the replica cannot tell the difference and the next leader can continue from the replica's position. All
- * shards are sent together, because their entries are interleaved in the log, which is read only once.
+ * Sends a lagging replica the entries that are only available in the on-disk log. They are sent the same way as
+ * in-memory entries, so the replica cannot tell the difference and the next leader can pick up where this one left off.
+ * All shards are handled together, because their entries are interleaved in the log and this way it only has to be read
+ * once.
  */
 import type { Clock, Timers } from '../../../core/clock.ts';
 import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
@@ -13,7 +14,7 @@ import type { ShardUnit } from '../shard/shard-unit.ts';
 
 export interface LogSenderOptions {
   readonly to: ReplicaId;
-  /** The shards led by this store for which the replica needs entries that are no longer in memory. */
+  /** The shards that this store leads and in which the replica needs entries that are no longer in memory. */
   readonly units: readonly ShardUnit[];
   readonly openLog: (after: ReadonlyMap<number, number>) => Promise<CommittedLog>;
   readonly clock: Clock;
@@ -24,13 +25,14 @@ export interface LogSenderOptions {
 /** The maximum transfer rate, even if the network is otherwise idle. */
 const BYTES_PER_MS: number = (16 * 1024 * 1024) / 1000;
 /**
- * The sender pauses for this fraction of the time that the replica took to process the previous batch. If CPUs or disks
- * are busy with user messages, batches take longer, so the pauses leave more capacity for those messages.
+ * After each batch, the sender pauses for this fraction of the time that the replica took to process it. When CPUs or
+ * disks are busy with user messages, batches take longer, so the pauses also get longer and leave more capacity for
+ * those messages.
  */
 const REST_SHARE = 0.5;
 /**
- * The minimum pause between reads, so that this store can keep processing commands. It applies even if little of the
- * data that was read had to be sent.
+ * The minimum pause between reads, so that this store can keep processing commands. Applies even if most of the data
+ * that was read did not need to be sent.
  */
 const REST_MS_MIN = 10;
 const POLL_MS = 2;
@@ -91,8 +93,8 @@ export class LogSender {
   }
 
   /**
-   * If an append starts below a replica's commit index, the replica responds with that index. The replica's log matches
-   * the leader's up to that point.
+   * Finds out where the replica is. If an append starts below a replica's commit index, the replica responds with that
+   * index, and its log is known to match the leader's up to that point.
    */
   async #probePositions(): Promise<void> {
     for (const [unit] of this.#getLaggingShards()) this.#send(unit, NOWHERE, []);
@@ -191,14 +193,14 @@ export class LogSender {
 }
 
 /**
- * Returns the leader's status for the replica, or undefined if this store is no longer the leader or all the missing
- * entries are in memory.
+ * Returns the leader's view of the replica's progress, or undefined if this store is no longer the leader or all the
+ * missing entries are in memory.
  */
 export function findLaggingFollower({ log }: ShardUnit, to: ReplicaId): FollowerStatus | undefined {
   return log.status.followers.find(({ id, state }) => id === to && state === 'snapshot');
 }
 
-/** Returns the index through which the log is committed, durable and no longer in memory. */
+/** Returns the index up to which entries are committed, durable and no longer in memory. */
 function getFloorIndex({ log }: ShardUnit): number {
   return log.status.first - 1;
 }

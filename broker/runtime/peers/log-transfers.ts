@@ -1,7 +1,7 @@
 /**
- * Decides how a replica receives entries that are no longer in memory: from the on-disk log if it goes back far enough,
- * otherwise by a full state transfer (state-transfers.ts). One replica is served at a time. Raft repeats the request
- * for any replica that has to wait.
+ * Decides how to send a replica entries that are no longer in memory. They come from the on-disk log if it goes back
+ * far enough. Otherwise the replica needs a full state transfer (state-transfers.ts). Only one replica is served at a
+ * time. If another replica has to wait, Raft repeats the request.
  */
 import type { Clock, Timers } from '../../../core/clock.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
@@ -22,7 +22,7 @@ export interface LogTransfersDependencies {
   readonly sendEntries: (shard: number, message: AppendRequest) => void;
 }
 
-/** The time allowed for a leader to detect all the shards in which a replica is far behind. */
+/** How long to wait for the leader to detect all the shards in which a replica is far behind. */
 const GATHER_MS = 150;
 
 export class LogTransfers {

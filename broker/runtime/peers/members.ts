@@ -41,7 +41,7 @@ export class Members {
   readonly #options: MembersOptions;
   readonly #others: readonly ReplicaId[];
   readonly #checksum: number;
-  /** Each node's placement checksum, and the number of the check during which the node last reported it. */
+  /** Each node's placement checksum, and the value of the check counter when the node last reported it. */
   readonly #lastSeen = new Map<ReplicaId, { readonly checksum: number; readonly look: number }>();
   #checks = 0;
 
@@ -101,8 +101,8 @@ export class Members {
   }
 
   /**
-   * Whether a member is both unresponsive and no longer in the node list. With such a member, the shard would not
-   * survive the next restart.
+   * Whether any member is both unresponsive and no longer in the node list. If so, the shard would not survive the next
+   * restart.
    */
   #hasLostVoter({ log }: ShardUnit): boolean {
     return log.status.followers.some(({ id, isActive }) => !isActive && !this.#others.includes(id));
@@ -117,7 +117,7 @@ export class Members {
   }
 }
 
-/** Returns undefined if the membership already matches the target or is changing to it. */
+/** Returns undefined if the membership already matches the target or is in the process of changing to it. */
 export function computeNextStep(
   { voters, outgoing, learners }: Configuration,
   wanted: readonly ReplicaId[],

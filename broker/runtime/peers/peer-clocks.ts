@@ -16,7 +16,7 @@ export interface PeerClocksOptions {
 
 /** Two clocks that differ by more than this cannot both be correct. */
 export const CLOCKS_DIFFER_MS = 500;
-/** Message delays make a peer's clock appear to be behind, so the highest of this many samples is used. */
+/** Network delay makes a peer's clock appear to be behind, so take this many samples and use the highest. */
 const SAMPLES_MAX = 5;
 /** A node that has been silent for this long is ignored. */
 const FRESH_MS = 10_000;
@@ -25,7 +25,7 @@ const WARN_MS = 60_000;
 
 interface ClockSamples {
   atMs: number;
-  /** The offsets between that node's wall clock and the local monotonic clock. */
+  /** Recent samples of the offset between the peer's wall clock and the local monotonic clock. */
   readonly offsets: number[];
 }
 
@@ -89,8 +89,8 @@ export class PeerClocks {
 }
 
 /**
- * For an even count, returns the middle value that is closer to zero, because with only two clocks there is no way to
- * tell which is correct.
+ * With an even number of values, returns whichever middle value is closer to zero, because with only two clocks there
+ * is no way to tell which is correct.
  */
 function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);

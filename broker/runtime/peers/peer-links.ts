@@ -16,7 +16,7 @@ import { PeerRequests } from './peer-requests.ts';
 import type { SpansRecord } from './state-comparison.ts';
 import type { PeerStateRecord } from './state-sender.ts';
 
-/** raft = latency-sensitive traffic; state = traffic that can wait. */
+/** `raft` carries latency-sensitive traffic, and `state` carries traffic that can wait. */
 export type PeerLane = 'raft' | 'state';
 
 export interface PeerLinksOptions {
@@ -46,7 +46,7 @@ export class PeerLinks {
   send(shard: number, messages: readonly Message[], lane: PeerLane = 'raft'): void {
     for (const message of messages) {
       const link = this.#getLink(message.to, lane);
-      // Drop the message. It would be stale by the time it was sent, and a Link that overflows is closed.
+      // Drop the message. It would be stale by the time it was sent, and overflowing the Link would cause it to close.
       if (!link.isWritable) continue;
       const header = { kind: RECORD.raft, shard };
       if (message.kind === 'append') {
@@ -90,7 +90,7 @@ export class PeerLinks {
     this.#getLink(peer, 'raft').write(header, NOTHING);
   }
 
-  /** `flags` uses LEADERS_FLAG. Raft messages sent after this call arrive after it. */
+  /** `flags` is a combination of LEADERS_FLAG values. This record is delivered before any Raft messages that are sent later. */
   sendPreference(peer: ReplicaId, flags: number, shard = 0): void {
     const header = { kind: RECORD.leaders, shard, handle: this.#options.replica, flags };
     this.#getLink(peer, 'raft').write(header, NOTHING);

@@ -5,7 +5,10 @@ import { decodeConfiguration } from '../../consensus/configuration.ts';
 import { decodeMessage, type Copy } from '../../consensus/message-codec.ts';
 import type { AppendRequest, Message } from '../../consensus/message.ts';
 
-/** Throws MALFORMED for a message that a correct peer would never send to this replica. `copy` allocates the memory for entries. */
+/**
+ * Throws MALFORMED if the message is one that a well-behaved peer would never send to this replica. `copy` allocates
+ * memory for the entries.
+ */
 export function decodePeerMessage(payload: Uint8Array, replica: ReplicaId, copy: Copy): Message {
   const message = decodeMessage(payload, copy);
   const { from, to, kind } = message;

@@ -22,7 +22,7 @@ import type { SimpleResponder } from '../commands/pending-responses.ts';
 
 /** The maximum number of in-flight requests across all other stores. */
 const REQUESTS_MAX = 4096;
-/** A peer that has not responded within this time is considered hung. There may be a new leader by then. */
+/** A peer that has not responded within this time is considered hung. By then, a new leader may have been elected. */
 const ANSWER_MS_MAX = 3000;
 const REQUEST_MAX = 0xffffffff;
 const NO_PAYLOAD = new Uint8Array(0);
@@ -58,7 +58,7 @@ export class PeerRequests {
     this.#sweepTimer ??= this.#timers.after(ANSWER_MS_MAX, this.#expireOld);
   }
 
-  /** Handles the records received on a Link that this store sends requests on. */
+  /** Handles records received on a Link that this store uses to send requests. */
   receive(slab: Slab): void {
     forEachRecord(slab, (at) => {
       if (kindAt(slab, at) === RECORD.peerAnswer)

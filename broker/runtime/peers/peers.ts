@@ -46,16 +46,16 @@ import { StateComparison } from './state-comparison.ts';
 import { StateTransfers } from './state-transfers.ts';
 import { buildShardReports, type StoreReport } from './store-report.ts';
 
-/** How often shard membership is compared with the configuration. */
+/** How often to check shard membership against the configuration. */
 const ALIGN_MS = 1000;
 /** How long shutdown waits for other stores to take over this store's shards. */
 const HAND_OVER_MS = 1000;
 const HANDOVER_POLL_MS = 5;
 
-/** Every store running this version will have reported its clock within this time. */
+/** Any store running the current version will have reported its clock within this time. */
 const OLD_AFTER_MS = 3000;
 
-/** The maximum number of committed entries per shard that may wait for state to load. */
+/** The maximum number of committed entries per shard that can be queued while state is loading. */
 const UNAPPLIED_MAX = 8192;
 
 type PeerResponseCallback = (isDone: boolean) => void;
@@ -73,11 +73,11 @@ interface ServeDependencies {
 
 /** Counters for metrics. */
 export interface PeerCounts {
-  /** Shard state transfers to and from other stores. */
+  /** Statistics for shard state transfers to and from other stores. */
   readonly sentBytes: number;
   readonly receivedBytes: number;
   readonly underWay: number;
-  /** Shards that are still waiting for their state. */
+  /** The number of shards that are still waiting for their state. */
   readonly lacking: number;
   readonly refusedFrames: number;
   /** The number of log spans for which this replica's effects differed from another replica's. */
@@ -98,17 +98,17 @@ export class Peers {
   #comparison: StateComparison | undefined;
   #waits: DeliveryBarrier | undefined;
   #settings: SettingsReconciler | undefined;
-  /** Peer messages are ignored before start and after stop. */
+  /** Messages from peers are ignored before the store has started and after it has stopped. */
   #isStarted = false;
   #startedMs = 0;
   #isStopped = false;
-  /** Links that other stores opened. */
+  /** Inbound Links from other stores. */
   readonly #accepted = new Set<Link>();
   #reconcileTimer: Timer | undefined;
   readonly #balancer = new LeaderBalancer();
   readonly #preferences: LeaderPreferences;
   readonly #clocks: PeerClocks;
-  /** The feature level that each peer reported it supports. */
+  /** The supported feature level reported by each peer. */
   readonly #levels = new Map<ReplicaId, number>();
   #stamps: StampClock | undefined;
   #budget: StoreBudget | undefined;
@@ -145,7 +145,7 @@ export class Peers {
     });
   }
 
-  /** Sets up the components that peers communicate with, before this store starts participating. */
+  /** Sets up the components that handle traffic from peers. Called before this store starts participating in the cluster. */
   serve({
     units,
     flusher,
@@ -198,7 +198,8 @@ export class Peers {
       this.#members.check(this.#units);
       this.#compareClocks();
       this.#comparison?.check();
-      // If a shard were offered to this store, it would wait forever for a claim.
+      // Decline leadership while the engine is unavailable. A shard handed to this store would wait forever for a
+      // claim.
       if (this.#units.some(({ log }) => log.engineState === 'away')) this.#declineShards();
       if (this.#preferences.leadsNothing) this.#giveUpLeadership();
       else this.#balancer.rebalance(this.#units, this.#placements, this.#preferences);
@@ -211,7 +212,7 @@ export class Peers {
     this.#members.announceLeader(unit);
   }
 
-  /** While drained, this store transfers away leadership of its shards, including any that it acquires later. */
+  /** A drained store hands over leadership of all its shards, including any that it becomes the leader of later. */
   drain(isDrained: boolean): void {
     this.#preferences.isDrained = isDrained;
     if (isDrained) this.#giveUpLeadership();
@@ -243,7 +244,7 @@ export class Peers {
       if (peer !== replica) this.#links.sendPreference(peer, LEADERS_FLAG.drained);
   }
 
-  /** Transfers leadership of a shard that this store leads to another replica, which then remains the leader. */
+  /** Transfers leadership of one of this store's shards to another replica. Leadership then stays with that replica. */
   async transfer(shard: number, to: ReplicaId): Promise<void> {
     const unit = this.#units[shard];
     const heir = unit?.log.status.followers.find(({ id }) => id === to);
@@ -365,20 +366,21 @@ export class Peers {
     return Math.max(FEATURE_LEVEL.first, Math.min(this.#options.settings.featureLevel, ...levels));
   }
 
-  /** Asks the store that leads these shards to wait until their couriers have nothing pending for the user. */
+  /** Asks the store that leads these shards to wait until their dispatchers have nothing pending for the user. */
   awaitDelivery(
     leader: ReplicaId,
     { user, shards }: { readonly user: Uint8Array; readonly shards: readonly number[] },
     answered: PeerResponseCallback,
   ): void {
-    // Do not wait for a store running an older version. A store that is just starting has not reported its clock yet.
+    // Don't wait for a store that runs an older version. However, a store that has only just started may not have
+    // reported its clock yet.
     if (!this.areCurrent([leader]))
       return answered(this.#options.clock.monotonicMs() - this.#startedMs > OLD_AFTER_MS);
     const header = { kind: RECORD.delivered, id: user };
     this.#links.request(leader, { header, payload: Uint8Array.from(shards) }, answered);
   }
 
-  /** Called when the replica needs entries that are no longer in memory here. */
+  /** Called when the replica needs entries that this store no longer has in memory. */
   sendState(shard: number, to: ReplicaId): void {
     this.#transfers?.catchUp(shard, to);
   }
@@ -485,8 +487,8 @@ export class Peers {
       if (unit.log.hasLostEntries(message)) this.#transfers?.arrivals.onWritesLost(unit);
       else unit.log.step(message);
     } catch (error) {
-      // The message was validated, so the fault is in this replica, which must not continue in a partially updated
-      // state.
+      // The message has already been validated, so this is a local fault. The replica must not keep running with
+      // partially updated state.
       this.#options.onFatal(toParleyError(error));
     }
     this.#arm();
@@ -496,7 +498,7 @@ export class Peers {
     return this.#budget?.isBehind === true || log.committed - shard.applied > UNAPPLIED_MAX;
   }
 
-  /** Other stores may submit only the broker's internal commands to a shard. */
+  /** Other stores are only allowed to submit the broker's internal commands. */
   #handleCommand(
     shard: number,
     command: Uint8Array,

@@ -14,7 +14,7 @@ import {
   type KeyRange,
 } from '../../../storage-engine/keys.ts';
 
-/** The number of entries per read. A block can hold several megabytes. */
+/** The number of entries to read at a time. A single block can be several megabytes. */
 const ENTRIES_AT_ONCE = 64;
 
 /** The state store, or a view of it. */
@@ -38,7 +38,7 @@ export async function* scanRanges(
       yield* scanSlots(state, partition, (slot) => bucketSlotRange(prefix, bucket, slot));
 }
 
-/** Yields the non-empty ranges of the shard's slots, starting at `first`. On a small server, most slots are empty. */
+/** Yields the key range of each non-empty slot in the shard, starting at `first`. On a small server, most slots are empty. */
 export async function* scanSlots(
   state: ReadableState,
   { shard, shards }: ShardPartition,
@@ -50,7 +50,7 @@ export async function* scanSlots(
     const { gte } = rangeOf(slot);
     const [entry] = await state.range({ gte, lt, limit: 1 });
     if (entry === undefined) return;
-    // The slot is the last part of the shortest key in a range.
+    // The shortest key in a range ends with the slot number.
     const at = gte.length - 2;
     const found = ((entry.key[at] ?? 0) << 8) | (entry.key[at + 1] ?? 0);
     const skipped = Math.ceil((found - slot) / shards);
@@ -99,7 +99,7 @@ export async function* scanEntries(
   }
 }
 
-/** Yields the buckets in which any shard has data. */
+/** Yields every bucket that contains data for at least one shard. */
 async function* scanBuckets(state: ReadableState, prefix: number): AsyncGenerator<number> {
   const { gte, lt } = prefixRange(Uint8Array.of(prefix));
   for (let from = gte; ; ) {

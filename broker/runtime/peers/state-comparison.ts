@@ -1,9 +1,9 @@
 /**
- * Compares the effects that a shard's replicas produced from the same entries. Each replica sends its checksums to the
- * others once per second. A replica that finds a mismatch reports it and replies with its own checksums. If a majority
- * of replicas agree with each other but not with this replica, this replica is faulty, so it transfers its leadership
- * and refetches its state. Without such a majority, the faulty replica cannot be identified and the mismatch is only
- * reported.
+ * Checks that all of a shard's replicas produce the same effects from the same entries. Each replica sends its
+ * checksums to the others once per second. A replica that finds a mismatch reports it and replies with its own
+ * checksums. If a majority of replicas agree with each other but not with this replica, this replica is faulty, so it
+ * gives up leadership and refetches its state. Without such a majority, there is no way to identify the faulty replica,
+ * so the mismatch is only reported.
  */
 import type { ReplicaId } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
@@ -20,11 +20,11 @@ const REPORT_SPANS_MAX = 64;
 /** The maximum number of mismatched spans remembered per shard. */
 const DIFFERENT_MAX = 64;
 
-/** A store's report on the spans of a shard. */
+/** A store's checksum report for a shard's log spans. */
 export interface SpansRecord {
   readonly shard: number;
   readonly peer: ReplicaId;
-  /** Values from SPANS_FLAG. */
+  /** A combination of SPANS_FLAG values. */
   readonly flags: number;
   readonly version: number;
   readonly payload: Uint8Array;
@@ -49,7 +49,7 @@ export class StateComparison {
   readonly #mismatches = new Map<number, Map<number, Map<ReplicaId, number>>>();
   /** Shards whose local state is wrong. */
   readonly #diverged = new Set<ShardUnit>();
-  /** The number of spans in which this replica differed from another. */
+  /** The number of spans for which this replica's checksum differed from another replica's. */
   differences = 0;
 
   constructor(options: StateComparisonOptions) {

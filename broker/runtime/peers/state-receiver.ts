@@ -1,7 +1,7 @@
 /**
  * Receives one shard's state from its leader and replaces the local copy. The stored data is unusable from the time the
- * first key is deleted until the last key is received. A durable marker records this condition, and a marked replica
- * does not vote or campaign. Once the transfer is complete, the store restarts from the new state.
+ * first key is deleted until the last key is received. A durable marker is set during that time, and a replica that has
+ * the marker does not vote or campaign. Once the transfer is complete, the store restarts with the new state.
  */
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import { shardKey } from '../../../storage-engine/keys.ts';
@@ -37,7 +37,7 @@ export class StateReceiver {
       const { state, shard } = this.#options;
       await this.#writeMeta(applied, false);
       const batch = state.newBatch();
-      // Older files still contain the messages dropped here, and some of them have since been erased on other replicas.
+      // Older files still contain the messages being dropped here, some of which other replicas have since erased.
       batch.put(shardKey(shard, SHARD_PART.erased), ERASED_MARKER);
       for (const part of [SHARD_PART.applied, SHARD_PART.couriers, SHARD_PART.epochStart])
         batch.del(shardKey(shard, part));
@@ -54,14 +54,14 @@ export class StateReceiver {
       this.#advancePart(number);
       const batch = this.#options.state.newBatch();
       for (const { key, value } of entries) batch.put(key, value);
-      // Each part must be durable before the completion marker, because unsynced writes can be lost while later ones
-      // survive.
+      // Every part must be durable before the completion marker is written, because an unsynced write can be lost even
+      // if later writes survive.
       await batch.write({ sync: true });
       this.#options.onWritten(number);
     });
   }
 
-  /** Completes the transfer by writing `applied` last, with a sync. */
+  /** Completes the transfer. `applied` is written last and synced. */
   end(last: number, applied: Uint8Array): Promise<void> {
     return this.#enqueue(async () => {
       this.#advancePart(last + 1);

@@ -58,7 +58,10 @@ export class StateSender {
     this.#options = options;
   }
 
-  /** The shard must be flushed and stay unchanged until this completes. Rejects if the receiver gives up. */
+  /**
+   * The shard must already be flushed, and its stored state must not change until this method completes. Rejects if the
+   * receiver gives up.
+   */
   async run(): Promise<void> {
     const { state, shard, shards, clock, isSettled } = this.#options;
     const applied = await state.get(shardKey(shard, SHARD_PART.applied));
@@ -88,8 +91,8 @@ export class StateSender {
   }
 
   /**
-   * Called when the receiver has written all parts up to `through`. A value of the part count plus one means that the
-   * receiver has the complete state.
+   * Called when the receiver has written all parts up to `through`. If `through` is one more than the number of parts,
+   * the receiver has the complete state.
    */
   acknowledge(through: number): void {
     this.#written = Math.max(this.#written, through);

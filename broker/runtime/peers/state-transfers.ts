@@ -49,8 +49,8 @@ export class StateTransfers {
   }
 
   /**
-   * Called when a replica needs entries that are no longer in the local log. Any leader is allowed to send its flushed
-   * state, because it might not be able to commit anything until it has done so.
+   * Called when a replica needs entries that are no longer in the local log. A leader may send its flushed state even
+   * before it is serving, because it might not be able to commit anything until that replica has caught up.
    */
   onStateNeeded(shard: number, to: ReplicaId, hasLostLog = false): void {
     const unit = this.#options.units[shard];
@@ -133,9 +133,9 @@ export class StateTransfers {
   }
 
   /**
-   * The replica has lost its acknowledgments and its vote, so the state it receives must include an entry that the
-   * other replicas have since committed without it. This guarantees that the state contains every entry that the
-   * replica helped commit, and that any candidate it voted for can no longer win.
+   * The replica has lost its record of what it acknowledged and who it voted for. The state we send it must therefore
+   * include an entry that the other replicas committed afterward, without its help. This guarantees that the state
+   * contains every entry that the replica helped commit, and that no candidate it voted for can still win.
    */
   async #waitForCommit({ log, shard }: ShardUnit, replica: ReplicaId): Promise<void> {
     const { timers } = this.#options;

@@ -13,7 +13,7 @@ export interface FollowerReport {
 export interface ShardReport {
   readonly shard: number;
   readonly isLeading: boolean;
-  /** The leader as known to this store, or 0 if none. */
+  /** The current leader according to this store, or 0 if there is none. */
   readonly leader: number;
   /** True if the shard hit a fault and has stopped. */
   readonly hasFailed: boolean;
@@ -22,7 +22,10 @@ export interface ShardReport {
   /** The era of the locally committed log. In even eras the log is stored on the replicas, and in odd eras it is stored on an engine. */
   readonly era: number;
   readonly engineState: EngineState;
-  /** True if this store leads the shard, its log is on an engine, and it has a snapshot from this era. */
+  /**
+   * True if this store is the shard's leader, the log is stored on an engine, and the shard has a snapshot from the
+   * current era.
+   */
   readonly hasSnapshot: boolean;
   /** All other members. Empty unless this store leads the shard. */
   readonly followers: readonly FollowerReport[];
@@ -32,9 +35,9 @@ export interface StoreReport {
   readonly shards: readonly ShardReport[];
   /** The number of shards still waiting for state from another store. */
   readonly lacking: number;
-  /** The time since any of the missing state was last received, or 0 if no state is missing. */
+  /** How long it has been since any part of the missing state arrived, or 0 if nothing is missing. */
   readonly silentMs: number;
-  /** The number of locally led shards whose snapshots are not up to date. */
+  /** The number of shards led by this store whose snapshots are out of date. */
   readonly snapshotsFailing?: number;
 }
 

@@ -17,7 +17,7 @@ interface CachedBlock {
 
 interface CachedConversation {
   readonly conversation: Uint8Array;
-  /** Ordered by first sequence, with gaps for blocks that have not been read. */
+  /** Sorted by first sequence number. Blocks that have not been read are absent, so there may be gaps. */
   readonly blocks: CachedBlock[];
   /** All stored overlays of the conversation, kept up to date. Undefined if not loaded yet. */
   overlays: Map<number, StoredOverlay> | undefined;
@@ -90,7 +90,7 @@ export class BlockCache {
     this.#charge(cached, before === undefined ? grown : overlay.value.length - before.value.length);
   }
 
-  /** Returns the block that contains the sequence. */
+  /** Returns the block that contains the given sequence number. */
   find(cached: CachedConversation, sequence: number): BlockView | undefined {
     const { blocks } = cached;
     let low = 0;
@@ -121,8 +121,8 @@ export class BlockCache {
   }
 
   /**
-   * Evicts the least recently read conversations, including this one if necessary. A read that still references it can
-   * continue.
+   * Evicts the least recently read conversations, including this one if necessary. In-flight reads that still hold a
+   * reference to an evicted conversation are unaffected.
    */
   #charge(cached: CachedConversation, bytes: number): void {
     if (this.#conversations.get(cached.conversation) !== cached) return;

@@ -27,7 +27,7 @@ function overlayOf(text: string): StateEntry {
   return { key: storedOverlayKey(CONVERSATION, 1), value };
 }
 
-/** Sets up reads over a state store whose responses and response timing are controlled by the test. */
+/** Sets up reads against a state store that lets the test control what it returns and when. */
 function bench(): {
   readonly reads: BlockReads;
   readonly cache: BlockCache;

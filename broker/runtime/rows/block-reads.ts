@@ -1,6 +1,6 @@
 /**
  * Reads a conversation's rows: the latest from the hot tail, older ones from cached blocks, and the rest from the state
- * store. Sequences have no gaps, so a missing row means that the store is corrupt.
+ * store. Sequence numbers are contiguous, so a missing row means that the store is corrupt.
  */
 import { readU53, toDataView } from '../../../core/bytes.ts';
 import { ParleyError } from '../../../core/errors.ts';
@@ -16,12 +16,15 @@ import { readOverlayEntry, storedOverlayRange, type StoredOverlay } from './over
 
 /** The maximum number of blocks fetched by one range read. */
 const BLOCKS_PER_FETCH_MAX = 64;
-/** Reading more than this many blocks for one page triggers a request to merge them. */
+/** If a single page spans more than this many blocks, we request that the blocks be merged. */
 const BLOCKS_PER_PAGE_MERGED = 8;
 /** If a conversation has more overlays than this, they are read by range instead of being cached in full. */
 const OVERLAYS_CACHED_MAX = 1024;
 
-/** A copy of the conversation view fields that a read needs, because a view is valid for only one event loop iteration. */
+/**
+ * The fields of a conversation view that a read needs. They are copied because a view is only valid for one event loop
+ * iteration.
+ */
 export interface Extent {
   readonly conversation: Uint8Array;
   readonly head: number;
@@ -97,8 +100,8 @@ export class BlockReads {
   }
 
   /**
-   * Returns the stored overlays of rows in [from, through], and possibly others. The shard's pending overlays take
-   * precedence over them.
+   * Returns the stored overlays for rows in [from, through]. The result may include overlays for other rows too. The
+   * shard's pending overlays take precedence over the stored ones.
    */
   async readOverlays(
     extent: Extent,
@@ -144,7 +147,10 @@ export class BlockReads {
     return first - 1;
   }
 
-  /** Fetches blocks backward, starting with the block that contains `at`. Fetches as many as are estimated to cover [from, at]. */
+  /**
+   * Fetches blocks backward, starting with the block that contains `at`. The number of blocks to fetch is an estimate
+   * of how many it takes to cover [from, at].
+   */
   async #fetch(extent: Extent, at: number, from: number): Promise<readonly BlockView[]> {
     const { state, cache } = this.#options;
     const wanted = Math.ceil((at - from + 1) / cache.getOrCreate(extent.conversation).rowsPerBlock);
@@ -212,7 +218,7 @@ function requireRow(block: BlockView, sequence: number): Uint8Array {
   return row;
 }
 
-/** Sequences have no gaps, so this check detects any missing block, whatever the cause. */
+/** Sequence numbers are contiguous, so this check detects any missing block, whatever the cause. */
 function assertContiguous(blocks: readonly BlockView[], at: number): void {
   let next = at;
   for (const [i, block] of blocks.entries()) {

@@ -76,7 +76,7 @@ describe('the hot tail', () => {
     assert.equal(cut?.rows[1]?.length, 10);
     assert.equal(tail.unflushedBytes, 100);
     assert.equal(tail.replace(A, 99, row(1)), false);
-    // Rows taken by a flush no longer count, even if they change later.
+    // Once a flush has taken a row, it no longer counts as unflushed, even if it changes later.
     assert.ok(tail.replace(A, 1, createBlankRow(10)));
     assert.equal(tail.unflushedBytes, 100);
   });

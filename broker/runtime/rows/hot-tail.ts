@@ -1,6 +1,6 @@
 /**
- * The latest rows of each conversation, held in memory without gaps up to its head. This includes all rows that are not
- * in the state store yet, plus recently flushed rows up to a byte limit. All shards of a store share one hot tail.
+ * An in-memory cache of each conversation's latest rows, contiguous up to the head. It holds all rows that are not in
+ * the state store yet, plus recently flushed rows up to a byte limit. All shards in a store share one hot tail.
  */
 import { IdMap } from '../../../core/id-map.ts';
 import { invariant } from '../../../core/invariant.ts';
@@ -8,15 +8,15 @@ import { RowArena } from './row-arena.ts';
 import { PackedIds } from './packed-ids.ts';
 
 interface Tail {
-  /** The sequence of the first row in memory. All earlier rows are in blocks. */
+  /** The sequence number of the first row in memory. All earlier rows are stored in blocks. */
   readonly first: number;
-  /** Rows up to this sequence are in durable blocks. */
+  /** Rows up to this sequence number have been durably written to blocks. */
   readonly durable: number;
-  /** Rows up to this sequence are included in a flush that has already started. */
+  /** Rows up to this sequence number are included in a flush that has already started. */
   readonly cut: number;
 }
 
-/** The rows of one conversation that a flush makes durable, starting at sequence `from`. */
+/** The rows that a flush writes for one conversation, starting at sequence number `from`. */
 export interface TailCut {
   readonly tail: Tail;
   readonly conversation: Uint8Array;
@@ -131,7 +131,7 @@ export class HotTail {
     });
   }
 
-  /** Marks the rows of these cuts as durable. */
+  /** Marks the rows in the given batches as durable. */
   flushed(cuts: readonly TailCut[]): void {
     for (const { tail, from, rows } of cuts) {
       const own = tail as InternalTail;

@@ -1,7 +1,7 @@
 /**
- * Overlays hold the changes that control rows made to earlier rows. The latest overlay of each changed row is stored
- * under its own key (docs/decisions/0001) as the sequence of the change followed by the overlay as encoded by the
- * conversation state machine. Overlays that have not been flushed yet are kept in memory.
+ * Overlays hold the changes that control rows made to earlier rows. The latest overlay for each changed row is stored
+ * under its own key (docs/decisions/0001). The value is the sequence number of the change, followed by the overlay as
+ * encoded by the conversation state machine. Overlays that have not been flushed yet are kept in memory.
  */
 import { ByteReader, ByteWriter } from '../../../core/bytes.ts';
 import { IdMap } from '../../../core/id-map.ts';
@@ -14,7 +14,7 @@ import {
 } from '../../../storage-engine/keys.ts';
 
 export interface StoredOverlay {
-  /** The sequence of the control row that last changed the target row. */
+  /** The sequence number of the control row that last changed the target row. */
   readonly changeSequence: number;
   readonly value: Uint8Array;
 }
@@ -26,8 +26,9 @@ export interface PendingOverlay extends StoredOverlay {
   readonly erased: boolean;
 }
 
-// A conversation's overlays are stored together regardless of their rows' buckets, because readers query by sequence.
-// LIMIT: retention that drops buckets must also clear the corresponding sequence range here.
+// All of a conversation's overlays are stored together, regardless of which bucket their rows are in, because readers
+// query them by sequence number. Limitation: if retention drops a bucket, it must also clear the corresponding range of
+// sequence numbers here.
 const ANY_BUCKET = 0;
 
 export function storedOverlayKey(conversation: Uint8Array, target: number): Uint8Array {
@@ -57,7 +58,7 @@ export function readOverlayEntry(entry: StateEntry): StoredOverlay & { readonly 
   return { target: readBlockKey(entry.key).first, ...decodeStoredOverlay(entry.value) };
 }
 
-/** Overlays of one shard that are not durable yet. */
+/** A shard's overlays that are not durable yet. */
 export class Overlays {
   #fresh = new IdMap<Map<number, PendingOverlay>>();
   #flushing = new IdMap<Map<number, PendingOverlay>>();
@@ -80,7 +81,10 @@ export class Overlays {
     );
   }
 
-  /** Yields the latest overlay of each row in the conversation that may not be in the state store yet. */
+  /**
+   * Yields the conversation's overlays that may not have reached the state store yet. Only the latest overlay is
+   * returned for each row.
+   */
   *iterate(conversation: Uint8Array): Generator<PendingOverlay, void, undefined> {
     const fresh = this.#fresh.get(conversation);
     if (fresh !== undefined) yield* fresh.values();
@@ -88,7 +92,7 @@ export class Overlays {
       if (fresh?.has(overlay.target) !== true) yield overlay;
   }
 
-  /** Discards the pending overlays of trimmed rows, which must no longer be written. */
+  /** Discards the pending overlays for trimmed rows so that they are never written. */
   drop(conversation: Uint8Array, from: number, through: number): void {
     const fresh = this.#fresh.get(conversation);
     for (const target of fresh?.keys() ?? [])

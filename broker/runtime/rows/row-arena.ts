@@ -1,13 +1,13 @@
 /**
  * Stores rows without allocating an object per row. Each row is identified by a number that encodes its chunk and its
  * offset in that chunk. With 10^5 conversations, garbage collection of several hundred thousand long-lived views
- * accounted for a quarter of the cost of a send. A chunk is released with its last row and is never overwritten, so
- * views returned to callers stay valid.
+ * accounted for a quarter of the cost of a send. A chunk is freed when its last row is released and is never
+ * overwritten, so views returned to callers stay valid.
  */
 import { invariant } from '../../../core/invariant.ts';
 import { rowLengthAt } from '../../../core/row.ts';
 
-/** Rows must start below this offset in their chunk. Other rows are copied into a chunk of their own. */
+/** A row that starts at or beyond this offset in its chunk is copied into a chunk of its own. */
 const SPAN = 2 ** 17;
 
 export class RowArena {

@@ -1,7 +1,7 @@
 /**
- * Records a checksum of this replica's effects for each span of its log. Replicas that applied the same entries to the
- * same state have the same checksum. Span boundaries are the same on every replica, so a restart loses only the
- * checksum of the current span.
+ * Records a checksum of the effects that this replica produced for each span of log entries. Replicas that applied the
+ * same entries to the same state have the same checksum. Span boundaries are the same on every replica, so a restart
+ * only loses the checksum of the current span.
  */
 import { ByteReader, ByteWriter } from '../../../core/bytes.ts';
 
@@ -17,13 +17,13 @@ export interface AppliedSpan {
 }
 
 export class AppliedSpans {
-  /** The span that ends at entry n is at position n / SPAN in a ring buffer. */
+  /** A ring buffer. The span that ends at entry n is stored at position n / SPAN. */
   readonly #ends: Float64Array = new Float64Array(KEPT);
   readonly #checksums: Uint32Array = new Uint32Array(KEPT);
   /** Any span that started before this entry is incomplete. */
   #from = 0;
   #last = 0;
-  /** Account log changes since the last span. */
+  /** Running hash of the account log changes since the last span ended. */
   #accounts = 0;
 
   /** Entries up to `applied` are already in the state. */

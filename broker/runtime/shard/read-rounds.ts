@@ -1,7 +1,7 @@
 /**
- * Handles reads on one shard that must observe all previously acknowledged writes. Reads requested in the same event
- * loop iteration share one round, for which the log returns an index. The reads are served once that index has been
- * applied.
+ * Handles a shard's reads that must observe all previously acknowledged writes. Reads requested in the same event loop
+ * iteration are batched into one round, and the log returns a read index for the round. The reads are served once that
+ * index has been applied.
  */
 import { TransientMap } from '../../../core/transient-map.ts';
 import type { ShardLog } from '../log/shard-log.ts';
@@ -33,7 +33,7 @@ export class ReadRounds {
     });
   }
 
-  /** Called once the log has taken the current round. Later reads start a new round. */
+  /** Called once the log has picked up the current round. Later reads start a new round. */
   close(): void {
     this.#open = undefined;
   }

@@ -1,7 +1,8 @@
 /**
  * Performs the side effects of an applied entry outside the state machines. It first updates the hot tail, heads,
- * journal, courier, overlays and erasures. On the leader, it then sends the response and the frames to gateways.
- * Command responses are sent only from here, because only at this point is the entry both durable and applied.
+ * journal, dispatcher, overlays and erasures. On the leader, it then sends the response and the frames to gateways.
+ * This is the only place that sends command responses, because it is the first point at which the entry is both durable
+ * and applied.
  */
 import { decodeCommand } from '../../../core/command-codec.ts';
 import { COMMAND_KIND } from '../../../core/command.ts';
@@ -73,8 +74,8 @@ export class ShardEffects {
 
   /**
    * Whether gateways are notified of applied entries. Only the leader notifies them. Entries replayed at startup have
-   * already been sent, so resending them would appear to clients as a step backward. Clients that missed those entries
-   * receive them when they resume.
+   * already been sent, and resending them would make it look to clients as if the log had gone backward. Clients that
+   * missed those entries receive them when they resume.
    */
   isPlanning = false;
 
@@ -115,7 +116,10 @@ export class ShardEffects {
       for (const change of registers) planner.sendRegisterChange(this.#epoch, view, change);
   }
 
-  /** Before the row is sent, new members receive the full conversation and the sender receives its commit. */
+  /**
+   * Before the row is delivered, new members are sent the conversation's full state and the sender is sent a commit
+   * acknowledgment.
+   */
   #deliver(
     applied: ApplyResult,
     view: ConversationView,
@@ -152,7 +156,7 @@ export class ShardEffects {
     );
   }
 
-  /** The courier is currently the only consumer of the journal. */
+  /** The dispatcher is currently the only consumer of the journal. */
   applyConsumed(index: number, command: Uint8Array): void {
     this.#options.journal.recordEntry(index);
     const decoded = decodeCommand(command);
@@ -248,7 +252,7 @@ export class ShardEffects {
     for (let sequence = from; sequence <= through; sequence++) this.#erase(applied, sequence, view);
   }
 
-  /** Erases the body from memory now, and from its stored block with the next flush. */
+  /** Erases the body from memory immediately. It is erased from the stored block on the next flush. */
   #erase(applied: ApplyResult, sequence: number, view: ConversationView): void {
     const { hotTail, cache, erasures, held } = this.#options;
     const { conversation, isHeld = false } = applied;

@@ -1,4 +1,4 @@
-/** Assembles a shard with its per-shard components and passes its changes to the flusher. */
+/** Wires up a shard with its per-shard components and passes its changes to the flusher. */
 import type { Timers } from '../../../core/clock.ts';
 import { encodeCommand } from '../../../core/command-codec.ts';
 import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
@@ -74,7 +74,7 @@ interface ShardUnitOptions {
   readonly store: StoreDependencies;
   readonly machine: ConversationMachine;
   readonly accounts: AccountMachine;
-  /** The index of the stored state at startup. */
+  /** The log index that the stored state was at on startup. */
   readonly floor: number;
   readonly raft: Omit<EngineShardLogOptions, 'shard' | 'events'>;
 }
@@ -97,7 +97,7 @@ export class ShardUnit implements FlushableShard {
   readonly #hotTail: HotTail;
   readonly #areCurrent: StoreDependencies['areCurrent'];
   #flushedIndex: number;
-  /** The journal value of the flush in progress. */
+  /** The journal value being written by the current flush. */
   #flushing: JournalCut | undefined;
 
   constructor(options: ShardUnitOptions) {
@@ -143,7 +143,7 @@ export class ShardUnit implements FlushableShard {
     return this.#flushedIndex;
   }
 
-  /** Returns the changes after the index that are not in the stored journal yet. */
+  /** Returns the changes after the given index that have not been written to the stored journal yet. */
   getUnflushedChanges(after: number): UnflushedChanges {
     const flushing =
       this.#flushing === undefined ? [] : filterChanged(decodeJournal(this.#flushing.value), after);
@@ -154,7 +154,10 @@ export class ShardUnit implements FlushableShard {
     };
   }
 
-  /** The changes not yet in the stored journal. Read the result in the same event loop turn. */
+  /**
+   * The changes that have not been written to the stored journal yet. The result is only valid during the current event
+   * loop iteration.
+   */
   get unflushedLog(): UnflushedLog {
     const flushing = this.#flushing;
     return {
@@ -173,7 +176,7 @@ export class ShardUnit implements FlushableShard {
     this.log.retire();
   }
 
-  /** The other replicas need to know what the courier has delivered, because one of them may be the next leader. */
+  /** The other replicas need to know what the dispatcher has delivered, because one of them may become the next leader. */
   #publishCursors(): void {
     const { shard, courier, log } = this;
     if (log.isAlone || !shard.isServing) return;

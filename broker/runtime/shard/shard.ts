@@ -1,9 +1,9 @@
 /**
- * A shard accepts commands and reads while it is the leader, and applies its log entries in order. It accesses the log
- * only through ShardLog.
+ * A shard accepts commands and reads while it is the leader, and applies its log entries in order. It only accesses the
+ * log through ShardLog.
  *
- * An exception in `apply` permanently stops this shard only, and reports the index. The shard's state may be partially
- * updated, so nothing more is flushed or served from it.
+ * If `apply` throws, the shard stops permanently and reports the index of the failed entry. Other shards are
+ * unaffected. The stopped shard's state may be partially updated, so it is never flushed or served again.
  */
 import { readU53, toDataView } from '../../../core/bytes.ts';
 import { COMMAND_KIND, commandKey, commandKind } from '../../../core/command.ts';
@@ -25,14 +25,17 @@ import { AppliedSpans } from './applied-spans.ts';
 import { ReadRounds } from './read-rounds.ts';
 import type { ShardEffects } from './shard-effects.ts';
 
-/** The maximum command size: Raft's entry size limit, minus the bytes that may be added when a marker update is completed. */
+/**
+ * The maximum command size. This is Raft's entry size limit, minus headroom for the bytes that may be added to a marker
+ * update when it is filled in.
+ */
 export const COMMAND_BYTES_MAX: number = 256 * 1024 - 64;
 /**
  * The maximum number of entries to apply per event loop iteration. After startup, the backlog can be a second's worth
  * of entries or much more.
  */
 const APPLIED_PER_TURN_MAX = 2048;
-/** The maximum number of committed entries scanned at a time for state that must be loaded first. */
+/** How many committed entries to scan ahead at a time when looking for state to preload. */
 const LOOK_AHEAD_MAX = 512;
 
 export interface ShardOptions {
@@ -49,7 +52,10 @@ export interface ShardOptions {
   /** Schedules the store's next iteration. Called when there is something to propose or apply. */
   readonly schedule: () => void;
   readonly stopped: (shard: number, index: number, cause: unknown) => void;
-  /** Called when the shard gains or loses leadership. On gaining it, all entries before the shard's claim have been applied. */
+  /**
+   * Called when the shard gains or loses leadership. By the time it is reported as leader, all entries before its
+   * leadership claim have been applied.
+   */
   readonly onLeaderChange: (shard: number, isLeading: boolean) => void;
 }
 
@@ -65,7 +71,10 @@ export class Shard implements ShardLogEvents {
   #stoppedAt = 0;
   #hasFailed = false;
   #isLoading = false;
-  /** The index of the remotely proposed entry whose state is pinned in memory until the entry is applied. */
+  /**
+   * The index of the entry, proposed by another replica, whose state is currently pinned in memory. The pin is held
+   * until the entry is applied.
+   */
   #pinned = 0;
   #isLeading = false;
   #leadingSince = 0;
@@ -103,14 +112,14 @@ export class Shard implements ShardLogEvents {
   get hasFailed(): boolean {
     return this.#hasFailed;
   }
-  /** True if the shard is the leader and has its settings, so it accepts commands and serves reads. */
+  /** True if the shard is the leader and its settings have been applied, meaning that it can accept commands and serve reads. */
   get isServing(): boolean {
     return this.#isLeading && !this.isStopped && this.#options.machine.settings.epoch !== 0;
   }
   get isLeading(): boolean {
     return this.#isLeading;
   }
-  /** The last committed index when this replica became leader. That entry is from its own term. */
+  /** The commit index at the time this replica became leader. The entry at that index is from this leader's own term. */
   get ledSince(): number {
     return this.#leadingSince;
   }
@@ -209,8 +218,8 @@ export class Shard implements ShardLogEvents {
   }
 
   /**
-   * Checks whether the state is resident for an entry that came from another leader or the WAL. If not, loads it along
-   * with the state of the following entries. Applying resumes once this entry's state is loaded.
+   * Checks whether the state needed by an entry from another leader or the WAL is in memory. If not, loads it, along
+   * with the state for the entries that follow. The shard resumes applying entries once this entry's state has loaded.
    */
   #canApply(entry: ShardLogEntry): boolean {
     const { needs } = this.#options;
@@ -287,7 +296,10 @@ export class Shard implements ShardLogEvents {
     if (kind === COMMAND_KIND.shardSettings) effects.applySettings();
   }
 
-  /** Called when the stored state is being replaced. Nothing more is applied, served or flushed. */
+  /**
+   * Called when the stored state is being replaced. After this call, the shard stops applying entries, serving requests
+   * and flushing.
+   */
   retire(): void {
     if (this.isStopped) return;
     this.#stoppedAt = Math.max(this.#applied, 1);

@@ -11,7 +11,7 @@ export interface SnapshotFiles {
   readonly label: string;
   /** Returns undefined if the file does not exist. */
   read(name: string): Promise<Uint8Array | undefined>;
-  /** Writes the file atomically. It is durable after `settle`. */
+  /** Writes the file atomically. The write is not guaranteed to be durable until `settle` completes. */
   write(name: string, bytes: Uint8Array): Promise<void>;
   settle(): Promise<void>;
   /** Removing a missing file is not an error. */
@@ -34,7 +34,7 @@ export interface SnapshotLimits {
    * snapshot and the log still contain erased text.
    */
   readonly ageMs: number;
-  /** How long replaced data is retained for replicas that lag slightly or are still reading it. */
+  /** How long to retain superseded data, for the benefit of replicas that are slightly behind or still reading it. */
   readonly keptMs: number;
   /** How often a store checks for pending snapshot work. */
   readonly lookMs: number;
@@ -66,7 +66,7 @@ export interface Snapshot {
   /** The last entry in the snapshot, and its stored metadata (flush/shard-meta.ts). */
   readonly at: EntryId;
   readonly applied: Uint8Array;
-  /** The engine, and the position up to which its records are included in the snapshot. */
+  /** Identifies the engine and the position of the last engine record included in the snapshot. */
   readonly keeper: LogBackend;
   /** The time according to the writer's clock. */
   readonly timeMs: number;

@@ -1,8 +1,8 @@
 /**
- * Scans the records after a snapshot before a replica restores it. A replica that lost its disk has also lost its votes
- * and acknowledgments. This is harmless while the log is on an engine, but not after the log has moved off the engine.
- * In that case, the replica must not restore from a snapshot. It can rejoin only through a leader that is aware of the
- * data loss.
+ * Scans the records that follow a snapshot before a replica restores from it. A replica that has lost its disk has also
+ * forgotten its votes and acknowledgments. This is harmless while the log is on an engine, but not after the log has
+ * moved off the engine. In that case, the replica must not restore from a snapshot, and can only rejoin through a
+ * leader that is aware of the data loss.
  */
 import type {
   Feed,
@@ -22,7 +22,7 @@ import type { Snapshot } from './contract.ts';
  */
 export type TailStatus = 'kept' | 'left' | 'trimmed' | 'lost';
 
-/** The result is at least as recent as the start of the call. Rejects if the engine cannot be read. */
+/** The result reflects the engine's state at the time of the call or later. Rejects if the engine cannot be read. */
 export async function scanTail(
   snapshot: Snapshot,
   engine: LogEngine,
@@ -31,7 +31,7 @@ export async function scanTail(
   const { shard, keeper } = snapshot;
   const { first = 1, last = 0 } = (await engine.getBounds())[shard] ?? {};
   if (first > keeper.position + 1) return 'trimmed';
-  // At a minimum, the snapshot writer's claim must have been written to the engine.
+  // At a minimum, the engine must contain the leadership claim of the replica that wrote the snapshot.
   if (last < Math.max(1, keeper.position)) return 'lost';
   if (last === keeper.position) return 'kept';
   let feed: Feed | undefined;

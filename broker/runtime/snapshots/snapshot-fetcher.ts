@@ -11,10 +11,10 @@ import { scanTail } from './engine-tail.ts';
 import type { SnapshotDependencies } from './snapshot-dependencies.ts';
 import { isCorruptionError, type SnapshotStore } from './snapshot-store.ts';
 
-/** Times are monotonic. */
+/** All timestamps come from the monotonic clock. */
 interface FetchState {
   againMs: number;
-  /** The last reported reason that the shard cannot be restored. */
+  /** The most recently reported reason why the shard cannot be restored. */
   told: string;
   /** Maps each damaged snapshot to its error. */
   readonly damaged: Map<string, string>;
@@ -37,7 +37,10 @@ export class SnapshotFetcher {
     this.#store = store;
   }
 
-  /** Never rejects. Chooses all snapshots before restoring any, because a pause between two restores would restart the store. */
+  /**
+   * Never rejects. Picks a snapshot for every shard before restoring any of them, because the store would restart if
+   * there were a pause between two restores.
+   */
   async poll(): Promise<void> {
     const chosen: (readonly [ShardUnit, FetchState, Snapshot])[] = [];
     const due = this.#deps.units.map((unit) => [unit, this.#findDueFetch(unit)] as const);
@@ -105,7 +108,7 @@ export class SnapshotFetcher {
     const faults = [...found, ...damaged.values()];
     const snapshot = snapshots.find(({ name }) => !damaged.has(name));
     const refuse = (why: string): never => {
-      // An operator may restore the files.
+      // An operator may restore the damaged files, so try them again next time.
       damaged.clear();
       if (faults.length > 0) throw new ParleyError('CORRUPT_ENTRY', faults.join('; '));
       throw new ParleyError('SHARD_UNAVAILABLE', why);
@@ -122,7 +125,8 @@ export class SnapshotFetcher {
     const url = engines.resolveUrl(snapshot.keeper.url);
     const tail = await engines.withEngine(url, (engine) => scanTail(snapshot, engine, recordSeal));
     if (tail === 'left') return refuse('its log has moved off the engine since the last snapshot');
-    // A single node is exempt: it cannot vote for another replica, and the snapshot lets it recover.
+    // Single-node clusters are exempt, because there is no other replica to vote for and the snapshot lets the node
+    // recover.
     if (tail === 'lost' && this.#deps.nodes.length > 1)
       return refuse('the engine is behind the last snapshot: it was emptied or has lost records');
     if (tail === 'trimmed')

@@ -1,7 +1,7 @@
 /**
  * Maintains snapshots of the shards that this store leads, one shard at a time. It writes a snapshot when one is due.
- * Later, it reads the snapshot back, trims the engine up to that point and removes older snapshots. A shard's next
- * leader resumes from the files in media storage, so the state here does not need to be persisted.
+ * Later, it reads the snapshot back, trims the engine up to that point and removes older snapshots. The state in this
+ * class does not need to be persisted, because a shard's next leader picks up from the files in media storage.
  */
 import { messageOf, ParleyError } from '../../../core/errors.ts';
 import type { StateView } from '../../../storage-engine/contract.ts';
@@ -12,7 +12,7 @@ import type { SnapshotDependencies } from './snapshot-dependencies.ts';
 import { parseIndex, isCorruptionError, type SnapshotStore } from './snapshot-store.ts';
 import { writeSnapshot } from './snapshot-writer.ts';
 
-/** The locally tracked snapshot state of one shard. Times are monotonic. */
+/** The snapshot state that this store tracks for a shard. All timestamps come from the monotonic clock. */
 interface SnapshotState {
   /** The term in which this store leads the shard (0 if it does not), and when its leadership began. */
   term: number;
@@ -21,15 +21,21 @@ interface SnapshotState {
   before: { readonly applied: number; readonly bytes: number };
   /** The latest snapshot from the current era. */
   newest: Snapshot | undefined;
-  /** -Infinity forces a new listing of media storage. */
+  /** When media storage was last listed. Set to -Infinity to force a refresh. */
   listedMs: number;
-  /** The snapshot up to which older data has been removed, and the time when the snapshot was read in full. */
+  /**
+   * The last snapshot that was verified by reading it in full, and when that happened. Data older than this snapshot
+   * has been removed.
+   */
   settled: { readonly name: string; readonly readMs: number } | undefined;
   /** The latest snapshot that could not be read. */
   damaged: string;
-  /** The era, with the log stored on replicas, in which all data from the previous era was removed. */
+  /**
+   * The last era in which we finished removing the previous era's data. This is always an era in which the log is
+   * stored on the replicas.
+   */
   clearedEra: number;
-  /** 0 if the last attempt succeeded. */
+  /** When the last attempt failed, or 0 if it succeeded. */
   failedMs: number;
 }
 
@@ -45,7 +51,7 @@ export class SnapshotManager {
   readonly #deps: SnapshotDependencies;
   readonly #store: SnapshotStore;
   readonly #states = new Map<ShardUnit, SnapshotState>();
-  /** The number of shards that were cleaned up after moving off an engine but have not been logged yet. */
+  /** The number of shards that have been cleaned up after moving off an engine, but not yet reported in a log message. */
   #cleared = 0;
   written = 0;
 
@@ -54,7 +60,10 @@ export class SnapshotManager {
     this.#store = store;
   }
 
-  /** The number of locally led shards whose last attempt failed. Their logs keep growing and retain erased text. */
+  /**
+   * The number of shards led by this store whose last snapshot attempt failed. Their logs keep growing and still
+   * contain erased text.
+   */
   get failing(): number {
     return [...this.#states.values()].filter(({ failedMs }) => failedMs !== 0).length;
   }
@@ -91,7 +100,7 @@ export class SnapshotManager {
     this.#logCleared();
   }
 
-  /** Logs one line for all locally led shards. */
+  /** Logs a single line covering all the shards that this store leads. */
   #logCleared(): void {
     if (this.#cleared === 0) return;
     for (const { term, clearedEra } of this.#states.values())

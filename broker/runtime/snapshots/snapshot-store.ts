@@ -8,8 +8,9 @@
  * Each file is encrypted at rest. Its plaintext starts with a u8 version and the file's own path, so one file cannot be
  * substituted for another.
  *
- * Several nodes may believe that they are the owner. Names therefore have a global order, and a node removes only files
- * that sort below a snapshot it has read in full. The highest intact snapshot is always retained.
+ * Several nodes may each believe that they are the owner. To make this safe, snapshot names are globally ordered, and a
+ * node only deletes files that sort before a snapshot that it has read in full. This guarantees that the last intact
+ * snapshot in that order is never deleted.
  */
 import { ByteReader, ByteWriter, hex } from '../../../core/bytes.ts';
 import { ParleyError } from '../../../core/errors.ts';
@@ -17,11 +18,11 @@ import { NATIVE_BACKEND } from '../../consensus/log-backend.ts';
 import { decodeApplied } from '../flush/shard-meta.ts';
 import type { Snapshot, SnapshotOptions } from './contract.ts';
 
-/** The stored snapshot files of one shard. */
+/** The snapshot files stored for one shard. */
 export interface SnapshotListing {
-  /** The snapshots that have all their files, newest first. */
+  /** The complete snapshots, newest first. */
   readonly snapshots: readonly Snapshot[];
-  /** Errors for snapshots that were completed but are now damaged. */
+  /** Error messages for snapshots that were written successfully but have since been corrupted. */
   readonly faults: readonly string[];
   /** The paths of all files, including those of unfinished snapshots. */
   readonly paths: readonly string[];
@@ -30,7 +31,7 @@ export interface SnapshotListing {
 const VERSION = 1;
 const WHOLE = 'whole';
 const PATH = /^\d+\/((\d{16})-(\d{6})-[0-9a-f]{8})\./;
-/** The number of parts read concurrently. */
+/** The number of parts to read concurrently. */
 const READ_AHEAD = 4;
 
 export class SnapshotStore {
@@ -50,7 +51,8 @@ export class SnapshotStore {
       try {
         const snapshot = await this.#readMetadata(shard, name);
         const lost = getPartPaths(snapshot).find((path) => !there.has(path));
-        // A listing taken while files are being written may include a later file but miss an earlier one.
+        // Try to read the missing part, because a listing made while files are being written can include a later file
+        // but miss an earlier one.
         if (lost !== undefined) await this.#read(lost);
         snapshots.push(snapshot);
       } catch (error) {
@@ -61,7 +63,7 @@ export class SnapshotStore {
     return { snapshots, faults, paths };
   }
 
-  /** Returns a name that sorts after every known name with the same or a lower index. */
+  /** Returns a new name that sorts after all existing names with the same or a lower index. */
   createName({ paths }: SnapshotListing, index: number, chance: Uint8Array): string {
     const place = String(index).padStart(16, '0');
     const attempts = paths
@@ -90,7 +92,7 @@ export class SnapshotStore {
     const reads: Promise<Uint8Array>[] = [];
     for (const path of getPartPaths(snapshot)) {
       const read = this.#read(path);
-      // A failure surfaces when this read is awaited, unless an earlier failure has already ended the loop.
+      // Errors are thrown when this read is awaited, unless an earlier error has already ended the loop.
       read.catch(() => undefined);
       reads.push(read);
       const next = reads.length === READ_AHEAD ? reads.shift() : undefined;
@@ -99,7 +101,7 @@ export class SnapshotStore {
     for (const read of reads) yield await read;
   }
 
-  /** Removes the shard's snapshots whose names match `isChosen`, whether finished or not. */
+  /** Deletes the shard's snapshots whose names match `isChosen`, including unfinished ones. */
   async remove(shard: number, isChosen: (name: string) => boolean): Promise<void> {
     const chosen = (await this.#listPaths(shard)).filter((path) => isChosen(parseName(path)));
     const isWhole = (path: string): number => Number(path.endsWith(WHOLE));
@@ -145,7 +147,10 @@ export class SnapshotStore {
   }
 }
 
-/** Whether a snapshot file is missing or corrupt. Any other error means that media storage did not respond. */
+/**
+ * Returns true if the error means that a snapshot file is missing or corrupt. Any other error means that media storage
+ * did not respond.
+ */
 export function isCorruptionError(error: unknown): error is ParleyError {
   return (
     error instanceof ParleyError &&

@@ -1,4 +1,4 @@
-/** Writes one snapshot from a view of the state store, so that flushes continue even if media storage is slow. */
+/** Writes a snapshot. It reads from a view of the state store, so that flushes can continue even if media storage is slow. */
 import type { StateEntry, StateView } from '../../../storage-engine/contract.ts';
 import { readShardKey, shardKey } from '../../../storage-engine/keys.ts';
 import { SHARD_PART } from '../flush/shard-meta.ts';
@@ -14,11 +14,11 @@ export interface WriteSnapshotOptions extends ShardPartition {
   readonly timeMs: number;
   readonly chance: Uint8Array;
   readonly era: number;
-  /** Called with the bytes written so far. It can throttle the write, or abort it by rejecting. */
+  /** Called with the number of bytes written so far. The callback can throttle the write, or reject to abort it. */
   readonly throttle: (bytes: number) => Promise<void>;
 }
 
-/** The number of parts written concurrently. */
+/** The number of parts to write concurrently. */
 const WINDOW = 4;
 /** These keys are either specific to one store's files or stored separately. */
 const OWN_MARKS: ReadonlySet<number> = new Set([
@@ -42,7 +42,7 @@ export async function writeSnapshot(writing: WriteSnapshotOptions): Promise<Snap
   try {
     for await (const part of encodeParts(writing, carried)) {
       const written = store.writePart({ shard, name }, ++parts, part);
-      // A failure surfaces when this write is awaited.
+      // Errors are thrown later, when this write is awaited.
       written.catch(() => undefined);
       writes.push(written);
       bytes += part.length;
@@ -51,7 +51,8 @@ export async function writeSnapshot(writing: WriteSnapshotOptions): Promise<Snap
     }
     await Promise.all(writes);
   } catch (error) {
-    // Repeated failures must not fill media storage. Any leftovers are removed with the next snapshot.
+    // Clean up so that repeated failures do not fill up media storage. Anything left over is removed when the next
+    // snapshot is taken.
     await Promise.allSettled(writes);
     await store.remove(shard, (other) => other === name).catch(() => undefined);
     throw error;

@@ -65,7 +65,7 @@ class Site {
     return this.on.cluster.until(isSo, PATIENCE_MS);
   }
 
-  /** Ana writes until all of the engine's current records have been trimmed. */
+  /** Has Ana send messages until all the records currently in the engine have been trimmed. */
   async sendUntilTrimmed(): Promise<void> {
     const { last } = this.log;
     while (this.log.trimmed <= last) {

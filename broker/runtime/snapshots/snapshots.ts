@@ -1,4 +1,7 @@
-/** Manages a store's snapshots. Media storage is only accessed if one of the store's logs has ever been stored on an engine. */
+/**
+ * Manages a store's snapshots. Media storage is not accessed unless one of the store's logs is on a storage engine or
+ * has been in the past.
+ */
 import type { Timer } from '../../../core/clock.ts';
 import type { Tasks } from '../../../core/tasks.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
@@ -71,7 +74,7 @@ export class Snapshots {
       for (const one of [this.#manager, this.#fetcher]) this.#schedule(one);
   }
 
-  /** Any work in progress stops before its next part. */
+  /** Any work in progress stops after its current part. */
   stop(): void {
     this.#isStopped = true;
     for (const timer of this.#timers.values()) timer.cancel();

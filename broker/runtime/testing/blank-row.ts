@@ -1,6 +1,6 @@
 import { toDataView } from '../../../core/bytes.ts';
 
-/** A row of `bytes` bytes in which only the length is set. */
+/** Returns a row of the given size with only its length field set. */
 export function createBlankRow(bytes: number, filled = 0): Uint8Array {
   const row = new Uint8Array(bytes).fill(filled);
   toDataView(row).setUint32(0, bytes, true);

@@ -10,7 +10,7 @@ export function getDirectLeader(cluster: TestCluster): number {
   return leader;
 }
 
-/** Sends numbered messages through the current leader, waiting for each acknowledgement before the next send. */
+/** Sends numbered messages through the current leader, waiting for each one to be acknowledged before sending the next. */
 export async function sendMessages(
   cluster: TestCluster,
   from: number,

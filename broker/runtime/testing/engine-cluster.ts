@@ -18,7 +18,10 @@ export const ENGINE_URL = 'memory://logs';
 const PATIENCE_MS = 60_000;
 
 interface EngineClusterOptions extends Omit<TestNodeOptions, 'cluster' | 'engines'> {
-  /** If true, behaves as if the setting were configured. Otherwise the shards start on their own logs. */
+  /**
+   * If true, the cluster starts as if an external log engine were configured. Otherwise the shards start out on their
+   * own logs.
+   */
   readonly beginsOnEngine: boolean;
   readonly isWeak?: boolean;
   readonly getEngineOptions?: (node: TestNode) => Partial<EngineOptions>;
@@ -73,7 +76,7 @@ export class EngineCluster {
     return this.cluster.node(1).store.map.getShard(DIRECT);
   }
 
-  /** The replica that leads Ana's direct conversation. */
+  /** The replica that is the leader for Ana's direct conversation. */
   get leader(): number {
     return this.cluster.getLeaders()[this.shard] ?? 0;
   }
@@ -88,7 +91,10 @@ export class EngineCluster {
     return cluster.until(() => cluster.getLeaders().every((one) => one !== undefined), PATIENCE_MS);
   }
 
-  /** Each message's sequence must equal its number, which proves that no earlier message was lost or duplicated. */
+  /**
+   * Checks that each message's sequence number matches its position in the send order, which proves that no earlier
+   * message was lost or duplicated.
+   */
   async sendMessages(count: number, more?: Parameters<typeof buildMessage>[1]): Promise<void> {
     const { cluster } = this;
     for (const last = this.said + count; this.said < last; ) {
@@ -117,7 +123,7 @@ export class EngineCluster {
     for (const { store } of this.present) store.engines.move(url).catch(() => undefined);
   }
 
-  /** Resolves when every live node sees all shards as moved and the shards have leaders. */
+  /** Resolves once every live node sees that all shards have moved and every shard has a leader. */
   async move(url: string | undefined): Promise<void> {
     const hasArrived = ({ store }: TestNode): boolean =>
       store.units.every(({ log }) => isEngineEra(log.keeper.era) === (url !== undefined));

@@ -1,4 +1,7 @@
-/** The replicas of one shard as bare logs, driven the same way as by a store's loop. Their disks have zero latency. */
+/**
+ * The replicas of one shard as standalone logs, driven the same way a store's main loop would drive them. Their disks
+ * have zero latency.
+ */
 import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
 import { seededRandom } from '../../../core/testing/seeded-random.ts';
 import { VirtualTime } from '../../../core/testing/virtual-time.ts';
@@ -15,7 +18,7 @@ export interface GroupMember {
   readonly id: ReplicaId;
   readonly log: RaftShardLog;
   readonly applied: ShardLogEntry[];
-  /** Read results by context. Undefined means that the read was rejected. */
+  /** Read results, keyed by request context. Undefined means that the read was rejected. */
   readonly reads: Map<number, number | undefined>;
   /** The terms reported by `onLeadershipChange`. */
   readonly terms: number[];
@@ -48,7 +51,7 @@ export class LogGroup {
     }
   }
 
-  /** Returns the owner among the replicas that are not partitioned. */
+  /** Returns the current owner, ignoring partitioned replicas. */
   async waitForOwner(): Promise<GroupMember> {
     for (;;) {
       const owner = this.members.find(({ id, log }) => log.isReady && !this.deaf.has(id));

@@ -22,7 +22,7 @@ export const CHECKSUM_SEAL: SnapshotCipher = {
   },
 };
 
-/** Outlives the nodes. */
+/** Snapshot storage that survives node restarts. */
 export class MemorySnapshots {
   readonly files: Map<string, Uint8Array> = new Map();
   isAway = false;
@@ -68,7 +68,7 @@ export class MemorySnapshots {
     return { ...SNAPSHOT_LIMITS, ...limits, ...ours, files, seal: CHECKSUM_SEAL };
   }
 
-  /** Simulates a power failure of media storage. Files that are not durable are lost. */
+  /** Simulates a power failure in media storage. Files that are not yet durable are lost. */
   crash(): void {
     for (const name of this.#unsettled) this.files.delete(name);
     this.#unsettled.clear();

@@ -1,9 +1,9 @@
-/** The contract of shard-log.ts, as a test suite that each implementation runs. */
+/** A shared test suite that checks each implementation against the contract in shard-log.ts. */
 import assert from 'node:assert/strict';
 import { it } from 'mocha';
 import { UNCOMMITTED_BYTES_MAX, type GroupMember, type LogGroup } from './log-group.ts';
 
-/** Each payload has different bytes. */
+/** Returns payloads that all have different contents. */
 function payloads(from: number, count: number, bytes = 8): Uint8Array[] {
   return Array.from({ length: count }, (_, i) => new Uint8Array(bytes).fill(from + i));
 }

@@ -1,6 +1,6 @@
 /**
- * Stores that replicate each other's shards. Each is a TestNode with its own clock, and all clocks advance together.
- * Their Links deliver in order and can be cut.
+ * A cluster of stores that replicate each other's shards. Each store is a TestNode with its own clock, and all clocks
+ * advance together. The Links between them deliver messages in order and can be disconnected.
  */
 import { ParleyError } from '../../../core/errors.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
@@ -24,7 +24,7 @@ export class TestCluster {
   /** The number of store restarts caused by state transfers. */
   restarts = 0;
   readonly #inFlight: (() => void)[] = [];
-  /** Paths (one direction of one lane) on which all traffic is dropped or delayed. */
+  /** Network paths on which all traffic is dropped or delayed. A path is one direction of one lane. */
   readonly #lost = new Set<string>();
   readonly #held = new Map<string, (() => void)[]>();
   #links: { readonly from: number; readonly to: number; readonly link: BreakingLink }[] = [];
@@ -75,7 +75,7 @@ export class TestCluster {
     return node;
   }
 
-  /** Simulates SIGKILL and a power failure together. Unsynced data may be lost. */
+  /** Simulates a SIGKILL combined with a power failure. Unsynced data may be lost. */
   kill(replica: number): void {
     this.away.add(replica);
     this.node(replica).crash();
@@ -199,7 +199,7 @@ function wayOf(from: number, to: number, lane: PeerLane): string {
   return `${from} ${to} ${lane}`;
 }
 
-/** Changes the kind of a record to an unknown value if the first multi-node version does not send or understand that kind. */
+/** Replaces any record kind that the first multi-node version did not send or understand with an unknown kind. */
 function dropNewKinds(slab: Slab): void {
   forEachRecord(slab, (at) => {
     if (NEW_KINDS.has(kindAt(slab, at))) slab.view.setUint16(at + 4, 0xffff, true);

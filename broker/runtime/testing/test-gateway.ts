@@ -134,7 +134,7 @@ export class TestGateway {
   }
 }
 
-/** Returns the handles and the row of a `row` record. */
+/** Extracts the handles and the row from a `row` record. */
 export function decodeRowRecord(record: GotRecord): {
   readonly handles: number[];
   readonly row: Uint8Array;

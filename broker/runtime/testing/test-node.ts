@@ -1,4 +1,4 @@
-/** A single node on in-memory fakes that can be crashed and restarted. */
+/** A single test node, backed by in-memory fakes, that can be crashed and restarted. */
 import { allocateSharedChunk, utf8 } from '../../../core/bytes.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
@@ -59,7 +59,7 @@ export interface TestNodeOptions {
   engines?: (node: TestNode) => StoreOptions['engines'];
   /** For tests with real sockets. If absent, the node uses its own virtual clock. */
   readonly realTime?: Clock & Timers;
-  /** The amount of flushed log retained on disk. Defaults to 1 GiB. */
+  /** How much of the flushed log to retain on disk. Defaults to 1 GiB. */
   readonly walBytesMax?: number;
   /** True if the node's shards exist on other nodes and this node does not have any of their data. */
   isJoining?: boolean;
@@ -85,7 +85,7 @@ const renderShortly: StoreOptions['render'] = (view, user) => {
   return utf8(JSON.stringify({ head: view.head, unread: me?.unreadCount, role: me?.role }));
 };
 
-/** A single node on in-memory fakes. Only the disk and the medium survive a crash. */
+/** A single node backed by in-memory fakes. Only the disk and the state medium survive a crash. */
 export class TestNode {
   readonly time: VirtualTime = new VirtualTime();
   disk: MemoryDisk;
@@ -99,7 +99,7 @@ export class TestNode {
   #stateLater: (() => void)[] | undefined;
   store: Store;
   fatal: Error | undefined;
-  /** The configured value for the next start. */
+  /** The member limit to use the next time the node starts. */
   membersMax = 500;
   /** True if the store received a state transfer and must restart. */
   wantsRestart = false;
@@ -227,7 +227,7 @@ export class TestNode {
     );
   }
 
-  /** Advances time until everything applied has been flushed. */
+  /** Advances time until all applied entries have been flushed. */
   async waitForFlush(): Promise<void> {
     await this.time.advance(1500);
     await this.time.settle();

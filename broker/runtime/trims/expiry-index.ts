@@ -1,6 +1,6 @@
 /**
- * One shard's expiring messages, ordered by expiry time. Every replica keeps this index in its state store, and this
- * class holds the changes that have not been flushed yet.
+ * An index of a shard's expiring messages, ordered by expiry time. Every replica keeps this index in its state store,
+ * and this class holds the changes that have not been flushed yet.
  */
 import { hex } from '../../../core/bytes.ts';
 import type { StateBatch } from '../../../storage-engine/contract.ts';
@@ -20,7 +20,7 @@ export interface ExpiryChange {
 }
 
 const NOTHING = new Uint8Array(0);
-/** A sentinel value that is never a real expiry time. */
+/** A sentinel value that can never be a real expiry time. */
 const OWN_TIME_MS = 1;
 
 /**
@@ -58,12 +58,12 @@ export class ExpiryIndex {
     this.#queued.set(hex(key), { message, key, isDue });
   }
 
-  /** Returns the entries that are not stored yet, or that are stored but no longer valid. */
+  /** Returns the entries that have not been stored yet, along with stored entries that are no longer valid. */
   getPending(): ReadonlyMap<string, ExpiryChange> {
     return new Map([...this.#flushing, ...this.#queued]);
   }
 
-  /** Takes the changes for the next flush. */
+  /** Removes and returns the changes to include in the next flush. */
   cut(): readonly ExpiryChange[] {
     this.#flushing = this.#queued;
     this.#queued = new Map();

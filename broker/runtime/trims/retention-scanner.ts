@@ -14,7 +14,7 @@ import { scanConversations } from '../peers/shard-content.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import type { StoreLimits } from '../store-options.ts';
 
-/** The number of rows scanned or trimmed at a time. */
+/** The number of rows to scan or trim at a time. */
 const ROWS_AT_ONCE = 256;
 
 const EVERYWHERE = { keepMs: 0, byOperator: false };
@@ -42,7 +42,7 @@ export class RetentionScanner {
     this.#options = options;
   }
 
-  /** Yields the trims for one conversation that has, or had, its own retention period. */
+  /** Yields the trims for a conversation that has, or used to have, its own retention period. */
   scanConversation(raw: Uint8Array, nowMs: number): AsyncGenerator<readonly Trim[]> {
     return this.#scanHistory(raw, nowMs);
   }
@@ -84,7 +84,10 @@ export class RetentionScanner {
     yield* this.#scanRows(raw, Math.max(firstKept, readByAll + 1), last, () => true);
   }
 
-  /** The operator's setting for the conversation takes precedence. Owners can only shorten the global retention period. */
+  /**
+   * If the operator has set a retention period for this conversation, it takes precedence. Owners can only choose a
+   * period that is shorter than the global one.
+   */
   #getRetentionMs({ keepMs, byOperator }: ConversationView['keeping'] = EVERYWHERE): number {
     const { historyMs } = this.#options.limits;
     if (keepMs === 0 || (historyMs > 0 && historyMs < keepMs && !byOperator)) return historyMs;
@@ -96,7 +99,8 @@ export class RetentionScanner {
     const last = await reads.findSequenceAt(raw, beforeMs);
     const view = await reads.loadConversation(raw);
     if (view === undefined) return;
-    // If two members have received a message, at least one of them is not its sender.
+    // Use the second-highest delivery marker. If two members have received a message, at least one of them is not the
+    // sender.
     const [, second = 0] = listMarkers(view)
       .map(({ delivered }) => delivered)
       .sort((a, b) => b - a);
@@ -147,7 +151,7 @@ function listMarkers(
   });
 }
 
-/** Whether the row is a message that still has content. */
+/** Returns true if the row is a message that still has its content. */
 function isLiveMessage({ row, overlay }: CurrentRow): boolean {
   const read = new RowView(row);
   const isGone =

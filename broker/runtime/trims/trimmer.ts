@@ -20,7 +20,7 @@ import type { RetentionScanner, Trim } from './retention-scanner.ts';
 const ROUND_MS = 10_000;
 const OWN_EVERY_MS: number = 60 * 60 * 1000;
 const OLD_EVERY_MS: number = 24 * OWN_EVERY_MS;
-/** Delayed because the store is busy at startup. */
+/** The first scan is delayed because the store is busy at startup. */
 const OLD_AFTER_START_MS = 60_000;
 /** The maximum number of trims in flight. */
 const AT_ONCE = 256;
@@ -70,7 +70,7 @@ export class Trimmer {
         }
       });
     } catch {
-      // Too many tasks are running. The next round will do the work.
+      // Too many tasks are running, so try again in the next round.
       this.#isRunning = false;
     }
   }
@@ -147,7 +147,7 @@ export class Trimmer {
     return this.#propose(unit, trims);
   }
 
-  /** Resolves once every trim has a response. */
+  /** Resolves once a response has been received for every trim. */
   async #propose({ shard }: ShardUnit, trims: readonly Trim[]): Promise<void> {
     const answered = trims.map(({ conversation: key, ...trim }) => {
       const kind = COMMAND_KIND.trim;
@@ -160,7 +160,7 @@ export class Trimmer {
   }
 }
 
-/** A replica running an older version cannot parse a trim and would stop. Two such replicas would stop the shard. */
+/** A replica running an older version cannot parse a trim and would halt. If two replicas halted, the whole shard would stop. */
 function supportsTrims({ machine }: ShardUnit): boolean {
   return machine.settings.featureLevel >= FEATURE_LEVEL.rows;
 }

@@ -23,7 +23,7 @@ function isDeleted({ overlay }: CurrentRow): boolean {
   return overlay.length > 0 && decodeOverlay(overlay).deleted;
 }
 
-/** Returns true if the state store contains the bytes anywhere. */
+/** Returns true if the text appears anywhere in the state store. */
 function isStored(node: TestNode, text: string): boolean {
   return [...node.medium.getContents().values()].some((value) => Buffer.from(value).includes(text));
 }

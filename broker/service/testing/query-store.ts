@@ -1,4 +1,4 @@
-/** Test helper that queries a node's store the same way as a query record from a gateway. */
+/** Test helper that queries a node's store the same way a gateway does with a query record. */
 import type { Message } from '@bufbuild/protobuf';
 import type { GenMessage } from '@bufbuild/protobuf/codegenv2';
 import { ParleyError } from '../../../core/errors.ts';

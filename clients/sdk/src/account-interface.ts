@@ -23,7 +23,7 @@ export interface Me extends Store<User> {
     readonly username?: string;
     readonly displayName?: string;
     readonly statusText?: string;
-    /** A file that was uploaded unmodified with `media.upload`. */
+    /** The ID of a file that was uploaded as is with `media.upload`. */
     readonly pictureMediaId?: string;
     readonly privacy?: Privacy;
   }): Promise<void>;
@@ -49,7 +49,7 @@ export interface People {
   /** This user's friends and blocked users. The list is synced across devices and is not visible to other users. */
   readonly contacts: Store<ReadonlyMap<UserId, ContactState>>;
   /**
-   * While either user blocks the other, they cannot message each other or see each other's presence. Set `none` to
+   * If either user has blocked the other, they cannot message each other or see each other's presence. Pass `none` to
    * clear the state.
    */
   setContact(id: UserId, state: ContactState | 'none'): Promise<void>;

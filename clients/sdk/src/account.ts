@@ -1,6 +1,6 @@
 /**
- * The account that owns this device's data, its user profile as returned by the server, and the device ID. Every
- * credential must belong to this account.
+ * Tracks the account that owns this device's data, along with the user profile returned by the server and the device
+ * ID. Every credential must belong to this account.
  */
 import type { Credential, CredentialWhy } from './account-interface.ts';
 import type { ClientOptions } from './client-interface.ts';

@@ -1,4 +1,7 @@
-/** Notifies the application of live messages from other users, for notifications and sounds. */
+/**
+ * Emits an event when a live message arrives from another user, so that the application can show a notification or play
+ * a sound.
+ */
 import type { ConversationId, Message } from './protocol/contract.ts';
 import type { LiveConversation } from './views/conversation.ts';
 import type { ConversationLog } from './log/conversation-log.ts';

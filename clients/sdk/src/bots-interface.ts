@@ -1,15 +1,18 @@
-/** Bot features of a conversation: interactive messages, commands, and incoming webhook URLs that post to a group. */
+/** The bot features of a conversation: interactive messages, commands, and incoming webhook URLs that post to a group. */
 import type { Sequence, UserId } from './protocol/contract.ts';
 
 export interface Webhook {
   /** The user that the webhook posts as. */
   readonly hookId: UserId;
   readonly name: string;
-  /** Accepts the same payloads as Slack's incoming webhooks. Returned only once, on creation. */
+  /**
+   * The webhook URL, which accepts the same payloads as Slack's incoming webhooks. It is only returned when the webhook
+   * is created.
+   */
   readonly url?: string;
   readonly creatorUserId?: UserId;
   readonly createTimeMs?: number;
-  /** The reason why the webhook rejects posts. Absent while the webhook is working. */
+  /** Why the webhook is rejecting posts. Not set while the webhook is working. */
   readonly stopReason?: 'creator_not_admin' | 'removed_from_group';
 }
 

@@ -1,6 +1,6 @@
 /**
- * The public client API. State is read from `Store`s and changes only through them. Use `on` for side effects such as
- * notifications and sounds, never for state. Everything here is synchronous and works offline unless it returns a
+ * The public client API. All state, and every change to it, is exposed through `Store`s. Use `on` for side effects such
+ * as notifications and sounds, never for state. Everything here is synchronous and works offline unless it returns a
  * promise.
  */
 import type { Credential, CredentialWhy, Devices, Me, People } from './account-interface.ts';
@@ -24,25 +24,25 @@ export interface ConnectionState {
   readonly phase: Phase;
   /** True if the client has been connecting or catching up for more than 5 s. */
   readonly slow: boolean;
-  /** True if this client may not write, because another tab or process owns the account's local data. */
+  /** True if this client is not allowed to write because another tab or process owns the account's local data. */
   readonly readOnly: boolean;
   /** False if the device's storage has failed, in which case new data is lost when this page closes. */
   readonly saved: boolean;
   /** True if another tab or process has taken over the account's local data. Call `takeOver()` to reclaim it. */
   readonly passive: boolean;
-  /** @deprecated The former name of `passive`, with the same value. */
+  /** @deprecated Renamed to `passive`, which has the same value. */
   readonly follower: boolean;
   readonly transport?: 'websocket' | 'long-poll' | 'connect';
-  /** The time of the next attempt, based on the device's clock. */
+  /** The time of the next connection attempt, according to the device's clock. */
   readonly nextTryAt?: number;
-  /** The reason why the connection is not live. After SESSION_REVOKED, TOKEN_INVALID or DEVICE_UNKNOWN, sign in again. */
+  /** Why the connection is not live. If this is SESSION_REVOKED, TOKEN_INVALID or DEVICE_UNKNOWN, the user must sign in again. */
   readonly reason?: Reason;
 }
 
 export interface Events {
   /** A live message from another user has arrived. Use this for notifications and sounds. */
   message: { readonly conversationId: ConversationId; readonly row: MessageRow };
-  /** A send from this client was rejected. */
+  /** A message sent from this client was rejected. */
   failed: { readonly conversationId: ConversationId; readonly key: Key; readonly reason: Reason };
   removed: { readonly conversationId: ConversationId };
   signedOut: { readonly reason: Reason };
@@ -67,14 +67,14 @@ export interface PushTarget {
  */
 export interface Push extends Store<PushState> {
   /**
-   * Subscribes this browser. The first call must come from a click, because the browser then prompts for permission.
-   * After that, call it on every start.
+   * Subscribes this browser. Make the first call from a click handler, because it triggers the browser's permission
+   * prompt. After that, call it every time the app starts.
    */
   enable(): Promise<void>;
   disable(): Promise<void>;
   /**
-   * For native apps. Call this on every start and whenever the platform issues a new token. Pass undefined to turn off
-   * notifications.
+   * For native apps. Call this every time the app starts and whenever the platform issues a new token. Pass undefined
+   * to turn off notifications.
    */
   registerDevice(target: PushTarget | undefined): Promise<void>;
 }
@@ -84,7 +84,7 @@ export interface MessageQuery {
   readonly text: string;
   readonly in?: ConversationId;
   readonly from?: UserId;
-  /** Restricts results to messages with files or with links. */
+  /** Restricts the results to messages that contain files or links. */
   readonly kind?: 'file' | 'link';
   readonly after?: Date;
   readonly before?: Date;
@@ -119,12 +119,15 @@ export interface FoundStore extends Store<Found> {
 }
 
 export interface Client {
-  /** Resolves once the cache is readable. Does not wait for the network, except to get the very first credential. */
+  /** Resolves as soon as the cache can be read. Does not wait for the network, except to get the very first credential. */
   start(): Promise<void>;
   stop(): Promise<void>;
-  /** Ends the session, including on the server if it is reachable. `wipe` removes all data from this device. */
+  /**
+   * Ends the session locally, and also on the server if the server is reachable. Pass `wipe` to remove all data from
+   * this device.
+   */
   signOut(wipe: boolean): Promise<void>;
-  /** Makes a passive client the owner again. Concurrent calls share one takeover. */
+  /** Makes a passive client the owner of the local data again. Concurrent calls are merged into a single takeover. */
   takeOver(): Promise<void>;
   readonly connection: Store<ConnectionState>;
   readonly me: Me;
@@ -140,13 +143,13 @@ export interface Client {
   conversations(query: { readonly filter: Filter; readonly text?: string }): ListWindow;
   conversation(id: ConversationId): Conversation;
   direct(user: UserId): Conversation;
-  /** Works offline. The ID is derived locally, and the group's messages are queued until the server has created it. */
+  /** Works offline. The group's ID is derived locally, and messages are queued until the server has created the group. */
   createGroup(group: { readonly name: string; readonly members: readonly UserId[] }): Conversation;
   /** Available only if the client was created with the `e2ee` option. */
   readonly encrypted: Encrypted | undefined;
   /** Accepts an invitation link or code. Also succeeds if the user is already a member. */
   join(invitation: string): Promise<Conversation>;
-  /** Searches the server for messages that this user may read, in all conversations or in one. */
+  /** Runs a server-side search over the messages that this user has access to, either in one conversation or in all of them. */
   search(query: MessageQuery): FoundStore;
   /**
    * Tracks the users' presence while the store has subscribers. A user is omitted if their presence is hidden or not
@@ -164,9 +167,9 @@ export interface ClientOptions {
    * reconnect. `url` is set while the client is using one of the server's other gateways.
    */
   credential(why: CredentialWhy, url?: string): Promise<Credential>;
-  /** Default: in memory. */
+  /** Defaults to an in-memory store. */
   readonly store?: StorePort;
-  /** The maximum cache size, measured as JSON. The oldest messages are evicted first. Default: 200 MB. */
+  /** The maximum size of the cache, measured as serialized JSON. The oldest messages are evicted first. Default: 200 MB. */
   readonly cacheBytesMax?: number;
   /**
    * Transport names or instances, in order of preference. If only one is given, there is no fallback. Default: all

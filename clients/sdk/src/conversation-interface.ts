@@ -33,11 +33,11 @@ export interface Info {
   readonly memberCount: number;
   readonly settings: ConversationSettings;
   readonly closed: boolean;
-  /** How long messages in this conversation are retained. 0 means the server-wide setting. */
+  /** How long messages in this conversation are retained. If 0, the server-wide setting applies. */
   readonly keepMs: number;
-  /** True if the operator set the retention period, so owners cannot change it. */
+  /** True if the operator set the retention period, in which case owners cannot change it. */
   readonly keptByOperator: boolean;
-  /** This user's role. Absent if the user is not, or is no longer, a member. */
+  /** This user's role. Not set if the user is not currently a member. */
   readonly role?: Role;
   /**
    * Whether this user may send messages. The user must be a member, the conversation must be open, the settings must
@@ -47,27 +47,27 @@ export interface Info {
   /** Whether this user may add or invite members to the group. */
   readonly canAdd: boolean;
   /**
-   * In a direct conversation, whether this user has blocked the other user. If the other user has blocked this user,
-   * that only becomes apparent when a send fails with BLOCKED.
+   * In a direct conversation, whether this user has blocked the other user. A block in the other direction is only
+   * revealed when a send fails with BLOCKED.
    */
   readonly blocked: boolean;
   /** True if messages are end-to-end encrypted, so that only members' devices can read them and the server cannot. */
   readonly encrypted: boolean;
   /**
-   * In an encrypted conversation, messages up to this sequence are not end-to-end encrypted. Label them in the UI,
-   * because the server can read them and could have forged them.
+   * In an encrypted conversation, messages up to this sequence number are not end-to-end encrypted. Label them in the
+   * UI, because the server can read them and could have forged them.
    */
   readonly plaintextThrough?: Sequence;
   /**
-   * The reason why a direct conversation is not encrypted even though this client supports encryption. The server may
-   * not offer encryption, one of this user's devices (`here`) or one of the other user's devices (`there`) may not
-   * support it, or the conversation may predate encryption. `optional` means that the server enables encryption only on
-   * request and no one has requested it.
+   * Why a direct conversation is not encrypted even though this client supports encryption. The server may not offer
+   * encryption, one of this user's devices (`here`) or one of the other user's devices (`there`) may not support it, or
+   * the conversation may predate encryption. `optional` means that encryption is opt-in on this server and no one has
+   * opted in.
    */
   readonly plainBecause?: 'server' | 'here' | 'there' | 'older' | 'optional';
   /** False while the conversation exists only on this device. */
   readonly onServer: boolean;
-  /** The reason why the server did not create this group. KEYS_EXHAUSTED clears once all members have keys. */
+  /** Why the server did not create this group. A KEYS_EXHAUSTED error clears once all members have keys. */
   readonly failed?: Reason;
   /** The pinned messages, in the order in which they were pinned. Use `timeline.moveTo({ sequence })` to jump to one. */
   readonly pins: readonly Sequence[];
@@ -111,7 +111,7 @@ export interface ConversationRow {
   readonly muted: boolean;
   readonly pinned: boolean;
   readonly archived: boolean;
-  /** Text of the draft, if there is one. */
+  /** The text of the draft, if there is one. */
   readonly draft?: string;
   /** The number of this user's pending messages that will be sent automatically. Failed messages are not counted. */
   readonly waiting: number;
@@ -130,15 +130,15 @@ export interface ListWindow
 }
 
 /**
- * A draft is saved 300 ms after the last `set`. It is removed in the same transaction that stores the result of `send`
- * or `edit`, so a crash cannot lose the text.
+ * A draft is saved 300 ms after the last call to `set`. It is deleted in the same transaction that stores the result of
+ * `send` or `edit`, so the text cannot be lost in a crash.
  */
 export interface Draft {
   readonly text: string;
   readonly replyTo?: Key;
   /** The message being edited, if any. */
   readonly editOf?: Key;
-  /** The text that was being composed when the edit started. `edit` restores it as the next draft's text. */
+  /** The text that the user was composing when they started the edit. `edit` restores it as the new draft. */
   readonly aside?: string;
 }
 
@@ -159,10 +159,10 @@ export interface ReceiptsStore extends Store<Receipts> {
 }
 
 export interface MemberList {
-  /** In an encrypted group, includes every account in the MLS tree, whether or not the server lists it. */
+  /** In an encrypted group, this includes every account in the MLS tree, even if the server does not list it as a member. */
   readonly items: readonly Member[];
   readonly complete: boolean;
-  /** In an encrypted group, the accounts that previously had the group's keys and are not in `items`. */
+  /** In an encrypted group, the accounts that used to have the group's keys but are not in `items`. */
   readonly former?: readonly UserId[];
 }
 
@@ -207,14 +207,17 @@ export type Place =
   | { readonly at: Date };
 
 export interface TimelineState {
-  /** In display order: rows by sequence, then this user's pending messages in the order they were written. */
+  /**
+   * The rows in display order: sorted by sequence number, followed by this user's pending messages in the order they
+   * were written.
+   */
   readonly rows: readonly Row[];
-  /** The first sequence that this user may read. */
+  /** The first sequence number that this user is allowed to read. */
   readonly first: Sequence;
   readonly head: Sequence;
   /** The first row that was unread when the timeline was opened. Show the unread divider above it. */
   readonly newFrom?: Sequence;
-  /** The number of other users' messages below the window, for display on the jump button. */
+  /** The number of messages from other users below the window, for display on the jump button. */
   readonly below: number;
   readonly loading?: 'older' | 'newer' | 'jump';
   readonly failed?: Reason;
@@ -223,7 +226,7 @@ export interface TimelineState {
 }
 
 export interface Timeline extends Store<TimelineState> {
-  /** Loads about 50 more rows at one edge, from the cache or the server. The window keeps at most 200 rows. */
+  /** Loads about 50 more rows at one end of the window, from the cache or the server. The window holds at most 200 rows. */
   more(edge: 'older' | 'newer'): Promise<void>;
   moveTo(place: Place): Promise<void>;
   /**
@@ -236,13 +239,13 @@ export interface Timeline extends Store<TimelineState> {
 
 export interface SendOptions {
   readonly replyTo?: Key;
-  /** Delays the send until the given message from this user has been accepted. */
+  /** Holds this message back until the given message from this user has been accepted. */
   readonly after?: Key;
-  /** Keeps the current draft. */
+  /** If true, the current draft is not cleared. */
   readonly keepDraft?: boolean;
   /**
-   * Files are uploaded first, so text messages written in the meantime are sent before this one. Requires the client's
-   * `media` option.
+   * Files are uploaded before the message is sent, so any text messages written in the meantime are sent ahead of it.
+   * Requires the client's `media` option.
    */
   readonly files?: readonly OutgoingFile[];
 }
@@ -259,18 +262,18 @@ export interface Conversation {
   timeline(at?: Place): Timeline;
   receipts(sequence: Sequence): ReceiptsStore;
   /**
-   * Returns a short preview of any message, such as a pinned one, in the form that replies show. Fetches the message if
-   * necessary.
+   * Returns a short preview of any message, such as a pinned one, in the same format as the quote in a reply. Fetches
+   * the message if necessary.
    */
   quote(sequence: Sequence): Store<Quote>;
-  /** The row exists as soon as this returns. The draft is removed in the transaction that stores the message. */
+  /** The row is available as soon as this returns. The draft is deleted in the same transaction that stores the message. */
   send(content: Content, options?: SendOptions): MessageRef;
   /** Also works on this user's FAILED messages. The message is resent with the new content under the same key. */
   edit(key: Key, content: Content): MessageRef;
-  /** With `me`, the message is permanently hidden for this user only, on all their devices. This works offline. */
+  /** If `scope` is `me`, the message is permanently hidden for this user only, on all of their devices. This works offline. */
   remove(key: Key, scope: 'me' | 'all'): MessageRef;
   react(key: Key, emoji: string, on: boolean): MessageRef;
-  /** Fetches the users who reacted to a message from the server, optionally filtered by emoji. */
+  /** Queries the server for the users who reacted to a message, optionally filtered by emoji. */
   reactors(key: Key, emoji?: string): Promise<readonly Reactor[]>;
   /**
    * Pins or unpins a message for everyone. In a group, only owners and admins can do this. At most 50 messages can be
@@ -288,8 +291,8 @@ export interface Conversation {
   markRead(sequence: Sequence): void;
   markUnread(): void;
   /**
-   * Sets the notification level. If `until` is given, the level applies only until that time. Messages that the level
-   * excludes are not counted in `client.unread`.
+   * Sets the notification level. If `until` is given, the level applies only until that time. Messages that are muted
+   * at this level do not count toward `client.unread`.
    */
   notify(level: 'all' | 'mentions' | 'none', until?: Date): void;
   arrange(change: { readonly pinned?: boolean; readonly archived?: boolean }): void;
@@ -301,7 +304,7 @@ export interface Conversation {
     readonly description?: string;
     readonly pictureMediaId?: string;
     readonly settings?: ConversationSettings;
-    /** For owners only. Messages older than this are deleted for everyone. 0 means the server-wide setting. */
+    /** Messages older than this are deleted for everyone. If 0, the server-wide setting applies. Only owners can change this. */
     readonly keepMs?: number;
   }): Promise<void>;
   /** Permanently closes a group. Members can still read it, but no one can send messages. For owners only. */

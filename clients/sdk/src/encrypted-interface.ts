@@ -22,7 +22,7 @@ export interface Encrypted {
    * the vault. Await it before you send any user content to the server, such as a link to preview.
    */
   isEncrypted(id: ConversationId): Promise<boolean>;
-  /** Returns the users who cannot be in an encrypted group: guests, and users and bots that have no keys yet. */
+  /** Returns the users who cannot be added to an encrypted group: guests, and any users or bots that do not have keys yet. */
   withoutKeys(users: readonly UserId[]): Promise<readonly UserId[]>;
   /** Call this when the user is about to search. It prepares the local data so that the first search is as fast as later ones. */
   prepareSearch(): void;

@@ -4,15 +4,15 @@
  */
 export interface HostPort {
   /**
-   * The device's wall clock, in ms. Used for display and as one of two clocks that measure how long a message has
-   * waited, but never for sorting.
+   * The device's wall clock, in ms. Used for display and, together with the monotonic clock, to measure how long a
+   * message has been waiting. Never used for sorting.
    */
   nowMs(): number;
   /** Increases steadily, regardless of changes to the wall clock. */
   monotonicMs(): number;
   /** Calls `fn` once after `ms`. Returns a cancel function. */
   after(ms: number, fn: () => void): () => void;
-  /** 0 <= x < 1. */
+  /** Returns a random number in [0, 1). */
   random(): number;
   randomBytes(count: number): Uint8Array;
   /**
@@ -24,14 +24,14 @@ export interface HostPort {
   isHidden?(): boolean;
   /**
    * Requests persistent storage, so that the platform keeps the data when the device runs low on space. Called on the
-   * first send after each start, so that the user is not prompted until there is data worth keeping.
+   * first send after each startup, so that the user is not prompted until there is data worth keeping.
    */
   keepStorage?(): void;
 }
 
 export type HostSignal = 'online' | 'offline' | 'wake';
 
-/** The time and randomness passed to a state machine with each event. */
+/** The current time and a random value, passed to a state machine with each event. */
 export interface EventContext {
   readonly nowMs: number;
   readonly monotonicMs: number;
@@ -65,7 +65,10 @@ interface Platform extends SignalTarget {
   readonly navigator?: { readonly storage?: { persist?(): Promise<boolean> } };
 }
 
-/** Phones drop a page's connections while it is hidden, and on many of them this event is the only signal. */
+/**
+ * Phones drop a page's connections while it is hidden, and on many phones this event is the only sign that this may
+ * have happened.
+ */
 function onVisible(fn: () => void): () => void {
   const page = (globalThis as Platform).document;
   const listener = (): void => {

@@ -1,4 +1,4 @@
-/** The application's view of messages: their content, their states, and the rows of a timeline. */
+/** The message types exposed to applications: message content, send states, and timeline rows. */
 import type {
   ConversationId,
   Attachment,
@@ -29,9 +29,9 @@ export type SendState =
     }
   | { readonly is: 'SENT' | 'STORED' | 'DELIVERED' | 'READ' }
   /**
-   * If `retryable` is false, the same content can never be accepted, so discard the message or rewrite it with `edit`.
-   * `metadata` comes from the server. For BAD_TEXT, for example, it contains the invisible `character` found in the
-   * text.
+   * If `retryable` is false, the server will never accept this content, so either discard the message or change it with
+   * `edit`. `metadata` comes from the server. For example, for BAD_TEXT it contains the invisible `character` that was
+   * found in the text.
    */
   | {
       readonly is: 'FAILED';
@@ -51,10 +51,10 @@ export interface MessageRef {
   readonly key: Key;
   readonly state: Store<SendState>;
   /**
-   * Resolves when the server has stored the message durably, which may not happen until after a client restart. Rejects
-   * with ClientError if the send FAILED or was cancelled. COMMIT_UNKNOWN means that it is impossible to tell whether
-   * the server has the message, because another owner of the local data handled it or the rows that could contain it
-   * are no longer readable.
+   * Resolves once the server has durably stored the message, which may not happen until after a client restart. Rejects
+   * with ClientError if the send FAILED or was cancelled. COMMIT_UNKNOWN means that there is no way to tell whether the
+   * server has the message, either because another client that shares the local data handled it or because the rows
+   * that might contain it are no longer readable.
    */
   readonly accepted: Promise<Accepted>;
   /** Retries a FAILED send with the same key. Does nothing while the client is stopped or passive. */
@@ -73,7 +73,7 @@ export interface Quote {
   readonly sender?: UserId;
   readonly text?: string;
   readonly entities?: readonly Entity[];
-  /** The first attachment of a message that has no text. */
+  /** The first attachment, if the message does not have any text. */
   readonly file?: Attachment;
   readonly deleted?: boolean;
 }
@@ -98,8 +98,8 @@ export interface MessageRow {
   readonly reactions: readonly ReactionCount[];
   readonly quote?: Quote;
   /**
-   * The delivery status of the user's own rows. It is a separate store, so a receipt re-renders only the status
-   * indicators that it changes.
+   * The delivery status of the user's own rows. This is a separate store, so that a receipt only re-renders the status
+   * indicators that it affects.
    */
   readonly state?: Store<SendState>;
   /** Set on the user's own rows that are pending or FAILED. Provides retry() and cancel(). */
@@ -121,7 +121,7 @@ export interface ServiceRow {
   };
   readonly member?: MemberChange;
   readonly update?: { readonly fields: readonly string[]; readonly name?: string };
-  /** The user who turned on end-to-end encryption in this row. */
+  /** Set if this row turned on end-to-end encryption. Identifies the user who did so. */
   readonly encryptedBy?: UserId;
   /** Derived from the MLS tree on this device, not reported by the server. */
   readonly secured?: {
@@ -130,14 +130,14 @@ export interface ServiceRow {
     /** Users whose safety number has changed. */
     readonly changed?: readonly UserId[];
     /**
-     * Users who can read the group from this row onward. Always display them, because the server may have added them
-     * without a member row.
+     * Users who can read the group's messages from this row onward. Always show them in the UI, because the server
+     * could have added them without a member row.
      */
     readonly added?: readonly UserId[];
   };
 }
 
-/** Rows that are not on this device: sequences after `after` and before `before`. */
+/** A range of rows that are not on this device, with sequence numbers between `after` and `before` (exclusive). */
 export interface HoleRow {
   readonly is: 'hole';
   readonly key: Key;

@@ -118,7 +118,10 @@ export function useDraft(conversation: Conversation): [draft: Draft, set: (draft
   return [useStore(draft), useCallback((next: Draft) => draft.set(next), [draft])];
 }
 
-/** Returns the conversation's messages. `place` is the initial position, and `timeline.moveTo` jumps elsewhere. */
+/**
+ * Returns the conversation's messages. `place` is the initial position. Use `timeline.moveTo` to jump to a different
+ * position.
+ */
 export function useTimeline(
   conversation: Conversation,
   place: Place = 'first-unread',

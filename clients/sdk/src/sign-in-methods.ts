@@ -1,11 +1,11 @@
-/** The sign-in methods of the user's own account: its email address and 2FA factors. */
+/** Manages the sign-in methods for the user's own account: the email address and 2FA methods. */
 
 export interface Factor {
   readonly factorId: string;
   readonly kind: 'totp' | 'passkey';
   readonly name?: string;
   readonly createTimeMs: number;
-  /** Absent if never used. */
+  /** Absent if the factor has never been used. */
   readonly useTimeMs?: number;
 }
 
@@ -22,7 +22,7 @@ export interface NewFactor {
 
 export interface AddFactor {
   readonly ticket: string;
-  /** The app's first code, or the browser's response as JSON. */
+  /** The first code from the authenticator app, or the browser's response as JSON. */
   readonly code?: string;
   readonly passkey?: string;
   readonly name?: string;
@@ -39,7 +39,7 @@ export interface OwnSignIn {
 export interface SetEmail {
   /** An empty string removes the address. */
   readonly email: string;
-  /** The account's password. If the account has none, the user must have signed in within the last 15 minutes. */
+  /** The account's password. If the account does not have one, the user must have signed in within the last 15 minutes. */
   readonly password?: string;
   /** The language of the email, as a browser language tag. */
   readonly language?: string;

@@ -2,7 +2,7 @@
 import type { Tokens, User } from './protocol/contract.ts';
 import { ClientError } from './protocol/errors.ts';
 
-/** The step that the server requires before the user is signed in. Continue with `continueSignIn`. */
+/** An additional step that the server requires to complete the sign-in. Continue with `continueSignIn`. */
 export type WantedStep = EmailCodeStep | SecondFactorStep;
 
 /** Requires the code that was sent to the email address. */
@@ -18,11 +18,11 @@ export interface SecondFactorStep {
   readonly wants: 'second-factor';
   /** True if the account has an authenticator app. A recovery code is entered in the same field. */
   readonly hasApp: boolean;
-  /** The passkey options for the browser, as JSON. Absent if the account has no passkey. */
+  /** The passkey options to pass to the browser, as JSON. Omitted if the account does not have a passkey. */
   readonly passkey?: string;
   /**
    * Set if the account requires 2FA but has not set it up yet. Use these values to set up an authenticator app, then
-   * continue with its first code.
+   * continue with the first code that the app generates.
    */
   readonly setUp?: { readonly secret: string; readonly uri: string };
 }
@@ -39,7 +39,7 @@ export interface AuthResponse {
   readonly recoveryCodes?: readonly string[];
 }
 
-/** Returns undefined if the error is a final rejection. */
+/** Extracts the next sign-in step from an error. Returns undefined if the error is an outright failure. */
 export function wantedStep(error: unknown): WantedStep | undefined {
   if (!(error instanceof ClientError)) return undefined;
   const { ticket, email = '', factors = '', passkey, secret, uri } = error.metadata;

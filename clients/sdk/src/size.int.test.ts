@@ -1,4 +1,7 @@
-/** Checks the identifiers that the SDK may reference (S18), its bundle size, and its memory use with many conversations (S14). */
+/**
+ * Checks which identifiers the SDK references (S18), as well as its bundle size and its memory use with many
+ * conversations (S14).
+ */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -14,7 +17,7 @@ const SRC = fileURLToPath(new URL('./', import.meta.url));
 /** The build output that users of the package load. */
 const DIST = fileURLToPath(new URL('../dist/', import.meta.url));
 
-/** Packages that only these modules may import. */
+/** Each of these modules is the only one that may import the listed packages. */
 const OWN_PACKAGES: ReadonlyMap<string, RegExp> = new Map([
   ['react.ts', /^react$/],
   ['e2ee', /^(@hpke\/core|@noble\/hashes\/(hkdf|hmac)\.js|ts-mls\/.+\.js)$/],

@@ -7,12 +7,12 @@ export interface Store<T> {
 }
 
 /**
- * Called with 1 when the first listener subscribes, and with -1 when the last one unsubscribes. The value retains this
- * function and its closure, so its owner stays alive as long as the value is referenced.
+ * Called with 1 when the first listener subscribes, and with -1 when the last one unsubscribes. The observable holds a
+ * reference to this function and its closure, which keeps the owner alive for as long as the observable is reachable.
  */
 export type Watch = (by: 1 | -1) => void;
 
-/** A value set by its owner. */
+/** An observable value that is set directly by its owner. */
 export class Cell<T> implements Store<T> {
   #value: T;
   readonly #listeners = new Set<() => void>();
@@ -76,7 +76,7 @@ export class Derived<T> implements Store<T> {
   invalidate(): void {
     const before = this.#value;
     this.#isFresh = false;
-    // Without listeners, the value is computed on the next read.
+    // If there are no listeners, defer computing the value until the next read.
     if (this.#listeners.size > 0 && this.get() !== before) notifyListeners(this.#listeners);
   }
 
@@ -111,7 +111,7 @@ function notifyListeners(listeners: ReadonlySet<() => void>): void {
   for (const fn of [...listeners]) callSafely(fn);
 }
 
-/** An error in an application's listener is reported to the application and does not interrupt the SDK. */
+/** If an application's listener throws, the error is reported to the application without interrupting the SDK. */
 export function callSafely(fn: () => void): void {
   try {
     fn();

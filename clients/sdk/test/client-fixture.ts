@@ -1,4 +1,4 @@
-/** A server and its clients, connected by a network that a test can break. */
+/** A server and its clients, connected by a network that tests can disrupt. */
 import { createClient } from '../src/client.ts';
 import type { Client } from '../src/client-interface.ts';
 import type { Timeline } from '../src/conversation-interface.ts';

@@ -1,4 +1,7 @@
-/** An in-memory server with dishonest behaviors that a test can enable. It accepts every row, regardless of the log's rules. */
+/**
+ * An in-memory server that tests can configure to misbehave in various ways. It accepts every row, even if it breaks
+ * the log's rules.
+ */
 import type { ConversationId, ConversationResource, UserId } from '../src/protocol/contract.ts';
 import { ClientError } from '../src/protocol/errors.ts';
 import { type AnyRequest, E2eeServer } from './e2ee-server.ts';
@@ -6,16 +9,16 @@ import { type AnyRequest, E2eeServer } from './e2ee-server.ts';
 export interface Misbehavior {
   /** Reports conversations as plaintext and accounts as unable to encrypt. */
   readonly dropsFlags?: boolean;
-  /** Claims that no conversation exists. */
+  /** Reports every conversation as not found. */
   readonly hidesConversations?: boolean;
-  /** Hides the account's records of conversations in the vault, and drops writes to them. */
+  /** Hides the account's conversation records in the vault, and drops any writes to them. */
   readonly hidesVault?: boolean;
   /** Lists this user as a member without a corresponding row, and reports direct conversations as groups. */
   readonly inventsMember?: UserId;
   /** Reports the second-newest commit as the newest. */
   readonly withholdsCommits?: boolean;
   readonly rejectsCommits?: boolean;
-  /** Acknowledges the next commit with the sequence of the previous one. */
+  /** Acknowledges the next commit with the sequence number of the previous commit. */
   readonly misplacesCommit?: boolean;
   /** Confirms the removal of a device but keeps its vault entries. */
   readonly keepsDevices?: boolean;
@@ -72,7 +75,7 @@ export class DishonestServer extends E2eeServer {
     return rows.filter((row) => row.content?.sealed?.kind === 'commit').map((row) => row.sequence);
   }
 
-  /** Claims that the members changed without adding a member row, so that the next sender commits. */
+  /** Claims that the membership has changed without adding a member row, which makes the next sender issue a commit. */
   provokeCommit(id: ConversationId): void {
     const log = this.logs.get(id);
     if (log === undefined) return;

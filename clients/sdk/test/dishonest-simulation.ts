@@ -1,7 +1,8 @@
 /**
- * The simulation's dishonest-server mode. Two users send messages while the server drops flags, invents a member,
- * replays or withholds commits, and keeps removed devices. It checks that no plaintext leaks, that no reader is added
- * unnoticed, and that a removed device cannot read anything that its account sends afterwards.
+ * The dishonest-server mode of the simulation. Two users send messages while the server drops flags, adds a fake
+ * member, replays or withholds commits, and keeps removed devices. The simulation checks that plaintext never leaks,
+ * that a reader cannot be added without anyone noticing, and that a removed device cannot read anything that its
+ * account sends afterward.
  */
 import type { ConversationId, UserId } from '../src/protocol/contract.ts';
 import { ClientError } from '../src/protocol/errors.ts';
@@ -19,12 +20,15 @@ export interface DishonestWorldOptions {
 }
 
 export interface DishonestOutcome {
-  /** Messages that were sent encrypted, and messages that a device refused to send. */
+  /** The number of messages that were sent encrypted, and the number that a device refused to send. */
   encrypted: number;
   refused: number;
-  /** Messages that the invented member decrypted. Each one is a failure unless the sender was shown that member. */
+  /**
+   * The number of messages that the fake member decrypted. Each one counts as a failure unless that member was visible
+   * to the sender.
+   */
   overheard: number;
-  /** Messages that a removed device failed to decrypt. */
+  /** The number of messages that a removed device was unable to decrypt. */
   lockedOut: number;
   readonly faults: string[];
 }
@@ -36,7 +40,7 @@ interface Written {
   /** The sender's latest commit right after sending, and whether its member list included the spy. */
   readonly commit: number;
   readonly showedSpy: boolean;
-  /** Devices that the sender's account had removed by then. */
+  /** The devices that the sender's account had already removed when the message was sent. */
   readonly removed: readonly E2eeDevice[];
 }
 
@@ -49,9 +53,9 @@ const MISBEHAVIORS: readonly Misbehavior[] = [
   { withholdsCommits: true },
   { rejectsCommits: true },
 ];
-/** A small number of key packages keeps each seed fast. */
+/** Keep the number of key packages small so that each seed runs quickly. */
 const PACKAGES_MAX = 1;
-/** Longer than the time for which a device caches its last read of the vault. */
+/** Long enough for a device's cached copy of the vault to expire. */
 const STEP_MS = 120_000;
 
 export class DishonestSimulation {
@@ -63,7 +67,7 @@ export class DishonestSimulation {
   #devices: E2eeDevice[] = [];
   #removed: readonly E2eeDevice[] = [];
   #group: ConversationId = '';
-  /** `<user> <conversation>` for each conversation that one of the user's devices knows to be encrypted. */
+  /** Contains `<user> <conversation>` for each conversation that at least one of the user's devices knows is encrypted. */
   readonly #known = new Set<string>();
   readonly #written: Written[] = [];
   readonly #outcome: DishonestOutcome = {
@@ -89,7 +93,7 @@ export class DishonestSimulation {
       const spy = await this.#start(SPY);
       await this.#link(ana);
       this.#group = this.#server.createGroup(1, [ANA, BO]).id;
-      // This is what `client.encrypted.createGroup` records.
+      // Record the same state that `client.encrypted.createGroup` would.
       ana.port.markEncrypted(this.#group);
       this.#known.add(`${ANA} ${this.#group}`);
       for (let step = 0; step < this.#options.steps; step++) await this.#step();
@@ -107,7 +111,7 @@ export class DishonestSimulation {
     const { hidesVault } = server.lies;
     // Background retries finish only after the server starts behaving honestly.
     server.lies = {};
-    // Devices cannot learn of a record that the server drops. They write their records again when they reconnect.
+    // Devices cannot tell when the server drops a record, but they rewrite their records when they reconnect.
     if (hidesVault) for (const each of this.#devices) each.port.onOnline();
     await this.#turns.idle();
     for (const each of this.#all) each.monotonicMs += STEP_MS;
@@ -123,8 +127,7 @@ export class DishonestSimulation {
       device.restart();
       await device.start();
     } else if (dice === 5 && isAna) {
-      // A new device must obtain the records from the device that links it, because the server hides the vault's
-      // records.
+      // The server is hiding the records in the vault, so a new device has to get them from the device that links it.
       device.port.onOnline();
       await this.#turns.idle();
       server.lies = { ...server.lies, hidesVault: true };
@@ -159,8 +162,8 @@ export class DishonestSimulation {
   }
 
   /**
-   * Simulates a password change. The server does not actually remove the other devices, and gives copies of them access
-   * to all of its data.
+   * Simulates a password change. The server does not actually remove the other devices, and gives clones of those
+   * devices access to all of its data.
    */
   async #removeOthers(device: E2eeDevice): Promise<void> {
     const others = this.#devices.filter((each) => each !== device && each.parts.user === ANA);
@@ -231,7 +234,7 @@ export class DishonestSimulation {
     }
   }
 
-  /** Decrypts every message with the commit that it references, like an attacker who ignores row order. */
+  /** Decrypts every message using the commit that it references, as an attacker who ignores row order would. */
   async #textsOf(device: E2eeDevice): Promise<ReadonlySet<string | undefined>> {
     const texts = new Set<string | undefined>();
     for (const id of [this.#group, DM]) {

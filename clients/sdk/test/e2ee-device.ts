@@ -24,18 +24,18 @@ export interface SealedDeviceParts {
   readonly server: E2eeServer;
   readonly user: UserId;
   readonly deviceId: string;
-  /** The peers of direct conversations. */
+  /** The users that this device has direct conversations with. */
   readonly peers: readonly UserId[];
-  /** Decides whether a request or response is lost. If absent, nothing is lost. */
+  /** The source of randomness that decides whether a request or response is lost. If omitted, nothing is lost. */
   readonly chance?: Random;
-  /** Schedules the events that the device waits for. If absent, they happen immediately. */
+  /** Schedules the events that the device waits for. If omitted, they happen immediately. */
   readonly turns?: Scheduler;
   readonly packagesMax?: number;
 }
 
 type Key = readonly (string | number)[];
 
-/** The maximum number of attempts. The device retries like an outbox. */
+/** The maximum number of attempts. The device retries the same way an outbox does. */
 const TRIES_MAX = 40;
 /** One in this many calls is lost. */
 const LOST_OF = 25;
@@ -48,8 +48,8 @@ export class E2eeDevice {
   e2ee!: EndToEnd;
   port!: EncryptionPort;
   /**
-   * If true, the device no longer writes. This models an attacker who has been locked out but colludes with the server
-   * to read messages.
+   * If true, the device no longer sends anything. This models an attacker who has been locked out but colludes with the
+   * server to read messages.
    */
   isRemoved = false;
   isLossy = true;
@@ -57,7 +57,10 @@ export class E2eeDevice {
   awayUntil = 0;
   monotonicMs = 0;
   #life = 0;
-  /** The `#life` of the tab that has lost the connection to another tab but has not noticed yet, or 0 if none. */
+  /**
+   * The `#life` of a tab whose connection has been taken over by another tab but that has not noticed yet, or 0 if
+   * there is no such tab.
+   */
   #formerLife = 0;
   readonly #known = new Map<ConversationId, ConversationResource>();
 
@@ -91,7 +94,7 @@ export class E2eeDevice {
     this.port = this.e2ee.connect(this.#client(this.#life));
   }
 
-  /** Models an attacker who copied the device and gets all data from the server. */
+  /** Models an attacker who has cloned the device and has access to all of the server's data. */
   clone(): E2eeDevice {
     const { chance: _, ...calm } = this.parts;
     const copy = new E2eeDevice(calm, new Map(this.storage));
@@ -154,7 +157,7 @@ export class E2eeDevice {
     }
   }
 
-  /** All rows of a conversation as this device shows them. */
+  /** Returns all rows of a conversation, as this device would display them. */
   async read(id: ConversationId): Promise<Map<number, Body | undefined>> {
     this.refresh(id);
     const rows = (this.parts.server.logs.get(id)?.rows ?? []).flatMap(({ content, ...row }) =>
@@ -164,7 +167,7 @@ export class E2eeDevice {
     return new Map(rows.map(({ sequence }, i) => [sequence, bodies[i]]));
   }
 
-  /** Fetches the server's current description of the conversation. */
+  /** Fetches the current state of the conversation from the server. */
   refresh(id: ConversationId): void {
     const now = this.parts.server.getResource(id, this.parts.user);
     if (now !== undefined) this.#known.set(id, now);

@@ -1,4 +1,7 @@
-/** A fixture with two users (optionally three) whose devices use end-to-end encryption, and a server that enforces the log's rules. */
+/**
+ * A fixture with two users (optionally three) whose devices use end-to-end encryption, and a server that enforces the
+ * log's validation rules.
+ */
 import type { Body, ConversationId, Message } from '../src/protocol/contract.ts';
 import { directConversationId } from '../src/protocol/ids.ts';
 import { E2eeDevice } from './e2ee-device.ts';
@@ -29,7 +32,7 @@ export class E2eeFixture {
   async startReadyDevice(user: string, deviceId: string): Promise<E2eeDevice> {
     const device = await this.startDevice(user, deviceId);
     await device.until(() => device.isReady);
-    // The device notifies the server right afterwards.
+    // The device notifies the server just after it becomes ready.
     await device.until(() => this.server.isReady(user));
     return device;
   }
@@ -43,7 +46,7 @@ export class E2eeFixture {
     return device;
   }
 
-  /** Appends a row with the content of an earlier row, regardless of the log's rules. */
+  /** Appends a row with the same content as an earlier row, bypassing the log's validation. */
   replayRow(sequence: number, id: ConversationId = DM): void {
     const log = this.server.logs.get(id);
     const row = log?.rows[sequence - 1];

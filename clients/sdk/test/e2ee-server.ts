@@ -1,6 +1,6 @@
 /**
- * An in-memory fake of the server features that encryption uses: the log's rules, public keys and vaults
- * (clients/sdk/src/e2ee/README.md). It responds immediately. A test can drop requests or responses.
+ * An in-memory fake of the server features that encryption depends on: log validation, public keys and vaults
+ * (clients/sdk/src/e2ee/README.md). It responds immediately. Tests can drop requests or responses.
  */
 import type {
   Body,
@@ -18,7 +18,7 @@ export interface Log {
   readonly id: ConversationId;
   readonly kind: 'direct' | 'group';
   encryption: 'none' | 'mls';
-  /** Members, each with the row that added them. */
+  /** Maps each member to the row that added them. */
   readonly members: Map<UserId, number>;
   readonly rows: Message[];
   mlsEpoch: number;
@@ -37,7 +37,7 @@ interface Entry {
   readonly sealed?: string;
 }
 
-/** Small, so that the packages run out. */
+/** Deliberately small, so that devices run out of key packages. */
 export const PACKAGES_MAX = 9;
 
 /** The request fields of all methods that this fake supports. */
@@ -69,7 +69,7 @@ export class E2eeServer {
   nowMs = 1_800_000_000_000;
   /** Incremented when the server is restored from a backup. */
   epoch = 1;
-  /** If true, conversations are encrypted only on request. */
+  /** If true, conversations are only encrypted when a user requests it. */
   isOptional = false;
   enforcesRules = true;
 
@@ -105,7 +105,7 @@ export class E2eeServer {
     return keys !== undefined && devices.every((each) => keys.devices.has(each));
   }
 
-  /** Returns a function that restores the server to this moment, like an operator restoring a backup. */
+  /** Returns a function that rolls the server back to its current state, as if an operator had restored a backup. */
   backup(): () => void {
     const tables: readonly Map<string, unknown>[] = [
       this.logs,

@@ -1,7 +1,7 @@
 /**
- * Simulates users with several devices who concurrently send messages, join and leave, lose storage and remove devices,
- * while responses are lost. The simulation tracks what each device is allowed to read, and at the end compares that
- * with what it can read.
+ * Simulates users with several devices who concurrently send messages, join and leave groups, lose their storage and
+ * remove devices, while some responses are lost. The simulation tracks what each device is allowed to read, and at the
+ * end compares that with what it can actually read.
  */
 import type { ConversationId, UserId } from '../src/protocol/contract.ts';
 import { getReason } from '../src/protocol/errors.ts';
@@ -28,7 +28,7 @@ interface Closed {
   readonly isMembers: boolean;
 }
 
-/** A locked-out attacker who has everything that was on the device. */
+/** An attacker who has been locked out but has a copy of everything that was on the device. */
 interface Intruder {
   readonly device: E2eeDevice;
   readonly closed: readonly Closed[];
@@ -38,7 +38,7 @@ export interface SealedWorldSize {
   readonly seed: number;
   readonly devices: number;
   readonly steps: number;
-  /** Receives a log of events. */
+  /** Called with a log line for each event. */
   readonly trace?: (line: string) => void;
 }
 
@@ -48,7 +48,10 @@ export interface SimulationResult {
   opened: number;
   /** Messages that an unauthorized device failed to decrypt, counted the same way. */
   closed: number;
-  /** Devices that were linked by another device, restored with the recovery code, reset, and removed. */
+  /**
+   * The number of devices that were linked by another device, restored with the recovery code, reset and removed,
+   * respectively.
+   */
   added: number;
   restored: number;
   reset: number;
@@ -58,7 +61,7 @@ export interface SimulationResult {
 }
 
 type Act = readonly [
-  /** The exclusive upper bound of this action's range for a random number from 0 to 99. The range starts at the previous action's bound. */
+  /** This action is chosen if a random number from 0 to 99 is below this bound and at or above the previous action's bound. */
   end: number,
   what: string,
   act: (person: Person, device: E2eeDevice) => unknown,

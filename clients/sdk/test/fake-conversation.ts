@@ -45,7 +45,7 @@ export class FakeConversation {
   readonly messages: Map<number, Message> = new Map();
   readonly #windows = new Map<string, Window>();
   readonly #settings = new Map<UserId, MyRegisters>();
-  /** Every row as originally written, including rows erased since. */
+  /** Every row as it was originally written, including rows that have since been erased. */
   readonly written: LogRow[] = [];
   encryption: 'none' | 'mls' = 'none';
   encryptedFrom: number | undefined;
@@ -228,7 +228,7 @@ export class FakeConversation {
     return sequence > clearedThrough && !hidden.includes(sequence);
   }
 
-  /** Messages in [from, through] that a page may show. */
+  /** Returns the messages in [from, through] that can appear in a page. */
   getPage(from: number, through: number): Message[] {
     const found: Message[] = [];
     for (let sequence = Math.max(1, from); sequence <= Math.min(through, this.head); sequence++) {
@@ -271,7 +271,8 @@ export class FakeConversation {
     const { body, ...rest } = row;
     this.rows[sequence - 1] = rest;
     if (body?.sealed === undefined || isCountable(body)) return;
-    // The server marks an erased encrypted row that was not a message, so that clients do not show a placeholder.
+    // If an erased encrypted row was not a message, the server flags it so that clients do not show a placeholder for
+    // it.
     const content = { delete: { target: {} } };
     this.rows[sequence - 1] = { ...rest, body: content };
     this.messages.set(sequence, { ...(this.messages.get(sequence) ?? rest), content });

@@ -1,4 +1,7 @@
-/** Fake encryption that only base64-encodes the content. It follows the log's rules, so the client around it can be tested. */
+/**
+ * Fake encryption that just base64-encodes the content. It follows the log's rules, so it can be used to test the rest
+ * of the client.
+ */
 import type {
   E2eeClient,
   E2eePort,
@@ -41,7 +44,7 @@ export function createPlaintextCopy(sealed: FakeConversation): FakeConversation 
     const isRepeated = reactors.some(
       ({ userId, emojis }) => userId === row.senderUserId && emojis[0] === reaction?.emoji,
     );
-    // Each user's emoji is counted only once, even though a server that cannot decrypt the rows accepts a duplicate.
+    // Count each user's emoji only once, even though the server accepts duplicates when it cannot decrypt the rows.
     if (isRepeated) twin.add({ ...row, body: NO_ROW });
     else twin.add(body === undefined ? row : { ...row, body });
   }
@@ -56,7 +59,7 @@ export function createCommit(mlsEpoch: number): Body {
 
 /** Handles encryption-related requests. Use it as a server's `onRequest`. */
 export class FakeKeys {
-  /** Accounts whose devices can all read encrypted conversations. */
+  /** The accounts whose devices are all able to read encrypted conversations. */
   readonly ready: Set<UserId> = new Set();
   readonly #server: FakeServer;
 
@@ -73,7 +76,7 @@ export class FakeKeys {
     return { result: { accounts } };
   };
 
-  /** Sends the way the REST API does, without an outbox. */
+  /** Sends a message the way the REST API does, bypassing the outbox. */
   #send({ to, clientMessageId, body }: SendRequest, connection: FakeConnection): ServerFrame {
     const server = this.#server;
     const { userId, deviceId } = connection;
@@ -97,16 +100,16 @@ export class FakeKeys {
 
 export class FakeEncryption implements E2eePort {
   readonly conversations: E2eePort['conversations'] = createEncryptedConversations;
-  /** Nothing can be decrypted without keys. */
+  /** Set this to false to make all decryption fail. */
   hasKeys = true;
   /** Decryption waits for this promise. */
   delay: Promise<void> | undefined;
   client: E2eeClient | undefined;
-  /** The reasons why previously encrypted messages were rejected. */
+  /** The rejection reasons for messages that had already been encrypted. */
   readonly refusals: string[] = [];
   readonly commits: Map<ConversationId, number> = new Map();
   readonly marked: Set<ConversationId> = new Set();
-  /** Serializes encryption, so that only one of two first messages creates the commit. */
+  /** Serializes encryption, so that if two messages race to be the first, only one of them creates the commit. */
   #sealing: Promise<unknown> = Promise.resolve();
 
   connect(client: E2eeClient): EncryptionPort {

@@ -34,7 +34,7 @@ export class FakeHost implements HostPort {
     return () => this.#timers.delete(timer);
   }
 
-  /** mulberry32 */
+  /** Uses the mulberry32 PRNG. */
   random(): number {
     this.#seed = (this.#seed + 0x6d2b79f5) | 0;
     let t = Math.imul(this.#seed ^ (this.#seed >>> 15), 1 | this.#seed);
@@ -55,7 +55,7 @@ export class FakeHost implements HostPort {
     for (const fn of [...this.#signals]) fn(signal);
   }
 
-  /** Jumps the wall clock without affecting timers. */
+  /** Shifts the wall clock without affecting timers. */
   jumpClock(ms: number): void {
     this.#nowMs += ms;
   }
@@ -99,7 +99,7 @@ export class FakeHost implements HostPort {
   }
 }
 
-/** Waits until all promises that can settle have settled. */
+/** Waits until no more promises can settle. */
 export async function settle(): Promise<void> {
   for (let idleTurns = 0; idleTurns < 3; idleTurns++) {
     await new Promise((resolve) => setImmediate(resolve));

@@ -1,4 +1,7 @@
-/** Pagination for the fake server. Pages have no gaps, and are truncated when their messages would be too large in total. */
+/**
+ * Pagination for the fake server. Pages are contiguous, and are truncated if the total size of their messages would be
+ * too large.
+ */
 import type { LogRow, Message } from '../src/protocol/contract.ts';
 import type { FakeConversation } from './fake-conversation.ts';
 
@@ -6,7 +9,7 @@ function changeOf({ changeSequence = 0 }: Message): number {
   return changeSequence;
 }
 
-/** Returns the messages up to `cursor` that changed after `above`, limited to the first `most`. */
+/** Returns the first `most` messages up to `cursor` that have changed since `above`. */
 export function buildChangedPage(
   conversation: FakeConversation,
   cursor: number,

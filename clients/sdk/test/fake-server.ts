@@ -17,7 +17,7 @@ import type {
 import { FakeConversation } from './fake-conversation.ts';
 import { buildChangedPage, buildPage } from './fake-pages.ts';
 
-/** The maximum number of rows pushed on resume, across all conversations. Beyond this, a gap is pushed. */
+/** The maximum number of rows to push on resume, across all conversations. If there are more, the server pushes a gap instead. */
 export const RESUME_ROWS_MAX = 256;
 
 export class FakeServer {
@@ -37,7 +37,7 @@ export class FakeServer {
   /** Can reject a request before it is processed. */
   onRequest: (frame: ClientFrame, connection: FakeConnection) => ServerFrame | undefined = () =>
     undefined;
-  /** The number of messages that fit in one page before it becomes too large. */
+  /** The maximum number of messages that fit in one page. */
   pageMessagesMax: number = Number.POSITIVE_INFINITY;
   timeMs = 1_000;
   /** The features listed in `ready`. */
@@ -233,7 +233,7 @@ export class FakeConnection implements TransportConnection {
   readonly userId: UserId;
   readonly deviceId: string;
   isReady = false;
-  /** Frames this client sent. */
+  /** The frames that this client has sent. */
   readonly heard: ClientFrame[] = [];
   readonly #server: FakeServer;
   readonly #events: TransportEvents;
@@ -499,7 +499,7 @@ export class FakeConnection implements TransportConnection {
   }
 }
 
-/** The connection that sent a row receives it without a body. */
+/** The connection that sent a row gets it back without the body. */
 function stub(row: LogRow): LogRow {
   const { body: _body, ...rest } = row;
   return rest;

@@ -1,6 +1,6 @@
 /**
- * Runs the platform's cryptography inline instead of on its thread pool, with the same keys and results. With the
- * thread pool, a one-second simulation run spent half a minute waiting for those threads.
+ * Runs the platform's crypto operations inline instead of on the thread pool, with the same keys and results. With the
+ * thread pool, a one-second simulation run spent half a minute waiting on those threads.
  */
 import {
   createCipheriv,

@@ -93,7 +93,7 @@ export class OutboxScript {
     this.store();
   }
 
-  /** Returns the keys most recently requested for comparison in this conversation. */
+  /** Returns the keys that the state machine most recently asked to compare in this conversation. */
   getCompared(conversationId: string): readonly string[] {
     return this.#compared.get(conversationId) ?? [];
   }

@@ -1,13 +1,13 @@
 /** A seeded, reproducible random number generator. */
 export interface Random {
-  /** Returns an integer x with 0 <= x < `end`. */
+  /** Returns a random integer in the range [0, `end`). */
   below(end: number): number;
   pick<T>(items: readonly T[]): T;
 }
 
 export function createRandom(seed: number): Random {
   let state = seed;
-  // mulberry32
+  // The mulberry32 PRNG.
   const next = (): number => {
     state = (state + 0x6d2b79f5) | 0;
     let t = Math.imul(state ^ (state >>> 15), 1 | state);

@@ -37,7 +37,7 @@ export class SeededScheduler implements Scheduler {
     while (this.#waiting.length > 0);
   }
 
-  /** Runs until `what` finishes. Rejects if it waits for something that will never happen. */
+  /** Runs the scheduler until `what` finishes. Rejects if `what` is waiting for something that will never happen. */
   async run<T>(what: () => Promise<T>): Promise<T> {
     const giveBack = this.#takePlatform();
     try {
@@ -61,7 +61,10 @@ export class SeededScheduler implements Scheduler {
     }
   }
 
-  /** The platform's crypto threads finish in arbitrary order, as do the operations of a database that other tests installed. */
+  /**
+   * Takes control of platform calls, because the platform's crypto threads finish in arbitrary order, as do operations
+   * on any database that other tests have installed.
+   */
   #takePlatform(): () => void {
     const { subtle } = crypto;
     const inTurn = new Proxy(subtle, {

@@ -1,4 +1,7 @@
-/** The contract test suite that every StorePort implementation runs. `make` opens the same data for the same name. */
+/**
+ * The contract test suite that every StorePort implementation must pass. Calling `make` twice with the same name opens
+ * the same data.
+ */
 import assert from 'node:assert/strict';
 import { afterEach, it } from 'mocha';
 import { ClientError } from '../src/protocol/errors.ts';
@@ -123,14 +126,15 @@ export function testStoreContract(make: (name: string) => StorePort): void {
     const [pair] = await store.readOwn('drafts', under('a'));
     assert.equal(pair?.value, 1);
     await store.writeOwn([{ table: 'drafts', key: ['a'], value: 3 }], second);
-    // The cache is fenced too, because an older record next to a newer token would hide the changes between them.
+    // Cache writes are fenced too, because storing an old record alongside a newer token would hide the changes made in
+    // between.
     await assert.rejects(
       store.writeCache([{ table: 'meta', key: ['token'], value: 't1' }], first),
       (error) => error instanceof ClientError && error.reason === 'FENCED',
     );
     assert.deepEqual(await store.readCache('meta', under()), []);
     await store.writeCache([{ table: 'meta', key: ['token'], value: 't2' }], second);
-    // Wiping the data does not let former owners write again.
+    // Wiping the data does not allow previous owners to write again.
     await store.wipe('own');
     await store.wipe('cache');
     await assert.rejects(store.writeOwn([{ table: 'drafts', key: ['a'], value: 2 }], first));

@@ -7,7 +7,7 @@ import type { StorePort } from '../src/storage/store-port.ts';
 import { FakeHost } from './fake-host.ts';
 import { ANA, BO, CY, textContent, ClientFixture } from './client-fixture.ts';
 
-/** Mimics Web Locks: a tab that steals the lock goes ahead of all waiting tabs. */
+/** Mimics the Web Locks API: a tab that steals the lock jumps ahead of all waiting tabs. */
 class ProfileLocks implements LockPort {
   #lose: (() => void) | undefined;
   readonly #line: (() => void)[] = [];
@@ -82,7 +82,7 @@ export class TabsFixture {
     await tab.stop();
   }
 
-  /** Returns the texts that the server has received, in order. */
+  /** Returns the text of each message that the server has received, in order. */
   getSentTexts(): (string | undefined)[] {
     return this.world.server.direct(ANA, BO).texts;
   }

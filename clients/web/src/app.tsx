@@ -12,7 +12,7 @@ import { clearSnapshot } from './list/snapshot.ts';
 import { getInvalidField, getReason, describeReason } from './text/reason-text.ts';
 import { loadChatStrings, loadRareStrings, strings } from './i18n/strings.ts';
 
-/** For operators only. */
+/** The admin console is loaded lazily, because only operators use it. */
 const AdminConsole = lazy(async () => {
   const [screen] = await Promise.all([
     import('./admin/admin-console.tsx'),

@@ -1,4 +1,4 @@
-/** The entry point: sets the timing mark, theme and strings, then renders the tree. */
+/** The entry point. Records the performance mark, sets up the theme and UI strings, and then renders the app. */
 import './styles/all.css';
 import { createRoot } from 'react-dom/client';
 import { App } from './app.tsx';

@@ -87,13 +87,13 @@ export class IncomingHooks implements HttpService {
     if (secret === undefined || !isEnabled()) throw new SlackError('no_service');
     const hook = await tokens.verify({ token: secret, address }, () => verifier.verifyHook(secret));
     const { caller, conversationId: to } = hook;
-    // All of a group's webhooks share one rate limit, because its owners can create fifty of them.
+    // All of a group's webhooks share one rate limit, because the group's owners can create up to fifty webhooks.
     admission.charge(exchange, to);
     const body = await readBytes(request);
     await calls.runRoutine(requireHookCreator(hook), { caller, address });
     const payload = await readPayload(body, getHeader(request, 'content-type'));
     const texts = toMessages(payload, await this.#loadEmojiNames());
-    // Additional parts are charged up front, so that the rate limit does not interrupt a long text.
+    // Charge for the additional parts up front, so that a long message is not cut off halfway by the rate limit.
     for (let part = 1; part < texts.length; part++) admission.charge(exchange, to);
     for (const [part, text] of texts.entries()) {
       const clientMessageId = readIdempotencyKey(request, part);
@@ -102,7 +102,7 @@ export class IncomingHooks implements HttpService {
     }
   }
 
-  /** Loaded on the first webhook call, because most servers have no webhooks. */
+  /** Loaded lazily on the first webhook call, because most servers do not have any webhooks. */
   #loadEmojiNames(): Promise<EmojiNames> {
     this.#emoji ??= import('../../../core/markup/emoji-names.ts').then(
       (loaded) => new loaded.EmojiNames(),
@@ -119,7 +119,7 @@ function toErrorResponse(thrown: unknown): HttpResponse {
   const wait = retryAfterMs > 0 ? { 'retry-after': String(Math.ceil(retryAfterMs / 1000)) } : {};
   if (known !== undefined) return toTextResponse(...known, wait);
   if (code === 'invalid_argument') return toTextResponse(400, 'invalid_payload');
-  // Tools retry after a 503, so use it only if a retry may help.
+  // Tools retry on a 503, so only return it if a retry might succeed.
   return FINAL.has(code)
     ? toTextResponse(403, 'action_prohibited')
     : toTextResponse(503, 'service_unavailable', wait);

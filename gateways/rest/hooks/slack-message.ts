@@ -25,7 +25,7 @@ interface MessageText {
 }
 
 const ATTACHMENTS_MAX = 100;
-/** LIMIT: enough messages to hold 40,000 characters, the length at which Slack truncates text. */
+/** Limitation: enough messages to hold 40,000 characters, the length at which Slack truncates text. */
 const MESSAGES_MAX = 6;
 const TRUNCATED = '\n… (truncated)';
 /** Slack also accepts the fields of one attachment at the top level of the payload. */

@@ -10,7 +10,7 @@ export type Payload = Readonly<Record<string, unknown>>;
 const CONTROLS = /\u001b\[[\d;]*[A-Za-z]|[\u0000-\u0008\u000e-\u001f]/g;
 const STRING_OR_TRAILING_COMMA = /"[^"\\]*(?:\\[^][^"\\]*)*"?|,(?=\s*[}\]])/g;
 
-/** A rejection with Slack's error code, which is what tools check for. */
+/** An error that carries Slack's error code, since that is what tools check for. */
 export class SlackError extends ParleyError {
   readonly words: string;
 
@@ -81,7 +81,7 @@ function parseJson(text: string): unknown {
     );
   return JSON.parse(strict, (key, value: unknown) => {
     if (typeof value !== 'string') return value;
-    // Clients of Slack's Web API send these two lists as JSON inside a string.
+    // Slack Web API clients send these two lists as JSON-encoded strings.
     if ((key === 'attachments' || key === 'blocks') && value.trimStart().startsWith('['))
       return parseJson(value);
     return value.replace(CONTROLS, '').replace(/\p{Surrogate}/gu, '\ufffd');

@@ -6,7 +6,7 @@ import type { ListedMedia } from '../../ports.ts';
 /** An API resource as JSON. An absent field has its default value. */
 export type Json = Readonly<Record<string, unknown>>;
 
-/** A message's delivery status: read by everyone, delivered to everyone, stored because a recipient is offline, or sent. */
+/** A message's delivery status: `read` (by everyone), `delivered` (to everyone), `stored` (a recipient is offline), or `sent`. */
 export type DeliveryStatus = 'sent' | 'stored' | 'delivered' | 'read';
 
 const PREVIEW_CODE_POINTS = 160;

@@ -3,7 +3,10 @@ import { describe, it } from 'mocha';
 import type { Json } from './columns.ts';
 import { pageByLastMessage } from './conversation-pages.ts';
 
-/** Sorted by newest message, in pairs with the same timestamp. Every seventh conversation was updated after all messages. */
+/**
+ * Sorted by latest message, with each pair of conversations sharing a timestamp. Every seventh conversation was updated
+ * after the last message was sent.
+ */
 const ALL = Array.from({ length: 500 }, (_, i) => {
   const timeMs = 1000 - Math.floor(i / 2);
   const updateTimeMs = i % 7 === 6 ? 2000 + i : timeMs;

@@ -1,7 +1,7 @@
 /**
- * Paginates conversations by the time of their last message. Sync.ListConversations sorts by last change instead, and
- * edits and reactions also count as changes. The last message is never newer than the last change, so the scan of that
- * listing can stop as soon as none of the remaining entries can belong on the page.
+ * Paginates conversations by the time of their last message. Sync.ListConversations sorts by the time of the last
+ * change instead, which includes edits and reactions. Since the last message is never newer than the last change, we
+ * can stop scanning that list as soon as none of the remaining entries could belong on the page.
  */
 import { PAGE_DEFAULT, PAGE_MAX } from '../../api/limits.ts';
 import { asList, asNumber, asObject, asString, type Json } from './columns.ts';
@@ -19,11 +19,11 @@ interface SortKey {
 
 interface Entry extends SortKey {
   readonly conversation: Json;
-  /** The page of the listing that contained the conversation. */
+  /** The Sync.ListConversations page that the conversation came from. */
   readonly source: { readonly number: number; readonly token: string };
 }
 
-/** Contains the sort key of the last result and the listing token to resume from. Older tokens contain only the latter. */
+/** Contains the sort key of the last result and the underlying list's page token. Older tokens only contain the page token. */
 const PAGE_TOKEN = /^(\d{1,15})\.(\w+)\.(.*)$/;
 
 export async function pageByLastMessage(

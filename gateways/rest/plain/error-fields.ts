@@ -1,6 +1,6 @@
 /**
- * Errors from the underlying calls use those calls' field names. This module maps them back to the names that the plain
- * API's caller used.
+ * Errors from the underlying API calls refer to those calls' own field names. This module maps them back to the names
+ * that the caller used in the plain API request.
  */
 import { renameErrorField } from '../rename-error-field.ts';
 import type { Fields } from '../request-input.ts';

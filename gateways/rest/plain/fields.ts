@@ -26,11 +26,11 @@ export function requireField(fields: Fields, name: string): string {
   return value;
 }
 
-/** Returns 0 if the field is absent. Numbers may be given as strings, as in a query. */
+/** Returns 0 if the field is absent. Numbers may be passed as strings, as they are in a query string. */
 export function readCountField(fields: Fields, name: string): number {
   const value = fields[name];
   if (value === undefined || value === null || value === '') return 0;
-  // Do not coerce objects, which could define a conversion that throws.
+  // Do not coerce objects, because the conversion could throw.
   const count = typeof value === 'string' || typeof value === 'number' ? Number(value) : Number.NaN;
   if (!Number.isSafeInteger(count) || count < 0)
     throw badField(name, 'must be a non-negative integer');
@@ -68,7 +68,7 @@ export function getExampleFields(fields: readonly string[]): readonly string[] {
   return fields.filter((name) => name !== 'chat_id' && name !== 'channel_id');
 }
 
-/** Returns a field's JSON type, for the API description. */
+/** Returns a field's JSON type, for the OpenAPI document. */
 export function getFieldType(name: string): 'integer' | 'array' | 'string' {
   if (name === 'limit' || name === 'before' || name === 'size') return 'integer';
   return name === 'member_ids' ? 'array' : 'string';

@@ -71,7 +71,7 @@ const KEYED: ReadonlySet<string> = new Set([
   'POST /create-group',
   'POST /send-notification',
 ]);
-/** The statuses of a connected user whose presence is visible to the caller. */
+/** The presence statuses that indicate that a user is connected and visible to the caller. */
 const THERE: ReadonlySet<string> = new Set(['online', 'away', 'busy']);
 
 export class PlainApi {

@@ -1,6 +1,6 @@
 /**
- * Files in the plain API. A file is uploaded through this server in a single request, and fetched by ID. Upload parts
- * are stored as they arrive, so a whole file is never in memory.
+ * File endpoints for the plain API. A file is uploaded through this server in a single request, and fetched by ID.
+ * Parts are stored as they arrive, so the whole file is never held in memory.
  */
 import { Busboy, type BusboyFileStream } from '@fastify/busboy';
 import { ParleyError } from '../../../core/errors.ts';

@@ -1,4 +1,4 @@
-/** Messages in the plain API: sending, history, fetching, conversations. */
+/** Message endpoints for the plain API: sending, history, fetching new messages, and listing conversations. */
 import { ByteReader, ByteWriter } from '../../../core/bytes.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { encodeId, messageSequence, parseId } from '../../../core/ids.ts';
@@ -48,10 +48,13 @@ const FILTERS = ['all', 'unread'] as const;
 const HISTORY_DEFAULT = 50;
 const INCOMING_DEFAULT = 100;
 const LIMIT_MAX = 200;
-// LIMIT: only this many of the newest conversations are searched for unread or undelivered
+// Limitation: only this many of the newest conversations are searched for unread or undelivered
 // messages.
 const CONVERSATIONS_MAX = 10_000;
-/** The maximum number of conversations in one `ack`, which must fit in a URL. The next call returns more. */
+/**
+ * The maximum number of conversations in one `ack`, which has to fit in a URL. Any remaining conversations are returned
+ * by the next call.
+ */
 const ACK_CONVERSATIONS_MAX = 100;
 /** The maximum number of pages to scan per conversation when looking for other users' messages. The next call continues from there. */
 const OWN_PAGES_MAX = 20;
@@ -97,7 +100,7 @@ export class PlainMessages {
     const message = parseMessage(fields);
     const mediaId = readTextField(fields, 'media_id');
     if (mediaId === '') return message;
-    // Clients display the file metadata that is in the message.
+    // Copy the file's metadata into the message, because that is what clients display.
     const { json } = await this.#calls.call('Media.Get', { mediaId }, context);
     const { name, mimeType, sizeBytes } = json;
     return { ...message, attachments: [{ mediaId, name, mimeType, sizeBytes }] };
@@ -129,7 +132,7 @@ export class PlainMessages {
     };
   }
 
-  /** Returns the message with this ID. The ID contains the sequence, but the conversation must be specified separately. */
+  /** Returns the message with this ID. The ID contains the sequence number, but the conversation must be specified separately. */
   async #getMessage(fields: Fields, context: Context): Promise<PlainResponse> {
     assertKnownFields(fields, [...TARGET_FIELDS, 'message_id']);
     const place = findTarget(fields);
@@ -173,8 +176,8 @@ export class PlainMessages {
       };
       (found.messages.length > 0 ? through : passed).push(mark);
     }
-    // These conversations had no messages to deliver. Advance their markers now so that later calls do not read them
-    // again.
+    // These conversations did not have any messages to deliver. Advance their markers now so that later calls do not
+    // read them again.
     await this.#markDelivered(passed, context);
     return { status: 200, json: { messages, ack: encodeAck(through, epoch) } };
   }
@@ -227,7 +230,7 @@ export class PlainMessages {
     const end = range.before === 0 ? head : Math.min(head, range.before - 1);
     const unread: Json[] = [];
     let after = asNumber(asObject(conversation['me'])['readThrough']);
-    // A user's own messages do not move the read marker, so there may be several pages of them.
+    // A user's own messages do not move the read marker, so we may have to skip several pages of them.
     for (let page = 0; page < OWN_PAGES_MAX && after < end; page++) {
       if (unread.length >= range.limit) break;
       const limit = page === 0 ? range.limit : LIMIT_MAX;
@@ -255,7 +258,7 @@ export class PlainMessages {
     return { messages, through: asNumber(messages.at(-1)?.['sequence']) };
   }
 
-  /** Returns other users' messages after a sequence, oldest first, and the last sequence scanned. */
+  /** Returns other users' messages after the given sequence number, oldest first, along with the last sequence number scanned. */
   async #scanAfter(
     conversation: Json,
     range: { readonly after: number; readonly limit: number },
@@ -278,10 +281,10 @@ export class PlainMessages {
     context: Context,
   ): Promise<readonly Json[]> {
     const { conversationId } = conversation;
-    // An unused direct conversation has no messages.
+    // A direct conversation that has never been used does not have any messages.
     if (asNumber(conversation['head']) === 0) return [];
     let messages: readonly Json[] = [];
-    // The plain API cannot report a truncated page, so read the rest here.
+    // The plain API has no way to indicate that a page was truncated, so read the rest here.
     for (let isCut = true; isCut && messages.length < range.limit; ) {
       const limit = range.limit - messages.length;
       const isUpwards = range.after !== undefined;
@@ -349,8 +352,8 @@ export class PlainMessages {
   }
 
   /**
-   * In a direct conversation, the status comes from the peer's markers. In groups, and until the peer has received the
-   * message, it comes from the message's receipts.
+   * In a direct conversation, the status is derived from the peer's markers. In a group, or if the peer has not
+   * received the message yet, it is derived from the message's receipts.
    */
   async #getDeliveryStatus(
     message: Json,
@@ -382,8 +385,8 @@ function parseMessage(fields: Fields): Fields {
 }
 
 function isFromOtherUser(message: Json, context: Context): boolean {
-  // Hidden requests that users send to a bot are stored in the bot's notes to self, and are returned as messages from
-  // those users.
+  // Hidden requests that users send to a bot are stored in the bot's note-to-self conversation, and are returned as
+  // messages from those users.
   return (
     message['senderUserId'] !== requireCaller(context).userId || getBotEvent(message) !== undefined
   );
@@ -414,7 +417,7 @@ interface Marker {
   readonly sequence: number;
 }
 
-/** An ack contains the epoch, then a 16-byte ID and an 8-byte sequence for each conversation. */
+/** An ack contains the epoch, followed by a 16-byte ID and an 8-byte sequence number for each conversation. */
 const EPOCH_BYTES = 8;
 const MARK_BYTES = 24;
 
@@ -427,7 +430,10 @@ function encodeAck(marks: readonly Marker[], epoch: number): string {
   return toBase64Url(out.finish());
 }
 
-/** Returns an empty list for an ack issued before a restore, because its sequences may now refer to other messages. */
+/**
+ * Returns an empty list if the ack was issued before a restore, because its sequence numbers may now refer to different
+ * messages.
+ */
 function decodeAck(ack: string, epoch: number): readonly Marker[] {
   const refused = new ParleyError('BAD_CURSOR', 'ack was not issued by this server', {
     field: 'ack',

@@ -1,4 +1,4 @@
-/** Search in the plain API. Returns the matches, newest first, with their surrounding text. */
+/** The search endpoint for the plain API. Returns the matches, newest first, with their surrounding text. */
 import type { CallerContext } from '../../unary-calls.ts';
 import type { JsonCalls } from '../calls.ts';
 import type { Fields } from '../request-input.ts';

@@ -1,4 +1,7 @@
-/** Users, groups and members in the plain API, as table rows. Only rows that the caller may see are returned. */
+/**
+ * Returns users, groups and members as table rows for the plain API. Only rows that the caller is allowed to see are
+ * returned.
+ */
 import type { IdentityPort } from '../../ports.ts';
 import { requireCaller, type CallerContext } from '../../unary-calls.ts';
 import type { JsonCalls } from '../calls.ts';

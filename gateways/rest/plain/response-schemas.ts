@@ -1,6 +1,6 @@
 /**
- * The plain API's response schemas, for the API description. A row's columns are derived from the columns that are
- * actually written.
+ * The plain API's response schemas, for the OpenAPI document. Each row schema is derived from the columns that are
+ * actually returned.
  */
 import type { JsonObject } from '../../../proto/json-value.ts';
 import {

@@ -15,7 +15,7 @@ export class DirectoryStorage implements BackupStorage {
   readonly #dirtyFolders = new Set<string>();
   #count = 0;
 
-  /** `kept` is the term used for the files in error messages. */
+  /** `kept` is what to call the files in error messages. */
   constructor(directory: string, kept = 'backups') {
     this.label = directory;
     this.#contentLabel = kept;
@@ -92,7 +92,7 @@ export class DirectoryStorage implements BackupStorage {
 
   async #makeFolder(path: string): Promise<void> {
     const first = await mkdir(path, { recursive: true, mode: 0o700 });
-    // The entries of newly created directories must be durable too.
+    // The directory entries for any newly created directories must be made durable too.
     for (let made = first === undefined ? '' : path; made !== ''; made = dirname(made)) {
       this.#dirtyFolders.add(dirname(made));
       if (made === first) break;

@@ -19,7 +19,7 @@ export interface Bucket {
   readonly secretAccessKey: string;
   readonly sessionToken: string;
   readonly bucket: string;
-  /** '' or a path without leading or trailing slashes. */
+  /** A path without leading or trailing slashes. May be empty. */
   readonly folder: string;
 }
 
@@ -34,7 +34,7 @@ export class S3Storage implements BackupStorage {
   readonly #bucket: string;
   readonly #prefix: string;
 
-  /** `kept` is the term used for the files in error messages. */
+  /** `kept` is what to call the files in error messages. */
   constructor(to: Bucket, kept = 'backups', idleMs: number = IDLE_MS) {
     this.#contentLabel = kept;
     const { endpoint, region, accessKeyId, secretAccessKey, sessionToken, bucket, folder } = to;
@@ -47,11 +47,13 @@ export class S3Storage implements BackupStorage {
       region,
       credentials: { accessKeyId, secretAccessKey, ...session },
       forcePathStyle: true,
-      // Many object stores save the framing of the library's trailing checksums as part of the content.
+      // Avoid the library's trailing checksums, because many object stores save their framing as part of the object's
+      // content.
       requestChecksumCalculation: 'WHEN_REQUIRED',
       responseChecksumValidation: 'WHEN_REQUIRED',
       maxAttempts: TRIES,
-      // An idle timeout lets a slow upload finish. The library's `requestTimeout` only prints a warning.
+      // Use an idle timeout so that slow uploads can still finish. The library's `requestTimeout` only prints a
+      // warning.
       requestHandler: { connectionTimeout: CONNECT_MS, socketTimeout: idleMs },
     });
   }
@@ -68,7 +70,8 @@ export class S3Storage implements BackupStorage {
   }
 
   async write(name: string, bytes: Uint8Array): Promise<void> {
-    // The object store verifies this against the received data. Not every store supports the newer checksum headers.
+    // The object store checks this against the data it receives. We use MD5 because not every store supports the newer
+    // checksum headers.
     const ContentMD5 = createHash('md5').update(bytes).digest('base64');
     const { length: ContentLength } = bytes;
     const command = { ...this.#toObjectParams(name), Body: bytes, ContentLength, ContentMD5 };

@@ -2,7 +2,7 @@ import type { Migration } from '../migrate.ts';
 
 /**
  * Adds operator-facing details to invite codes: the total number of accounts that can sign up with a code, and when the
- * code was revoked. Both are null for codes created by older versions, including any that are still running.
+ * code was revoked. Both are null for codes created by older versions, including nodes that are still running one.
  */
 export const INVITES: Migration = {
   number: 3,

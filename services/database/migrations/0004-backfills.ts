@@ -2,7 +2,7 @@ import type { Migration } from '../migrate.ts';
 
 /**
  * Tracks the progress of backfills, which do not block startup. A large table is processed a few hundred rows at a
- * time, and if a process is killed, its successor resumes where it stopped.
+ * time, and if the process is killed, the next one resumes where it left off.
  */
 export const BACKFILLS: Migration = {
   number: 4,

@@ -1,8 +1,8 @@
 import type { Migration } from '../migrate.ts';
 
 /**
- * Uploaded files and the messages that reference them. Only the log is authoritative for what a message references. A
- * `media_uses` row is written before the message is sent and indicates where to check.
+ * Uploaded files and the messages that reference them. The log is the only source of truth for which files a message
+ * references. A `media_uses` row is written before the message is sent and only indicates where to look in the log.
  */
 export const MEDIA: Migration = {
   number: 6,

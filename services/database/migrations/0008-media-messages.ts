@@ -1,6 +1,6 @@
 import type { Migration } from '../migrate.ts';
 
-/** Indexes files by the messages that reference them, and files without a message by their uploader. */
+/** Indexes files by the messages that reference them, and unreferenced files by their uploader. */
 export const MEDIA_MESSAGES: Migration = {
   number: 8,
   name: 'media-messages',

@@ -1,6 +1,6 @@
 import type { Migration } from '../migrate.ts';
 
-/** Bot commands and tokens. A token with a conversation belongs to a webhook URL that posts to that conversation. */
+/** Adds bot commands and tokens. If a token has a conversation, it belongs to a webhook URL that posts to that conversation. */
 export const BOTS: Migration = {
   number: 9,
   name: 'bots',

@@ -1,9 +1,9 @@
 import type { Migration } from '../migrate.ts';
 
 /**
- * Account public keys, their remaining key packages, and vaults of encrypted bytes. A claimed package is set to null. A
- * removed vault entry is left empty, so that its version number is preserved. A device's data is deleted with the
- * device's row, regardless of which server version removes it.
+ * Adds tables for accounts' public keys, their unused key packages, and their vaults of encrypted data. A key package
+ * is set to null once it is claimed. A deleted vault entry is left in place but emptied, so that its version number is
+ * preserved. A device's data is deleted along with the device's row, regardless of which server version deletes it.
  */
 export const ENCRYPTION: Migration = {
   number: 10,

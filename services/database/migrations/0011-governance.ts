@@ -1,9 +1,9 @@
 import type { Migration } from '../migrate.ts';
 
 /**
- * Account roles and the audit log (services/audit/). Entry ids increase monotonically. `audit_head` is a single row
- * that every writer locks. It records where the log begins and ends, so entries cannot be removed from either end
- * undetected.
+ * Adds account roles and the audit log (services/audit/). Entry IDs increase monotonically. `audit_head` is a single
+ * row that every writer locks. It records where the log begins and ends, so that entries cannot be removed from either
+ * end without being detected.
  */
 export const GOVERNANCE: Migration = {
   number: 11,

@@ -1,8 +1,8 @@
 import type { Migration } from '../migrate.ts';
 
 /**
- * Sign-in methods other than passwords. A sign-in step is encrypted, and is deleted when it completes or expires.
- * Provider accounts are identified by a keyed hash of the provider's subject.
+ * Adds sign-in methods other than passwords. Each sign-in step is stored encrypted and is deleted when it completes or
+ * expires. Provider accounts are identified by a keyed hash of the provider's subject.
  */
 export const SIGN_IN: Migration = {
   number: 12,

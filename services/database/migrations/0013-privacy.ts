@@ -1,8 +1,9 @@
 import type { Migration } from '../migrate.ts';
 
 /**
- * Erased accounts, which stay listed as proof of erasure, and legal holds, along with each shard's view of those holds.
- * There are no foreign keys, because a hold or an erasure outlives its subject.
+ * Adds tables for erased accounts, legal holds, and each shard's view of those holds. Erased accounts stay listed as
+ * proof of erasure. There are no foreign keys, because a hold or an erasure record outlives the thing that it refers
+ * to.
  */
 export const PRIVACY: Migration = {
   number: 13,

@@ -1,8 +1,8 @@
 import type { Migration } from '../migrate.ts';
 
 /**
- * Settings changed at runtime. A null value means that the setting was reset. The row records the time of the reset, so
- * that all nodes detect it.
+ * Stores settings that are changed at runtime. A null value means that the setting was reset. The row is kept, with the
+ * time of the reset, so that all nodes notice the change.
  */
 export const SETTINGS: Migration = {
   number: 16,

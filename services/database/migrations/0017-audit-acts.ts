@@ -1,6 +1,6 @@
 import type { Migration } from '../migrate.ts';
 
-/** Lets queries find a rare action among millions of entries. */
+/** Adds an index so that queries can find a rare action among millions of entries. */
 export const AUDIT_ACTS: Migration = {
   number: 17,
   name: 'audit acts',

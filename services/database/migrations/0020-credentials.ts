@@ -1,9 +1,9 @@
 import type { Migration } from '../migrate.ts';
 
 /**
- * Adds columns that older nodes ignore during a rolling upgrade: whether a user chose the username, the encrypted push
- * token with its keyed hash, the session that registered the token, and whether a passkey predates the password. The
- * index is used to find recently disabled users.
+ * Adds columns for whether the user chose their username, the encrypted push token and its keyed hash, the session that
+ * registered the token, and whether a passkey predates the password. Older nodes ignore these columns during a rolling
+ * upgrade. The index is used to find recently disabled users.
  */
 export const CREDENTIALS: Migration = {
   number: 20,

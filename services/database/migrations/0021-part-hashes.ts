@@ -1,8 +1,8 @@
 import type { Migration } from '../migrate.ts';
 
 /**
- * Adds the declared part hashes of an upload, for S3 stores that do not keep them, and the processing queue (see
- * `QUEUED` in services/media/media-tables.ts). Older versions ignore these columns.
+ * Adds columns for an upload's declared part hashes, which some S3 implementations do not store, and for the processing
+ * queue (see `QUEUED` in services/media/media-tables.ts). Older versions ignore these columns.
  */
 export const PART_HASHES: Migration = {
   number: 21,

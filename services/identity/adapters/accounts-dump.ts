@@ -22,7 +22,7 @@ export function dumpAccounts(
 ): Promise<number> {
   return database.session(async (session) => {
     await session.run('begin isolation level repeatable read read only');
-    // Return rows in physical order, so that unchanged data is dumped in the same order as before.
+    // Return rows in physical order, so that unchanged data is dumped in the same order every time.
     await session.run('set local synchronize_seqscans = off');
     const found: ComponentSchema[] = [];
     for (const part of parts) {
@@ -128,7 +128,7 @@ async function createTables(
   parts: readonly ComponentSchema[],
   line: string,
 ): Promise<void> {
-  // Written by `dumpAccounts`, and stored encrypted since then.
+  // The cast is safe because this line was written by `dumpAccounts` and has been stored encrypted ever since.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const { schema, migrations } = JSON.parse(line) as MigratedSchema;
   const known = parts.find((part) => part.schema === schema)?.migrations ?? [];

@@ -1,6 +1,6 @@
 /**
- * Hashes passwords on dedicated threads. The queue is bounded, because each check takes 15 ms of CPU and anyone can
- * request one. Threads start on demand and exit when idle, so they do not use any memory between sign-ins.
+ * Hashes passwords on dedicated threads. The queue is bounded, because each check takes 15 ms of CPU time and anyone
+ * can trigger one. Threads are started on demand and exit when idle, so they do not use any memory between sign-ins.
  */
 import { Worker } from 'node:worker_threads';
 import { BoundedQueue } from '../../../core/bounded-queue.ts';
@@ -10,11 +10,11 @@ import type { PasswordHasher } from '../ports.ts';
 import type { ArgonResult, ArgonJob, ArgonThreadOptions } from './argon-worker.ts';
 
 interface ArgonOptions {
-  /** One thread per two cores. More would slow down message acknowledgments. */
+  /** One thread for every two cores. Any more would slow down message acknowledgments. */
   readonly threads: number;
   /** The maximum number of queued jobs. Further jobs are rejected with OVERLOADED. */
   readonly passwordQueueMax: number;
-  /** Memory per hash. Hashes created with a different amount still verify. */
+  /** The amount of memory to use per hash. Hashes that were created with a different setting can still be verified. */
   readonly memoryKib?: number;
   readonly idleMs?: number;
 }
@@ -117,7 +117,7 @@ export class ArgonPasswords implements PasswordHasher {
     this.#dispatch();
   }
 
-  /** When a thread exits unexpectedly, its job fails. The remaining jobs continue on the next thread. */
+  /** If a thread exits unexpectedly, its current job fails. The remaining jobs are picked up by another thread. */
   #onThreadExit(thread: Thread, cause: Error | undefined): void {
     if (!this.#threads.delete(thread)) return;
     clearTimeout(thread.idle);

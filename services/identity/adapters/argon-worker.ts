@@ -1,6 +1,6 @@
 /**
- * The password hashing thread. It uses argon2id, by default with 19 MiB and 2 passes (OWASP's first choice). It hashes
- * one password at a time, synchronously, so that the libuv pool stays free for the state store.
+ * The password hashing thread. It uses argon2id, by default with 19 MiB and 2 passes (OWASP's top recommendation). It
+ * hashes one password at a time, synchronously, so that the libuv thread pool stays free for the state store.
  */
 import { parentPort, workerData } from 'node:worker_threads';
 import { hashSync, verifySync } from '@node-rs/argon2';
@@ -26,7 +26,7 @@ export interface ArgonThreadOptions {
   readonly memoryKib: number;
 }
 
-// Only ArgonPasswords starts this thread.
+// The cast is safe because only ArgonPasswords starts this thread.
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion
 const { memoryKib } = workerData as ArgonThreadOptions;
 const COST = { memoryCost: memoryKib, timeCost: 2, parallelism: 1 };

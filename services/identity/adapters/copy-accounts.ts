@@ -1,4 +1,7 @@
-/** Copies all accounts from one database to another database that has no accounts. Sessions and tokens remain valid. */
+/**
+ * Copies all accounts from one database to another, which must not contain any accounts yet. Sessions and tokens remain
+ * valid.
+ */
 import { ParleyError } from '../../../core/errors.ts';
 import { listTables } from '../../database/account-tables.ts';
 import type { Database, DatabaseSession } from '../../database/database.ts';

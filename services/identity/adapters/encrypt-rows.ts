@@ -94,7 +94,7 @@ async function withRetry<T>(signal: AbortSignal, work: () => Promise<T>): Promis
     }
 }
 
-/** Rows that are being changed concurrently are encrypted by that change or by a later batch. */
+/** If a row is being updated concurrently, either that update or a later batch encrypts it. */
 async function encryptUsers(session: DatabaseSession, sealer: FieldCipher): Promise<number> {
   const rows = await session.run(
     `select user_id, username, display_name, profile_pic_url, status_text, sealed from users

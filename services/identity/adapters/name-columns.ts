@@ -1,7 +1,7 @@
 /**
- * Maps account and device names to columns, either encrypted with keyed hashes for lookup, or in plaintext. Each hash
- * represents one name prefix. Someone with only the database can therefore see which users share a name prefix and how
- * long it is, but not any of its letters.
+ * Maps account and device names to columns. Names are stored either in plaintext, or encrypted with keyed hashes for
+ * lookup. Each hash represents one name prefix, so someone who only has access to the database can see which users
+ * share a prefix and how long it is, but not what it is.
  */
 import { invariant } from '../../../core/invariant.ts';
 import { matchesName, splitQuery } from '../../../core/name-search.ts';
@@ -26,9 +26,9 @@ export interface DeviceNames {
 export const NAME_COLUMNS =
   'username, display_name, search_text, profile_pic_url, status_text, username_key, sealed, beginnings';
 
-/** Longer prefixes are compared after decryption. */
+/** Prefixes longer than this are compared after decryption. */
 const BEGINNING_MAX = 12;
-/** LIMIT: the last parts of very long names written without spaces are not searchable. */
+/** Limitation: for very long names without spaces, the end of the name is not searchable. */
 const BEGINNINGS_MAX = 1_200;
 
 /** Returns the values for `NAME_COLUMNS`. */

@@ -42,7 +42,7 @@ export class NameEncryption {
     this.#database = database;
   }
 
-  /** Whether rows are written encrypted, as far as this node knows. A statement based on a stale value has no effect. */
+  /** This node's view of whether new rows are encrypted. If the value is stale, statements that rely on it have no effect. */
   get isOn(): boolean {
     return this.#isOn;
   }

@@ -1,4 +1,4 @@
-/** Maps the claims of an OpenID Connect provider to a person, including the differences between providers. */
+/** Maps an OpenID Connect provider's claims to a user, accounting for the differences between providers. */
 import { isEmail, hasAllowedDomain } from '../sign-in/email.ts';
 import { isMultiTenantIssuer, type ProviderUser } from '../sign-in/provider.ts';
 
@@ -6,7 +6,7 @@ export interface ClaimSettings {
   readonly issuer: string;
   /** The claim that lists a user's groups, or '' to ignore groups. */
   readonly groupsClaim: string;
-  /** Addresses in these domains count as verified, regardless of `email_verified`. */
+  /** Email addresses in these domains are treated as verified, regardless of `email_verified`. */
   readonly trustedEmailDomains: readonly string[];
 }
 
@@ -39,8 +39,8 @@ export function toProviderUser(claims: Claims, settings: ClaimSettings): Provide
     groups: groupsClaim === '' ? [] : readGroups(claims, groupsClaim),
   };
   if (new URL(issuer).hostname !== GOOGLE_HOST) return person;
-  // A personal Google account can have a company address, and keeps it after its owner leaves the company. Google is
-  // authoritative only for Gmail addresses and for accounts with the `hd` claim.
+  // A personal Google account can use a company email address, and keeps that address after its owner leaves the
+  // company. Google is only authoritative for Gmail addresses and for accounts with the `hd` claim.
   const hostedDomain = text('hd') || (/@gmail\.com$/i.test(person.email) ? 'gmail.com' : '');
   return {
     ...person,

@@ -1,4 +1,4 @@
-/** Explains errors of the OpenID Connect client library. */
+/** Translates errors from the OpenID Connect client library into readable explanations. */
 import * as client from 'openid-client';
 import {
   causeChain,

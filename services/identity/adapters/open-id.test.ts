@@ -87,7 +87,7 @@ class Fixture {
     const clientId = settings.clientId ?? 'parley';
     const now = Math.floor(Date.now() / 1000);
     const claims = { iss: issuer, aud: clientId, sub: '1', iat: now, exp: now + 3600 };
-    // The library relies on TLS for a token from the token endpoint, and does not verify its signature.
+    // The library does not verify the signature of a token from the token endpoint, because it relies on TLS instead.
     const idToken = [{ alg: 'RS256' }, { ...claims, nonce: SECRETS.nonce, ...profile.idToken }, '']
       .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
       .join('.');

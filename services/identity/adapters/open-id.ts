@@ -1,5 +1,5 @@
 /**
- * An OpenID Connect provider, configured by discovery and used with PKCE, state and nonce. The provider is not
+ * An OpenID Connect provider, configured through discovery and used with PKCE, state and nonce. The provider is not
  * contacted until a user signs in, so an outage does not affect startup or users who are already signed in.
  */
 import * as client from 'openid-client';
@@ -16,7 +16,7 @@ export interface OpenIdSettings extends ClaimSettings {
   readonly clientId: string;
   /** '' for a public client, which the provider identifies only by its redirect URLs. */
   readonly clientSecret: string;
-  /** Where the token request carries the secret: `basic` in the Authorization header, `post` in the body. */
+  /** How to send the client secret in the token request: `basic` uses the Authorization header, and `post` uses the body. */
   readonly clientAuth: 'auto' | 'basic' | 'post';
   /** The deadline for each request, including the response body. */
   readonly deadlineMs?: number;
@@ -30,7 +30,7 @@ const REQUEST_MS = 4_000;
 const SCOPE = 'openid profile email';
 /** Printable ASCII (RFC 6749 §A.11), short enough that a proxy in front of the provider will not reject it. */
 const CODE = /^[ -~]{1,4096}$/;
-/** Response parameters of flows that this server does not request. */
+/** Response parameters that belong to flows that this server never requests. */
 const OTHER_FLOWS = ['response', 'id_token', 'token'];
 /** The errors that providers return for an unknown or already used code (RFC 6749 §5.2). */
 const BAD_CODE: ReadonlySet<string> = new Set(['invalid_grant', 'invalid_request']);
@@ -55,11 +55,11 @@ export class OpenIdProvider implements Provider {
 
   page(returnUrl: string, { state, nonce, verifier }: ProviderSecrets): Promise<string> {
     return this.#runStep('page', async () => {
-      // Fetched every time, because a user redirected to an unavailable provider would be stranded.
+      // Always fetch this first, so that we do not redirect the user to a provider that is down.
       const configuration = await this.#discover();
       const { groupsClaim } = this.#settings;
       const { scopes_supported: scopes = [] } = configuration.serverMetadata();
-      // Some providers return groups only for a scope with that name, while others reject unknown scopes.
+      // Some providers only return groups if a scope with that name is requested, while others reject unknown scopes.
       const more = groupsClaim !== '' && scopes.includes(groupsClaim) ? ` ${groupsClaim}` : '';
       const url = client.buildAuthorizationUrl(configuration, {
         redirect_uri: returnUrl,
@@ -107,7 +107,7 @@ export class OpenIdProvider implements Provider {
     });
   }
 
-  /** Fetches the discovery document. Returns undefined on success. Only a sign-in can test the client secret. */
+  /** Fetches the discovery document. Returns undefined on success. The client secret can only be tested by an actual sign-in. */
   check(): Promise<Diagnosis | undefined> {
     return this.#discover().then(() => undefined, diagnoseProviderError);
   }
@@ -126,7 +126,7 @@ export class OpenIdProvider implements Provider {
 
   async #discover(): Promise<client.Configuration> {
     const { issuer, clientId, deadlineMs = REQUEST_MS, fetch } = this.#settings;
-    // The operator opted in to cleartext through the issuer URL.
+    // The operator opted in to unencrypted HTTP by configuring an http: issuer URL.
     // oxlint-disable-next-line typescript/no-deprecated -- marked so to make it stand out
     const execute = issuer.startsWith('http:') ? [client.allowInsecureRequests] : [];
     this.#cachedConfig = await client.discovery(
@@ -180,8 +180,8 @@ export class OpenIdProvider implements Provider {
 }
 
 /**
- * Returns why this is not a valid response to the sign-in, or undefined if it may be valid. The library performs the
- * same checks, but throws the same error as when the provider itself misbehaves.
+ * Returns the reason why this is not a valid response to the sign-in, or undefined if it looks valid. The library
+ * performs the same checks, but its errors are indistinguishable from a misbehaving provider.
  */
 function findCallbackProblem(
   answer: URLSearchParams,
@@ -200,7 +200,7 @@ function findCallbackProblem(
 }
 
 /**
- * `auto` uses the header, which is the standard's default (OpenID Connect Core §9), unless the provider supports only
+ * `auto` uses the header, which is the default in the spec (OpenID Connect Core §9), unless the provider only supports
  * the body.
  */
 function selectClientAuth({
@@ -219,8 +219,9 @@ function selectClientAuth({
 }
 
 /**
- * RFC 6749 §2.3.1 form-encodes both parts of the header, but Google does not decode them, and the library escapes even
- * `-`, `.` and `_`. Escaping only ambiguous characters works with both kinds of provider.
+ * RFC 6749 §2.3.1 requires both parts of the header to be form-encoded, but Google does not decode them, and the
+ * library escapes even `-`, `.` and `_`. Escaping only the ambiguous characters works whether or not the provider
+ * decodes them.
  */
 function escapeCredential(text: string): string {
   return text.replaceAll(/[%+:]|[^ -~]/gu, encodeURIComponent).replaceAll(' ', '+');

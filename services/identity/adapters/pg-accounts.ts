@@ -47,8 +47,8 @@ const USER_VALUES =
 const INTO_WORDS = `insert into user_words (user_id, word)
   select user_id, unnest($19::text[]) from made`;
 /**
- * The link is only created if a subject is given. If the subject is linked concurrently, the statement fails and the
- * account is not created.
+ * The link is only created if a subject is given. If another request links the same subject concurrently, the statement
+ * fails and the account is not created.
  */
 const LINKED = `linked as (insert into provider_accounts (subject_hash, user_id)
   select $22::bytea, user_id from made where $22::bytea is not null)`;
@@ -59,7 +59,7 @@ const INSERT: Statement = {
     words as (${INTO_WORDS}), ${LINKED}
     select user_id from made`,
 };
-/** If the username is taken concurrently, the statement fails, which also rolls back the use of the code. */
+/** If another request takes the username concurrently, the statement fails, which also rolls back the use of the code. */
 const INSERT_BY_CODE: Statement = {
   name: 'users_insert_by_code',
   text: `with code as (update signup_codes set uses_left = uses_left - 1
@@ -366,7 +366,7 @@ export class PgAccounts implements AccountStore {
     return (await this.#database.query(GOOD_CODE, [codeHash])).length > 0;
   }
 
-  /** If a write did not change any rows, it may have used an outdated format. In that case it is retried once. */
+  /** If a write did not change any rows, it may have used an outdated format, in which case it is retried once. */
   async #writeWithRetry(
     write: (isSealed: boolean) => Promise<readonly Row[]>,
   ): Promise<readonly Row[]> {
@@ -392,7 +392,7 @@ export class PgAccounts implements AccountStore {
 
   #toAccount(row: Row): AccountRow {
     const kind = readEnum(row, 'kind', ['person', 'bot', 'guest', 'service', 'deleted']);
-    // A legal hold may retain the remaining data for a while, but it is never shown.
+    // The remaining data may be retained for a while under a legal hold, but it is never shown.
     const isGone = kind === 'deleted';
     const names = isGone ? DELETED_USER : readNames(this.#encryption.sealer, row);
     const { username, displayName, pictureUrl, statusText } = names;

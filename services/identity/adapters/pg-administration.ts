@@ -68,7 +68,7 @@ const LIST_BEGUN: Statement = {
     order by user_id limit $3`,
   isRead: true,
 };
-/** LIMIT: with more accounts than this, a search matches only at the start of a name part. */
+/** Limitation: if there are more accounts than this, a search only matches at the start of a name part. */
 const OPENED_MAX = 10_000;
 const ARE_MANY: Statement = {
   name: 'admin_users_many',
@@ -85,7 +85,7 @@ const ENABLE: Statement = {
   text: `update users set suspended_at = null where user_id = $1 and suspended_at is not null
     returning user_id`,
 };
-/** The user's devices are notified as for any other profile change. */
+/** The user's devices are notified, just like for any other profile change. */
 const SET_ROLE: Statement = {
   name: 'admin_user_role',
   text: `update users set role = $2, updated_at = $3, version = version + 1
@@ -149,7 +149,7 @@ const LIST_TOKENS: Statement = {
   isRead: true,
 };
 
-/** The batch size for scanning names, which only this process can decrypt. */
+/** The batch size for scanning names. The scan runs here because only this process can decrypt them. */
 const USERS_READ = 1_000;
 const FIRST_ID = '00000000-0000-0000-0000-000000000000';
 

@@ -122,7 +122,7 @@ export class PgBots implements BotStore {
     const rows = await this.#database.query(URLS, [limit]);
     return rows.map((row) => {
       const userId = readUserId(row);
-      // Encrypted only by `setBotUrl`.
+      // The cast is safe because only `setBotUrl` writes this encrypted value.
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion
       const at = this.#sealer.open(getUrlContext(userId), readBytes(row, 'sealed')) as BotAddress;
       return { userId, ...at };

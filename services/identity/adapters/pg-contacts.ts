@@ -129,7 +129,7 @@ export class PgContacts implements ContactStore {
 
   #toContact(row: Row): KeyedContact {
     const key = readBytes(row, 'pair_key');
-    // Encrypted values are created only by `setContact`.
+    // The cast is safe because only `setContact` writes this encrypted value.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     const opened = this.#sealer.open(getEncryptionContext(key), readBytes(row, 'sealed')) as Pick<
       ContactChange,

@@ -1,4 +1,4 @@
-/** Devices in PostgreSQL. */
+/** Stores devices in PostgreSQL. */
 import type { DeviceId, UserId } from '../../../core/ids.ts';
 import type { DeviceRow, DeviceStore } from '../ports.ts';
 import type { FieldCipher } from '../../database/field-cipher.ts';
@@ -120,7 +120,10 @@ export class PgDevices implements DeviceStore {
     return rows.length === 1;
   }
 
-  /** A row written in plaintext while another node was enabling encryption is encrypted along with the older rows. */
+  /**
+   * If a row is written in plaintext while another node is enabling encryption, it gets encrypted later along with the
+   * older rows.
+   */
   #toColumns(row: DeviceRow): readonly Value[] {
     const { sealer, isOn } = this.#encryption;
     return isOn

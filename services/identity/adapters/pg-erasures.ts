@@ -74,14 +74,14 @@ const RELEASE_FILES: Statement = {
   text: `delete from media_uses where conversation_id = $1
     and ($2::bigint is null or sequence = $2 or named_by = $3::uuid)`,
 };
-/** The media service removes their contents within a minute, unless they are under a legal hold. */
+/** The media service deletes the files' contents within a minute, unless they are under a legal hold. */
 const DISCARD_FILES = `with gone as (update media m set state = 'gone' where uploader_id = $1 and state <> 'gone'
     and not exists (select 1 from media_uses u where u.media_id = m.media_id) returning 1)
   select count(*) as count from gone`;
 
 /**
- * Every table with user data references the user's row with a cascading delete. Sessions are excluded, because their
- * revocation still has to be announced.
+ * Every table that holds user data references the user's row with a cascading delete. Sessions are excluded, because
+ * their revocation still has to be published.
  */
 const BELONGINGS = `select c.conrelid::regclass::text as name, quote_ident(a.attname) as owner
   from pg_constraint c join pg_attribute a on a.attrelid = c.conrelid and a.attnum = c.conkey[1]
@@ -98,7 +98,10 @@ const ELSEWHERE = [
 ] as const;
 const BLANK = { username: '', displayName: '', pictureUrl: '', statusText: '' };
 
-/** A table is unusable while it is being rewritten, and while the rewrite waits for a long-running reader such as a backup. */
+/**
+ * These limits exist because a table is unavailable while it is being rewritten, and also while the rewrite is waiting
+ * for a long-running reader such as a backup.
+ */
 const REWRITTEN_BYTES_MAX = 256 * 1024 * 1024;
 const LOCK_MS = 2_000;
 const TABLES = `select c.oid::regclass::text as name, n.nspname = current_schema() as may_be_foreign,
@@ -290,7 +293,7 @@ async function deleteUserRows(
   return { what, count: readNumber(row ?? {}, 'count') };
 }
 
-/** Returns the server's own tables, smallest first. Other programs may have tables next to the account tables. */
+/** Returns the server's own tables, smallest first. Other applications may have their own tables alongside the account tables. */
 export async function listServerTables(
   session: DatabaseSession,
   migrations: readonly Migration[],
@@ -312,7 +315,7 @@ async function rewriteTables(
     for (const row of tables)
       if (!large.includes(row))
         await session.run(`vacuum (full, analyze) ${readText(row, 'name')}`);
-    // This table holds column samples, which the analysis has just refreshed.
+    // This table holds sampled column values, which the analyze step has just refreshed.
     await session.run('vacuum full pg_statistic');
   } finally {
     await session.run('reset lock_timeout');
@@ -322,8 +325,8 @@ async function rewriteTables(
 }
 
 /**
- * PostgreSQL's WAL contains old rows until its files are removed, so speed up their removal. An external database may
- * not allow this, in which case its operator manages the WAL.
+ * PostgreSQL's WAL still contains the old rows until its files are removed, so try to speed that up. An external
+ * database may not allow this, in which case its operator is responsible for the WAL.
  */
 async function recycleWal(session: DatabaseSession): Promise<void> {
   try {

@@ -139,7 +139,7 @@ export class PgFactors implements FactorStore {
         'a two-factor credential in the accounts database is corrupt',
       );
     return {
-      // Only insertFactor can have encrypted this value.
+      // The cast is safe because only insertFactor writes this encrypted value.
       ...(opened as Pick<FactorRow, 'name' | 'proof'>),
       factorId,
       userId: readUserId(row),

@@ -113,7 +113,7 @@ export class PgHolds implements HoldStore {
 
   #toHold(row: Row): HoldRow {
     const id = readText(row, 'held_id');
-    // Encrypted values are created only by `addHold`.
+    // The cast is safe because only `addHold` writes this encrypted value.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     const opened = this.#sealer.open(`hold ${id}`, readBytes(row, 'sealed')) as Pick<
       HoldRow,
@@ -136,7 +136,7 @@ export function toHeldIds(
   const wanted = encodeDigest(held, epoch);
   const behind = Array.from({ length: shards }, (_, shard) => shard).filter((shard) => {
     const last = known.get(shard);
-    // A shard that was never notified has no holds.
+    // A shard that has never been notified does not have any holds.
     if (last === undefined) return held.length > 0;
     const isSame = sameBytes(last.subarray(0, HASH_BYTES), wanted.subarray(0, HASH_BYTES));
     return !isSame || readDigestEpoch(last) < epoch;
@@ -146,7 +146,7 @@ export function toHeldIds(
 
 const HASH_BYTES = 32;
 
-/** Builds the record for a notified shard: a hash of the ids, and the epoch of its log. */
+/** Builds the record of what a shard was last sent: a hash of the held ids, and the epoch of the shard's log. */
 export function encodeDigest(held: Uint8Array, epoch: number): Uint8Array {
   const notified = new Uint8Array(HASH_BYTES + 8);
   notified.set(createHash('sha256').update(held).digest());

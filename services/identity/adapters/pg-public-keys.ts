@@ -1,4 +1,4 @@
-/** Public keys and key packages in PostgreSQL. */
+/** Stores public keys and key packages in PostgreSQL. */
 import type { UserId } from '../../../core/ids.ts';
 import type { AccountKeys, ClaimedPackage } from '../key-types.ts';
 import type { KeysQuery, KeysWrite, PublicKeyStore } from '../key-stores.ts';
@@ -18,7 +18,7 @@ const PUT_KEY = `insert into account_keys as known (user_id, account_key, last_p
       when $5 and known.account_key <> excluded.account_key
       then excluded.since_at else known.since_at end
   returning account_key = $2 as is_same`;
-/** Claimed packages are kept so that a retried call does not restore them. */
+/** Keep the rows for claimed packages, so that a retried call cannot make them available again. */
 const DROP_PACKAGES = 'delete from key_packages where user_id = $1 and package is not null';
 const DROP_DEVICES = 'delete from keyed_devices where user_id = $1';
 const PUT_PACKAGES = `insert into key_packages (user_id, package_hash, package, changed_at)
@@ -35,8 +35,8 @@ const LEFT =
   'select count(*) as packages from key_packages where user_id = $1 and package is not null';
 
 /**
- * Ended sessions are ignored when checking devices. A bot is never ready, so its direct conversations stay unencrypted.
- * This keeps its buttons, hidden commands and other tokens working.
+ * Ended sessions are ignored when checking devices. A bot is never considered ready for encryption, so its direct
+ * conversations stay unencrypted, which keeps its buttons, hidden commands and other tokens working.
  */
 const FIND: Statement = {
   name: 'account_keys_find',

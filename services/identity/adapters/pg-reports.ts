@@ -143,7 +143,7 @@ export class PgReports implements ReportStore {
       reporterId: readUserId(row, 'reporter_id'),
       createTimeMs: readTime(row, 'created_at'),
       closeTimeMs: readOptionalTime(row, 'closed_at'),
-      // Encrypted values are created only by `insertReport`.
+      // The cast is safe because only `insertReport` writes this encrypted value.
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion
       ...(this.#sealer.open(`report ${reportId}`, readBytes(row, 'sealed')) as EncryptedFields),
     };

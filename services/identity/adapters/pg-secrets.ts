@@ -1,4 +1,4 @@
-/** Wrapped keys and service tokens in PostgreSQL. */
+/** Stores wrapped keys and service tokens in PostgreSQL. */
 import { SERVICE_SCOPES, type ServiceToken } from '../contract.ts';
 import type { KeyStore, ServiceTokenStore, StoredKey } from '../ports.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';

@@ -1,6 +1,6 @@
 /**
- * Stores sessions and their revocations in PostgreSQL. A revocation takes effect with its row. Announcing it is a
- * separate step.
+ * Stores sessions and their revocations in PostgreSQL. A revocation takes effect as soon as its row is written.
+ * Publishing it is a separate step.
  */
 import type { SessionId, UserId } from '../../../core/ids.ts';
 import type { Revocation } from '../contract.ts';
@@ -60,7 +60,10 @@ const COUNT: Statement = {
   text: 'select count(*) as total, count(revoked_at) as revoked from sessions where user_id = $1',
   isRead: true,
 };
-/** Determines the reason that is reported to the session's connections. Sessions end just before their device is removed. */
+/**
+ * Used to determine the reason that is reported to the session's connections. Note that sessions are ended just before
+ * their device is removed.
+ */
 const IS_SUSPENDED = `exists (select 1 from users u
     where u.user_id = sessions.user_id and u.suspended_at is not null) as is_suspended`;
 const REVOKED = `user_id, session_id, revoked_at, ${IS_SUSPENDED}, not exists (select 1 from devices d

@@ -1,4 +1,4 @@
-/** Uses PostgreSQL to store the cluster-wide settings that apply without a restart. server/live/ interprets them. */
+/** Stores the cluster-wide settings that take effect without a restart in PostgreSQL. They are interpreted in server/live/. */
 import type { Database, Row, Statement } from '../../database/database.ts';
 import { readText, readTime } from '../../database/rows.ts';
 

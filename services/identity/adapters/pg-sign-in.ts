@@ -105,7 +105,7 @@ export class PgSignIn implements SignInStore {
     const id = toUuid('usr', userId);
     const linked = await this.#database.shortSession((session) =>
       inTransaction(session, async () => {
-        // This takes a lock instead of a unique index, because older versions stored several links for one account.
+        // Use a lock rather than a unique index, because older versions could store several links for one account.
         await session.run('select 1 from users where user_id = $1 for no key update', [id]);
         return session.run(LINK_PROVIDER, [hashSubject(this.#sealer, subject), id]);
       }),

@@ -1,4 +1,7 @@
-/** All of the identity service's stores on one PostgreSQL. They are opened, migrated and closed together. */
+/**
+ * Groups all of the identity service's stores, which share a single PostgreSQL database and are opened, migrated and
+ * closed together.
+ */
 import { PgAuditStore } from '../../audit/pg-audit-store.ts';
 import type { IdentityStores, KeyWrap } from '../ports.ts';
 import { Database, type DatabaseOptions } from '../../database/database.ts';
@@ -123,7 +126,7 @@ export class PgStores implements IdentityStores {
     await this.#encryption.open(this.#keyWrap);
   }
 
-  /** Switches to writing encrypted names. Call it only when every node can read them. */
+  /** Starts encrypting names on write. Call this only after every node is able to read encrypted names. */
   beginNameEncryption(): Promise<void> {
     return this.#encryption.enable();
   }
@@ -133,7 +136,10 @@ export class PgStores implements IdentityStores {
     return encryptRows(this.#database, this.#encryption.sealer, NAMES, signal);
   }
 
-  /** Encrypts all stored and future push tokens. Call it only when every node can read them. Idempotent. */
+  /**
+   * Encrypts existing push tokens and enables encryption for new ones. Call this only after every node is able to read
+   * encrypted tokens. Idempotent.
+   */
   async encryptPushTokens(signal: AbortSignal): Promise<EncryptionOutcome> {
     await beginPushEncryption(this.#database);
     return encryptRows(this.#database, this.#encryption.sealer, PUSH_TOKENS, signal);

@@ -11,21 +11,21 @@ interface Names {
   readonly displayName: string;
 }
 
-/** An index entry holds 2,700 bytes, and a character takes at most four. */
+/** An index entry is limited to 2,700 bytes, and a character takes up to four bytes. */
 const WORD_CHARACTERS_MAX = 100;
 const WORDS_MAX = 200;
-/** The maximum number of query words used in addition to the longest. */
+/** The maximum number of query words to match, not counting the longest word. */
 const OTHERS_MAX = 10;
-/** LIMIT: only this many users who match the longest word are checked against the other words (0.1 s). */
+/** Limitation: of the users who match the longest word, only this many are checked against the remaining words (takes 0.1 s). */
 const SCANNED_MAX = 20_000;
-/** The number of entries read per user returned, because a user has several words and some users are hidden. */
+/** How many index entries to read for each search result. Each user has several entries, and some users are hidden. */
 const FOUND_PER_SHOWN = 8;
 /** In byte order, every string that starts with a prefix sorts below the prefix followed by this character. */
 const LAST_CHARACTER = '\u{10ffff}';
 
 /**
- * Finds usernames that start with the query, then names in which each query word is a prefix of some part. Each is an
- * index range scan from the start of the range, up to a limit.
+ * Finds usernames that start with the query, followed by names where every query word is a prefix of one of the name's
+ * parts. Both lookups are index range scans with a row limit.
  */
 export const SEARCH_HITS: string = `select user_id, min(place) as place from (
     (select user_id, 0 as place from users
@@ -48,7 +48,7 @@ export function buildSearchValues(query: string, limit: number): readonly Value[
   const counted = others.slice(0, OTHERS_MAX);
   return [
     ...[username, username + LAST_CHARACTER],
-    // If there is no word, the range is empty.
+    // Use an empty range if the query does not contain any words.
     ...[longest, longest === '' ? '' : longest + LAST_CHARACTER],
     ...[counted, counted.map((word) => word + LAST_CHARACTER)],
     ...[limit * FOUND_PER_SHOWN, limit],
@@ -60,8 +60,8 @@ export function buildSearchText(names: Names): string {
 }
 
 /**
- * Implements search for operators. Returns whether the folded text is a substring of the names. For example, `uller`
- * and `ueller` both match `Müller`.
+ * Used for the operator's user search. Returns whether the username or display name contains the folded search text.
+ * For example, `uller` and `ueller` both match `Müller`.
  */
 export function matchesName(names: Names, search: string): boolean {
   if (buildSearchText(names).includes(search)) return true;

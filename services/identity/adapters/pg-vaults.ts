@@ -34,7 +34,7 @@ const OBSTACLE: Statement = {
       on e.user_id = $1 and e.name = $2 and e.sealed <> ''`,
   isRead: true,
 };
-/** The character appended to the prefix sorts after every character that a name can contain. */
+/** The range's upper bound is the prefix plus a character that sorts after every character allowed in a name. */
 const LIST: Statement = {
   name: 'vault_entries_list',
   text: `select name, version, sealed, following from (

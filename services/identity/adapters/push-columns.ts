@@ -1,6 +1,7 @@
 /**
- * How a push registration is stored in `devices`. The token is in `push_token` as plain text while older nodes may read
- * it, and encrypted in `push_sealed` from then on. A row in `backfills` switches all nodes to the encrypted form.
+ * Defines how push registrations are stored in `devices`. The token is stored as plain text in `push_token` as long as
+ * older nodes may need to read it. After that, it is stored encrypted in `push_sealed`. A row in `backfills` switches
+ * all nodes to the encrypted form.
  */
 import { createHash } from 'node:crypto';
 import type { FieldCipher } from '../../database/field-cipher.ts';
@@ -14,7 +15,7 @@ import { readText } from '../../database/rows.ts';
 export const PUSH_SESSION =
   'case when d.push_session_version = d.version then d.push_session_id end';
 
-/** Assignments that remove a registration. */
+/** The SQL assignments that clear a push registration. */
 export const CLEAR_PUSH = `push_provider = '', push_token = '', push_sealed = null, push_hash = null,
   version = version + 1`;
 
@@ -47,7 +48,7 @@ export function encryptPushColumns(
   return ['', sealer.seal(`push ${deviceId}`, token), sealer.hash('push', token)];
 }
 
-/** Reads either form from a row with `device_id`, `push_token` and `push_sealed`. */
+/** Reads the push token, whether encrypted or not, from a row that has `device_id`, `push_token` and `push_sealed`. */
 export function readPushToken(sealer: FieldCipher, row: Row): string {
   const { push_sealed: sealed } = row;
   if (!(sealed instanceof Uint8Array)) return readText(row, 'push_token');
@@ -62,7 +63,7 @@ export function buildTokenCondition(first: number): string {
   return `((push_provider <> '' and md5(push_token) = $${first}) or push_hash = $${first + 1})`;
 }
 
-/** Hashes keep the token itself out of PostgreSQL's statement log. */
+/** Querying by hash keeps the token itself out of PostgreSQL's statement log. */
 export function hashPushToken(sealer: FieldCipher, token: string): readonly [string, Buffer] {
   return [createHash('md5').update(token).digest('hex'), sealer.hash('push', token)];
 }

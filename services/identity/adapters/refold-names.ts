@@ -32,7 +32,7 @@ const REFOLD = `with given as (
 
 /**
  * Processes one batch per transaction, so that rows are not locked for long and the work can resume after a crash. Only
- * one node runs the backfill at a time. Once it has finished, startup only checks its status. LIMIT: nodes that are
+ * one node runs the backfill at a time. Once it has finished, startup only checks its status. Limitation: nodes that are
  * still running the previous version fold names the old way.
  */
 export async function refoldNames(database: Database, signal: AbortSignal): Promise<void> {

@@ -1,4 +1,4 @@
-/** An account's email address. The user provides it, and it is stored once the user confirms the emailed code. */
+/** Manages an account's email address. A new address is only stored once the user has entered the code that was sent to it. */
 import { ParleyError } from '../../../core/errors.ts';
 import type { Accounts } from '../accounts.ts';
 import type { Caller } from '../contract.ts';

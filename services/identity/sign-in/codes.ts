@@ -1,4 +1,4 @@
-/** Six-digit codes that a user reads in one place and types in another. */
+/** Six-digit verification codes that the user receives in one place and enters in another. */
 import { randomInt, timingSafeEqual } from 'node:crypto';
 import { ParleyError } from '../../../core/errors.ts';
 
@@ -8,7 +8,10 @@ export function generateCode(): string {
   return String(randomInt(10 ** DIGITS)).padStart(DIGITS, '0');
 }
 
-/** Accepts a typed or pasted code, even if it contains spaces or is split into two halves. Throws CODE_WRONG. */
+/**
+ * Accepts a typed or pasted code, even if it contains spaces or is split into two halves. Throws CODE_WRONG if the code
+ * does not match.
+ */
 export function verifyCode(given: string, code: string): void {
   const typed = Buffer.from(normalizeCode(given));
   const wanted = Buffer.from(code);

@@ -16,7 +16,7 @@ export interface SignInMethods {
   readonly signupDomains: readonly string[];
 }
 
-/** The provider page to open in the browser. `ticket` continues the sign-in afterwards. */
+/** The provider's page to open in the browser. Use `ticket` to continue the sign-in afterward. */
 export interface ProviderPage {
   readonly ticket: string;
   readonly url: string;
@@ -28,7 +28,7 @@ export interface PasskeyChallenge {
   readonly options: string;
 }
 
-/** Set only the fields that the step needs. The others are ''. */
+/** Set only the fields that the step needs, and leave the others as ''. */
 export interface ContinueRequest {
   readonly ticket: string;
   readonly returnedUrl: string;
@@ -53,7 +53,7 @@ export interface Factor {
   readonly useTimeMs: number;
 }
 
-/** The sign-in methods of the caller's own account. */
+/** The sign-in methods that are set up for the caller's account. */
 export interface AccountSignInMethods {
   /** Empty if the account has no email address. */
   readonly email: string;
@@ -79,7 +79,7 @@ export interface SignInService {
   resetForgottenPassword(request: ResetRequest, origin: Origin): Promise<SignInResult>;
 
   getAccountMethods(caller: Caller): Promise<AccountSignInMethods>;
-  /** Returns the ticket for the code sent to the new address, or '' if the address was removed. */
+  /** Returns the ticket for confirming the code that was sent to the new address, or '' if the address was removed. */
   setEmail(caller: Caller, request: SetEmailRequest): Promise<string>;
   confirmEmail(
     caller: Caller,

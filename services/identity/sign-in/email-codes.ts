@@ -24,7 +24,7 @@ interface SendRequest {
 }
 
 const HOUR_MS = 60 * 60_000;
-/** These limits prevent flooding a mailbox and using the server to send spam. */
+/** These limits stop anyone from flooding a mailbox or using the server to send spam. */
 const TO_ONE_MAX = 10;
 const BY_ONE_MAX = 50;
 
@@ -44,7 +44,7 @@ export class EmailCodes {
     return this.#options.mailer !== undefined;
   }
 
-  /** Sends a code and returns the ticket of the step that waits for it. */
+  /** Sends a code and returns the ticket for the step in which the user enters it. */
   async send(request: SendRequest, stepOf: (code: string) => Step): Promise<string> {
     const { steps, host } = this.#options;
     const { email, language } = request;

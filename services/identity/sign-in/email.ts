@@ -9,8 +9,8 @@ export interface Email {
 
 export interface Mailer {
   /**
-   * Resolves once a mail server has accepted the email. Rejects with BAD_FIELD if that server does not know the
-   * address, and with BACKEND_UNAVAILABLE otherwise.
+   * Resolves once a mail server has accepted the email. Rejects with BAD_FIELD if the mail server does not recognize
+   * the address, and with BACKEND_UNAVAILABLE on any other failure.
    */
   send(email: Email): Promise<void>;
 }
@@ -29,7 +29,10 @@ export function isEmail(text: string): boolean {
   return text.length <= ADDRESS_MAX && ADDRESS.test(text);
 }
 
-/** Normalizes an address for comparison. Variants that nearly all mail servers treat as the same mailbox produce the same result. */
+/**
+ * Normalizes an address for comparison, so that variants that almost all mail servers treat as the same mailbox compare
+ * equal.
+ */
 export function normalizeEmail(address: string): string {
   return address.normalize('NFC').toLowerCase();
 }

@@ -13,7 +13,7 @@ export interface TotpSecret {
 export interface PasskeySecret {
   readonly kind: 'passkey';
   readonly credentialId: string;
-  /** base64url */
+  /** Encoded as base64url. */
   readonly publicKey: string;
   readonly transports: readonly string[];
 }
@@ -28,7 +28,7 @@ export interface FactorRow {
   readonly counter: number;
   readonly createTimeMs: number;
   readonly useTimeMs: number | undefined;
-  /** Every password change sets this flag on the account's passkeys, because an attacker may have added a passkey. */
+  /** This flag is set on all of the account's passkeys whenever the password changes, in case an attacker added one of them. */
   readonly needsPassword?: boolean;
 }
 
@@ -42,7 +42,7 @@ export interface FactorStore {
   useFactor(factorId: string, counter: number, timeMs: number): Promise<boolean>;
   /** Clears `needsPassword`. */
   confirmPasskey(factorId: string): Promise<void>;
-  /** Returns false if the user has no such factor. */
+  /** Returns false if the user does not have a factor with this ID. */
   removeFactor(userId: UserId, factorId: string): Promise<boolean>;
   /** Replaces the previous codes. An empty list just deletes them. */
   setRecoveryCodes(userId: UserId, codes: readonly string[]): Promise<void>;

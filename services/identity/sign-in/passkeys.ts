@@ -1,6 +1,6 @@
 /**
- * Passkeys (WebAuthn). Both the challenges sent to browsers and phones and their responses are JSON. Passkeys are bound
- * to one host name: the host of PARLEY_PUBLIC_URL, or the local machine.
+ * Passkey (WebAuthn) support. Challenges to browsers and phones and their responses are both JSON. Passkeys are bound
+ * to a single hostname, which is either the host of PARLEY_PUBLIC_URL or the local machine.
  */
 import type * as webAuthn from '@simplewebauthn/server';
 import type {
@@ -164,7 +164,7 @@ function parseResponse<T extends CredentialResponse>(text: string): T {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     if (isWhole) return answer as T;
   } catch {
-    // Falls through to the error below.
+    // Fall through to the error below.
   }
   throw new ParleyError('BAD_FIELD', 'malformed passkey response', { field: 'passkey' });
 }
@@ -176,7 +176,7 @@ function readOrigin(clientData: string): string {
     };
     if (typeof origin === 'string' && URL.canParse(origin)) return origin;
   } catch {
-    // Falls through to the error below.
+    // Fall through to the error below.
   }
   throw wrongCodeError();
 }

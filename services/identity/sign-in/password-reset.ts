@@ -54,7 +54,7 @@ export class PasswordResetService {
     this.#options.background('sending a password reset link', () => this.#send(request, origin));
   }
 
-  /** Revokes all sessions. Reusing the link fails with STEP_EXPIRED. */
+  /** Resets the password and revokes all sessions. Reusing the link fails with STEP_EXPIRED. */
   async reset(request: ResetRequest, origin: Origin): Promise<SignInResult> {
     const { accounts, steps, store, acts } = this.#options;
     const passwordHash = await accounts.hashNewPassword(request.newPassword);
@@ -114,7 +114,7 @@ export class PasswordResetService {
   }
 }
 
-/** An account that signs in through SSO has no password to reset. */
+/** An account that signs in through SSO does not have a password to reset. */
 function hasPassword({ passwordHash, isSuspended }: AccountRow): boolean {
   return passwordHash !== '' && !isSuspended;
 }

@@ -1,6 +1,6 @@
 /**
- * Maps an SSO identity to a local account: the linked account, an existing account matched by the claim that the
- * operator configured, or a new account.
+ * Maps an SSO identity to a local account. This is the account that is already linked to it, an existing account that
+ * matches the claim the operator configured, or a new account.
  */
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
@@ -19,7 +19,10 @@ export interface ProviderRules {
   readonly signup: SignupMode;
   /** The claim used to link an existing account. */
   readonly oidcLink: 'off' | 'email' | 'username';
-  /** If set, only `name@domain` links to the account `name`. If empty, the whole claim is the username. */
+  /**
+   * If set, only a claim of the form `name@domain` is linked to the account `name`. If empty, the whole claim is used
+   * as the username.
+   */
   readonly oidcUsernameDomain: string;
   /** Only members of this group can sign in. If empty, everyone can. */
   readonly oidcRequiredGroup: string;
@@ -67,8 +70,8 @@ export class ProviderAccounts {
   }
 
   /**
-   * If the user is no longer admitted, revokes the linked account's sessions and the role granted by the provider.
-   * Returns that account, or undefined if the user is admitted or has no account.
+   * If the user is no longer allowed to sign in, revokes the linked account's sessions and any role that the provider
+   * granted. Returns that account, or undefined if the user is still allowed in or does not have an account.
    */
   async revokeIfRejected(user: ProviderUser): Promise<UserId | undefined> {
     // If the group list is unknown, this sign-in fails, but that does not prove that the user has lost access.
@@ -91,7 +94,7 @@ export class ProviderAccounts {
     return { ...row, role };
   }
 
-  /** Evaluated at every sign-in. Returns undefined if the user is admitted. */
+  /** Checked on every sign-in. Returns undefined if the user is allowed to sign in. */
   #findRejection({ groups, hostedDomain }: ProviderUser): ParleyError | undefined {
     const { oidcRequiredGroup: group, signupDomains: domains } = this.#options.rules;
     if (group !== '' && groups === undefined)
@@ -118,7 +121,7 @@ export class ProviderAccounts {
     return userId && this.#findAccount(userId);
   }
 
-  /** The operator guarantees that users cannot choose this claim at the provider. */
+  /** The operator guarantees that users cannot set this claim themselves at the provider. */
   async #linkExisting(user: ProviderUser): Promise<AccountRow | undefined> {
     const row = await this.#findByClaim(user);
     if (row?.kind !== 'person') return undefined;
@@ -185,7 +188,7 @@ export class ProviderAccounts {
 
 /** Returns '' if the claim is outside the domain, because `vera@other.example` and a plain `vera` are different users. */
 function toLinkableUsername(claim: string, domain: string): string {
-  // Only ASCII is case-folded, because the Kelvin sign would otherwise become a k.
+  // Only lowercase ASCII letters, because full Unicode case folding would turn the Kelvin sign into a k.
   const name = claim.trim().replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase());
   if (domain === '') return name;
   const suffix = `@${domain.toLowerCase()}`;

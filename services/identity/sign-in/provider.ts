@@ -20,7 +20,7 @@ export interface ProviderUser {
   readonly hostedDomain?: string;
 }
 
-/** A failed sign-in attempt whose cause needs the operator's attention. */
+/** A sign-in failure that needs the operator's attention. */
 export interface ProviderFailure {
   readonly timeMs: number;
   readonly cause: string;
@@ -40,11 +40,11 @@ export interface Provider {
   person(returnedUrl: string, secrets: ProviderSecrets): Promise<ProviderUser>;
 }
 
-/** Google's issuer, and Microsoft's issuers for all tenants or for personal accounts. */
+/** Matches Google's issuer, and Microsoft's multi-tenant and personal account issuers. */
 const MULTI_TENANT =
   /^https:\/\/(accounts\.google\.com(:443)?|login\.[^/]*microsoft[^/]*\/(common|organizations|consumers|9188040d-6c67-4c5b-b112-36a304b66dad))(\/|$)/i;
 
-/** True if users outside the operator's organization can get an account at this issuer. */
+/** True if users outside the operator's organization can create an account with this issuer. */
 export function isMultiTenantIssuer(issuer: string): boolean {
   return MULTI_TENANT.test(issuer);
 }

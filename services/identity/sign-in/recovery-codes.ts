@@ -1,4 +1,4 @@
-/** Single-use recovery codes, kept on paper in case the user loses their second factor. */
+/** Single-use recovery codes, which the user writes down in case they lose their second factor. */
 import { randomInt } from 'node:crypto';
 
 const COUNT = 10;

@@ -1,4 +1,4 @@
-/** Allowed redirect targets: pages of this server and of clients that the operator has allowed. */
+/** The allowed redirect targets: this server's own pages, and those of clients that the operator has approved. */
 import { ParleyError } from '../../../core/errors.ts';
 
 export interface RedirectRules {

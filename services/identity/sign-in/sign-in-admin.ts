@@ -1,4 +1,4 @@
-/** Operator actions on users' sign-in methods. */
+/** Operator actions for managing how users sign in. */
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError, toParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
@@ -21,7 +21,7 @@ interface SignInAdminOptions {
 
 /** A user's sign-in methods. */
 export interface UserSignInMethods {
-  /** Empty if the account has no email address. */
+  /** Empty if the account does not have an email address. */
   readonly email: string;
   readonly hasPassword: boolean;
   /** True if the account is linked to the SSO provider. */
@@ -35,7 +35,7 @@ export interface MailedInvite {
   readonly trouble: string;
 }
 
-/** The maximum number of invites per call. It is limited because the call waits for the mail server. */
+/** The maximum number of invites per call. The limit exists because the call blocks on the mail server. */
 const INVITES_MAX = 50;
 
 export class SignInAdminService {
@@ -65,12 +65,12 @@ export class SignInAdminService {
     return known.length;
   }
 
-  /** Returns false if the account had no single sign-on link. */
+  /** Returns false if the account was not linked to the SSO provider. */
   unlink(userId: UserId): Promise<boolean> {
     return this.#options.store.unlinkProviderAccounts(userId);
   }
 
-  /** Sends each address a sign-up link that is valid for one account. */
+  /** Emails each address a sign-up link that can be used to create one account. */
   async mailInvites(emails: readonly string[], language: string): Promise<readonly MailedInvite[]> {
     const { mailer, publicUrl } = this.#options;
     if (mailer === undefined)

@@ -1,6 +1,6 @@
 /**
- * The database operations for sign-in methods other than a plain password. Each operation is atomic, regardless of
- * which node calls it. Identifying data is encrypted at rest or stored as a keyed hash.
+ * The database operations for sign-in methods other than a plain password. Each operation is atomic across all nodes.
+ * Personally identifying data is encrypted at rest or stored as a keyed hash.
  */
 import type { UserId } from '../../../core/ids.ts';
 
@@ -17,9 +17,9 @@ export interface StepStore {
 export interface SignInStore extends StepStore {
   /** Returns the user linked to this provider account. */
   findProviderAccount(subject: string): Promise<UserId | undefined>;
-  /** Returns false if the subject or the account already has a link. */
+  /** Returns false if either the subject or the account is already linked. */
   linkProviderAccount(subject: string, userId: UserId): Promise<boolean>;
-  /** Returns false if the account had no link. */
+  /** Returns false if the account was not linked. */
   unlinkProviderAccounts(userId: UserId): Promise<boolean>;
   hasProviderAccount(userId: UserId): Promise<boolean>;
 

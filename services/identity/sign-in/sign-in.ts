@@ -162,7 +162,7 @@ export class SignIn implements SignInService {
 
   async #completeProvider(step: ProviderStep, request: ContinueRequest): Promise<SignInResult> {
     const { steps, accounts } = this.#options;
-    // Consume the step before calling the provider, which also accepts its response only once.
+    // Consume the step before calling the provider, because the provider also only lets its response be redeemed once.
     await steps.complete(request.ticket);
     const returned = new URL(step.returnUrl);
     returned.search = extractQuery(request.returnedUrl);
@@ -170,7 +170,7 @@ export class SignIn implements SignInService {
     const rejectedUserId = await this.#providerAccounts.revokeIfRejected(person);
     if (rejectedUserId !== undefined) await this.#options.syncGroups?.(rejectedUserId, []);
     const row = await this.#providerAccounts.resolveAccount(person, request.inviteCode);
-    // Sign in first, because signing in rejects suspended accounts, and they must not be added to any group.
+    // Sign in first, because that step rejects suspended accounts, which must not be added to any groups.
     const signedIn = await accounts.completeSignIn(row, request.device);
     if (person.groups !== undefined) await this.#options.syncGroups?.(row.userId, person.groups);
     return signedIn;

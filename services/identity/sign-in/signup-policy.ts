@@ -46,7 +46,8 @@ export class SignupPolicy {
     request: SignUpRequest,
     origin: Origin,
   ): Promise<void> {
-    // Private addresses are exempt, because tests use them and so do all users behind an unconfigured proxy.
+    // Private IP addresses are exempt, because they are used by tests, and by all users if the server is behind a proxy
+    // that has not been configured.
     const address = origin.address.replace(/\/64$/, '');
     if (address !== '' && isPublic(address)) this.#addressLimiter.take(address);
     const email = this.#validateEmail(request);

@@ -23,7 +23,7 @@ export interface ProviderSecrets {
   readonly verifier: string;
 }
 
-/** An account that is created once the emailed code is confirmed. */
+/** A pending account, which is created once the emailed code is confirmed. */
 export interface SignupStep {
   readonly is: 'newcomer';
   readonly account: Pick<AccountRow, 'username' | 'displayName' | 'passwordHash'>;
@@ -54,13 +54,13 @@ export interface FactorStep {
   readonly is: 'factor';
   readonly userId: UserId;
   readonly passwordHash: string;
-  /** The challenge that a passkey must sign, or '' if the account has no passkey. */
+  /** The challenge that a passkey must sign, or '' if the account does not have a passkey. */
   readonly challenge: string;
   /** The TOTP secret being enrolled as the first factor, or '' if the account already has a factor. */
   readonly setup: string;
 }
 
-/** A factor being added in the settings. */
+/** A factor that the user is adding from the settings page. */
 export interface NewFactorStep {
   readonly is: 'new-factor';
   readonly userId: UserId;

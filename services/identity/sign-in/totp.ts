@@ -7,7 +7,7 @@ const PERIOD_S = 30;
 const WINDOW = 1;
 
 export interface NewTotp {
-  /** For manual entry in the app if the user cannot scan the QR code. */
+  /** The secret, for entering manually in the app if the user cannot scan the QR code. */
   readonly secret: string;
   /** The content of the QR code. */
   readonly uri: string;

@@ -32,7 +32,7 @@ interface TwoFactorOptions {
   readonly rules: FactorRules;
 }
 
-/** The user's response to a 2FA prompt. One of the two fields is ''. */
+/** The user's response to a 2FA prompt. Only one of the two fields is filled in, and the other is ''. */
 export interface FactorResponse {
   readonly code: string;
   readonly passkey: string;
@@ -41,7 +41,7 @@ export interface FactorResponse {
 /** The data that an authenticator app or a browser needs to enroll a new factor. */
 export interface NewFactor extends Partial<NewTotp> {
   readonly ticket: string;
-  /** Set for a passkey. */
+  /** Only set when enrolling a passkey. */
   readonly options?: string;
 }
 
@@ -88,7 +88,7 @@ export class TwoFactorService {
     );
   }
 
-  /** The factor is enrolled at the first sign-in that requires one. */
+  /** If 2FA is required and the account does not have a factor yet, the user enrolls one as part of signing in. */
   async #beginEnrollment(row: AccountRow): Promise<ParleyError> {
     const { secret, uri } = generateTotp(row.username, this.#options.host);
     const ticket = await this.#beginStep(row, { challenge: '', setup: secret });
@@ -119,7 +119,7 @@ export class TwoFactorService {
       await (answer.passkey === ''
         ? this.#checkCode(step, answer.code)
         : this.#checkPasskey(step, answer.passkey));
-      // Check again, because concurrent guesses all passed the first check.
+      // Check again, because concurrent guesses could all have passed the first check.
       throttle.check(row.userId, ANYWHERE);
       return [];
     } catch (error) {
@@ -171,7 +171,7 @@ export class TwoFactorService {
   ): Promise<void> {
     const { passkeys, store, clock } = this.#options;
     const counter = await passkeys.verifyAuthentication(answer, passkeyChallenge, row);
-    // A counter that does not increase means that the passkey was cloned.
+    // If the counter has not increased, the passkey has been cloned.
     if (!(await store.useFactor(row.factorId, counter, clock.nowMs()))) throw wrongCodeError();
   }
 

@@ -9,7 +9,7 @@ import { ParleyError } from '../../../core/errors.ts';
 export interface WindowLimit {
   readonly max: number;
   readonly windowMs: number;
-  /** The noun for the `too many …` error message. */
+  /** The noun to use in the `too many …` error message. */
   readonly what: string;
 }
 

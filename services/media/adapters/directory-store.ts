@@ -95,7 +95,8 @@ export class DirectoryStore implements FileStore {
       await writePart(file, this.#secret, part, toAsyncIterable(body)).catch(throwStorageError);
       await file.close();
       await rename(unfinished, path);
-      // The upload may have been removed in the meantime, along with the parts that existed at that point.
+      // The upload may have been deleted in the meantime, and that would only have removed the parts that existed at
+      // the time.
       await this.#requireOpenUpload(key).catch(async (error: unknown) => {
         await rm(path, { force: true });
         throw error;

@@ -10,7 +10,7 @@ import { after, beforeEach, afterEach, describe, it } from 'mocha';
 import { readPart, writePart } from './part-file.ts';
 
 const SECRET = new Uint8Array(32).fill(7);
-/** Larger than a single read, and not a whole number of blocks. */
+/** Larger than a single read, and not a multiple of the block size. */
 const CONTENT = Buffer.from(Array.from({ length: 700_001 }, (_, i) => (i * 7 + (i >> 8)) % 251));
 const ABOUT = { sizeBytes: CONTENT.length, sha256: createHash('sha256').update(CONTENT).digest() };
 

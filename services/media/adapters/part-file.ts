@@ -27,7 +27,7 @@ const HASH_AT = 32;
 const BLOCK_BYTES = 64 * 1024;
 const TAG_BYTES = 16;
 const SEALED_BYTES = BLOCK_BYTES + TAG_BYTES;
-/** The number of blocks per read. A slow client keeps twice this many in memory. */
+/** The number of blocks per read. Serving a slow client keeps twice this many in memory. */
 const READ_BLOCKS = 4;
 const WRITTEN_BYTES: number = 8 * SEALED_BYTES;
 
@@ -53,7 +53,7 @@ export async function writePart(
   const flush = async (): Promise<void> => {
     await writing;
     writing = writeAll(file, sealer.takeOutput());
-    // The next `await` of this promise reports the error.
+    // Any error is reported the next time this promise is awaited.
     writing.catch(() => undefined);
   };
   for await (const chunk of body) {
@@ -78,7 +78,7 @@ export async function writePart(
   await file.datasync();
 }
 
-/** A full disk accepts a partial write, and reports the error only on the next write. */
+/** When the disk fills up, the write is only partially completed, and the error is not reported until the next write. */
 async function writeAll(file: FileHandle, buffers: readonly Buffer[]): Promise<void> {
   if (buffers.length === 0) return;
   const { bytesWritten } = await file.writev(buffers);
@@ -87,7 +87,7 @@ async function writeAll(file: FileHandle, buffers: readonly Buffer[]): Promise<v
     throw Object.assign(new Error('incomplete write to disk'), { code: 'ENOSPC' });
 }
 
-/** Describes the content of a stored part. Returns undefined if the file is not a part file. */
+/** Reads a stored part's content metadata from its header. Returns undefined if the file is not a part file. */
 export async function readPartInfo(file: FileHandle): Promise<PartInfo | undefined> {
   const head = await readHeader(file);
   return head === undefined
@@ -117,7 +117,7 @@ export async function* readPart(
     reading.catch(() => undefined);
     return reading;
   };
-  // All reads alternate between two buffers, so that a large file does not generate garbage to collect.
+  // Reads alternate between two reusable buffers, to avoid GC pressure on large files.
   let [sealed, next] = [0, 0].map(() => Buffer.allocUnsafe(READ_BLOCKS * SEALED_BYTES)) as [
     Buffer,
     Buffer,

@@ -1,6 +1,7 @@
 /**
- * Files in an S3 bucket. Clients upload parts and download files with presigned links. If the store supports SHA-256
- * checksums on parts, each link requires the part's hash. A probe before the first upload detects that support.
+ * Stores files in an S3 bucket. Clients upload parts and download files using presigned URLs. If the store supports
+ * SHA-256 checksums on parts, each upload URL requires the part's hash. We probe for checksum support before the first
+ * upload.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
@@ -35,14 +36,14 @@ import {
 } from '../ports.ts';
 
 export interface S3StoreOptions {
-  /** The timeout for the response to one request, and for each chunk of a download. */
+  /** The timeout for each response, and for each chunk of a download. */
   readonly deadlineMs?: number;
-  /** Skips the checksum probe. This is sufficient for a process that only uses `put`. */
+  /** Skips the checksum probe, which a process does not need if it only uses `put`. */
   readonly withoutChecksums?: boolean;
 }
 
 const CHECKSUM = 'x-amz-checksum-sha256';
-/** The id prefix of an upload without checksums, so that every node continues the upload in the same way. */
+/** The ID prefix that marks an upload as not using checksums, so that all nodes handle the rest of the upload the same way. */
 const UNCHECKED = 'unchecked:';
 const DEADLINE_MS = 20_000;
 const CONNECT_MS = 5_000;
@@ -57,7 +58,7 @@ export class S3Store implements FileStore {
   readonly #deadlineMs: number;
   #hasChecksums: Promise<boolean> | undefined;
 
-  /** `url`: `https://KEY:SECRET@host/bucket?region=…`. */
+  /** `url` has the form `https://KEY:SECRET@host/bucket?region=…`. */
   constructor(url: string, nowMs: () => number, options: S3StoreOptions = {}) {
     const { origin, username, password, pathname, searchParams } = new URL(url);
     this.#bucket = pathname.slice(1).replace(/\/$/, '');
@@ -72,7 +73,7 @@ export class S3Store implements FileStore {
         secretAccessKey: decodeURIComponent(password),
       },
       forcePathStyle: true,
-      // Many stores mistake the framing of the library's trailing checksums for content and store it.
+      // Many stores do not understand the library's trailing checksums and store the framing as part of the content.
       requestChecksumCalculation: 'WHEN_REQUIRED',
       responseChecksumValidation: 'WHEN_REQUIRED',
       requestHandler: {
@@ -101,7 +102,7 @@ export class S3Store implements FileStore {
     const input = this.#toPartParams(file, part);
     const url = await getSignedUrl(this.#client, new UploadPartCommand(input), {
       expiresIn: Math.max(1, Math.ceil((expiresMs - this.#now()) / 1000)),
-      // As a header, the checksum is signed, and the store verifies the uploaded bytes against it.
+      // Keep the checksum as a header so that it is signed and the store verifies the uploaded bytes against it.
       unhoistableHeaders: new Set([CHECKSUM]),
     });
     const { ChecksumSHA256: checksum } = input;
@@ -150,7 +151,10 @@ export class S3Store implements FileStore {
     await this.#call((options) => this.#client.send(command, options));
   }
 
-  /** The link depends only on its arguments, so caches always see the same URL. `Expires` makes cached copies expire with the link. */
+  /**
+   * The URL is deterministic for a given set of arguments, so caches always see the same URL. `Expires` makes cached
+   * copies expire at the same time as the URL.
+   */
   createLink({ key }: FileRef, shown: ServeOptions): Promise<string> {
     const { mimeType, name, isInline, expiresMs, isViaCdn = false } = shown;
     const command = new GetObjectCommand({
@@ -171,7 +175,7 @@ export class S3Store implements FileStore {
     if (!(Body instanceof Readable)) return;
     const stalled = (): void =>
       void Body.destroy(new DOMException('the download stalled', 'TimeoutError'));
-    // The deadline runs only while this waits for the store, not while the reader is busy.
+    // The timeout only runs while we are waiting for the store, not while the reader is busy.
     let timer = setTimeout(stalled, this.#deadlineMs);
     try {
       for await (const chunk of Body as AsyncIterable<Uint8Array>) {
@@ -223,11 +227,11 @@ export class S3Store implements FileStore {
 
   async #abort(file: FileRef): Promise<void> {
     const command = new AbortMultipartUploadCommand(this.#toUploadParams(file));
-    // A finished upload no longer exists.
+    // If the upload has already finished, there is nothing left to abort.
     await this.#call((options) => this.#client.send(command, options)).catch(ignoreMissing);
   }
 
-  /** An upload without checksums is verified after it is finished, so this returns 'finished' if that step is retried. */
+  /** Uploads without checksums are verified after they are finished. If that step is retried, this method returns 'finished'. */
   async #getStoredParts(file: FileRef): Promise<readonly StoredPart[] | 'finished'> {
     if (this.verifiesHashes(file)) return this.#listParts(file);
     const parts = await this.#listParts(file).catch(ignoreMissing);

@@ -23,7 +23,10 @@ const CONNECTIONS = 4;
 const STREAMS = 100;
 /** The device token is no longer valid (Apple, "Handling notification responses from APNs"). */
 const GONE: ReadonlySet<string> = new Set(['Unregistered', 'ExpiredToken']);
-/** The token may be invalid, or this server may be configured with another app's keys or with the URL for the wrong build type. */
+/**
+ * These errors can mean that the token is invalid, but also that this server is configured with another app's keys or
+ * with the URL for the wrong build type.
+ */
 const MAY_BE_GONE: ReadonlySet<string> = new Set(['BadDeviceToken', 'DeviceTokenNotForTopic']);
 
 export class Apns implements Provider {
@@ -88,9 +91,9 @@ class PooledClient extends ApnsClient {
     const pool = new Pool(url, {
       allowH2: true,
       connections: CONNECTIONS,
-      // Also limits HTTP/2 streams, and defaults to 1.
+      // This option also limits the number of HTTP/2 streams, and it defaults to 1.
       pipelining: STREAMS,
-      // Applies until Apple's SETTINGS frame arrives. A new connection may have only one stream.
+      // A new connection may only use one stream. This limit applies until Apple's SETTINGS frame arrives.
       maxConcurrentStreams: 1,
       headersTimeout: DEADLINE_MS,
       bodyTimeout: DEADLINE_MS,
@@ -125,7 +128,10 @@ function toNotification(token: string, message: PushMessage): Notification {
   });
 }
 
-/** A background push must not have a badge, and Apple throttles it. An alert without text only sets the badge. */
+/**
+ * Background pushes cannot include a badge and are throttled by Apple, so use an alert without any text, which just
+ * sets the badge.
+ */
 function createBadgeUpdate(token: string, badge: number, lifeMs: number): Notification {
   return new Notification(token, {
     type: PushType.alert,

@@ -1,5 +1,5 @@
 /**
- * The FCM provider, using the HTTP v1 API. Google's libraries use fixed addresses, so this module makes the two
+ * The FCM provider, using the HTTP v1 API. Google's libraries hard-code their endpoints, so this module makes the two
  * required requests itself: one exchanges a signed assertion for an access token (RFC 7523), and the other sends the
  * message.
  */
@@ -33,10 +33,10 @@ interface AccessToken {
 const SCOPE = 'https://www.googleapis.com/auth/firebase.messaging';
 const DEADLINE_MS = 10_000;
 const HOUR_S = 3600;
-/** How long before expiry a token is renewed. */
+/** Tokens are renewed this long before they expire. */
 const EARLY_MS = 60_000;
 
-/** Google did not issue an access token. */
+/** Thrown if Google does not issue an access token. */
 class AccessTokenError extends Error {}
 
 export class Fcm implements Provider {
@@ -79,7 +79,7 @@ export class Fcm implements Provider {
     return Promise.resolve();
   }
 
-  /** Maps the errors that Google documents for the FCM `ErrorCode`. */
+  /** Converts the response to a result, based on Google's documentation for the FCM `ErrorCode`. */
   #toResult({ status, headers }: Response, answer: string): PushResult {
     if (status === 200) return { is: 'taken', text: '200' };
     const { code, isAboutToken } = parseError(answer);
@@ -103,7 +103,7 @@ export class Fcm implements Provider {
     const held = this.#token;
     const known = await held;
     if (known !== undefined && known.untilMs - EARLY_MS > nowMs) return known.text;
-    // The first waiter requests a new token on behalf of all of them.
+    // The first caller to get here requests a new token, and the other callers share it.
     if (this.#token === held || this.#token === undefined) this.#token = this.#fetchToken(nowMs);
     return (await this.#token).text;
   }
@@ -181,7 +181,7 @@ function toFcmMessage(message: PushMessage): object {
   };
 }
 
-/** The documented error response for an invalid token mentions the token only in `message`. */
+/** According to the documentation, the error response for an invalid token only mentions the token in `message`. */
 function parseError(answer: string): { readonly code: string; readonly isAboutToken: boolean } {
   try {
     const { error } = JSON.parse(answer) as {
@@ -214,7 +214,7 @@ export function parseFcmAccount(text: string): FcmAccount {
   try {
     account = JSON.parse(text) as Partial<FcmAccount>;
   } catch {
-    // Treat it as a file with missing fields.
+    // Fall through and treat the file as if its fields were missing.
   }
   const { project_id, client_email, private_key, token_uri } = account;
   if (project_id && client_email && private_key && token_uri)

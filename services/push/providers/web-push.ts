@@ -30,7 +30,7 @@ interface Subscription {
 }
 
 const DEADLINE_MS = 10_000;
-/** Large enough for the reason in an error response. */
+/** Large enough to read the reason from an error response. */
 const ANSWER_BYTES_MAX = 4096;
 /** The signature lifetime, which must not exceed one day (RFC 8292 §2). */
 const SIGNED_MS = 12 * 3600 * 1000;

@@ -36,20 +36,20 @@ const HOUR_S = 3600;
 
 export class FakeApns {
   readonly taken: TakenAlert[] = [];
-  /** Canned responses, with their reason, by device token. */
+  /** Canned responses and their reasons, keyed by device token. */
   readonly answers: Map<string, CannedResponse> = new Map();
   readonly #authenticated = new WeakSet<object>();
   readonly #options: ApnsStandInOptions;
   readonly #server: ReturnType<typeof createSecureServer>;
   url = '';
-  /** Successful responses wait for this promise. */
+  /** Successful responses are delayed until this promise resolves. */
   answersAfter: Promise<void> = Promise.resolve();
 
   constructor(options: ApnsStandInOptions) {
     this.#options = options;
     const { certificate: cert, key } = options;
     this.#server = createSecureServer(
-      // APNs allows one stream until a request on the connection has a valid token.
+      // APNs only allows one stream per connection until it has received a request with a valid token.
       {
         cert,
         key,

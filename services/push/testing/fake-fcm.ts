@@ -159,7 +159,7 @@ function faultIn(message: FcmMessage): string | undefined {
     return 'message.data';
   if (!['HIGH', 'NORMAL'].includes(String(android['priority']))) return 'message.android.priority';
   if (!/^\d+(\.\d+)?s$/.test(String(android['ttl']))) return 'message.android.ttl';
-  // The limit applies to the payload, not to the token or the delivery options.
+  // The size limit applies to the payload only, not to the token or the delivery options.
   return Buffer.byteLength(JSON.stringify({ ...data, ...notification })) > BYTES_MAX
     ? 'message'
     : undefined;

@@ -38,13 +38,13 @@ export class FakeWebPush {
   readonly taken: AcceptedPush[] = [];
   /** The reasons why requests were rejected. */
   readonly refused: string[] = [];
-  /** While set, every request gets this response. */
+  /** If set, this response is returned for every request. */
   answer: CannedResponse | undefined;
   asked = 0;
   readonly #subscribers = new Map<string, Subscriber>();
   readonly #server = createServer((request, response) => void this.#answered(request, response));
   #url = '';
-  /** Notifications are accepted immediately, but the response waits for this promise. */
+  /** Notifications are accepted immediately, but the response is delayed until this promise resolves. */
   answersAfter: Promise<unknown> = Promise.resolve();
 
   async start(port = 0): Promise<void> {

@@ -82,7 +82,7 @@ export class MemoryLedger implements Ledger {
     return this.add([write]).then((own) => (own.size === 0 ? undefined : write));
   }
 
-  // LIMIT: this ledger does not count badges or retract notifications from devices.
+  // Limitation: this ledger does not count badges or retract notifications from devices.
   readonly badges = (): Promise<ReadonlyMap<string, number>> => Promise.resolve(new Map());
   readonly findAlreadyRead = (): Promise<readonly ReadDelivery[]> => Promise.resolve([]);
   readonly retractDeleted = (): Promise<readonly Delivery[]> => Promise.resolve([]);

@@ -1,4 +1,4 @@
-/** Tests exactly the guarantees that every LogEngine must provide and no more, so the weak simulated engine also passes. */
+/** Tests only the guarantees that every LogEngine must provide, so that the weak simulated engine passes too. */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, it } from 'mocha';
 import { ParleyError } from '../../../core/errors.ts';

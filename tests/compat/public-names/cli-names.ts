@@ -1,4 +1,4 @@
-/** The commands and flags of `parley`, and the keys of their JSON output. */
+/** Collects the commands and flags of `parley`, and the keys in their JSON output. */
 import { mock } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { Command } from 'commander';

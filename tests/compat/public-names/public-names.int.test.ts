@@ -1,4 +1,7 @@
-/** Other programs depend on released names, so they must never be removed. New names do not fail this test. */
+/**
+ * Other programs depend on public names once they have been released, so those names must never be removed. Adding new
+ * names does not make this test fail.
+ */
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'mocha';
 import { KINDS, collectNames, readSnapshot } from './snapshot.ts';

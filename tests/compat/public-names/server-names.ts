@@ -16,7 +16,7 @@ export function listRoutes(sources: readonly string[]): string[] {
     ...new RouteTable().all().map(({ path, route }) => ({ verb: route.verb, path })),
     ...new PlainApi(unused, unused, unused).all(),
   ].map(({ verb, path }) => `${verb} ${path.replaceAll(/\{\w+\}/g, '{}')}`);
-  // The other HTTP services do not have a route table. They compare the path with a string or a pattern.
+  // The other HTTP services do not have a route table. Instead, they match the path against a string or a pattern.
   const services = sources.filter((text) => text.includes('methods(path: string)'));
   return [
     ...tabled,
@@ -44,7 +44,7 @@ export function listSettings(): string[] {
   });
 }
 
-/** `parley cluster` parses its own flags with patterns, and passes the others to its nodes. */
+/** `parley cluster` parses its own flags with regular expressions, and passes all other flags on to its nodes. */
 export function listClusterFlags(sources: readonly string[]): string[] {
   return matches(sources, /_FLAG = \/\^(--[\w-]+)/g);
 }

@@ -31,7 +31,7 @@ type Kind = (typeof KINDS)[number];
 
 const SNAPSHOT = new URL('snapshot.txt', import.meta.url);
 
-/** Returns lines in the form of the snapshot: `<kind> <name>`. */
+/** Returns lines in the snapshot's format: `<kind> <name>`. */
 export async function collectNames(): Promise<ReadonlySet<string>> {
   const sources = readServerSources();
   const commands = await loadCommands();
@@ -68,7 +68,7 @@ export function readSnapshot(): readonly string[] {
   return readFileSync(SNAPSHOT, 'utf8').split(/\r?\n/).filter(Boolean);
 }
 
-/** Never removes a name. Returns the number of names added. */
+/** Adds names to the snapshot without removing any. Returns the number of names added. */
 export function addToSnapshot(names: Iterable<string>): number {
   const before = new Set(readSnapshot());
   const after = new Set([...before, ...names]);

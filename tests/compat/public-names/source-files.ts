@@ -1,4 +1,4 @@
-/** Finds the server's source files by content, so that moving a file does not hide its names. */
+/** Finds the server's source files by their content, so that the names in a file are still found if the file is moved. */
 import { globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -25,7 +25,7 @@ export function withProject<T>(files: readonly string[], use: (project: Project)
   }
 }
 
-/** Lists the property paths of types: `.users[].username`. */
+/** Lists the property paths in a type, such as `.users[].username`. */
 export class PropertyPaths {
   readonly #checker: Checker;
   readonly #isListedElsewhere: (type: Type) => boolean;

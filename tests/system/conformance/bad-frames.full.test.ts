@@ -1,7 +1,7 @@
 // @group conformance
 /**
- * Tests protocol errors that can only occur on a live connection, resources that are bound to their owner, and abuse
- * that a server must survive: floods, half-open sockets, slow readers and random frames.
+ * Tests protocol errors that can only occur on a live connection, resource ownership checks, and abuse that a server
+ * must survive: floods, half-open sockets, slow readers and random frames.
  */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
@@ -225,7 +225,7 @@ for (const transport of TRANSPORTS) {
 
 describe('a server with misbehaving clients', function () {
   const server = useDedicatedServer({
-    // Slow enough that a stall in the middle of a flood does not refill the allowance.
+    // Low enough that the rate limiter does not refill if the test stalls in the middle of a flood.
     PARLEY_FRAME_RATE: '1',
     PARLEY_FRAME_BURST: '1000',
     PARLEY_PING_INTERVAL_MS: '1000',
@@ -315,7 +315,7 @@ describe('a server that receives garbage', function () {
     assert.ok(anna !== undefined && ben !== undefined);
     const calm = await goOnline(url, anna);
     const { conversationId } = await calm.createGroup([ben, ...others.slice(4)]);
-    // These clients receive data until their buffers are full, and never read it.
+    // These clients stop reading, so incoming data fills up their buffers.
     for (const one of others.slice(4)) (await goOnline(url, one)).socket.socket.pause();
     const large = '語'.repeat(8000);
     for (let n = 0; n < 300; n++) await calm.socket.sendText(conversationId, large);

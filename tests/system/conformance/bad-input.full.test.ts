@@ -1,7 +1,7 @@
 // @group conformance
 /**
- * Malformed requests that docs/build/protocol.md forbids. Each is rejected with the expected reason on every transport
- * that can express it, and nothing is appended (cases 14, 15, 16).
+ * Tests malformed requests that docs/build/protocol.md forbids. Each request must be rejected with the expected reason
+ * on every transport that can encode it, and nothing may be appended to the log (cases 14, 15, 16).
  */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
@@ -39,7 +39,7 @@ interface Bad {
   readonly about: string;
   readonly method: MethodName;
   readonly reason: string;
-  /** The field that the error names. */
+  /** The field that the error should report. */
   readonly field?: string;
   readonly request: (scene: Scene) => Record<string, unknown>;
 }
@@ -281,7 +281,7 @@ for (const transport of TRANSPORTS) {
         if (transport === 'proto' && !canEncode(bad.method, request)) return;
         const rejection = await tryRequest(server().url, anna, bad.method, request);
         assert.equal(rejection?.reason, bad.reason, JSON.stringify(rejection));
-        // Errors from the frame decoder give the path from the root of the frame.
+        // The frame decoder reports field paths relative to the root of the frame.
         const named = rejection.details['path'] ?? rejection.details['field'];
         if (bad.field !== undefined && transport !== 'proto')
           assert.equal(named?.replace(/^send\./, ''), bad.field);

@@ -273,7 +273,8 @@ describe('conformance of broker.v1, including a node crash', () => {
       },
     }));
     const early = follow(broker(), caller, [{ conversationId, cursor }]);
-    // A reader that started late would see its hundredth row only after all rows were committed.
+    // Wait for the reader to catch up first. If it started late, it would not see row 100 until all rows were
+    // committed.
     await early.caughtUp;
     const committed: number[] = [];
     const publishing = publishWindowed(broker(), caller, requests, committed);
@@ -284,7 +285,7 @@ describe('conformance of broker.v1, including a node crash', () => {
     assert.ok(died > 0 && died < PUBLISHED, `${died} were committed before it died`);
     await server().start();
 
-    // The outcome of a request without a response is unknown, so resend everything from the first such request onward.
+    // The outcome of unanswered requests is unknown, so resend everything starting from the first unanswered request.
     const late = follow(broker(), caller, [
       { conversationId, cursor: { epoch: cursor.epoch, sequence: early.last } },
     ]);
@@ -343,7 +344,7 @@ describe('conformance of broker.v1, including a node crash', () => {
   });
 });
 
-/** Sends all requests in order, with a limited window. Returns when all responses have arrived or the stream fails. */
+/** Sends all requests in order, limiting how many are in flight. Returns when all responses have arrived or the stream fails. */
 async function publishWindowed(
   client: BrokerClient,
   caller: Metadata,

@@ -16,10 +16,16 @@ import {
 } from './transports.ts';
 import { useDedicatedServer, useSharedServer } from './shared-server.ts';
 
-/** A client is warned when half of this time remains, and that half must be longer than a machine stall. */
+/**
+ * The client is warned halfway through the token's lifetime. The remaining half must be long enough to survive a stall
+ * on the test machine.
+ */
 const ACCESS_TTL_MS = 10_000;
 
-/** Silent connections, opened first and checked last so that their five-second timeout adds no test time. */
+/**
+ * Connections that never send anything. They are opened first and checked last, so that their five-second timeout does
+ * not slow down the tests.
+ */
 const silent: { readonly ended: Promise<CloseInfo> }[] = [];
 
 for (const format of SOCKETS) {
@@ -224,7 +230,7 @@ describe('conformance of token expiry', () => {
   it('keeps the connection open if the token is renewed in time (case 22)', async () => {
     const { url } = server();
     const anna = await createUser(url);
-    // This device receives its token later and never renews it, so its token outlives the first token.
+    // This device gets its token later and never renews it, so its token expires after the first one.
     const tablet = await addDevice(url, anna, 'tablet');
     const [client, witness] = [await connect(url, 'json'), await connect(url, 'json')];
     await client.hello(anna.accessToken);

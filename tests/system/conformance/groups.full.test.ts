@@ -1,5 +1,5 @@
 // @group conformance
-/** Group membership, what each member can see, and per-message receipt counts. */
+/** Tests group membership, what each member can see, and per-message receipt counts. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { before, describe, it } from 'mocha';

@@ -1,5 +1,5 @@
 // @group conformance
-/** The lifecycle of a message: receipts, edits, deletes, cursors and pages. */
+/** Tests the lifecycle of a message: receipts, edits, deletes, cursors and pagination. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'mocha';

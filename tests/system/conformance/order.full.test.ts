@@ -1,6 +1,9 @@
 // @group conformance
 // @no-rerun
-/** Every device sees the same gapless order, and a device that missed messages converges to the same state. */
+/**
+ * Checks that every device sees messages in the same order with no gaps, and that a device that missed messages
+ * converges to the same state.
+ */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'mocha';
@@ -197,7 +200,7 @@ describe('conformance of order and sync', () => {
       const late = await reader.callOk('Messages.List', { conversationId });
       const { socket } = reader;
       await socket?.waitForRow(conversationId, head);
-      // Use pushed rows if the transport has pushes, and otherwise list the rows.
+      // Use the pushed rows if the transport supports push. Otherwise fetch the rows.
       const rows =
         socket === undefined
           ? (await reader.callOk('Messages.ListRows', { conversationId, limit: PAGE })).rows
@@ -297,7 +300,10 @@ describe('conformance of order and sync', () => {
   });
 });
 
-/** Calls SyncConversation from the cursor, then List for the remaining gap, and checks that every sequence is present. */
+/**
+ * Calls SyncConversation from the cursor, then List to fill the remaining gap, and checks that every sequence number is
+ * present.
+ */
 async function completes(
   reader: ApiClient,
   from: { readonly conversationId: string; readonly epoch: number; readonly sequence: number },

@@ -13,7 +13,7 @@ const PAGE = 50;
 const ROUNDS = 25;
 const AT_ONCE = 4;
 
-/** Returns a kilobyte of text in which every part is unique to this conversation. */
+/** Returns a kilobyte of text that is unique to this conversation throughout. */
 function bodyOf(conversation: number, sequence: number): string {
   return `${conversation}/${sequence} `.repeat(150).slice(0, 1024);
 }

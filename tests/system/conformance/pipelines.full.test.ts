@@ -1,6 +1,6 @@
 // @group conformance
 // @no-rerun
-/** Pipelined sends, and sends whose response was lost, are each stored exactly once and in order. */
+/** Checks that pipelined sends, and sends whose response was lost, are stored exactly once and in order. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'mocha';

@@ -280,7 +280,7 @@ describe('conformance of the plain API', () => {
     await live.socket.waitFor(({ receipts }) => receipts?.peer?.deliveredThrough === 2);
     const wrong = await ask('GET', '/get-messages?ack=nonsense', { as: ben });
     assert.deepEqual([wrong.status, wrong.body['reason']], [400, 'BAD_CURSOR']);
-    // An ack from an epoch before a restore, in which the same sequences referred to other messages.
+    // This ack is from an epoch before a restore, when the same sequence numbers referred to different messages.
     await ask('POST', '/messages', {
       body: { receiver_id: ben['user_id'], content: 'new' },
       as: anna,

@@ -34,7 +34,7 @@ const up = getCodec(ClientFrameSchema);
 
 export class RandomFrames {
   readonly #soundFrames: readonly Json[];
-  /** The reasons of all errors so far. */
+  /** The error reasons seen so far. */
   readonly reasons: Set<string> = new Set();
   #state = 4711;
 

@@ -1,6 +1,6 @@
 // @group conformance
 // @no-rerun
-/** Uses the public API to test the requirement rows that are not covered by any conformance case. */
+/** Uses the public API to test the requirements that are not covered by any conformance case. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'mocha';

@@ -1,6 +1,6 @@
 // @group conformance
 // @no-rerun
-/** Tests that conversation creation and the ordering, retrying and rejection of sends work the same way on every transport. */
+/** Tests that creating conversations, and ordering, retrying and rejecting sends, all work the same way on every transport. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'mocha';
@@ -338,7 +338,7 @@ async function pair(
   return [anna, ben];
 }
 
-/** The offline count reflects the current moment. Everything else must match the original commit. */
+/** The offline count (`queued`) is a current value, so it may differ. Everything else must match the original commit. */
 function isReplay(again: Committed, first: Committed): void {
   assert.deepEqual({ ...again, queued: 0 }, { ...first, queued: 0, replayed: true });
 }

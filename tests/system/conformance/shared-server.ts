@@ -1,6 +1,6 @@
 /**
- * One real server shared by all conformance files. The first file that needs it starts it, and the last one stops it.
- * Limits that other tests cover are set very high, so that a machine of any speed can run at full pace.
+ * One real server shared by all conformance test files. The first file that needs it starts it, and the last one stops
+ * it. Limits that are tested elsewhere are set very high, so that even a fast machine is never throttled.
  */
 import { after, before } from 'mocha';
 import { ServerUnderTest } from '../server-under-test.ts';
@@ -13,7 +13,7 @@ const GENEROUS = {
 
 const shared = { users: 0, server: undefined as Promise<ServerUnderTest> | undefined };
 
-/** Call this inside `describe`. The address is available from `before` onward. */
+/** Call this inside `describe`. The address is available once the `before` hook has run. */
 export function useSharedServer(): () => ServerUnderTest {
   let server: ServerUnderTest | undefined;
   shared.users++;

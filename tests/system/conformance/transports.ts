@@ -67,7 +67,7 @@ export interface Sent {
   readonly body: object;
 }
 
-/** One user on one transport. */
+/** A client that makes calls as one user over one transport. */
 export class ApiClient {
   readonly account: Account;
   readonly transport: Transport;
@@ -102,7 +102,7 @@ export class ApiClient {
     return replyOf<Responses[M]>(method, answer);
   }
 
-  /** Returns the response. An error fails the test. */
+  /** Returns the response, and fails the test on an error. */
   async callOk<M extends keyof Responses>(
     method: M,
     request: object,
@@ -112,7 +112,7 @@ export class ApiClient {
     return reply.done;
   }
 
-  /** Returns the error's reason. Any other result fails the test. */
+  /** Returns the error reason, and fails the test if the call is not rejected. */
   async expectRejection(method: keyof Responses, request: object): Promise<string> {
     return (await this.refusal(method, request)).reason;
   }
@@ -201,7 +201,7 @@ export async function createApiClient(
 
 export type Live = ApiClient & { readonly socket: TestClient };
 
-/** Returns a device with a live connection, in the transport's own format if it has one. */
+/** Returns a device with a live connection. The connection uses the given transport's wire format, if it has one. */
 export async function goOnline(
   url: string,
   account: Account,

@@ -1,6 +1,6 @@
 // @requires mount
 // @no-rerun
-/** A data directory on a dedicated disk that fills up. */
+/** Tests what happens when the disk that holds the data directory fills up. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import {

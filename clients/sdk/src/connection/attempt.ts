@@ -1,8 +1,8 @@
 /**
- * A single connection attempt, which tries each transport in turn, and the resulting connection.
+ * A single connection attempt, which tries each transport in turn, and the connection that results from it.
  *
- * Only one transport sends a hello at a time. The server treats two hellos from one device as two owners of the same
- * data, and permanently closes the older connection.
+ * Only one transport sends a hello at a time. If the server receives two hellos from the same device, it assumes that
+ * two clients own the same data and permanently closes the older connection.
  */
 import type { HostPort } from '../host.ts';
 import type { ClientFrame, ServerFrame } from '../protocol/contract.ts';
@@ -20,7 +20,7 @@ export function getAttemptTimeoutMs(transports: number): number {
 interface AttemptOptions {
   readonly url: string;
   readonly host: HostPort;
-  /** Tried in order. */
+  /** The transports to try, in order. */
   readonly transports: readonly Transport[];
   readonly events: TransportEvents;
   /** Called when the server has responded on this transport. */
@@ -61,7 +61,7 @@ export class Attempt implements TransportConnection {
   }
 
   send(frames: readonly ClientFrame[]): void {
-    // Saved so that it can be resent if another transport takes over.
+    // Save the hello so that it can be resent if another transport takes over.
     this.#hello ??= frames;
     this.#active?.connection?.send(frames);
   }
@@ -78,7 +78,7 @@ export class Attempt implements TransportConnection {
     this.#stopTimer = this.#options.host.after(ms, fn);
   }
 
-  /** Makes the client reconnect, as a server does before it shuts down. */
+  /** Forces a reconnect by simulating the drain frame that a server sends before it shuts down. */
   reconnect(): void {
     this.#options.events.frames([{ drain: { reconnectAfterMs: 0 } }]);
   }
@@ -98,7 +98,7 @@ export class Attempt implements TransportConnection {
     });
   }
 
-  /** Called when no transport has received a response for a while. */
+  /** Called when the server has not responded on any transport for a while. */
   #onTimeout(): void {
     const silent = this.#active;
     const spare = this.#findSpare();

@@ -11,7 +11,7 @@ import type { Transport } from './transport.ts';
 
 const SERVICE = '/parley.client.v1.SessionService';
 const TYPE = 'application/connect+json';
-/** Flags and length. */
+/** The size of an envelope header, which contains the flags and the length. */
 const HEAD_BYTES = 5;
 const END_FLAG = 2;
 
@@ -84,7 +84,7 @@ function encodeEnvelope(text: string): Uint8Array<ArrayBuffer> {
   return bytes;
 }
 
-/** The reason is the first field of `parley.v1.ErrorInfo`, encoded as a tag, a length and the characters. */
+/** The reason is the first field of `parley.v1.ErrorInfo`, encoded as a tag, a length and then the string itself. */
 function parseStreamError({ error }: EndOfStream): ClientError {
   const value = error?.details?.find(({ type }) => type === 'parley.v1.ErrorInfo')?.value;
   if (value === undefined) return noResponseError(error?.message);

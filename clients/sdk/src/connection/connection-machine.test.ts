@@ -268,7 +268,7 @@ describe('connection machine', () => {
         .step({ is: 'signal', signal: 'online' })
         .some((effect) => effect.is === 'timer' && effect.name === 'credential'),
     );
-    // The next connection makes its own request.
+    // The next connection will request credentials itself.
     const closed = script.step({ is: 'closed', code: 1006, reason: '' });
     assert.ok(closed.some((effect) => effect.is === 'clear' && effect.name === 'credential'));
   });

@@ -1,11 +1,11 @@
 /**
  * Decides when to connect, which credential to use, and when to give up. This is a pure state machine that takes events
- * and the current time and returns effects. There is one connection at a time, and the driver ignores events from
+ * and the current time and returns effects. There is only one connection at a time, and the driver ignores events from
  * earlier connections.
  *
- * A credential is requested at startup, when the server warns that it is expiring, and after a rejection, but not on
- * every reconnect. Expired credentials are rejected locally. The delay between attempts grows, but is cut short when
- * the network comes back or the user returns to the app.
+ * A credential is requested at startup, when the server warns that the current one is expiring, and after a rejection,
+ * but not on every reconnect. Expired credentials are rejected locally. The delay between attempts increases with each
+ * failure, but is cut short when the network comes back or the user returns to the app.
  */
 import type { Phase } from '../client-interface.ts';
 import { toKnownReason } from '../protocol/errors.ts';
@@ -14,7 +14,7 @@ import { REASONS, type Reason } from '../protocol/reasons.ts';
 
 export const SILENCE_MS_MAX = 30_000;
 const PONG_MS_MAX = 5_000;
-/** The pong timeout after the device wakes or the app gains focus, when the user is looking at the screen. */
+/** The pong timeout after the device wakes up or the app gains focus. It is shorter because the user is looking at the screen. */
 const PONG_WAKE_MS_MAX = 3_000;
 const SLOW_MS = 5_000;
 /** Once a connection has lasted this long, the failure count is reset. */
@@ -122,7 +122,7 @@ export class ConnectionMachine {
     return this.#isSlow;
   }
 
-  /** In wall-clock time. */
+  /** The time of the next attempt, as a wall-clock time. */
   get nextTryAtMs(): number | undefined {
     return this.#nextTryAtMs;
   }
@@ -168,7 +168,7 @@ export class ConnectionMachine {
       case 'expiring':
         return this.#requestCredential('expiring');
       case 'drain':
-        // Add jitter, so that the clients of a stopping server do not all hit the next server at once.
+        // Add jitter, so that clients do not all hit the next server at once when their server shuts down.
         return this.#setTimer('drain', moment.chance * event.reconnectAfterMs);
       case 'closed':
         return this.#onClose(event.code, event.reason, moment);
@@ -243,8 +243,8 @@ export class ConnectionMachine {
   ): void {
     this.#isFetching = false;
     if (this.#mode === 'stopped') return;
-    // When a refresh returns these errors, the session has ended. When an access token causes them, they only mean that
-    // a refresh is needed.
+    // If a refresh fails with one of these errors, the session has ended. The same errors for an access token only mean
+    // that the token needs to be refreshed.
     const isOver =
       SIGNED_OUT.has(event.reason) ||
       event.reason === 'TOKEN_INVALID' ||
@@ -304,7 +304,8 @@ export class ConnectionMachine {
       this.#token = '';
       this.#rejections += 1;
       if (reason === 'TOKEN_INVALID' && this.#rejections > 1) return this.#signOut(reason);
-      // Request a new credential immediately after the first rejection, and with a delay after later ones.
+      // After the first rejection, request a new credential immediately. After further rejections, wait before
+      // retrying.
       if (this.#rejections === 1) {
         this.#drop();
         return this.#connect(moment);

@@ -23,7 +23,10 @@ import type { ResilientStore } from '../storage/resilient-store.ts';
 import type { StoredPair } from '../storage/store-port.ts';
 import type { Transport } from './transport.ts';
 
-/** The maximum number of pending calls. Sends are limited by the outbox, and the server allows 256 calls and sends combined. */
+/**
+ * The maximum number of pending calls. The server allows a combined total of 256 calls and sends, and the outbox
+ * enforces its own limit on sends.
+ */
 const CALLS_MAX = 48;
 const CALL_MS_MAX = 15_000;
 const READY_WAIT_MS = 10_000;
@@ -42,7 +45,7 @@ export interface ConnectionListener {
   ready(ready: Ready): void;
   /** Called with pushed frames, in order. */
   onPush(frames: readonly ServerFrame[]): void;
-  /** Called when a ready connection closes. */
+  /** Called when an established connection closes. */
   lost(): void;
   signedOut(reason: Reason): void;
   replaced(): void;
@@ -50,10 +53,10 @@ export interface ConnectionListener {
 
 export interface ConnectionOptions {
   readonly url: string;
-  /** In order of preference. */
+  /** The transports to try, in order of preference. */
   readonly transports: readonly Transport[];
   readonly host: HostPort;
-  /** Persists which transport worked. */
+  /** Used to remember which transport worked. */
   readonly store: ResilientStore;
   credential(why: CredentialWhy, url?: string): Promise<Credential>;
 }
@@ -75,8 +78,8 @@ export class Connection {
   #calls = 0;
   #wasReady = false;
   /**
-   * The start time of the current outage: the period during which the device had no connection although its network may
-   * have been available. 0 if there is no outage.
+   * When the current outage started, or 0 if there is no outage. An outage is a period in which the device was not
+   * connected even though its network may have been up.
    */
   #outageStartMs = 0;
   #unsubscribe: (() => void) | undefined;
@@ -103,14 +106,14 @@ export class Connection {
     return this.#machine.isReady;
   }
 
-  /** Loads the stored record of which transports worked. Call this before starting. */
+  /** Loads the saved record of which transports have worked before. Call this before starting the connection. */
   restore(pairs: readonly StoredPair[]): void {
     this.#race.restore(pairs);
   }
 
   start(): void {
     this.#unsubscribe ??= this.#options.host.onSignal((signal) => {
-      // Time before the device woke up or regained its network does not count as a server outage.
+      // Time that the device spent asleep or without a network does not count as a server outage.
       this.#outageStartMs &&= this.#options.host.monotonicMs();
       this.#step({ is: 'signal', signal });
     });
@@ -135,7 +138,7 @@ export class Connection {
     this.#step({ is: 'caught-up' });
   }
 
-  /** Sets the state that is managed by other parts of the client: ownership and storage. */
+  /** Updates the ownership and storage fields of the state, which are managed by other parts of the client. */
   patchState(change: Partial<Pick<ConnectionState, 'readOnly' | 'saved' | 'passive'>>): void {
     const state = { ...this.state.get(), ...change };
     this.state.set({ ...state, ...toOwnership(state.passive) });
@@ -288,7 +291,7 @@ export class Connection {
     };
     for (const frame of frames) {
       if (frame.id !== undefined && frame.id > 0) {
-        // A reply may depend on the pushes that preceded it.
+        // A reply may depend on pushed frames that arrived before it, so deliver those first.
         flush();
         this.#onReply(frame.id, frame);
       } else if (!this.#handleControl(frame)) pushes.push(frame);
@@ -300,7 +303,7 @@ export class Connection {
     if (id === this.#helloId && frame.ready !== undefined) {
       const { baseMs = 0, maxMs = 0 } = frame.ready.reconnect ?? {};
       this.#step({ is: 'ready', baseMs, maxMs });
-      // Servers track outage time but cannot measure it themselves.
+      // Report the outage duration, because the server tracks it but cannot measure it itself.
       if (this.#outageStartMs > 0 && frame.ready.takesOutage === true)
         this.#socket?.send([
           { outage: { ms: Math.round(this.#options.host.monotonicMs() - this.#outageStartMs) } },
@@ -342,7 +345,7 @@ export class Connection {
     this.#onEnd();
   }
 
-  /** A gateway is retried once if an established connection to it fails. */
+  /** If an established connection fails, retry the same gateway once before moving on. */
   #onEnd(): void {
     if (!this.#wasReady) this.#gateways.failed();
   }
@@ -402,7 +405,7 @@ export class Connection {
   }
 }
 
-/** Older applications read `follower`. */
+/** Older applications still read `follower`. */
 function toOwnership(passive: boolean): { passive: boolean; follower: boolean } {
   return { passive, follower: passive };
 }

@@ -1,10 +1,10 @@
 /** Serializes frames as JSON, in batches that fit the server's size limit. */
 import type { ClientFrame } from '../protocol/contract.ts';
 
-/** A message or request is limited to 256 KiB, and a character takes up to 3 bytes. */
+/** A message or request is limited to 256 KiB, and each character can take up to 3 bytes. */
 const BATCH_CHARS_MAX = 80_000;
 
-/** Dequeues as many frames as fit in one batch, and always at least one. */
+/** Dequeues as many frames as will fit in one batch. Always takes at least one frame. */
 export function takeBatch(waiting: ClientFrame[]): readonly string[] {
   const batch: string[] = [];
   let size = 0;

@@ -1,6 +1,6 @@
 /**
- * Selects the server URL. This is the application's URL or, while that is unreachable, one of the gateways that the
- * server advertised on the last connection.
+ * Chooses which server URL to connect to. Normally this is the URL that the application configured. While that URL is
+ * unreachable, it falls back to one of the gateways that the server advertised during the last connection.
  */
 export class Gateways {
   readonly #primary: string;
@@ -11,7 +11,7 @@ export class Gateways {
     this.#urls = [url];
   }
 
-  /** The URL to use now. */
+  /** The URL that is currently in use. */
   get url(): string {
     return this.#urls[0] ?? this.#primary;
   }
@@ -33,11 +33,11 @@ export class Gateways {
 }
 
 /**
- * Returns the HTTP URLs of the server's gateways, any of which can replace the current one. The server includes
- * draining gateways at the end of the list, because they may be serving again by the time they are needed.
+ * Returns the HTTP URLs of the server's gateways, any of which can be used instead of the current one. The server lists
+ * draining gateways last rather than omitting them, because they may be back up by the time they are needed.
  */
 export async function fetchGateways(url: string): Promise<readonly string[]> {
-  // LIMIT: a web page does not fail over to other hostnames, because they would have to allow its origin.
+  // Limitation: a web page does not fail over to other hostnames, because they would have to allow its origin.
   if ('location' in globalThis || !url.startsWith('http')) return [];
   const answer = await fetch(`${url.replace(/\/$/, '')}/v1/gateways`);
   const gateways = (await answer.json()) as { readonly url: string }[];

@@ -6,11 +6,11 @@ import { type Fetch, HttpConnection } from './http-connection.ts';
 import type { Transport } from './transport.ts';
 
 const OPEN_MS_MAX = 10_000;
-/** Shorter than the idle timeout after which the connection is suspected of being dead. */
+/** This is shorter than the idle timeout, so that a quiet connection is not mistaken for a dead one. */
 const WAIT_MS = 25_000;
 /** The extra time allowed for a response, on top of the wait time. */
 const LATE_MS = 8_000;
-/** The limit on consecutive failures. The server retains unacknowledged frames. */
+/** The maximum number of consecutive failed polls. Retrying is safe because the server retains unacknowledged frames. */
 const FAILURES_MAX = 2;
 
 interface PollResponse {

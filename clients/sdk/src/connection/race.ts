@@ -9,12 +9,12 @@ import type { StoredPair } from '../storage/store-port.ts';
 import { Attempt } from './attempt.ts';
 import type { Transport, TransportEvents, TransportName } from './transport.ts';
 
-/** The initial delay before the WebSocket is retried while another transport is in use. The delay doubles on each retry. */
+/** The initial delay before trying WebSocket again after falling back to another transport. The delay doubles with each retry. */
 const AGAIN_MS = 60_000;
 const AGAIN_MS_MAX = 3_600_000;
 
 interface RaceOptions {
-  /** In order of preference. */
+  /** The transports to try, in order of preference. */
   readonly transports: readonly Transport[];
   readonly host: HostPort;
   readonly store: Pick<ResilientStore, 'writeCache'>;
@@ -22,7 +22,7 @@ interface RaceOptions {
 
 export class Race {
   readonly #options: RaceOptions;
-  /** The name of the transport that last worked, by URL. */
+  /** Maps each URL to the name of the transport that last worked for it. */
   readonly #preferred = new Map<unknown, unknown>();
   #upgradeDelayMs = AGAIN_MS;
 
@@ -60,13 +60,13 @@ export class Race {
   #remember(url: string, name: TransportName): void {
     this.#preferred.set(url, name);
     const put = { table: 'meta' as const, key: ['transport', url], value: name };
-    // If this write fails, the client tries the preferred transport first on the next start.
+    // If this write fails, the client simply tries the preferred transport first the next time it starts.
     this.#options.store.writeCache([put]).catch(() => undefined);
   }
 
   /**
-   * Moves a live connection to a WebSocket once one can be opened, so that a brief failure does not cause a permanent
-   * fallback.
+   * Switches a live connection back to WebSocket as soon as a socket can be opened, so that a brief failure does not
+   * leave the client on a fallback transport forever.
    */
   #scheduleUpgrade(webSocket: Transport, url: string, on: Attempt): void {
     const waitMs = this.#upgradeDelayMs;

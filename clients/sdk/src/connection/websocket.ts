@@ -4,7 +4,7 @@ import { takeBatch } from './frame-batch.ts';
 import { fetchGateways } from './gateways.ts';
 import type { Transport, TransportConnection, TransportEvents } from './transport.ts';
 
-/** The subset of the WebSocket API that is used. The browser, Node and `ws` implementations all satisfy it. */
+/** The subset of the WebSocket API that the SDK uses. The browser, Node and `ws` implementations all satisfy it. */
 export interface SocketLike {
   onopen: ((event: never) => void) | null;
   onmessage: ((event: never) => void) | null;
@@ -65,7 +65,7 @@ class WebSocketConnection implements TransportConnection {
       this.#isDone = true;
       events.closed(event.code ?? 1006, event.reason ?? '');
     };
-    // A close event with the details always follows.
+    // An error is always followed by a close event, which has the details.
     socket.onerror = () => undefined;
   }
 
@@ -80,7 +80,7 @@ class WebSocketConnection implements TransportConnection {
 
   close(code: number, reason: string): void {
     this.#isDone = true;
-    // Browsers allow only 1000 and 3000-4999. The reason for closing has already been sent in `bye`.
+    // Browsers only allow close codes 1000 and 3000-4999. The reason for closing has already been sent in `bye`.
     this.#socket.close(code === 1000 || code >= 3000 ? code : 1000, reason);
   }
 

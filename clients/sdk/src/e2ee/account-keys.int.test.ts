@@ -5,7 +5,7 @@ import type { E2eeDevice } from '../../test/e2ee-device.ts';
 import { E2eeFixture } from '../../test/e2ee-fixture.ts';
 import { ANA } from '../../test/client-fixture.ts';
 
-/** Creating a recovery code starts with a check of the vault. */
+/** Forces a vault check by creating a recovery code, which checks the vault first. */
 async function checkVault(device: E2eeDevice): Promise<void> {
   await device.e2ee.newRecoveryCode();
 }

@@ -43,17 +43,20 @@ import { readKeyNumber, decryptEntry, encryptEntry, Vault, type VaultEntry } fro
 interface DeviceRecord {
   readonly deviceKey: DeviceKey;
   readonly secrets?: Secrets;
-  /** The code that another device can use to link this one. It has been displayed but not used yet. */
+  /** The code that another device can use to link this device. Set when a code has been displayed but not yet used. */
   readonly code?: string | undefined;
   /** True while new vault keys are being distributed to the other devices. */
   readonly isChanging?: boolean;
-  /** True if the current key rotation was triggered by removing all other devices, so no other device receives the new keys. */
+  /**
+   * True if the current key rotation was triggered by removing all other devices, in which case the new keys are not
+   * sent to any other device.
+   */
   readonly isAlone?: boolean;
   /** The keys that this device last published to the server, and the time it published them. */
   readonly told?: { readonly name: string; readonly timeMs: number };
-  /** Removed devices. They do not receive keys, even if the server keeps or restores their entries. */
+  /** Devices that have been removed. Keys are never sent to them, even if the server keeps or restores their entries. */
   readonly revoked?: readonly string[];
-  /** The devices to which this device sent the newest vault key. They are remembered even if the server hides them. */
+  /** The devices that this device sent the newest vault key to. They are tracked locally in case the server hides them. */
   readonly recipients?: readonly string[];
 }
 
@@ -68,7 +71,7 @@ interface AccountKeysOptions {
 
 interface PublishedKey {
   readonly userId: UserId;
-  /** Base64. */
+  /** Base64-encoded. */
   readonly accountKey: string;
   readonly ready?: boolean;
   readonly packages?: number;
@@ -76,7 +79,7 @@ interface PublishedKey {
 
 const RECORD = ['account'] as const;
 const RECOVERY = 'recovery';
-/** The server writes this entry when a password change or reset has removed devices. */
+/** The server writes this entry when devices are removed as a result of a password change or reset. */
 const ROTATE = 'rotate';
 const REVOKED_MAX = 1_000;
 const KEY_BYTES = 32;
@@ -117,7 +120,7 @@ export class AccountKeys {
     return this.#packages.held;
   }
 
-  /** Whether a package was created before the account rotated its keys. */
+  /** Whether a key package was created before the account rotated its keys. */
   isOutdated({ keyNumber }: OwnPackage): boolean {
     return keyNumber < this.keyNumber;
   }
@@ -158,7 +161,7 @@ export class AccountKeys {
     if (this.account !== undefined) this.#setState({ phase: 'ready' });
   }
 
-  /** Reconciles with the server and completes any work that a crash interrupted. */
+  /** Reconciles local state with the server, and finishes any work that was interrupted by a crash. */
   check(): Promise<void> {
     return this.#queue.run(() => this.#check());
   }
@@ -181,8 +184,8 @@ export class AccountKeys {
   }
 
   /**
-   * Reads an entry shared by the account's devices, along with the newest keys and, if requested, the packages. Rejects
-   * if another device has rotated the keys and this device does not have them yet.
+   * Reads a vault entry that the account's devices share, along with the newest keys and, if requested, the key
+   * packages. Rejects if another device has rotated the keys and this device does not have the new ones yet.
    */
   async read(
     name: string,
@@ -249,7 +252,7 @@ export class AccountKeys {
 
   async approve(typed: string): Promise<void> {
     const code = parseLinkCode(typed);
-    // Also pass on any keys that another device has rotated in the meantime.
+    // Check first, so that the new device receives the latest keys if another device has rotated them in the meantime.
     await this.check();
     const secrets = this.#requireUnlocked();
     for (const entry of await this.#vault.list('device/')) {
@@ -274,7 +277,7 @@ export class AccountKeys {
     });
   }
 
-  /** Creates a new vault key for the remaining devices, and new packages. `alone` means that no other devices remain. */
+  /** Creates new key packages and a new vault key for the remaining devices. `alone` means that this is the only device left. */
   changeKeys(when: 'always' | 'if-due' | 'alone'): Promise<void> {
     return this.#queue.run(async () => {
       await this.#check();
@@ -333,9 +336,9 @@ export class AccountKeys {
   }
 
   /**
-   * Accepts keys that another device encrypted for this device. They are either additions to the keys that this device
-   * already has, or the account's keys, authenticated by the displayed code. The server could also encrypt data for
-   * this device, but it does not know the existing keys or the code.
+   * Accepts keys that another device encrypted for this device. They must either extend the keys that this device
+   * already has, or be the account's keys, authenticated by the code that this device displayed. The server could also
+   * encrypt data for this device, but it does not know the existing keys or the code.
    */
   async #adopt(entry: VaultEntry | undefined): Promise<boolean> {
     if (entry === undefined) return false;
@@ -394,8 +397,8 @@ export class AccountKeys {
   }
 
   /**
-   * Also retries if a response is lost. Otherwise the user would have to enter the code again, but a device stops
-   * displaying its code once it has been linked.
+   * Also retries if a response is lost. Otherwise the user would have to enter the code again, which is impossible
+   * because a device stops displaying its code once it has been linked.
    */
   async #replace(name: string, sealed: Bytes | undefined): Promise<void> {
     for (let tries = 1; ; tries++) {
@@ -432,7 +435,7 @@ export class AccountKeys {
     await this.#vault.put(this.#entryName('device'), signed, entry?.version ?? 0);
   }
 
-  /** Publishes the keys, so that other users can find this device's packages and know that it can decrypt their messages. */
+  /** Publishes the keys, so that other users can find this device's key packages and know that it can decrypt their messages. */
   async #publish(left: number): Promise<void> {
     const { publicKey, vaultKeys } = this.#getSecrets();
     const nowMs = this.#options.client.host.nowMs();
@@ -477,7 +480,10 @@ export class AccountKeys {
     return secrets;
   }
 
-  /** Call this after a check, because this device's keys are out of date if another device has rotated or reset the account's keys. */
+  /**
+   * Call this after `check`, because this device's keys will be out of date if another device has rotated or reset the
+   * account's keys.
+   */
   #requireUnlocked(): Secrets {
     if (this.#isLocked) throw lockedError();
     return this.#getSecrets();

@@ -25,15 +25,15 @@ export function createRecoveryCode(): string {
   return encodeCode(randomBytes(RECOVERY_BYTES));
 }
 
-/** With 120 bits of entropy, a slow hash is not needed. */
+/** The code has 120 bits of entropy, so it does not need a slow hash. */
 export function deriveRecoveryKey(code: string, userId: UserId): Bytes {
   const text = `parley recovery 1|${userId}|${parseCode(code)}`;
   return toUnshared(sha256(new TextEncoder().encode(text)));
 }
 
-/** Normalizes a typed code to its canonical form. Throws BAD_FIELD if it is not a valid code. */
+/** Normalizes a code that the user entered. Throws BAD_FIELD if the code is not valid. */
 export function parseCode(typed: string): string {
-  // Untyped callers may pass undefined.
+  // Plain JavaScript callers may pass undefined.
   if (typeof typed !== 'string' || typed.trim() === '') throw badCodeError('is missing');
   const code = typed
     .toUpperCase()
@@ -62,7 +62,7 @@ export interface UserKey {
   readonly accountKey: Bytes;
 }
 
-/** Returns 60 digits, which are the same for both users. */
+/** Returns the 60-digit safety number, which is the same for both users. */
 export function computeSafetyDigits(a: UserKey, b: UserKey): string {
   return (a.userId <= b.userId ? [a, b] : [b, a]).map(computeFingerprint).join('');
 }

@@ -29,7 +29,7 @@ export interface ChainOptions {
     sequence: Sequence,
     timeMs: number,
   ) => void;
-  /** Called when this account was added using keys that a removed device also has. */
+  /** Called when this account was added to the group using keys that a removed device also has. */
   readonly renew: (id: ConversationId) => void;
 }
 
@@ -42,7 +42,7 @@ interface CommitPosition {
 interface CommitRow extends CommitPosition {
   readonly clientMessageId: string;
   readonly isOwn: boolean;
-  /** The commit's `mlsEpoch`. The log accepts one commit per value. */
+  /** The commit's `mlsEpoch`. The log accepts only one commit for each value. */
   readonly base: Sequence;
   /** 0 if the group was restarted. */
   readonly previous: Sequence;
@@ -64,13 +64,13 @@ interface StoredRing {
 }
 
 /**
- * The maximum number of commits between the last known group state and the requested commit. Beyond this limit, it is
- * easier to restart the group.
+ * The maximum number of commits to apply to get from the last known group state to the requested commit. Beyond this
+ * limit, it is easier to restart the group.
  */
 const ROWS_MAX = 1_000;
-/** Each commit costs one request. */
+/** The number of commits to follow before checking the vault. Fetching each commit takes one request. */
 const NEAR = 4;
-/** The vault is updated when it falls this many commits behind, so that a new device has few commits to apply. */
+/** The vault is updated when it falls this many commits behind, so that a new device only has to apply a few commits. */
 const BEHIND_MAX = 16;
 const TRIES_MAX = 8;
 
@@ -81,7 +81,7 @@ export class CommitChain {
   #needsShare = false;
   #vaultVersion = 0;
   #vaultSize = 0;
-  /** Unreachable commits, such as those from before this account joined. */
+  /** Commits that this device cannot reach, such as those from before this account joined. */
   readonly #unreachable = new Set<Sequence>();
 
   /** Recently read rows, cached so that they are not fetched again. */
@@ -99,7 +99,7 @@ export class CommitChain {
     this.#rowCache = new Map(rows.map((row) => [row.sequence, row]));
   }
 
-  /** Returns the newest commit known to this device. A conversation resource may be older. */
+  /** Returns the newest commit that this device knows about. The conversation resource may refer to an older one. */
   getLatest(): Promise<CommitPosition | undefined> {
     return this.#queue.run(async () => {
       const newest = (await this.#open()).newest;
@@ -117,26 +117,29 @@ export class CommitChain {
   }
 
   /**
-   * Whether a row may be encrypted with a commit's secret. That commit must be the newest one before the row.
-   * Otherwise, a removed member or someone with a key that has since been rotated could send messages with the server's
-   * help.
+   * Whether a row is allowed to be encrypted with the given commit's secret. The commit must be the newest one before
+   * the row. Otherwise, a removed member or someone with a key that has since been rotated could send messages with the
+   * server's help.
    */
   isCurrentAt(commit: Sequence, sequence: Sequence): boolean {
     return this.#ring?.latestBefore(sequence) === commit;
   }
 
-  /** Returns the account key that a member had at a commit whose secret is known. */
+  /** Returns the account key that a member had as of the given commit. The commit's secret must be known. */
   getAccountKey(user: UserId, commit: Sequence): Bytes | undefined {
     return this.#ring?.getAccountKey(user, commit);
   }
 
-  /** Returns the user's current key in this conversation, as far as this device knows. Does not wait for any server request. */
+  /** Returns the user's current key in this conversation, as far as this device knows. Never waits for the server. */
   async getCurrentKey(user: UserId): Promise<Bytes | undefined> {
     const ring = await this.#peek();
     return ring.newest && ring.getAccountKey(user, ring.newest.commit);
   }
 
-  /** Returns the members according to the tree, or undefined if this device does not know of any commit. Does not make a request. */
+  /**
+   * Returns the members according to the MLS tree, or undefined if this device does not know of any commits. Does not
+   * contact the server.
+   */
   async getReaders(): Promise<Readers | undefined> {
     const ring = await this.#peek();
     const commit = ring.newest?.commit;
@@ -145,7 +148,7 @@ export class CommitChain {
     return { commit, current, former: ring.people.filter((user) => !current.includes(user)) };
   }
 
-  /** Whether this is a direct conversation and its tree at the given commit includes a third account. */
+  /** Whether this is a direct conversation whose MLS tree includes a third account as of the given commit. */
   hasThirdParty(commit: Sequence): boolean {
     const { client, id } = this.#options;
     const peer = getVerifiedPeer(client, id);
@@ -159,20 +162,23 @@ export class CommitChain {
     return this.#ring?.getAdded(commit) ?? [];
   }
 
-  /** Whether the account rotated its keys after its leaf was set, in which case a removed device can derive the secret. */
+  /**
+   * Whether the account has rotated its keys since its leaf node was last updated. If so, a removed device can still
+   * derive the secret.
+   */
   get isLeafStale(): boolean {
     return (this.#ring?.leafKeyNumber ?? 1) < this.#options.account.keyNumber;
   }
 
   /**
-   * Returns the users whose key changed at a commit. For users who are new to this conversation, `isOther` checks
-   * whether their key differs from the one known from other conversations.
+   * Returns the users whose key changed in the given commit. For users who are new to this conversation, `isOther`
+   * checks whether their key differs from the one seen in other conversations.
    */
   getChanged(commit: Sequence, isOther: (user: UserId, accountKey: Bytes) => boolean): UserId[] {
     const ring = this.#ring;
     if (ring === undefined) return [];
     const met = ring.getFirstSeen(commit).filter((user) => {
-      // If a later commit replaced the key, the notice appears at that commit.
+      // If a later commit replaced the key, the notice is shown for that commit instead.
       const key = ring.getOnlyKey(user);
       return key !== undefined && isOther(user, key);
     });
@@ -195,7 +201,7 @@ export class CommitChain {
     return end && this.#options.groups.decode(fromBase64(end.group));
   }
 
-  /** Saves a commit before it is sent, for this device and the account's other devices. */
+  /** Saves a commit before it is sent, so that it is available to this device and to the account's other devices. */
   propose(
     clientMessageId: string,
     base: Sequence,
@@ -239,7 +245,7 @@ export class CommitChain {
     return this.#ring ?? new KeyRing((await store.read<StoredRing>('ring', id))?.ring);
   }
 
-  /** Returns an empty list if that commit's tree is not stored. */
+  /** Returns an empty list if the tree for that commit is not stored. */
   #getMembers(ring: KeyRing, commit: Sequence): UserId[] {
     const { groups } = this.#options;
     const end = ring.findHead(commit);
@@ -262,8 +268,8 @@ export class CommitChain {
   }
 
   /**
-   * Discards the commits that the server lost when it was restored from a backup, because the server reuses their
-   * sequences for other rows.
+   * Discards any commits that the server lost when it was restored from a backup, because the server reuses their
+   * sequence numbers for other rows.
    */
   async #syncEpoch(ring: KeyRing, epoch: number): Promise<void> {
     if (epoch <= ring.epoch) return;
@@ -280,8 +286,8 @@ export class CommitChain {
 
   async #search(ring: KeyRing, commit: Sequence): Promise<void> {
     const isLetIn = this.#options.account.account !== undefined;
-    // A new device has no commit to start from. A device that was offline checks the vault for secrets from the
-    // account's other devices.
+    // A new device does not have a commit to start from. A device that has been offline checks the vault for secrets
+    // saved by the account's other devices.
     if (ring.newest !== undefined) await this.#follow(ring, commit, isLetIn ? NEAR : ROWS_MAX);
     if (!ring.has(commit) && isLetIn) {
       await this.#readVault(ring, true);
@@ -358,7 +364,8 @@ export class CommitChain {
     if (row.base < (ring.latestBefore(row.sequence) ?? 0)) return undefined;
     const place = formatPosition(id, row.base);
     try {
-      // This account's own commit can only be applied with the data that its author stored in the vault.
+      // A commit made by this account can only be applied using the data that the committing device stored in the
+      // vault.
       if (row.isOwn) {
         const made = ring.findOwnCommit(row.clientMessageId);
         const repeated = await this.#replayOwn(made, group, row);
@@ -423,8 +430,8 @@ export class CommitChain {
     const people = groups.getMembers(group);
     const secret = await groups.exportSecret(group);
     const step = { chain: getChainId(group), commit: sequence, timeMs, secret, people };
-    // Without the previous tree, every member is reported as added. Processing a commit a second time does not add any
-    // members.
+    // If the previous tree is not available, every member is reported as added. If the commit has been processed
+    // before, no members are reported as added.
     const previous = ring.has(sequence) ? undefined : (ring.latestBefore(sequence) ?? 0);
     const before = new Set(
       previous === undefined ? people.keys() : this.#getMembers(ring, previous),
@@ -449,7 +456,7 @@ export class CommitChain {
     this.#vaultSize = kept.size;
   }
 
-  /** Ensures that `made` ends up in the entry, regardless of concurrent writes by other devices. */
+  /** Ensures that `made` ends up in the vault entry, even if other devices write to the entry concurrently. */
   async #share(ring: KeyRing, made?: OwnCommit): Promise<void> {
     const { account, id } = this.#options;
     for (let tries = 1; ; tries++) {
@@ -470,7 +477,7 @@ export class CommitChain {
   async #save(ring: KeyRing): Promise<void> {
     const { shelf: store, client, id } = this.#options;
     const storedRing: StoredRing = { ring: ring.serialize(), isOwed: this.#needsShare };
-    // A first commit that has only been proposed may still lose the race against a plaintext message.
+    // Until the first commit has been accepted, it can still lose the race against a plaintext message.
     const encrypted = ring.size > 0 ? [[['sealed', id], true] as const] : [];
     await store.write([['ring', id], storedRing], ...encrypted);
     client.onEncryptionChange(id);

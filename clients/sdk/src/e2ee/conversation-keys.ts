@@ -39,22 +39,22 @@ interface PendingCommit {
   readonly isAnew: boolean;
 }
 
-/** The target state of a commit. */
+/** The group state that a commit should produce. */
 interface CommitTarget {
   /** Maps each member to the row that added them. */
   readonly people: ReadonlyMap<UserId, Sequence>;
-  /** The latest commit. */
+  /** The sequence number of the latest commit. */
   readonly commit: Sequence;
   readonly place: string;
 }
 
-/** The maximum number of rows that one secret can encrypt, and the secret's maximum age. */
+/** A secret is replaced once it has encrypted this many rows or reached this age. */
 const ROWS_MAX = 1_000;
 const AGE_MS_MAX: number = 7 * 86_400_000;
 const TRIES_MAX = 10;
 const PAUSE_MS = 100;
 const PAUSE_MS_MAX = 5_000;
-/** A commit's row is limited to 128 KiB, including its envelope. */
+/** The row that carries a commit is limited to 128 KiB, including the envelope. */
 const COMMIT_BYTES_MAX: number = 126 * 1024;
 const PAGE_SIZE = 200;
 /** The maximum number of users to request keys for in one call. */
@@ -80,7 +80,10 @@ export class ConversationKeys {
     this.chain = new CommitChain(options);
   }
 
-  /** Returns undefined if the conversation is not encrypted. `isRefused` means that the cached conversation is stale. */
+  /**
+   * Returns undefined if the conversation is not encrypted. If `isRefused` is true, the cached conversation is treated
+   * as stale.
+   */
   async getSecret(isRefused: boolean): Promise<CommitSecret | undefined> {
     const { client, id } = this.#options;
     let held = isRefused ? undefined : client.conversation(id);
@@ -99,7 +102,7 @@ export class ConversationKeys {
     return sealer;
   }
 
-  /** A DM does not show a member list, so only its ID can prove who is able to read it. */
+  /** The UI does not show a member list for a DM, so the conversation ID is the only proof of who can read it. */
   #rejectForgedDirect(): void {
     const { client, id } = this.#options;
     const known = client.conversation(id);
@@ -141,13 +144,17 @@ export class ConversationKeys {
     });
   }
 
-  /** Whether other members are sending messages that this account cannot decrypt, in which case the group must be restarted. */
+  /**
+   * Returns true if other members are sending messages that this account cannot decrypt, in which case the group must
+   * be restarted.
+   */
   async isLost(): Promise<boolean> {
     const { client, id, account } = this.#options;
     const known = client.conversation(id);
     if (known?.encryption !== 'mls' || (known.me?.role ?? '') === '') return false;
     const { mlsEpoch = 0, mlsCommit = 0 } = known;
-    // If mlsCommit is lower, the membership has changed, so the next sender will commit and add this account.
+    // If mlsCommit is less than mlsEpoch, the membership has changed, so the next sender will create a commit that adds
+    // this account.
     if (account.account === undefined || mlsCommit === 0 || mlsCommit < mlsEpoch) return false;
     return (await this.chain.secret(mlsCommit)) === undefined;
   }
@@ -161,7 +168,7 @@ export class ConversationKeys {
     }
   }
 
-  /** Retries `what` after conflicts and transient failures until it succeeds. */
+  /** Runs `what`, retrying on conflicts and transient failures until it succeeds. */
   async #retry(what: () => Promise<CommitSecret | 'plain'>): Promise<CommitSecret | undefined> {
     const { host } = this.#options.client;
     for (let tries = 1; ; tries++) {
@@ -185,8 +192,8 @@ export class ConversationKeys {
   async #currentSecret(known: ConversationResource): Promise<CommitSecret | undefined> {
     const { mlsEpoch = 0, mlsCommit = 0, head = 0, lastMessage } = known;
     const newest = await this.chain.getLatest();
-    // If this device knows of a newer commit than the server reports, use it, because the members that it removed still
-    // have the older secret.
+    // If this device knows about a newer commit than the one the server reports, use the newer commit. Any members that
+    // it removed still have the older secret.
     const isOld = newest !== undefined && newest.sequence > mlsEpoch;
     const commit = isOld ? newest.sequence : mlsCommit;
     if (commit === 0 || (!isOld && mlsCommit < mlsEpoch)) return undefined;
@@ -247,8 +254,8 @@ export class ConversationKeys {
           await this.requestEncryption().catch(() => undefined);
         throw error;
       });
-    // If the commit were given the sequence number of an older commit, the new tree would be used but never shown to
-    // the user.
+    // If the server gave this commit the sequence number of an older one, the new tree would be used without ever being
+    // shown to the user.
     if (sequence <= newest)
       throw new ClientError(
         'MLS_EPOCH_CONFLICT',
@@ -289,8 +296,8 @@ export class ConversationKeys {
     const before = commit === 0 ? undefined : await this.chain.getGroup(commit);
     if (before === undefined) return undefined;
     const present = groups.getMembers(before);
-    // Re-add members who have left and rejoined since the commit, because a device that their account removed in the
-    // meantime also knows the group state.
+    // Members who have left and rejoined since the commit must be added again, because they may have removed a device
+    // in the meantime, and that device still knows the group state.
     const stays = (user: UserId): boolean =>
       present.has(user) && (people.get(user) ?? Infinity) <= commit;
     const ownKey = present.get(own.userId) ?? own.publicKey;
@@ -335,7 +342,8 @@ export class ConversationKeys {
   async #claimPackages(users: readonly UserId[]): Promise<Bytes[]> {
     const { client, groups } = this.#options;
     const missing = users.filter((user) => !this.#claimed.has(user));
-    // Request the smaller batch first, because the server allows any request that starts before its limit is reached.
+    // Request the smaller batch first, because the server allows a request as long as the limit has not been reached
+    // when it starts.
     while (missing.length > 0) {
       const userIds = missing.splice(0, missing.length % CLAIM_BATCH_SIZE || CLAIM_BATCH_SIZE);
       const answer = await client.call<ClaimResponse>('Keys.Claim', { userIds });
@@ -355,7 +363,7 @@ function noKeysError(cause?: unknown): ClientError {
   return new ClientError('KEYS_EXHAUSTED', 'a member has no usable keys', { cause });
 }
 
-/** If the library rejects a change, the error is attributed to the keys of the users being added. */
+/** If the library rejects a change, assume that the keys of the users being added are the cause. */
 function mapKeyErrors<T>(change: Promise<T>): Promise<T> {
   return change.catch((error: unknown) => {
     throw noKeysError(error);

@@ -1,4 +1,4 @@
-/** Converts an encrypted row to its content: the decrypted message, or the notice that users see for a commit. */
+/** Converts an encrypted row to displayable content: either the decrypted message or, for a commit, the notice shown to users. */
 import { fromBase64 } from '../media/bytes.ts';
 import type { Body, ConversationId } from '../protocol/contract.ts';
 import type { AccountKeys } from './account-keys.ts';
@@ -20,7 +20,7 @@ interface RowSources {
   readonly places: ReplayDetector;
 }
 
-/** `secret` is the secret of the row's commit. Returns undefined if the row cannot be decrypted or is not authentic. */
+/** `secret` is the secret for the row's commit. Returns undefined if the row cannot be decrypted or fails authentication. */
 export async function decryptRow(
   row: SealedRow,
   secret: Bytes | undefined,

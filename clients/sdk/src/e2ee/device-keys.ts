@@ -1,5 +1,5 @@
 /**
- * The secrets shared by an account's devices, and the code that transfers them between devices. The secrets are
+ * The secrets shared by an account's devices, and the logic for transferring them between devices. The secrets are
  * encrypted to the receiving device's key, which is authenticated either by a code shown on that device or by the
  * account's signature.
  */
@@ -13,13 +13,13 @@ export interface Secrets {
   /** Both keys are Base64-encoded. */
   readonly publicKey: string;
   readonly privateKey: string;
-  /** Newest first. */
+  /** Sorted newest first. */
   readonly vaultKeys: readonly VaultKey[];
 }
 
-/** Data that is sent together with the secrets, so that the server cannot modify or withhold it. Older SDKs omit it. */
+/** Data that is bundled with the secrets so that the server cannot modify or withhold it. Older SDKs do not send it. */
 export interface Handover extends Secrets {
-  /** The IDs of removed devices, which never receive keys again. */
+  /** The IDs of removed devices, which must never be given keys again. */
   readonly revoked?: readonly string[];
   /** The IDs of encrypted conversations. */
   readonly encrypted?: readonly string[];
@@ -34,7 +34,7 @@ export interface DeviceKey {
 export interface DeviceIdentity {
   readonly userId: UserId;
   readonly deviceId: string;
-  /** The code that the device displays while it waits for approval. The code is not known to the server. */
+  /** The code that the device displays while it waits for approval. The server never sees this code. */
   readonly code?: string;
 }
 
@@ -80,8 +80,8 @@ export async function decryptHandover(
 }
 
 /**
- * Builds the entry of a device that is waiting for approval. Anyone who has its code can verify that the key in the
- * entry belongs to the device.
+ * Builds the entry for a device that is waiting for approval. Anyone who has the device's code can verify that the key
+ * in the entry belongs to that device.
  */
 export async function buildPendingEntry(
   name: LinkIdentity,
@@ -121,8 +121,8 @@ export function readDeviceKey(entry: Bytes): Bytes {
 }
 
 /**
- * Whether the entry was written by a device that holds the account's keys. This prevents the server from adding its own
- * device.
+ * Checks that the entry was written by a device that holds the account's keys. This prevents the server from adding a
+ * device of its own.
  */
 export function verifySignedEntry(
   name: DeviceIdentity,

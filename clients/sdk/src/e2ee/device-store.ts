@@ -26,7 +26,7 @@ export class DeviceStore {
     this.#client = client;
   }
 
-  /** Returns undefined if the value does not exist or the platform has lost the key that encrypted it. */
+  /** Returns undefined if the value does not exist or its encryption key has been lost by the platform. */
   async read<T>(...key: DeviceStoreKey): Promise<T | undefined> {
     const name = formatKey(key);
     const found = await this.#client.read(['e2ee', ...key]);
@@ -34,7 +34,7 @@ export class DeviceStore {
     return kept === undefined ? undefined : ((await this.#decrypt(name, kept)) as T | undefined);
   }
 
-  /** Returns all stored values of a kind, keyed by the rest of their key. */
+  /** Returns all stored values of the given kind, indexed by the remainder of the storage key. */
   async all<T>(kind: string): Promise<Map<string, T>> {
     const found = await this.#client.read(['e2ee', kind]);
     const opened = found.map(async ({ key, value }): Promise<[string, unknown]> => {
@@ -91,7 +91,7 @@ async function loadKey(database: string): Promise<CryptoKey | undefined> {
     'encrypt',
     'decrypt',
   ]);
-  // Use a single transaction so that concurrent startups cannot both create the key.
+  // Use a single transaction so that two instances starting at the same time cannot both create the key.
   const change = opened.transaction(TABLE, 'readwrite');
   const held = (await change.store.get(KEY)) as CryptoKey | undefined;
   if (held === undefined) await change.store.put(made, KEY);

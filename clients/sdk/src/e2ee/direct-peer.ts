@@ -1,9 +1,12 @@
-/** Identifies the other user of a direct conversation without trusting the server. */
+/** Identifies the other user in a direct conversation without trusting the server. */
 import type { ConversationId, UserId } from '../protocol/contract.ts';
 import { directConversationId, isId } from '../protocol/ids.ts';
 import type { E2eeClient } from './e2ee-interface.ts';
 
-/** Returns undefined unless the conversation's ID is derived from this user and the claimed peer. */
+/**
+ * Returns the peer only if the conversation ID can be derived from this user and the claimed peer. Otherwise returns
+ * undefined.
+ */
 export function getVerifiedPeer(
   client: Pick<E2eeClient, 'me' | 'getPeer'>,
   id: ConversationId,

@@ -1,4 +1,4 @@
-/** Repeat one seed with `npm run worlds -- --dishonest --worlds 1 --first SEED --steps 8 --trace`. */
+/** To rerun a single seed, use `npm run worlds -- --dishonest --worlds 1 --first SEED --steps 8 --trace`. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { runDishonestSimulations } from '../../test/dishonest-simulation.ts';

@@ -1,6 +1,7 @@
 /**
- * The application API for end-to-end encryption (`EndToEnd`) and its interface with the client. The client passes in
- * content to encrypt or decrypt, and the encryption layer accesses the server and the device through the client.
+ * The public API for end-to-end encryption (`EndToEnd`), and the interface between the encryption layer and the client.
+ * The client passes in content to encrypt or decrypt, and the encryption layer goes through the client to access the
+ * server and the device.
  */
 import type { HostPort } from '../host.ts';
 import type {
@@ -38,7 +39,7 @@ export interface EncryptionState {
 
 /** The safety number for verifying another user's keys. */
 export interface SafetyNumber {
-  /** 60 digits, identical for both users. */
+  /** The 60-digit number, which is the same for both users. */
   readonly digits: string;
   /** True if this user has verified the number and it has not changed since. */
   readonly isVerified: boolean;
@@ -55,8 +56,9 @@ export interface EndToEnd extends E2eePort {
    */
   enable(conversation: ConversationId): Promise<void>;
   /**
-   * Returns the safety number for the user's key in `conversation`, which defaults to the direct conversation. Pass the
-   * group's ID when you show it for a group member. Returns undefined if that account has no keys.
+   * Returns the safety number for the user's key in `conversation`, which defaults to your direct conversation with
+   * that user. To show the number for a group member, pass the group's ID. Returns undefined if the user does not have
+   * any keys.
    */
   safetyNumber(user: UserId, conversation?: ConversationId): Promise<SafetyNumber | undefined>;
   setVerified(user: UserId, isVerified: boolean, conversation?: ConversationId): Promise<void>;
@@ -70,17 +72,20 @@ export interface EndToEnd extends E2eePort {
    */
   newLinkCode(): string;
   /**
-   * Returns the code for a locked device to display. `linked` resolves when another device approves this one. Pass
-   * `scanned` only if the user confirms that the scanned code comes from one of their own devices, because the holder
-   * of that code chooses this device's keys.
+   * Returns the code for a locked device to display. `linked` resolves when another device approves this one. Only pass
+   * `scanned` if the user confirms that the scanned code came from one of their own devices, because anyone who has
+   * that code can choose this device's keys.
    */
   link(scanned?: string): Promise<{ readonly code: string; readonly linked: Promise<void> }>;
   /**
    * Returns the IDs of this account's devices that are waiting to be linked. If `code` is given, returns only the
-   * device that shows it.
+   * device that is displaying that code.
    */
   waitingDevices(code?: string): Promise<readonly string[]>;
-  /** Approves this account's locked device that displays the given code. Rejects with BAD_FIELD if the code does not match any device. */
+  /**
+   * Approves the locked device on this account that is displaying the given code. Rejects with BAD_FIELD if the code
+   * does not match any device.
+   */
   approve(code: string): Promise<void>;
   /**
    * Resets the account's keys from a locked device. Previously encrypted messages stay unreadable on this device, and
@@ -92,7 +97,7 @@ export interface EndToEnd extends E2eePort {
    * IDs to exclude them even if the server still lists them. The previous recovery code stops working.
    */
   changeKeys(removed?: readonly DeviceId[]): Promise<void>;
-  /** The ids of all devices that hold the account's keys, including devices that are signed out. */
+  /** The IDs of all devices that hold the account's keys, including devices that are signed out. */
   keyHolders(): Promise<readonly DeviceId[]>;
   /** Removes every other device that holds keys, then rotates the keys. Call it after a password change. */
   removeOtherDevices(): Promise<void>;
@@ -135,7 +140,7 @@ export interface EncryptionPort extends ContentPort {
   open(id: ConversationId, rows: readonly SealedRow[]): Promise<readonly (Body | undefined)[]>;
   /** Whether this device's own records show that the conversation was ever encrypted. */
   wasEncrypted(id: ConversationId): boolean;
-  /** Records permanently, for all devices of the account, that the conversation is encrypted. */
+  /** Permanently marks the conversation as encrypted on all of the account's devices. */
   markEncrypted(id: ConversationId): void;
   /** Like `wasEncrypted`, but also checks the vault for records written by other devices. */
   isEncrypted(id: ConversationId): Promise<boolean>;
@@ -159,22 +164,25 @@ export interface E2eeClient {
   isOptional(): boolean;
   /** Waits for a connection if the client is disconnected. */
   call<T>(method: string, request: unknown): Promise<T>;
-  /** Returns the locally known conversation, including the latest rows. Returns undefined if it has no messages yet. */
+  /**
+   * Returns the local copy of the conversation, including the latest rows. Returns undefined if the conversation does
+   * not have any messages yet.
+   */
   conversation(id: ConversationId): ConversationResource | undefined;
   /** Fetches the current conversation from the server and caches it. */
   refresh(id: ConversationId): Promise<ConversationResource | undefined>;
-  /** Also works for a direct conversation that has no messages yet. */
+  /** Returns the other user in a direct conversation, even if it does not have any messages yet. */
   getPeer(id: ConversationId): UserId | undefined;
   /** Returns one row from the device or the server, with its content still encrypted. */
   row(id: ConversationId, sequence: Sequence): Promise<Message | undefined>;
   /** Signals that the conversation's rows that were waiting for keys can now be decrypted. */
   onKeysReady(id: ConversationId): void;
-  /** Signals that the conversation was found to be encrypted, or that its readers may have changed. */
+  /** Signals that the conversation has turned out to be encrypted, or that the set of users who can read it may have changed. */
   onEncryptionChange(id: ConversationId): void;
   /** Reads the encryption layer's data from device storage, under keys that start with `e2ee`. */
   read(
     key: readonly (string | number)[],
   ): Promise<readonly { readonly key: readonly (string | number)[]; readonly value: unknown }[]>;
-  /** Writes in one transaction. The table is `meta`, and keys start with `e2ee`. */
+  /** Writes the entries in a single transaction. They are stored in the `meta` table, under keys that start with `e2ee`. */
   write(puts: readonly StorePut<OwnTable>[]): Promise<void>;
 }

@@ -1,6 +1,7 @@
 /**
- * The set of conversations that the account knows are encrypted. The set only grows, so the server cannot downgrade a
- * conversation to plaintext. It is stored on the device and shared with the account's other devices through the vault.
+ * The set of conversations that the account knows to be encrypted. Entries are never removed, so the server cannot
+ * downgrade a conversation to plaintext. The set is stored on the device and shared with the account's other devices
+ * through the vault.
  */
 import type { ConversationId } from '../protocol/contract.ts';
 import { isPermanentError, getReason } from '../protocol/errors.ts';
@@ -14,16 +15,16 @@ import { Vault, type VaultEntry } from './vault.ts';
 
 interface EncryptedSetDependencies {
   client(): E2eeClient;
-  /** Decrypts a vault entry. Returns undefined if this device lacks the key. */
+  /** Decrypts a vault entry. Returns undefined if this device does not have the key. */
   decrypt(entry: VaultEntry): Promise<Bytes | undefined>;
-  /** Called when an id could not be written to the vault. */
+  /** Called when an ID could not be written to the vault. */
   onShareError(): void;
 }
 
 /** The entry is not encrypted, because the server knows these IDs anyway and devices without keys also need them. */
 const ENTRY = 'encrypted';
 const KIND = 'sealed';
-/** LIMIT: a vault entry holds only this many ids, so the oldest are not shared. */
+/** Limitation: a vault entry can only hold this many IDs, so the oldest ones are not shared. */
 const SHARED_MAX = 4_000;
 /** After this interval, the vault is checked again before any more plaintext is sent. */
 const FRESH_MS = 60_000;
@@ -34,7 +35,7 @@ export class EncryptedSet {
   readonly #dependencies: EncryptedSetDependencies;
   readonly #vault: Vault;
   readonly #ids = new Set<ConversationId>();
-  /** For each conversation, the last time that a vault check did not find it. */
+  /** When each conversation was last confirmed not to be listed in the vault. */
   readonly #checkedAtMs = new Map<ConversationId, number>();
   readonly #checks = new SerialQueue();
   readonly #shares = new SerialQueue();
@@ -46,7 +47,7 @@ export class EncryptedSet {
     this.#vault = new Vault((method, request) => dependencies.client().call(method, request));
   }
 
-  /** The most recently added IDs, up to the number that fits in a vault entry. */
+  /** The most recently added IDs, limited to as many as fit in a vault entry. */
   get recent(): readonly ConversationId[] {
     return [...this.#ids].slice(-SHARED_MAX);
   }
@@ -65,7 +66,7 @@ export class EncryptedSet {
     this.share().catch(() => this.#dependencies.onShareError());
   }
 
-  /** Whether a recent vault check did not find the conversation. */
+  /** Returns true if the vault was checked recently and did not list the conversation as encrypted. */
   isCheckedPlain(id: ConversationId): boolean {
     const checkedAtMs = this.#checkedAtMs.get(id) ?? -Infinity;
     return !this.has(id) && this.#dependencies.client().host.monotonicMs() - checkedAtMs < FRESH_MS;
@@ -92,7 +93,7 @@ export class EncryptedSet {
     });
   }
 
-  /** Merges the set with the vault in both directions. */
+  /** Performs a two-way merge between the local set and the vault. */
   share(): Promise<void> {
     this.#isShareQueued = true;
     return this.#shares.run(async () => {
@@ -120,7 +121,7 @@ export class EncryptedSet {
     return shared;
   }
 
-  /** Older SDKs write only key rings. A ring without secrets can result from a first commit that lost a race. */
+  /** Older SDKs only write key rings. A ring may not contain any secrets if the first commit lost a race. */
   async #hasSecrets(entry: VaultEntry | undefined): Promise<boolean> {
     const bytes = entry && (await this.#dependencies.decrypt(entry));
     if (bytes === undefined) return false;

@@ -49,7 +49,7 @@ interface CryptoContext {
 }
 
 export interface EndToEndOptions {
-  /** The number of key packages to keep on the server so that others can add this account. Defaults to 100. */
+  /** The number of key packages to keep on the server so that other users can add this account to groups. Defaults to 100. */
   readonly packagesMax?: number;
 }
 
@@ -59,7 +59,7 @@ const CHECK_MS = 3_600_000;
 const RETRY_MS = 15_000;
 /** The maximum random delay, per member, before restarting a group whose commits can no longer be processed. */
 const HEAL_MS = 100;
-/** The polling interval of a device that is waiting for approval. */
+/** How often a device polls while it is waiting for approval. */
 const POLL_MS = 2_000;
 
 export function endToEnd(options: EndToEndOptions = {}): EndToEnd {
@@ -72,7 +72,7 @@ class Encryption implements EndToEnd, EncryptionPort {
   readonly #options: EndToEndOptions;
   readonly #state = new Cell<EncryptionState>({ phase: 'starting', hasRecovery: false });
   readonly #keys = new Map<ConversationId, ConversationKeys>();
-  /** Conversations with rows that could not be decrypted because keys or a connection were missing. */
+  /** Conversations with rows that could not be decrypted because keys were missing or the client was offline. */
   readonly #waiting = new Set<ConversationId>();
   readonly #repairing = new Set<ConversationId>();
   readonly #encrypted = new EncryptedSet({
@@ -141,7 +141,7 @@ class Encryption implements EndToEnd, EncryptionPort {
   }
 
   markEncrypted(id: ConversationId): void {
-    // Loading first avoids a vault request for a conversation that is already recorded.
+    // Load the local state first, to avoid a vault request if the conversation is already recorded.
     if (this.#opened !== undefined) this.#encrypted.add(id);
     else this.#runDetached(() => this.#open().then(() => this.#encrypted.add(id)));
   }
@@ -161,7 +161,7 @@ class Encryption implements EndToEnd, EncryptionPort {
     this.#runDetached(() => this.#check());
   }
 
-  /** Does not wait for in-flight work, which is safe to interrupt at any step, just as in a crash. */
+  /** Does not wait for in-flight work, since every step has to be safe to interrupt anyway in case of a crash. */
   async stop(): Promise<void> {
     this.#stopped.abort();
     this.#cancelCheck();
@@ -242,7 +242,7 @@ class Encryption implements EndToEnd, EncryptionPort {
   async #encrypt(id: ConversationId, body: Body, sealing: EncryptOptions): Promise<Body> {
     const client = this.#getClient();
     const opened = await this.#open();
-    // A device that cannot create a group needs to check whether one already exists.
+    // If this device cannot create a group, check whether one already exists.
     if (opened?.account.account === undefined && client.conversation(id) === undefined)
       await client.refresh(id);
     if (client.conversation(id)?.encryption === 'mls') this.#encrypted.add(id);
@@ -297,7 +297,7 @@ class Encryption implements EndToEnd, EncryptionPort {
     this.#runDetached(async () => {
       try {
         if (!(await keys.isLost())) return;
-        // Wait for a random time, because only one member needs to restart the group and each attempt consumes a key
+        // Wait for a random delay, because only one member needs to restart the group and each attempt consumes a key
         // package from every member.
         const { memberCount = 0 } = this.#getClient().conversation(id) ?? {};
         if (memberCount > 2)
@@ -331,8 +331,8 @@ class Encryption implements EndToEnd, EncryptionPort {
       if (opened.account.account !== undefined) await opened.renewals.run();
       if (this.#getClient().isSupported() === true) await this.#encrypted.share();
     } catch (error) {
-      // A user without usable keys is unlikely to have them soon, and each attempt may consume other users' key
-      // packages.
+      // If a user does not have usable keys, that is unlikely to change soon, and each attempt may consume other users'
+      // key packages.
       const isLong = isPermanentError(error) || getReason(error) === 'KEYS_EXHAUSTED';
       if (!isLong) nextMs = RETRY_MS;
     }
@@ -396,7 +396,7 @@ class Encryption implements EndToEnd, EncryptionPort {
     return { ...opened, chain };
   }
 
-  /** An unapproved device holds back its messages until it is approved. */
+  /** Waits until this device has been approved. Its outgoing messages are held until then. */
   async #waitForKeys(account: AccountKeys): Promise<void> {
     while (account.account === undefined) {
       if (this.#state.get().phase === 'off') throw lockedError();
@@ -443,7 +443,7 @@ class Encryption implements EndToEnd, EncryptionPort {
     });
   }
 
-  /** Returns undefined if the platform lacks the required cryptography, as on pages served without TLS. */
+  /** Returns undefined if the required crypto APIs are unavailable, for example on a page served without TLS. */
   #open(): Promise<CryptoContext | undefined> {
     this.#opening ??= this.#load().catch((error: unknown) => {
       this.#opening = undefined;

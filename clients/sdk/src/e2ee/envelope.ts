@@ -3,7 +3,7 @@ import type { Body } from '../protocol/contract.ts';
 
 export const ENVELOPE = { scheme: 'parley.mls', version: 1, kind: 'app' } as const;
 
-/** Returns the fields that the server needs to act on. */
+/** Returns the fields that the server needs in order to process the row. */
 export function getEnvelopeFields(body: Body): Partial<NonNullable<Body['sealed']>> {
   const message = body.message ?? body.edit?.message;
   const files = [...(message?.attachments ?? []), message?.card?.picture];

@@ -49,11 +49,14 @@ export interface GroupChange {
   readonly own: OwnCommitSecrets;
 }
 
-/** The data that the account's other devices need to process a commit made by this account. Everything else is in the commit. */
+/**
+ * The extra data that an account's other devices need in order to process a commit made by the same account. Everything
+ * else is in the commit itself.
+ */
 export interface OwnCommitSecrets {
   /** All path secrets are derived from this seed. */
   readonly seed: Bytes;
-  /** Lets those devices join if this commit starts the group. */
+  /** Lets the other devices join the group if this commit creates it. */
   readonly joinerSecret: Bytes;
 }
 
@@ -82,7 +85,7 @@ export async function commitOf(
     own,
     group.groupContext,
     group.signaturePrivateKey,
-    // The function requests random bytes only for the seed.
+    // `createUpdatePath` only uses the RNG to generate the seed.
     { ...suite, rng: { randomBytes: () => seed } },
     added.map(([leaf]) => leafToNodeIndex(leaf)),
   );
@@ -123,7 +126,7 @@ export async function derivePath(
   };
 }
 
-/** Returns the group after a commit made by another device of this account. */
+/** Applies a commit made by another device on this account and returns the updated group. */
 export async function replayCommit(
   group: ClientState,
   message: PublicMessage,
@@ -185,7 +188,7 @@ interface CommitInput {
   readonly place: string;
 }
 
-/** Returns the commit in the form that other members receive, along with its contribution to the group state. */
+/** Returns the commit as other members will receive it, along with the resulting changes to the group state. */
 async function signCommit(
   group: ClientState,
   { tree, secret, content: inside, place }: CommitInput,

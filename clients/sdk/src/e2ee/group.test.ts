@@ -1,4 +1,4 @@
-/** Tests groups of accounts: every member has the group secret, and no one else does. */
+/** Tests that every member of a group has the group secret and that no one else does. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { defaultClientConfig } from 'ts-mls/clientConfig.js';
@@ -131,7 +131,7 @@ describe('groups of accounts', () => {
     assert.ok(message?.wireformat === 'mls_key_package');
     const add = { proposalType: 'add' as const, add: { keyPackage: message.keyPackage } };
     const wanted = { proposals: [add], place: '' };
-    // The signing order is the leaf, the commit, and then the contents of the Welcome.
+    // The leaf is signed first, then the commit, and then the contents of the Welcome.
     let signatures = 0;
     const sign: Suite['signature']['sign'] = (key, bytes) =>
       suite.signature.sign(++signatures === 3 ? cy.account.privateKey : key, bytes);
@@ -189,7 +189,7 @@ describe('groups of accounts', () => {
   });
 });
 
-/** Users join, leave and rotate keys. Each step has concurrent commits, and the first one wins. */
+/** Simulates users joining, leaving and rotating keys. At each step, several commits race and the first one wins. */
 async function aLife(groups: Groups, seed: number): Promise<void> {
   const chance = createRandom(seed);
   const all = await people(groups, 7);
@@ -212,7 +212,7 @@ async function aLife(groups: Groups, seed: number): Promise<void> {
       add.push(made.open);
     }
     const remove = removed.map(({ account }) => account.userId);
-    // The commit that loses the race leaves no trace.
+    // The commit that loses the race has no effect.
     if (inside.length > 1) await groups.change(rival.group as Group, { add: [], remove: [] });
     const next = await groups.change(maker.group as Group, { add, remove });
     const late = new Map(removed.map((one) => [one, one.group as Group]));

@@ -63,7 +63,7 @@ export interface Account {
   readonly privateKey: Bytes;
 }
 
-/** The private keys that let a key package's creator join the group for which the package was claimed. */
+/** The private keys that the creator of a key package needs in order to join the group that claimed the package. */
 export interface PackageKeys {
   /** Identifies the package in a Welcome. */
   readonly ref: Bytes;
@@ -176,7 +176,7 @@ export class Groups {
     return commitOf(group, { proposals: [...removes, ...adds], place }, this.suite);
   }
 
-  /** Returns the group after another member's commit, or undefined if the commit removed this account. */
+  /** Applies another member's commit and returns the updated group, or undefined if the commit removed this account. */
   async follow(group: Group, commit: Bytes, place = ''): Promise<Group | undefined> {
     const message = decodeMessage(commit);
     assertValid(message.wireformat === 'mls_public_message', 'not a public message');
@@ -205,8 +205,8 @@ export class Groups {
     const { suite } = this;
     const { keySchedule, groupContext, ratchetTree } = group;
     if (isRemoved) {
-      // The same commit may reassign this account's leaf to another member, and the library would then treat that leaf
-      // as this account's own.
+      // The commit that removes this account may also give its leaf to another member, and the library would mistake
+      // that leaf for this account's own.
       const { membershipKey } = keySchedule;
       const { publicMessage } = message;
       await unprotectPublicMessage(membershipKey, groupContext, ratchetTree, publicMessage, suite);
@@ -216,7 +216,7 @@ export class Groups {
     return stripUnused(taken.newState);
   }
 
-  /** Returns the group after a commit made by another device of this account. */
+  /** Applies a commit made by another device on this account and returns the updated group. */
   async replay(group: Group, commit: Bytes, { seed }: OwnCommitSecrets): Promise<Group> {
     const message = decodeMessage(commit);
     assertValid(message.wireformat === 'mls_public_message', 'not a public message');
@@ -240,7 +240,7 @@ export class Groups {
     });
   }
 
-  /** Checks the package's owner, because the server could return another user's package. */
+  /** Checks that the package belongs to `user`, because the server could return someone else's package. */
   isOwnedBy(bytes: Bytes, user: UserId): boolean {
     const message = decodeMessage(bytes);
     return (
@@ -248,7 +248,7 @@ export class Groups {
     );
   }
 
-  /** Returns the keys of the package that a Welcome was created for. */
+  /** Returns the keys for the key package that the Welcome is addressed to. */
   invitation<T extends PackageKeys>(welcome: Bytes, packages: readonly T[]): T | undefined {
     const message = decodeMessage(welcome);
     if (message.wireformat !== 'mls_welcome') return undefined;
@@ -311,7 +311,7 @@ export class Groups {
     };
   }
 
-  /** Returns the secret that encrypts messages from this commit onward. */
+  /** Returns the secret used to encrypt messages from this commit onward. */
   async exportSecret(group: Group): Promise<Bytes> {
     const { exporterSecret } = group.keySchedule;
     const nothing = new Uint8Array();

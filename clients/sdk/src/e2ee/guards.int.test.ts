@@ -306,7 +306,7 @@ describe('abandoned keys', () => {
       const [begin] = (await ana.read(id)).values();
       assert.deepEqual(begin, { secured: { began: true, changed: [BO], added: [BO] } });
       assert.deepEqual(await ana.e2ee.safetyNumber(BO), { ...compared, isVerified: true });
-      // A commit that no one can process makes Ana reset the direct conversation as well.
+      // A commit that no one can process also causes Ana to reset the direct conversation.
       const sealed = { scheme: 'parley.mls', version: 1, kind: 'commit' as const, mlsEpoch: 1 };
       const content = { sealed: { ...sealed, previous: 1, ciphertext: toBase64(randomBytes(9)) } };
       world.appendRow({ timeMs: 1, senderUserId: BO, clientMessageId: 'garbage', content });

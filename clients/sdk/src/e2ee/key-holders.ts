@@ -9,7 +9,7 @@ import { Vault } from './vault.ts';
 /** The entry size for a device that is still waiting for keys: a public key plus the HMAC of a link code. */
 const WAITING_ENTRY_BYTES = 64;
 
-/** Does not check signatures, so that a locked device can also list the key holders. False positives are safe. */
+/** Does not check signatures, so that a locked device can also list the key holders. False positives are harmless here. */
 export async function listKeyHolders(
   client: E2eeClient,
   account: AccountKeys,
@@ -22,7 +22,7 @@ export async function listKeyHolders(
   return [...new Set([...ids, ...recipients])].filter((id) => !revoked.includes(id));
 }
 
-/** First revokes the other key holders locally, so that they do not receive new keys even if the server fails to remove them. */
+/** Revokes the other key holders locally first, so that they do not receive new keys even if the server fails to remove them. */
 export async function removeOtherKeyHolders(
   client: E2eeClient,
   account: AccountKeys,
@@ -35,7 +35,7 @@ export async function removeOtherKeyHolders(
     });
 }
 
-/** Creates a new vault key, then commits in every encrypted conversation. */
+/** Creates a new vault key, then makes a new commit in every encrypted conversation. */
 export async function rotateKeys(
   { account, renewals }: { readonly account: AccountKeys; readonly renewals: Renewals },
   mode: 'always' | 'alone',

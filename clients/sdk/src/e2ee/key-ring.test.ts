@@ -1,4 +1,4 @@
-/** Tests a conversation's keys: two devices' key sets merge without loss, in any order. */
+/** Tests that two devices' keys for a conversation can be merged in any order without losing any keys. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { KeyRing, type CommitStep } from './key-ring.ts';

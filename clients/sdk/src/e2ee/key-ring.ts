@@ -7,7 +7,7 @@ import { fromBase64, toBase64 } from '../media/bytes.ts';
 import type { Sequence, UserId } from '../protocol/contract.ts';
 import type { Bytes } from './suite.ts';
 
-/** A group as of its latest known commit. */
+/** The state of a group as of its latest known commit. */
 export interface GroupHead {
   /** The group's ID. A restarted group has a different ID. */
   readonly chain: string;
@@ -15,24 +15,24 @@ export interface GroupHead {
   readonly timeMs: number;
   /** The conversation's epoch when this state was reached, or 0 if not known yet. */
   readonly epoch: number;
-  /** Base64. */
+  /** Base64-encoded. */
   readonly group: string;
 }
 
 /**
- * One of this account's commits, stored before it is sent because only its creator can derive the resulting group. All
- * strings are Base64.
+ * A commit created by this account. It is stored before it is sent, because only the creator of a commit can derive the
+ * resulting group state. All strings are Base64-encoded.
  */
 export interface OwnCommit {
   readonly clientMessageId: string;
   readonly chain: string;
   /** The commit's `mlsEpoch`. */
   readonly base: Sequence;
-  /** The number of the newest vault key when the commit was made. Older SDKs omit it. */
+  /** The latest vault key number at the time the commit was created. Older SDKs omit this field. */
   readonly keyNumber?: number;
   /** The data that the account's other devices need to process the commit. */
   readonly own?: { readonly seed: string; readonly joinerSecret: string };
-  /** The entire group, if it has no other members. */
+  /** The full group state. Only set if the group does not have any other members. */
   readonly group?: string;
 }
 
@@ -46,7 +46,7 @@ export interface CommitStep {
   readonly people: ReadonlyMap<UserId, Bytes>;
   /** Members who were not in the tree before this commit. */
   readonly added?: readonly UserId[];
-  /** Set if the commit gave this account a new leaf key: the number of the vault key that protects it. */
+  /** If the commit gave this account a new leaf key, this is the number of the vault key that protects it. */
   readonly keyNumber?: number | undefined;
 }
 
@@ -73,20 +73,20 @@ export interface SerializedRing {
 }
 
 /**
- * The maximum number of group states to retain. Rows may still be requested for the current group and for groups from
- * before a restart. If one device did not update the vault in time, another device derives the missing secrets from
- * these states.
+ * The maximum number of group states to retain. Rows may still be requested both for the current group and for groups
+ * that have since been restarted. If a device did not update the vault in time, other devices can derive the missing
+ * secrets from these states.
  */
 const ENDS_MAX = 8;
 /**
- * The maximum number of this account's unresolved commits to retain. These commits were in flight when their group was
- * abandoned, or competed for the same log position.
+ * The maximum number of unresolved commits to retain for this account. A commit is unresolved if it was in flight when
+ * its group was abandoned, or if it raced with another commit for the same log position.
  */
 const MADE_MAX = 12;
 /** The maximum JSON size that fits in a vault entry. */
 const BYTES_MAX: number = 186 * 1024;
 const DROPPED_AT_ONCE = 100;
-/** When the entry is full, older additions are dropped before any secrets. */
+/** When the vault entry is full, older records of added members are dropped before any secrets are. */
 const ADDITIONS_KEPT = 4;
 
 export class KeyRing {
@@ -113,7 +113,7 @@ export class KeyRing {
     return this.#heads.at(-1);
   }
 
-  /** Every account that was ever in the tree. */
+  /** All accounts that have ever been in the tree. */
   get people(): UserId[] {
     return [...this.#users.keys()];
   }
@@ -148,7 +148,7 @@ export class KeyRing {
     return this.#secrets.get(commit)?.timeMs;
   }
 
-  /** Returns the latest commit before a row. */
+  /** Returns the latest commit before the given sequence number. */
   latestBefore(sequence: Sequence): Sequence | undefined {
     let newest: Sequence | undefined;
     for (const commit of this.#secrets.keys())
@@ -174,7 +174,7 @@ export class KeyRing {
     return found === undefined ? undefined : fromBase64(found[1]);
   }
 
-  /** Returns the user's key, or undefined unless the user has had exactly one key in this conversation. */
+  /** Returns the user's key if they have only ever had one in this conversation, or undefined otherwise. */
   getOnlyKey(user: UserId): Bytes | undefined {
     const [first, second] = this.#users.get(user) ?? [];
     return first === undefined || second !== undefined ? undefined : fromBase64(first[1]);
@@ -236,7 +236,7 @@ export class KeyRing {
   }
 
   /**
-   * LIMIT: if the ring does not fit in a vault entry, which happens after a few thousand commits, the oldest secrets
+   * Limitation: if the ring does not fit in a vault entry, which happens after a few thousand commits, the oldest secrets
    * are dropped.
    */
   serialize(): SerializedRing {
@@ -271,8 +271,8 @@ export class KeyRing {
     this.#heads = [...this.#heads.filter((each) => each !== known), end]
       .sort((a, b) => a.commit - b.commit)
       .slice(-ENDS_MAX);
-    // Drop this account's commits whose log position has been filled, either by one of those commits or by another
-    // commit.
+    // Drop this account's pending commits once their log position has been taken, whether by one of them or by a
+    // different commit.
     this.#ownCommits = this.#ownCommits.filter(
       ({ chain, base }) => chain !== end.chain || base >= end.commit,
     );

@@ -1,7 +1,7 @@
 /**
- * Tracks each user's key as observed in groups, and which keys this user has verified. It trusts the keys in actual use
- * rather than those that the server reports, because the server could show the right key but add a wrong one to a
- * group.
+ * Tracks the key that each user has been seen using in groups, and which keys the current user has verified. We trust
+ * the keys that are actually in use rather than the ones the server reports, because the server could report the
+ * correct key but add a different one to a group.
  */
 import { fromBase64, toBase64 } from '../media/bytes.ts';
 import type { ConversationId, Sequence, UserId } from '../protocol/contract.ts';
@@ -14,7 +14,10 @@ interface UserKeyRecord {
   readonly sinceMs: number;
   /** The commit in which the key replaced an earlier one. */
   readonly changedAt?: string;
-  /** Former keys never become current again, but they still appear in conversations that have been idle since the change. */
+  /**
+   * The user's previous keys. They never become current again, but they still appear in conversations that have been
+   * idle since the key changed.
+   */
   readonly former: readonly string[];
   readonly compared?: string;
 }
@@ -60,8 +63,8 @@ export class KnownKeys {
   }
 
   /**
-   * Whether a member's key in a commit requires a notice. It does if it differs from the known or verified key, or if
-   * it changed in that commit.
+   * Whether to show a notice for a member's key in a commit. Returns true if the key differs from the known or verified
+   * key, or if it changed in that commit.
    */
   isChangedAt(user: UserId, accountKey: Bytes, ref: CommitRef): boolean {
     const person = this.#users?.get(user);

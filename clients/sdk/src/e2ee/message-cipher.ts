@@ -15,7 +15,7 @@ import { assertValid } from './tree-check.ts';
 /** The context that a message is bound to. Decryption fails if the message is moved or attributed to a different sender. */
 export interface Envelope {
   readonly conversationId: ConversationId;
-  /** The commit whose secret encrypts the message. */
+  /** The commit whose secret is used to encrypt the message. */
   readonly commit: Sequence;
   readonly senderUserId: UserId;
   readonly clientMessageId: string;
@@ -28,7 +28,7 @@ const SIGNATURE_BYTES = 64;
 const BLOCK_BYTES = 256;
 const PAD = 0x80;
 const SIGNED = 'parley message 1|';
-/** The maximum number of secrets whose platform keys are cached. */
+/** The maximum number of secrets to cache ciphers for. */
 const CIPHERS_MAX = 500;
 
 export class MessageCipher {

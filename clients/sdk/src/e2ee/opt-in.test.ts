@@ -106,7 +106,7 @@ describe('optional encryption', () => {
     world.server.removeDevice(ANA, 'a1');
     world.server.logs.clear();
     const second = await world.startDevice(ANA, 'a2');
-    // A check reads the vault's records either as its last step or before it decides to keep the keys.
+    // A vault check reads the records either as its last step or before deciding to keep the keys.
     await second.until(() => second.port.wasEncrypted(DM));
     assert.equal(second.e2ee.state.get().phase, 'locked');
   });

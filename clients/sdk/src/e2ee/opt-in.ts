@@ -11,7 +11,10 @@ import { listEncrypted } from './renewals.ts';
 import type { Suite } from './suite.ts';
 import { Vault } from './vault.ts';
 
-/** A waiting device's vault entry contains its key and an HMAC. A linked device has a longer signature instead. */
+/**
+ * The vault entry for a device that is waiting to be linked contains its key and an HMAC. Once the device is linked,
+ * the HMAC is replaced by a signature, which is longer.
+ */
 const WAITING_ENTRY_BYTES = 64;
 const DEVICE_PREFIX = 'device/';
 
@@ -54,8 +57,9 @@ export async function listWaitingDevices(
 }
 
 /**
- * Whether the account's keys are unused and no other device is signed in to share them. If so, a locked device replaces
- * the keys silently. Otherwise, this user would be unable to read their first encrypted conversation.
+ * Returns true if the account's keys have never been used and there is no other signed-in device that could share them.
+ * In that case, a locked device silently replaces the keys, because otherwise the user would be unable to read their
+ * first encrypted conversation.
  */
 export async function areKeysAbandoned(
   client: E2eeClient,

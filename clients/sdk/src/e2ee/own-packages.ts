@@ -19,7 +19,7 @@ import {
 
 export const PACKAGES = 'packages';
 const DAY_MS = 86_400_000;
-/** How long a package can be claimed. Each device creates new packages long before then. */
+/** How long a key package can be claimed for. Each device creates new packages well before they expire. */
 const GOOD_MS: number = 2 * 365 * DAY_MS;
 export const RENEW_MS: number = 90 * DAY_MS;
 /** The server keeps only the newest packages. */
@@ -29,7 +29,10 @@ const KEPT_MAX = 300;
 const TRIES_MAX = 5;
 
 export interface OwnPackage extends PackageKeys {
-  /** The number of the vault key that was current when the package was created. Any device removed since then also has the package. */
+  /**
+   * The number of the vault key that was current when the package was created. Any device that has been removed since
+   * then still has access to the package.
+   */
   readonly keyNumber: number;
 }
 

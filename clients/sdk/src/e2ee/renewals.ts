@@ -1,6 +1,6 @@
 /**
- * Rekeys all encrypted conversations after the account's keys change. The pending conversations are saved on the device
- * before the keys change, so that a crash does not cause any to be skipped.
+ * Rekeys all encrypted conversations after the account's keys change. The list of conversations to rekey is saved on
+ * the device before the keys change, so that none are skipped after a crash.
  */
 import type { ConversationId, ConversationResource } from '../protocol/contract.ts';
 import { ClientError, isPermanentError, getReason } from '../protocol/errors.ts';
@@ -52,7 +52,7 @@ export class Renewals {
           failure = error;
           continue;
         }
-        // The conversation was closed or this user has left it, so there will not be any new messages that a removed
+        // The conversation was closed or the user has left it, so there will not be any new messages that a removed
         // device could read.
         if (!isPermanentError(error)) throw error;
       }

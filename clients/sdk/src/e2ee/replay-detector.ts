@@ -1,6 +1,6 @@
 /**
- * Tracks the positions of recently decrypted messages to detect replays. A server could replay a message later in the
- * log, for example to repeat a "yes" or to restore an earlier version of an edited message.
+ * Tracks the log positions of recently decrypted messages in order to detect replay attacks. A server could replay a
+ * message later in the log, for example to repeat a "yes" or to restore an earlier version of an edited message.
  */
 import type { ConversationId, Sequence } from '../protocol/contract.ts';
 

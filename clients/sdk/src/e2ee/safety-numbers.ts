@@ -1,4 +1,4 @@
-/** Computes the safety number for this user and another user, and records whether it was verified. */
+/** Computes the safety number between the current user and another user, and records whether it has been verified. */
 import { fromBase64 } from '../media/bytes.ts';
 import type { UserId } from '../protocol/contract.ts';
 import { ClientError } from '../protocol/errors.ts';
@@ -12,7 +12,7 @@ import type { Bytes } from './suite.ts';
 export interface SafetySources {
   readonly account: AccountKeys;
   readonly known: KnownKeys;
-  /** The commits of the conversation that the number is shown for. */
+  /** The commit chain of the conversation that the safety number is being shown for. */
   readonly chain: CommitChain;
 }
 

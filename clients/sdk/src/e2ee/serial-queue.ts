@@ -10,7 +10,7 @@ export class SerialQueue {
   run<T>(what: () => Promise<T>): Promise<T> {
     this.#waiting++;
     const done = this.#last.then(what).finally(() => this.#waiting--);
-    // A failure goes to the caller and must not affect the next task.
+    // The error is returned to the caller and must not affect the next task.
     this.#last = done.catch(() => undefined);
     return done;
   }

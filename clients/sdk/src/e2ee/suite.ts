@@ -1,6 +1,6 @@
 /**
- * The group cipher suite, MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519. Key operations use the platform's crypto, but
- * hashing does not. For inputs this small, the platform call takes ten times as long as the hash itself.
+ * The group cipher suite, MLS_128_DHKEMX25519_AES128GCM_SHA256_Ed25519. Key operations use the platform's crypto API,
+ * but hashing does not, because for inputs this small the API call takes ten times as long as the hash itself.
  */
 import { Aes128Gcm, CipherSuite, DhkemX25519HkdfSha256, HkdfSha256 } from '@hpke/core';
 import { expand, extract, hkdf } from '@noble/hashes/hkdf.js';
@@ -26,7 +26,7 @@ const ALGORITHMS = {
 } as const;
 const HASH_BYTES = 32;
 const ED25519 = 'Ed25519';
-/** Roughly the number of active senders in the groups that a user views. */
+/** Sized to roughly the number of active senders across the groups that a user reads. */
 const KEYS_MAX = 500;
 
 /** The KDF for HPKE, which computes a dozen hashes for each secret that it encrypts. */

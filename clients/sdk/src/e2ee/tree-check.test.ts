@@ -1,4 +1,7 @@
-/** Tests validation of the tree that a new member receives: a valid tree, and the ways a member could tamper with it. */
+/**
+ * Tests how a new member validates the tree it receives. Covers a valid tree and the ways another member could tamper
+ * with it.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { RatchetTree } from 'ts-mls/ratchetTree.js';
@@ -46,7 +49,7 @@ describe('the tree of a group', () => {
     const { suite } = groups;
     const { ratchetTree: tree, groupContext } = await eightIn(groups);
     await checkTree(tree, groupContext, suite);
-    // The parent of the upper half lists the eighth leaf.
+    // The parent node of the upper half lists the eighth leaf as unmerged.
     const listing = tree[UPPER];
     assert.ok(listing?.nodeType === 'parent');
     assert.deepEqual(listing.parent.unmergedLeaves, [7]);

@@ -45,7 +45,7 @@ export async function checkTree(
       once.add(name);
     }
   }
-  // The platform verifies several signatures in parallel.
+  // Start all the checks at once, because the platform can verify several signatures in parallel.
   const signed = leaves.map(([leaf, at]) =>
     verifyLeafNodeSignature(leaf, context.groupId, at, suite.signature),
   );
@@ -55,7 +55,7 @@ export async function checkTree(
   assertValid(constantTimeEqual(hash, context.treeHash), 'invalid tree hash');
 }
 
-/** Checks that every node between a parent and a leaf that joined below it also lists that leaf. */
+/** Checks that an unmerged leaf listed by a parent node is also listed by every node between the two. */
 function checkUnmerged(tree: RatchetTree, parent: number, leaf: number): void {
   const at = leafToNodeIndex(toLeafIndex(leaf));
   // For a leaf outside the tree, the walk to the root would never terminate.
@@ -76,7 +76,7 @@ export function getIdentity({ credential }: Pick<LeafNode, 'credential'>): strin
   return new TextDecoder().decode(credential.identity);
 }
 
-/** `what` describes the fault if the condition is false. */
+/** Throws if the condition is false, using `what` to describe the problem. */
 export function assertValid(condition: boolean, what: string): asserts condition {
   if (!condition) throw new ClientError('CORRUPT_ENTRY', `invalid group data: ${what}`);
 }

@@ -1,8 +1,8 @@
 /**
  * The vault holds entries shared by an account's devices. The server stores them but cannot decrypt them. Each write
- * specifies the version that it replaces, so that devices do not overwrite each other.
+ * specifies the version that it replaces, so that devices do not overwrite each other's changes.
  *
- *   `1` (1) · number of the vault key (4) · nonce (12) · AES-256-GCM; bound to the entry's name
+ *   `1` (1) · vault key number (4) · nonce (12) · AES-256-GCM; bound to the entry's name
  */
 import { createCipher } from '../media/aes-gcm.ts';
 import { fromBase64, concatBytes, toBase64 } from '../media/bytes.ts';
@@ -10,7 +10,7 @@ import { type Bytes, randomBytes } from './suite.ts';
 
 export interface VaultKey {
   readonly number: number;
-  /** Base64. */
+  /** Base64-encoded. */
   readonly key: string;
 }
 
@@ -25,7 +25,7 @@ export type Call = <T>(method: string, request: unknown) => Promise<T>;
 const VERSION = 1;
 const NONCE_BYTES = 12;
 const HEAD_BYTES: number = 1 + 4 + NONCE_BYTES;
-/** The maximum number of pages in a listing. Real accounts never exceed it. */
+/** The maximum number of pages to fetch when listing entries. Real accounts never exceed this limit. */
 const PAGES_MAX = 100;
 
 interface VaultResponse {
@@ -44,7 +44,7 @@ export class Vault {
     this.#call = call;
   }
 
-  /** Returns the entries that exist. */
+  /** Reads the named entries. Entries that do not exist are omitted from the result. */
   async read(...names: string[]): Promise<Map<string, VaultEntry>> {
     return parseEntries(await this.#call<VaultResponse>('Keys.GetVault', { names }));
   }
@@ -65,8 +65,8 @@ export class Vault {
   }
 
   /**
-   * Writes an entry and returns its new version. `version` is the version being replaced, or 0 if there is none. Fails
-   * with VERSION_CONFLICT on a mismatch. Passing no bytes deletes the entry.
+   * Writes an entry and returns its new version. `version` is the version being replaced, or 0 for a new entry. Fails
+   * with VERSION_CONFLICT on a mismatch. Pass undefined as the value to delete the entry.
    */
   async put(name: string, sealed: Bytes | undefined, version: number): Promise<number> {
     const request = {

@@ -11,7 +11,7 @@ import type { SealedRecords } from './sealed-records.ts';
 
 const PAGE_ROWS = 100;
 const PAUSE_MS = 200;
-/** A conversation that is still catching up does not need a second reader. */
+/** Delay the first read, so that it does not compete with conversations that are still catching up. */
 const FIRST_PAUSE_MS = 2_000;
 
 interface UnscannedRange {
@@ -51,7 +51,7 @@ export class BackgroundReader {
     this.wake();
   }
 
-  /** Called when there may be unscanned rows. */
+  /** Called when there may be new rows to scan. */
   wake(ms: number = PAUSE_MS): void {
     if (this.#isStopped || this.#isReading || this.#cancel !== undefined) return;
     this.#cancel = this.#context.client.host.after(ms, () => {

@@ -1,7 +1,7 @@
 /**
- * Decrypts one conversation's part of a sync batch and rewrites it to what the server would have sent if it could read
- * the content. Messages reflect all known changes, and change rows are reduced to empty placeholders. Changes to
- * messages outside the batch become separate events.
+ * Decrypts the part of a sync batch that belongs to one conversation, and rewrites it into what the server would have
+ * sent if it could read the content. Messages have all known changes applied, and the rows that made those changes are
+ * replaced with empty placeholders. Changes to messages outside the batch become separate events.
  */
 import type { Span } from '../log/ranges.ts';
 import type { Body, ConversationId, Message, Sequence } from '../protocol/contract.ts';
@@ -48,7 +48,7 @@ export interface BatchDecryptionOptions {
   readonly getReaders: () => Promise<Readers | undefined>;
 }
 
-/** A message with all changes applied is newer than any page. */
+/** A message with all changes applied is treated as newer than any page. */
 const AS_OF = Number.MAX_SAFE_INTEGER;
 
 export class BatchDecryption {
@@ -112,7 +112,10 @@ export class BatchDecryption {
       this.events.push({ is: 'read', conversationId: id, sequence: 0 });
   }
 
-  /** Drops the changes to deleted messages, and queues the edits that this user may delete on the server. */
+  /**
+   * Drops the changes to deleted messages, and queues their edits for deletion on the server if this user is allowed to
+   * delete them.
+   */
   async #dropDeleted(): Promise<void> {
     const { context, id, record } = this.#options;
     const role = context.client.getLog(id)?.resource.me?.role;
@@ -129,8 +132,8 @@ export class BatchDecryption {
   }
 
   /**
-   * Records the metadata that each row exposes without decryption. This device's own rows arrive without content,
-   * because the device already has it.
+   * Records the metadata that can be read from each row without decrypting it. Rows sent by this device arrive without
+   * content, because the device already has it.
    */
   #recordMetadata(): void {
     const { context, record } = this.#options;
@@ -180,7 +183,7 @@ export class BatchDecryption {
     for (const { row, at } of this.items) {
       const sealed = row[at]?.sealed;
       if (sealed === undefined) continue;
-      // The conversation list returns the same last message repeatedly.
+      // The conversation list keeps returning the same last message, so reuse the decrypted copy.
       const isHeld = last?.sequence === row.sequence && last.content?.message !== undefined;
       if (isHeld) row[at] = { message: last.content.message };
       else {
@@ -203,7 +206,7 @@ export class BatchDecryption {
         const { secured } = content;
         if (sealed.kind !== 'commit') row[at] = sanitizeBody(content);
         else row[at] = secured === undefined ? NO_ROW : { secured };
-        // A user with new keys cannot read earlier messages.
+        // A user whose keys have changed cannot read earlier messages.
         if (sealed.kind === 'commit' && secured?.changed !== undefined)
           recordNewcomer(this.#options.record, row.sequence, row.senderUserId ?? '');
         // Make this version newer than the encrypted one, which may be cached.
@@ -228,18 +231,18 @@ export class BatchDecryption {
     return new Map(contents).set(tree.commit, { secured: { ...notice.secured, added } });
   }
 
-  /** Handles a row whose key is not available yet. A message appears as `waiting`, and other rows are not shown. */
+  /** Handles a row whose key is not available yet. Messages are shown as `waiting`, and other kinds of row are hidden. */
   #markWaiting(item: Item, sealed: NonNullable<Body['sealed']>): void {
     const { row, at } = item;
     markWaiting(this.#options.record, row.sequence);
     if (sealed.countable === true) {
-      // The log may hold back a pushed row until earlier rows arrive. Caching the row ensures that it is found when its
+      // The log may hold back a pushed row until earlier rows arrive. Cache the row so that it can be found when its
       // key arrives.
       if (at === 'body') this.#emitMessage(toMessage(item));
       return;
     }
     const { ciphertext: _ciphertext, welcome: _welcome, ...rest } = sealed;
-    // A commit can be large, so it is fetched again if needed.
+    // Commits can be large, so drop the ciphertext and fetch it again if needed.
     const content = { ...NO_ROW, sealed: sealed.kind === 'commit' ? rest : sealed };
     if (at === 'content') row.content = content;
     else {
@@ -277,7 +280,7 @@ export class BatchDecryption {
     return targets;
   }
 
-  /** Records pins, the group name and mentions, which the server provides for unencrypted conversations. */
+  /** Records pins, the group name and mentions. In unencrypted conversations, the server provides these. */
   #recordExtras({ row, at }: Item, body: Body): void {
     const { context, id, record } = this.#options;
     const { sequence, senderUserId } = row;
@@ -303,7 +306,7 @@ export class BatchDecryption {
       );
     if (isMentioned !== true || record.mentions.includes(sequence)) return;
     recordMention(record, sequence);
-    // A pushed row is counted when it arrives.
+    // Pushed rows are already counted when they arrive.
     if (at === 'content') this.#isTouched = true;
   }
 
@@ -344,13 +347,13 @@ export class BatchDecryption {
     });
   }
 
-  /** Adds the counts and fields that only this device knows to the server's data. */
+  /** Augments the server's data with the counts and fields that only this device knows. */
   #addLocalCounts(): void {
     const { context, id, record } = this.#options;
     const { name = '', description = '' } = context.client.getLog(id)?.resource ?? {};
     for (const { resource, marks } of this.counted) {
-      // The name of a group created on this device is known before its row arrives. A group that was encrypted later
-      // keeps its plaintext name until a member renames it.
+      // If the group was created on this device, its name is known before the row arrives. If encryption was turned on
+      // later, the group keeps its plaintext name until a member renames it.
       const isNameSecret = resource?.kind === 'group' && (record.encryptedFrom ?? 0) === 0;
       const about = isNameSecret ? { name, description } : {};
       if (resource !== undefined) Object.assign(resource, about, getLocalFields(record));

@@ -19,13 +19,13 @@ export interface Item {
   /** A message stores its content in `content`, and a pushed row in `body`. */
   readonly at: 'body' | 'content';
   readonly row: Mutable<Message & Pick<LogRow, 'body'>>;
-  /** Set for a resource's last message, which is not added to the cache. */
+  /** Set if this is the last message of a conversation resource, which is not added to the cache. */
   readonly isPreview?: true;
-  /** Set if the item was written on this device and is still in its original form. */
+  /** Set if the item was created on this device and is still in its original form. */
   readonly isOwn?: true;
 }
 
-/** A resource or markers, with the server's counts. */
+/** A conversation resource or a set of markers, with the counts reported by the server. */
 export interface CountedItem {
   readonly id: ConversationId;
   readonly resource?: Mutable<ConversationResource>;

@@ -69,7 +69,7 @@ describe('changes to end-to-end encrypted messages', () => {
           let held: Message | undefined;
           for (const next of [...order.flatMap((i) => rows[i] ?? []), ...rows]) {
             seen.push(next);
-            // Apply further changes to a message to which some changes have already been applied.
+            // Apply more changes to a message that already has some applied.
             held = pickNewer(held, withChanges(held ?? first, known(seen), ANA));
           }
           const last = pickNewer(held, withChanges(first, known(rows), ANA));

@@ -1,7 +1,7 @@
 /**
  * Pure functions that apply members' changes to encrypted messages. The server cannot read these messages, so the
- * device applies the changes. For each member and message, the newest row wins, so the result is the same for any order
- * of rows and any duplicates.
+ * device has to apply the changes. For each member and message, the newest row wins, so the result is the same even if
+ * rows are reordered or duplicated.
  */
 import type {
   Body,
@@ -21,13 +21,14 @@ export interface MemberChanges {
     readonly timeMs: number;
     readonly message: TextMessage;
   };
-  /** The rows of the edits that `edit` replaced. They must be deleted along with the message. */
+  /** The rows of earlier edits that `edit` superseded. They must be deleted along with the message. */
   readonly olderEdits?: readonly Sequence[];
   /** The newest row for each emoji. Negative if that row removed the emoji. */
   readonly reactions?: readonly (readonly [emoji: string, row: number])[];
   /**
    * The oldest encrypted row for each emoji, with the same sign convention as `reactions`. Only set for messages sent
-   * before encryption was turned on. If that row removed the emoji, the server's count includes this member.
+   * before encryption was turned on. If that row removed the emoji, this member's reaction is still included in the
+   * server's count.
    */
   readonly firstReactions?: readonly (readonly [emoji: string, row: number])[];
 }
@@ -37,19 +38,19 @@ export interface ChangeRow {
   readonly sequence: Sequence;
   readonly timeMs?: number;
   readonly body: Body;
-  /** True if the target was written before encryption was turned on. */
+  /** True if the target message was sent before encryption was turned on. */
   readonly isOfHistory?: boolean;
 }
 
-/** A plaintext message that stores the server's reaction counts separately from the merged counts. */
+/** A plaintext message, with the server's reaction counts kept separately from the merged counts. */
 type HistoryMessage = Message & { readonly plaintextReactions?: readonly ReactionCount[] };
 
-/** The changes to one message, by member. */
+/** The changes to one message, keyed by member. */
 export type MessageChanges = ReadonlyMap<UserId, MemberChanges>;
 
-/** LIMIT: the maximum number of emoji per member on one message. Additional emoji are not shown. */
+/** Limitation: the maximum number of emoji per member on one message. Additional emoji are not shown. */
 const EMOJIS_MAX = 40;
-/** LIMIT: the maximum number of superseded edits per message that are tracked for deletion. */
+/** Limitation: the maximum number of superseded edits per message that are tracked for deletion. */
 const OLDER_EDITS_MAX = 1_000;
 
 export function getEditRows({ edit, olderEdits = [] }: MemberChanges): readonly Sequence[] {
@@ -119,9 +120,9 @@ export function withLaterChanges(
 }
 
 /**
- * Returns the message with these changes applied. Some of them may have been applied before. The resulting
- * `changeSequence` is local to this device and increases with every known change to the message, regardless of arrival
- * order.
+ * Returns the message with these changes applied. Some of them may already have been applied. The resulting
+ * `changeSequence` is local to this device and increases with every known change to the message, regardless of the
+ * order in which the changes arrive.
  */
 export function withChanges(message: Message, changes: MessageChanges, me: UserId): Message {
   if (message.deleted === true || message.content?.message === undefined) return message;
@@ -161,7 +162,7 @@ export interface Reactor {
   readonly emojis: readonly string[];
 }
 
-/** Merges the reactors that the server lists for a plaintext message with the later encrypted changes. */
+/** Merges the server's list of users who reacted to a plaintext message with the encrypted changes that were made later. */
 export function withLaterReactors(
   listed: readonly Reactor[],
   changes: MessageChanges,

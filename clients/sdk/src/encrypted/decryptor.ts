@@ -16,16 +16,16 @@ import type { SealedRecord, SealedRecords } from './sealed-records.ts';
 
 /** How long the sync waits for keys that are being fetched. */
 const OPEN_MS_MAX = 3_000;
-/** A message that is decrypted within this time after its arrival still counts as new. */
+/** A message still counts as new if it is decrypted within this long of arriving. */
 const ARRIVAL_MS_MAX = 60_000;
 const ARRIVALS_MAX = 256;
 const REOPENED_AT_ONCE = 64;
 
 export interface DecryptorHooks {
   getPort(): EncryptionPort | undefined;
-  /** Called when the conversation's waiting rows may now be decryptable. */
+  /** Called when it may now be possible to decrypt the conversation's pending rows. */
   onKeys(id: ConversationId): void;
-  /** Called after rows of this conversation have been processed. */
+  /** Called after a batch of rows in this conversation has been processed. */
   onProcessed(id: ConversationId): void;
 }
 
@@ -35,7 +35,7 @@ export class Decryptor {
   readonly #hooks: DecryptorHooks;
   /** Conversations for which an earlier batch is still being decrypted. */
   readonly #late = new Set<ConversationId>();
-  /** The arrival times of other users' encrypted messages, keyed by conversation and sequence. */
+  /** The arrival times of other users' encrypted messages, keyed by conversation and sequence number. */
   readonly #arrivals = new Map<string, number>();
   readonly #waits = new Set<() => void>();
 
@@ -63,14 +63,14 @@ export class Decryptor {
     return ids.size === 0 ? undefined : this.#decryptBatch(batch, ids, puts);
   }
 
-  /** Cancels all waits for keys. */
+  /** Cancels all pending waits for keys. */
   stop(): void {
     for (const end of [...this.#waits]) end();
     this.#late.clear();
     this.#arrivals.clear();
   }
 
-  /** Retries decryption of the conversation's waiting rows. */
+  /** Retries decrypting the conversation's rows that were waiting for keys. */
   async retry(id: ConversationId): Promise<void> {
     // The batch being processed right now may also have arrived before its keys.
     await this.#context.getSync().settled();
@@ -114,7 +114,10 @@ export class Decryptor {
     return this.#context.client.getLog(id)?.resource.encryption === 'mls';
   }
 
-  /** The kind and peer never change. A DM does not show a member list, so briefly treating it as a group could hide an added reader. */
+  /**
+   * A conversation's kind and peer never change. A DM does not show a member list, so treating it as a group even
+   * briefly could hide the fact that a reader was added.
+   */
   #restoreKind(resource: NonNullable<CountedItem['resource']>): void {
     const known = this.#context.client.getLog(resource.conversationId)?.resource;
     const peer = known?.peerUserId || resource.peerUserId;
@@ -123,14 +126,14 @@ export class Decryptor {
     if (kind === 'direct' && peer) resource.peerUserId = peer;
   }
 
-  /** Encryption is permanent, so a resource without the flag is outdated, forged, or restored from a backup. */
+  /** Encryption cannot be turned off, so a resource without the flag must be outdated, forged, or restored from a backup. */
   #restoreFlag(resource: NonNullable<CountedItem['resource']>): void {
     const id = resource.conversationId;
     if (resource.encryption === 'mls') return;
     if (this.#isEncrypted(id)) {
       const log = this.#context.client.getLog(id);
       const from = log?.resource.encryptedFrom ?? 0;
-      // The backup predates the row that turned on encryption, so all of its rows are plaintext history.
+      // The backup predates the row that turned on encryption, so all the rows in the backup are plaintext.
       resource.encryptedFrom = from > 0 && log?.isOlderEpoch(resource) ? UNKNOWN_BOUNDARY : from;
     } else if (this.#hooks.getPort()?.wasEncrypted(id) === true)
       resource.encryptedFrom = UNKNOWN_BOUNDARY;
@@ -141,7 +144,7 @@ export class Decryptor {
   async #retryMessage(id: ConversationId, message: Message): Promise<void> {
     const { pin: _pin, ...content } = message.content ?? {};
     let whole: Message = { ...message, content };
-    // A commit is stored without its ciphertext.
+    // Commits are cached without their ciphertext, so fetch the row again.
     if (content.sealed?.ciphertext === undefined) {
       const request = { conversationId: id, sequence: message.sequence };
       const answer = await this.#context.client
@@ -273,8 +276,8 @@ export class Decryptor {
 }
 
 /**
- * Removes rows that do not appear in a timeline from pages, so that the pages are filled with messages. The first and
- * last rows are kept because they define the page's range.
+ * Removes rows that do not appear in the timeline from each page, so that pages consist of actual messages. The first
+ * and last rows are kept because they define the page's range.
  */
 function removeEmptyRows(event: SyncEvent): void {
   if (event.is !== 'page' && event.is !== 'synced') return;

@@ -1,6 +1,7 @@
 /**
- * The data that this device discloses to an operator when it reports a message: the content as its sender encrypted and
- * signed it, which proves authorship (clients/sdk/src/e2ee/README.md, "Formats"). The decryption secret stays on the device.
+ * The data that this device discloses to an operator when reporting a message. This is the content exactly as the
+ * sender encrypted and signed it, which proves who wrote it (clients/sdk/src/e2ee/README.md, "Formats"). The decryption
+ * secret stays on the device.
  */
 import { DeviceStore } from '../e2ee/device-store.ts';
 import type { E2eeClient } from '../e2ee/e2ee-interface.ts';

@@ -64,7 +64,7 @@ class EncryptingWorld extends ClientFixture {
     }
   }
 
-  /** Resolves with the rejection reason, or with `ok` if the promise succeeds. */
+  /** Resolves with the rejection reason, or with `ok` if the promise is fulfilled. */
   async outcome(promise: Promise<unknown>): Promise<string> {
     let outcome = '';
     void promise.then(() => 'ok', getReason).then((result) => (outcome = result));
@@ -154,7 +154,7 @@ describe('a client on a dishonest server', () => {
         : undefined;
     await world.sent(group.send(textContent('without Bo')));
     world.tamper = () => undefined;
-    // Any later member row triggers another commit.
+    // Any subsequent membership row triggers another commit.
     world.server.append(log, ANA, { member: { change: 'removed', userIds: [] } });
     await world.advance(1_000);
     const notices = timeline
@@ -328,7 +328,7 @@ describe('a client on a dishonest server', () => {
     await world.until(() => e2ee.state.get().phase === 'locked');
     const chat = laptop.conversation(plain.id);
     await world.sent(chat.send(textContent('not encrypted yet')));
-    // Only the first device learns that the group became encrypted.
+    // Only notify the first device that the group is now encrypted.
     const resource = { ...plain.getResource(ANA), encryption: 'mls' as const };
     world.server
       .getConnections(ANA)

@@ -1,6 +1,6 @@
 /**
- * Removes encrypted edits together with their message. The server cannot tell which message an edit belongs to, so
- * edits carry the message's expiry, and devices delete the edits of a removed message.
+ * Removes encrypted edits along with the message they apply to. The server cannot tell which message an edit belongs
+ * to, so each edit carries the message's expiry time, and devices delete the edits when the message is removed.
  */
 import type { Key } from '../message-interface.ts';
 import type { Body, ConversationId, Message, Sequence } from '../protocol/contract.ts';
@@ -23,7 +23,7 @@ export async function withTargetExpiry(
   const { timeMs = 0, content } = (await findMessage(context, edit.id, edit.target)) ?? {};
   const lifetimeMs = content?.message?.expireAfterMs ?? 0;
   if (lifetimeMs === 0) return body;
-  // These timestamps are never ahead of the server's clock, so the edit cannot expire before its message.
+  // These timestamps are never ahead of the server's clock, so the edit cannot expire before the original message does.
   const nowMs = Math.max(
     timeMs,
     client.outbox.machine.entry(edit.key)?.queuedServerMs ?? 0,
@@ -52,7 +52,7 @@ async function findMessage(
 export class EditCleanup {
   readonly #context: EncryptionContext;
   readonly #records: SealedRecords;
-  /** The conversations in progress, each with a function that cancels its retry. */
+  /** The conversations that are being cleaned up, each mapped to a function that cancels its retry. */
   readonly #running = new Map<ConversationId, () => void>();
 
   constructor(context: EncryptionContext, records: SealedRecords) {

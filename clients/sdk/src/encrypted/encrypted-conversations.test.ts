@@ -108,7 +108,7 @@ describe('encrypted conversations', () => {
     const ana = await world.encrypted(ANA);
     const sequence = world.theirs({ message: textContent('first') });
     await world.advance(500);
-    // This message is processed on its own while the rest arrive.
+    // This message is processed first, while the remaining frames are still arriving.
     world.theirs({ message: textContent('second') });
     const { id: conversationId, epoch, head, rows } = world.talk;
     const again = { conversationId, epoch, head, rows: rows.slice(sequence - 1) };
@@ -205,7 +205,7 @@ describe('encrypted conversations', () => {
     const chat = ana.client.direct(BO);
     chat.send(textContent('zero'));
     await world.advance(1_000);
-    // Ana sends before the commit row reaches her.
+    // Ana sends her messages before she has received the commit row.
     world.server.onFrame = (frame) => (frame.rows === undefined ? [frame] : []);
     world.server.append(world.talk, BO, createCommit(world.talk.mlsEpoch));
     const refs = ['one', 'two', 'three'].map((text) => chat.send(textContent(text)));
@@ -297,7 +297,7 @@ describe('encrypted conversations', () => {
     await world.advance(500);
     assert.deepEqual(ana.client.unread.get(), { messages: 2, mentions: 1 });
     await ana.client.stop();
-    // Another device lists everything from scratch.
+    // A second device fetches everything from scratch.
     const tablet = await world.encrypted(ANA);
     await world.advance(5_000);
     assert.deepEqual(tablet.client.unread.get(), { messages: 2, mentions: 1 });

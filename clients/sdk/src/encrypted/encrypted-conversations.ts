@@ -38,9 +38,12 @@ const VOID: ReadonlySet<Reason> = new Set<Reason>([
   'MLS_EPOCH_CONFLICT',
   'ENCRYPTION_MISMATCH',
 ]);
-/** Keys rarely change. More rejections than this indicate a different problem, which is reported to the sender. */
+/**
+ * Keys rarely change, so if a send is rejected more times than this, something else is wrong and the error is reported
+ * to the sender.
+ */
 const REJECTIONS_MAX = 5;
-/** The maximum number of tracked sends that were rejected once and may still be pending. */
+/** The maximum number of rejected sends to keep track of while they may still be pending. */
 const REFUSED_MAX = 1_000;
 /** The maximum number of attempts while connected. */
 const TRIES_MAX = 5;
@@ -256,7 +259,7 @@ class LiveEncryptedConversations implements EncryptedConversations {
   }
 
   prepareSearch(): void {
-    // Anything that fails to load now is loaded by the search itself.
+    // Ignore errors. The search will load anything that fails to load here.
     this.#search.preload().catch(() => undefined);
   }
 
@@ -267,7 +270,7 @@ class LiveEncryptedConversations implements EncryptedConversations {
   createGroup(group: NewGroup): Conversation {
     const made = this.#context.client.createGroup({ ...group, encryption: 'mls' });
     this.#port?.markEncrypted(made.id);
-    // If the name cannot be sent, messages cannot be sent either, so the error surfaces there.
+    // Ignore errors. If the name can't be sent, messages can't be sent either, and the user will see the error then.
     made.update({ name: group.name }).catch(() => undefined);
     return made;
   }
@@ -293,7 +296,10 @@ class LiveEncryptedConversations implements EncryptedConversations {
     return encryption === 'mls' || this.#port?.wasEncrypted(id) === true;
   }
 
-  /** Retries through disconnects instead of failing. After a stop, no caller is waiting and the promise never settles. */
+  /**
+   * Keeps retrying across disconnects instead of failing. If the client stops, the promise never settles, since no
+   * caller is waiting for it anymore.
+   */
   async #withRetry(
     body: Body,
     begun: Promise<Body> | undefined,
@@ -355,7 +361,7 @@ class LiveEncryptedConversations implements EncryptedConversations {
     return changes.of(sequence);
   }
 
-  /** The server cannot read the reported messages, so this device discloses their content. */
+  /** The server cannot read the reported messages, so this device adds their content to the report. */
   async #withDisclosed(request: ReportRequest): Promise<object> {
     const client = this.#client;
     const { conversationId: id, sequences } = request;
@@ -371,7 +377,7 @@ class LiveEncryptedConversations implements EncryptedConversations {
   }
 }
 
-/** Button presses and hidden commands would be visible to the server on their way to a bot, so they are never sent. */
+/** Button presses and hidden commands are never sent, because the server would be able to read them on their way to the bot. */
 function plaintextLeakError(): ClientError {
   return new ClientError('ENCRYPTION_MISMATCH', 'this cannot be encrypted: send a message instead');
 }
@@ -379,7 +385,7 @@ function plaintextLeakError(): ClientError {
 /** Adds the plaintext fields that the server needs alongside the ciphertext. */
 function withPlaintextFields({ sealed, ...plain }: Body, body: Body): Body {
   const { attachments = [], card } = body.message ?? body.edit?.message ?? {};
-  // An edit keeps the expiry that it inherited from its message.
+  // An edit keeps the expiration time that it inherited from the original message.
   const expireAfterMs = body.message?.expireAfterMs;
   const files = [...attachments, ...(card?.picture === undefined ? [] : [card.picture])];
   if (sealed === undefined) return plain;

@@ -26,7 +26,7 @@ export class EncryptionClient implements E2eeClient {
   readonly #context: EncryptionContext;
   readonly #records: SealedRecords;
   readonly #hooks: EncryptionClientHooks;
-  /** Server responses that the sync has not processed yet. */
+  /** Server responses that the sync engine has not processed yet. */
   readonly #responses = new Map<ConversationId, ConversationResource>();
   readonly #waiting = new Set<(error: ClientError | undefined) => void>();
   #isStopped = false;
@@ -84,11 +84,11 @@ export class EncryptionClient implements E2eeClient {
     if (resource === undefined || (resource.head ?? 0) + (resource.createTimeMs ?? 0) === 0)
       return undefined;
     const { mlsEpoch = 0, mlsCommit = 0, encryptedFrom = 0, epoch } = this.#records.peek(id) ?? {};
-    // The user has seen the notice that encryption is on, regardless of what the resource reports.
+    // If the user has already been shown that encryption is on, treat it as on no matter what the resource says.
     const wasEnabled = encryptedFrom > 0 && epoch === resource.epoch;
     return {
       ...resource,
-      // Use the kind that the user sees, not the kind in the server's latest response.
+      // Use the conversation kind that is shown to the user, not the one in the server's latest response.
       ...(known?.kind === undefined ? {} : { kind: known.kind }),
       ...(wasEnabled ? { encryption: 'mls' } : {}),
       mlsEpoch: Math.max(mlsEpoch, resource.mlsEpoch ?? 0),

@@ -1,6 +1,6 @@
 /**
- * The client behavior that differs for end-to-end encrypted conversations. The implementation comes with `endToEnd()`
- * (`E2eePort.conversations`), so only applications that use encryption load it.
+ * The client behavior that is specific to end-to-end encrypted conversations. The implementation is provided by
+ * `endToEnd()` (`E2eePort.conversations`), so it is only loaded by applications that use encryption.
  */
 import type { Conversation, Info, MemberList } from '../conversation-interface.ts';
 import type { Encrypted, NewGroup } from '../encrypted-interface.ts';
@@ -33,8 +33,8 @@ export interface EncryptedConversations extends ContentPort, Encrypted {
    */
   open(batch: SyncEvent[], puts: StorePut<CacheTable>[]): Promise<void> | undefined;
   /**
-   * Handles a call that depends on data only this device has, either locally or by adding that data to the request.
-   * Returns undefined if the call should go to the server unchanged.
+   * Intercepts calls that depend on data that only this device has, and either handles them locally or adds the data to
+   * the request. Returns undefined if the call should go to the server unchanged.
    */
   intercept<T>(method: string, request: unknown): Promise<T> | undefined;
   /** Adds the accounts in the MLS tree to the server's member list. */
@@ -45,7 +45,7 @@ export interface EncryptedConversations extends ContentPort, Encrypted {
   info(
     id: ConversationId,
   ): Partial<Pick<Info, 'plainBecause' | 'encrypted' | 'plaintextThrough'>> | undefined;
-  /** When this resolves, all work has finished and no calls are pending. */
+  /** Resolves once all work has finished and there are no pending calls. */
   stop(): Promise<void>;
 }
 
@@ -78,12 +78,12 @@ export interface EncryptionContext {
     createGroup(group: NewGroup): Conversation;
   };
   readonly store: ResilientStore;
-  /** Each start and takeover creates a new instance. */
+  /** A new instance is created on every start and takeover. */
   getSync(): {
     readonly machine: Pick<SyncMachine, 'logs'>;
     push(event: SyncEvent): void;
     settled(): Promise<void>;
   };
-  /** Called when another user's message is decrypted shortly after it arrived. */
+  /** Called when a newly arrived message from another user has been decrypted. */
   onArrived(arrived: { readonly conversationId: ConversationId; readonly message: Message }): void;
 }

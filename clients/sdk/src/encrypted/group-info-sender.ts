@@ -9,7 +9,7 @@ import type { EncryptionContext } from './encryption-interface.ts';
 import type { SealedRecords } from './sealed-records.ts';
 
 const SOON_MS = 200;
-/** Other members wait longer, each for a different time, so that only one of them sends the update. */
+/** The other members wait longer, with staggered delays, so that only one of them sends the update. */
 const LATER_MS = 3_000;
 const SPREAD_MS = 1_000;
 const SPREAD_MAX = 30;
@@ -18,7 +18,7 @@ export class GroupInfoSender {
   readonly #context: EncryptionContext;
   readonly #records: SealedRecords;
   readonly #waiting = new Map<ConversationId, () => void>();
-  /** For each conversation, the latest member-addition row for which this device has sent the update. */
+  /** For each conversation, the latest row that added members and for which this device has already sent the update. */
   readonly #sentThrough = new Map<ConversationId, Sequence>();
 
   constructor(context: EncryptionContext, records: SealedRecords) {
@@ -71,7 +71,7 @@ export class GroupInfoSender {
       ...(description === undefined ? {} : { description: description.text }),
     };
     const ref = sendUpdate(client, id, update);
-    // On failure, the update is sent by another member, or by this device after it restarts.
+    // If this fails, another member will send the update, or this device will after it restarts.
     ref.accepted.catch(() => ref.cancel());
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Handles an encrypted group's name and description, which are sent to members like messages. Also finds the users who
- * cannot be in an encrypted group because they have no keys.
+ * Handles an encrypted group's name and description, which are sent to members in the same way as messages. Also finds
+ * the users who cannot be added to an encrypted group because they do not have keys.
  */
 import type { ServerCalls } from '../connection/connection.ts';
 import type { Conversation } from '../conversation-interface.ts';
@@ -39,7 +39,10 @@ export function sendUpdate(
   return client.outbox.add(entry, () => []);
 }
 
-/** Implements `Conversations.Update` for an encrypted group. Only the remaining fields are sent to the server. */
+/**
+ * Implements `Conversations.Update` for an encrypted group. The name and description are sent to the members, and only
+ * the other fields are sent to the server.
+ */
 export async function updateGroup<T>(
   client: EncryptionContext['client'],
   { conversationId: id, conversation }: UpdateRequest,
@@ -61,7 +64,7 @@ export async function updateGroup<T>(
   return client.connection.callWhenReady<T>('Conversations.Update', request);
 }
 
-/** Discards the update if it is rejected, because the caller is waiting and receives the error. */
+/** Discards the update if it is rejected, because the error is returned to the waiting caller. */
 async function waitForAccept(ref: MessageRef): Promise<void> {
   try {
     await ref.accepted;
@@ -91,7 +94,7 @@ export async function withoutKeys(
   return users.filter((user) => !having.has(user));
 }
 
-/** A user who joins through a link right after signing up does not have keys yet. */
+/** Retries the join, because a user who follows a link right after signing up may not have keys yet. */
 export async function retryUntilKeys<T>(
   { host }: { readonly host: HostPort },
   join: () => Promise<T>,

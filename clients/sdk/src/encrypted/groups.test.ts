@@ -27,7 +27,7 @@ class Crew extends ClientFixture {
     return this.startDevice(user, { e2ee: new FakeEncryption() });
   }
 
-  /** Adds a user to a group, with access to subsequent messages. */
+  /** Adds a user to a group, giving them access to messages from this point on. */
   join(group: FakeConversation, user: string): void {
     const { server } = this;
     const joinSequence = group.head + 1;

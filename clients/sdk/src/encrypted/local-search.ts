@@ -1,6 +1,6 @@
 /**
- * Searches the encrypted conversations stored on this device and merges the results with the server's. Texts stay in
- * memory during a search, so each additional keystroke is fast.
+ * Searches the encrypted conversations stored on this device and merges the results with those from the server. Message
+ * text stays in memory during a search, so that each subsequent keystroke is fast.
  */
 import type { FoundMessage } from '../client-interface.ts';
 import type { ConversationId, Message } from '../protocol/contract.ts';
@@ -39,9 +39,9 @@ interface CachedText {
   readonly texts: readonly SearchableText[];
 }
 
-/** LIMIT: older hits beyond this number are not shown. */
+/** Limitation: the maximum number of hits. Older hits are not shown. */
 const HITS_MAX = 500;
-/** The maximum number of message texts kept in memory between searches. */
+/** The maximum number of messages whose text is kept in memory between searches. */
 const HELD_MAX = 50_000;
 const HELD_MS = 60_000;
 
@@ -58,8 +58,8 @@ export class LocalSearch {
   }
 
   /**
-   * Returns a page of hits, newest first. The server's hits determine how far back the page reaches, and older local
-   * hits go on the next page.
+   * Returns a page of hits, newest first. The server's hits determine how far back the page goes, and any older local
+   * hits are deferred to the next page.
    */
   async search(request: SearchRequest, isLocalOnly: boolean): Promise<SearchPage> {
     const [until = '', pageToken = ''] = request.pageToken.split(' ');
@@ -82,7 +82,7 @@ export class LocalSearch {
     return { hits: all, nextPageToken: isLast ? '' : `${oldestMs} ${nextPageToken}` };
   }
 
-  /** Preloads the texts of all encrypted conversations, so that a search finds them in memory. */
+  /** Preloads the message text of all encrypted conversations, so that it is already in memory when a search runs. */
   async preload(): Promise<void> {
     for (const { id, resource } of [...this.#context.getSync().machine.logs.values()])
       if (resource.encryption === 'mls' && this.#cachedCount < HELD_MAX) await this.#getTexts(id);
@@ -103,7 +103,7 @@ export class LocalSearch {
     this.#cachedCount = 0;
   }
 
-  /** Unless `isAlone` is set, messages sent before encryption was turned on are left to the server's search. */
+  /** Unless `isAlone` is set, skips messages sent before encryption was turned on, because the server searches those. */
   async #find(request: SearchRequest, isAlone: boolean): Promise<readonly FoundMessage[]> {
     const { senderUserId, kind, fromTimeMs, untilTimeMs } = request;
     const terms = parseQuery(request.query);

@@ -1,4 +1,7 @@
-/** Tests a lost phone, using the real encryption engine and a server that colludes with the person who found the phone. */
+/**
+ * Tests the lost phone scenario, using the real encryption engine and a server that colludes with the person who found
+ * the phone.
+ */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { DM, E2eeFixture, readTexts } from '../../test/e2ee-fixture.ts';

@@ -1,7 +1,7 @@
 /**
- * Separates the plaintext history from the encrypted messages in a conversation that had encryption turned on later.
- * The server could forge any plaintext row, so the boundary can only move backward and never comes after an encrypted
- * row.
+ * Tracks the boundary between plaintext history and encrypted messages in a conversation that was not encrypted from
+ * the start. The server could forge any plaintext row, so the boundary can only move backward and is never later than
+ * an encrypted row.
  */
 import type { ServerCalls } from '../connection/connection.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
@@ -11,23 +11,23 @@ import type { Reactor } from './changes.ts';
 import { recordPin, type SealedRecord } from './sealed-records.ts';
 
 interface Evidence {
-  /** The conversation as this device knew it before the batch. */
+  /** This device's copy of the conversation from before the batch. */
   readonly known: ConversationResource | undefined;
   readonly counted: readonly CountedItem[];
   readonly items: readonly Item[];
 }
 
-/** Records load lazily, so the stored resource carries a copy of this field for the views. */
+/** Records are loaded lazily, so this field is copied onto the stored resource, where the views can read it. */
 type MarkedResource = ConversationResource & Pick<SealedRecord, 'plaintextThrough'>;
 
 /**
- * The boundary for a conversation that only the vault reports as encrypted. It is lowered to the real boundary as soon
- * as that is known.
+ * A placeholder boundary, used when only the vault says that the conversation is encrypted. It is lowered to the real
+ * boundary as soon as that is known.
  */
 export const UNKNOWN_BOUNDARY: Sequence = Number.MAX_SAFE_INTEGER;
 const REACTOR_PAGES_MAX = 20;
 
-/** Whether this is the content of the row that turned on encryption. */
+/** Returns true if this content belongs to the row that enabled encryption. */
 export function enablesEncryption(content: Body | undefined): boolean {
   return content?.update?.fields?.includes('encryption') === true;
 }
@@ -37,7 +37,10 @@ export function isPlaintextHistory(record: SealedRecord | undefined, sequence: S
   return sequence < (record?.encryptedFrom ?? 0);
 }
 
-/** Whether the resource specifies a boundary. A resource created by this device does not, because it has no MLS epoch yet. */
+/**
+ * Returns true if the resource specifies a boundary. A resource created on this device does not, because it does not
+ * have an MLS epoch yet.
+ */
 function describesEncryption(
   resource: ConversationResource | undefined,
 ): resource is ConversationResource {
@@ -45,7 +48,7 @@ function describesEncryption(
   return (resource.mlsEpoch ?? 0) > 0 || resource.encryptedFrom === UNKNOWN_BOUNDARY;
 }
 
-/** Updates the boundary from a batch, and keeps the pins from before it. */
+/** Updates the boundary from a batch, and preserves any pins from before the boundary. */
 export function updateBoundary(record: SealedRecord, { known, counted, items }: Evidence): void {
   const lower = (sequence: Sequence): void => {
     record.encryptedFrom = Math.min(record.encryptedFrom ?? sequence, sequence);
@@ -62,7 +65,8 @@ export function updateBoundary(record: SealedRecord, { known, counted, items }: 
   for (const { row } of items)
     if (isPlaintextHistory(record, row.sequence))
       record.plaintextThrough = Math.max(record.plaintextThrough ?? 0, row.sequence);
-  // The row that pinned the message is unknown, so use the message's own sequence. Any encrypted unpin is then newer.
+  // We don't know which row pinned the message, so use the message's own sequence number. That way, any encrypted unpin
+  // counts as newer.
   for (const pinned of resources.flatMap(({ pins = [] }) => pins))
     if (isPlaintextHistory(record, pinned)) recordPin(record, pinned, pinned);
 }
@@ -77,7 +81,7 @@ export function recordCachedPlaintext(
   record.plaintextThrough = isUnopened ? (log?.ranges.at(-1)?.through ?? 0) : 0;
 }
 
-/** Copies `plaintextThrough` into a resource, overwriting any value from the server. Returns whether it changed. */
+/** Copies `plaintextThrough` into a resource, overwriting any value from the server. Returns true if the value changed. */
 export function markPlaintext(
   resource: MarkedResource,
   { plaintextThrough = 0 }: SealedRecord,
@@ -93,11 +97,14 @@ export function getPlaintextThrough(log: ConversationLog | undefined): Sequence 
   return (resource?.encryption === 'mls' ? resource.plaintextThrough : log?.head) ?? 0;
 }
 
-/** Whether this row is a plaintext edit, reaction or pin that the server has already applied. The sync handles such rows as usual. */
+/**
+ * Returns true if this row is a plaintext edit, reaction or pin that the server has already applied. The sync engine
+ * handles these rows as usual.
+ */
 export function isPlaintextChange(record: SealedRecord, item: Item): boolean {
   if (!isPlaintextHistory(record, item.row.sequence)) return false;
   const content = getContent(item);
-  // The user's own pushed rows come without a body.
+  // When the server pushes the user's own rows, it omits the body.
   if (content === undefined) return item.at === 'body';
   return (content.edit ?? content.reaction ?? content.pin) !== undefined;
 }

@@ -1,7 +1,7 @@
 /**
  * Explains why a direct conversation is not encrypted. The client asks the server whether two accounts can use
  * encryption. These queries are batched and infrequent, because users rarely add devices. An empty conversation shows a
- * warning if a device does not have keys, so in that case a negative result is only used while it is fresh.
+ * warning if a device does not have keys, so in that case a negative result is only cached briefly.
  */
 import type { ConversationId, UserId } from '../protocol/contract.ts';
 import type { EncryptionContext, EncryptedConversations } from './encryption-interface.ts';
@@ -13,7 +13,7 @@ interface KeysResponse {
 const BATCH_MS = 50;
 const IDS_MAX = 200;
 const FRESH_MS = 10 * 60_000;
-/** A negative result shown in an empty conversation is rechecked after this time. */
+/** How long to wait before rechecking a negative result that is shown in an empty conversation. */
 const RECHECK_MS = 5_000;
 const HELD_MAX = 5_000;
 
@@ -24,7 +24,7 @@ interface CachedReadiness {
   readonly askedBy: ReadonlySet<ConversationId>;
 }
 
-/** Whether the server encrypts a conversation only when a user asks for it. */
+/** Whether the server only enables encryption for a conversation when a user requests it. */
 export function isEncryptionOptional(features: ReadonlySet<string> | undefined): boolean {
   return features?.has('optionalEncryption') === true && !features.has('encryption');
 }

@@ -4,10 +4,10 @@ import type { Readers } from '../e2ee/e2ee-interface.ts';
 import type { MemberChange, Sequence, UserId } from '../protocol/contract.ts';
 import type { Membership, SealedRecord } from './sealed-records.ts';
 
-/** LIMIT: older changes are forgotten. The member list still shows every account in the tree. */
+/** Limitation: older changes are discarded once there are this many. The member list still shows every account in the tree. */
 const MEMBERSHIPS_MAX = 500;
 
-/** Records a member row. Rows may arrive in any order. */
+/** Records a membership change. Rows may arrive in any order. */
 export function recordMemberChange(
   record: SealedRecord,
   row: Sequence,
@@ -54,8 +54,8 @@ export function mergeReaders(
 ): MemberList {
   const listedIds = new Set(listed.items.map(({ userId }) => userId));
   const missing = readers.current.filter((user) => !listedIds.has(user));
-  // After a removal, this device creates a commit before it sends. If a removed user is still in the tree after that
-  // commit, the timeline reports it.
+  // When a user is removed, this device creates a commit before sending its next message. If the user is still in the
+  // tree after that commit, the timeline reports it.
   const leaving = new Set(
     memberships
       .filter(([, row, state]) => state === 'left' && row > readers.commit)

@@ -1,7 +1,7 @@
 /**
- * This device's state for encrypted conversations, apart from their logs. It records which rows have been processed,
- * along with data that the server can provide only for unencrypted conversations. It is stored in the cache and written
- * together with the data it describes.
+ * This device's state for encrypted conversations, other than their logs. Tracks which rows have been processed, along
+ * with data that the server can only provide for unencrypted conversations. The records are stored in the cache and
+ * written together with the data they describe.
  */
 import type { ConversationLog } from '../log/conversation-log.ts';
 import { addSpan, type Ranges, type Span } from '../log/ranges.ts';
@@ -24,7 +24,7 @@ export interface SealedRecord {
   waiting?: Span | undefined;
   /** Other users' messages that mention this user, in ascending order. */
   mentions: readonly Sequence[];
-  /** The latest pin row for each message. Negative if the message has been unpinned. */
+  /** The latest row that pinned or unpinned each message. The row number is negative for an unpin. */
   pins: readonly (readonly [message: Sequence, row: number])[];
   /** The group's name and description, each with the latest row that set it. */
   name?: VersionedText;
@@ -35,16 +35,16 @@ export interface SealedRecord {
   memberships?: readonly Membership[];
   /** Edits of deleted or expired messages that this device still has to delete on the server. */
   orphanedEdits?: readonly Sequence[];
-  /** The latest row that changed keys or members, and the latest row that changed keys. */
+  /** The latest row that changed either the keys or the members, and the latest row that changed the keys. */
   mlsEpoch: Sequence;
   mlsCommit: Sequence;
-  /** Rows below this one are plaintext history; 0 = encrypted from the start. See plaintext-history.ts. */
+  /** Rows below this one are plaintext history. 0 if the conversation was encrypted from the start. See plaintext-history.ts. */
   encryptedFrom?: Sequence;
-  /** The highest row that this device accepted as plaintext. It never decreases, because such rows stay in the cache. */
+  /** The highest row that this device has accepted as plaintext. Never decreases, because those rows stay in the cache. */
   plaintextThrough?: Sequence;
 }
 
-/** `kept`: the user left, but the commit in this row did not remove them from the tree. */
+/** `kept` means that the user left, but the commit in this row did not remove them from the tree. */
 export type Membership = readonly [user: UserId, row: Sequence, state: 'joined' | 'left' | 'kept'];
 
 export interface VersionedText {
@@ -52,12 +52,12 @@ export interface VersionedText {
   readonly text: string;
 }
 
-/** The limit is higher than the number of mentions that a user would go through one by one. Older mentions are treated as read. */
+/** This is more mentions than a user would realistically step through one by one. Older mentions are treated as read. */
 const MENTIONS_MAX = 256;
 const PINS_MAX = 50;
-/** LIMIT: edits beyond this limit are left for the account's other devices or the group's admins to delete. */
+/** Limitation: edits beyond this limit are left for the account's other devices or the group's admins to delete. */
 const ORPHANED_EDITS_MAX = 10_000;
-/** Includes unpinned messages, so that an older row cannot pin them again. */
+/** This count includes unpinned messages, which are tracked so that an older row cannot pin them again. */
 const PINS_KNOWN_MAX = 200;
 
 export class SealedRecords {
@@ -78,7 +78,7 @@ export class SealedRecords {
   }
 
   async load(): Promise<void> {
-    // Storage has failed, and the record of processed rows was lost with it.
+    // Storage has failed, so the record of which rows were processed is lost too.
     if (this.#isSaved && !this.#store.isSaved) this.reset();
     this.#loading ??= this.#load();
     await this.#loading;
@@ -89,7 +89,7 @@ export class SealedRecords {
       this.#records.set(String(key[1]), value as SealedRecord);
   }
 
-  /** Also returns undefined if the records are not loaded yet. */
+  /** Returns undefined if there is no record or the records have not been loaded yet. */
   peek(id: ConversationId): SealedRecord | undefined {
     return this.#records.get(id);
   }
@@ -167,7 +167,7 @@ export function removeReferences(record: SealedRecord, { from, through }: Span):
   record.pins = record.pins.filter(([message]) => isLeft(message));
 }
 
-/** Counts the mentions above the user's read marker, up to the row at which the server computed its counts. */
+/** Counts the mentions after the user's read marker, up to the row at which the server computed its counts. */
 export function countMentions(
   { mentions }: SealedRecord,
   { readThrough = 0, head = 0 }: { readonly readThrough?: Sequence; readonly head?: Sequence },

@@ -1,4 +1,4 @@
-/** Stores members' changes to a conversation's messages on the device, with one record per message and member. */
+/** On-device storage for the changes that members make to a conversation's messages, with one record per message and member. */
 import type { Span } from '../log/ranges.ts';
 import type { ConversationId, Sequence, UserId } from '../protocol/contract.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
@@ -39,7 +39,7 @@ export class StoredChanges {
     return true;
   }
 
-  /** Removes the changes to deleted messages, and returns them with their authors. */
+  /** Removes the stored changes for deleted messages, and returns them along with their authors. */
   async remove(span: Span): Promise<readonly (readonly [UserId, MemberChanges])[]> {
     const removed: (readonly [UserId, MemberChanges])[] = [];
     for (const { key, value } of await this.#read(span)) {
@@ -78,7 +78,7 @@ export class StoredChanges {
   }
 }
 
-/** Messages within this distance are read together. */
+/** Messages whose sequence numbers are at most this far apart are fetched in a single read. */
 const GAP_MAX = 64;
 
 export function toSpans(sequences: Iterable<Sequence>): readonly Span[] {

@@ -1,4 +1,4 @@
-/** The current user's profile, including both the private view that only the user can see and the public view. */
+/** The current user's profile, including both the public fields and the private fields that only they can see. */
 import type { User } from '../protocol/contract.ts';
 import type { UserStore } from '../views/users.ts';
 import type { ServerCalls } from '../connection/connection.ts';

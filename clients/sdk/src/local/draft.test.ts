@@ -43,7 +43,7 @@ describe('drafts', () => {
     await fixture.advance(300);
     same.edit(editOf, textContent('first, corrected'));
     assert.deepEqual(same.draft.get(), { text: 'half a thought' });
-    // The draft is persisted with the edit, not 300 ms later.
+    // The draft is saved along with the edit, rather than 300 ms later.
     await fixture.advance(50);
     const [saved] = await again.store.readOwn('drafts', under());
     assert.deepEqual(saved?.value, { text: 'half a thought' });

@@ -12,7 +12,7 @@ import { type OwnTable, type StorePut, VALUE_BYTES_MAX } from '../storage/store-
 export const SAVE_AFTER_MS = 300;
 const EMPTY: Draft = { text: '' };
 
-/** Whether the draft is small enough to be stored on the device. */
+/** Returns true if the draft is small enough to be stored on the device. */
 export function isDraftKept(draft: Draft): boolean {
   return JSON.stringify(draft).length <= VALUE_BYTES_MAX;
 }

@@ -1,6 +1,6 @@
 /**
- * Reports to the server which conversations and users are on screen, and when this user is typing. None of this is
- * queued or stored.
+ * Tells the server which conversations and users are on screen, and when this user is typing. None of this is queued or
+ * stored.
  */
 import type { ClientFrame, ConversationId, ServerFrame } from '../protocol/contract.ts';
 import type { HostPort } from '../host.ts';
@@ -30,7 +30,7 @@ export class Focus {
     this.#schedule();
   }
 
-  /** Consumes the presence frames and returns the rest. */
+  /** Handles the presence frames and returns all other frames. */
   consumePresence(frames: readonly ServerFrame[]): readonly ServerFrame[] {
     for (const { presence } of frames)
       if (presence !== undefined) this.people.applyUpdate(presence);

@@ -1,7 +1,7 @@
 /**
- * Handles groups that this user creates or joins by invitation. Groups can also be created offline. A group appears
- * immediately, with the ID that it will have on the server, and its sends are held. Conversations.Create is retried
- * with the same requestId until the server responds.
+ * Handles groups that this user creates or joins by invitation. Groups can also be created offline. A new group appears
+ * immediately, with the ID that it will have on the server, and messages to it are held back. Conversations.Create is
+ * retried with the same requestId until the server responds.
  */
 import type { ConversationId, ConversationResource, UserId } from '../protocol/contract.ts';
 import { ConversationLog } from '../log/conversation-log.ts';
@@ -22,7 +22,7 @@ const SELDOM_MS = 10_000;
 
 export interface GroupCreatorHooks {
   readonly client: Pick<ViewContext, 'me' | 'call' | 'callWhenReady' | 'isReady'>;
-  /** Holds or releases a group's sends. */
+  /** Pauses or resumes sending to a group. */
   setPaused(id: ConversationId, isHeld: boolean): void;
   /** Adds a conversation that exists only on this device. */
   adopt(log: ConversationLog): void;
@@ -75,7 +75,7 @@ export class GroupCreator {
     return resource.conversationId;
   }
 
-  /** Adds the groups from an earlier run that do not exist on the server yet. */
+  /** Restores the groups that were created before the last restart and do not exist on the server yet. */
   adoptAll(): void {
     for (const group of this.#state.groups.values()) this.#adopt(group);
   }
@@ -117,14 +117,14 @@ export class GroupCreator {
   #onRejected(group: LocalGroup, error: unknown): void {
     const { conversationId: id } = group;
     const reason = getReason(error);
-    // The first response was lost, and this user has since been removed. The held sends are released and rejected
-    // individually.
+    // The first response was lost, and this user has since been removed from the group. Release the pending sends,
+    // which will then each be rejected.
     if (reason === 'NOT_A_MEMBER') {
       this.#hooks.onLeft(id);
       return this.#release(id);
     }
-    // KEYS_EXHAUSTED means that a member does not have any keys and may never have any. Report the failure, but keep
-    // retrying.
+    // KEYS_EXHAUSTED means that one of the members does not have any keys, and possibly never will. Report the failure,
+    // but keep retrying.
     if (!shouldRetryLater(reason) || reason === 'KEYS_EXHAUSTED') {
       // The group's messages are kept and shown as unsent, so that nothing the user wrote is silently dropped.
       this.#state.setGroup({ ...group, failed: reason });

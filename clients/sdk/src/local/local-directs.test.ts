@@ -30,7 +30,7 @@ describe('a direct conversation without messages', () => {
     await fixture.advance(300);
     assert.equal(sent.state.get().is, 'SENT');
     assert.equal(fixture.server.direct(ANA, BO).head, 1);
-    // The server now provides this information.
+    // The local record is gone, because the server now knows about the conversation.
     assert.deepEqual(await after.store.readOwn('meta', under('direct')), []);
   });
 

@@ -1,7 +1,7 @@
 /**
  * Tracks direct conversations that do not have any messages yet. The server does not know about them, and the other
- * user cannot be derived from the conversation ID. This device therefore stores the other user's ID until the first
- * message is sent, so that the conversation can be opened by ID after a reload.
+ * user cannot be derived from the conversation ID. So this device stores the other user's ID until the first message is
+ * sent, which allows the conversation to be opened by ID after a reload.
  */
 import type { ConversationId, UserId } from '../protocol/contract.ts';
 import { ConversationLog } from '../log/conversation-log.ts';
@@ -11,7 +11,7 @@ import type { OutboxEntry } from '../outbox/outbox-entry.ts';
 import type { LocalState } from './local-state.ts';
 import type { ViewContext } from '../views/view-context.ts';
 
-/** Above this limit, the oldest conversations are dropped, except those with a draft. */
+/** Above this limit, the oldest conversations are dropped unless they have a draft. */
 export const DIRECTS_MAX = 500;
 const DIRECT = 'direct:';
 
@@ -42,24 +42,24 @@ export class LocalDirects {
     return id;
   }
 
-  /** Adds the direct conversations that were opened in an earlier run. */
+  /** Restores the direct conversations that were opened before the client last restarted. */
   adoptAll(): void {
     for (const [id, { peer }] of this.#state.directs) this.#hooks.adopt(createDirectLog(id, peer));
   }
 
-  /** Adds the direct conversation of a pending send, in case the cache was lost but the outbox survived. */
+  /** Restores the direct conversation that a pending send belongs to, in case the cache was lost but the outbox survived. */
   adoptFrom(entry: OutboxEntry | undefined): void {
     if (entry?.to.startsWith(DIRECT) === true)
       this.#hooks.adopt(createDirectLog(entry.conversationId, entry.to.slice(DIRECT.length)));
   }
 
-  /** Called when the conversation changes. Once it exists on the server, the server supplies the other user. */
+  /** Called when the conversation changes. Once it exists on the server, the server provides the other user's ID. */
   changed(id: ConversationId): void {
     if (this.#state.directs.has(id) && this.#hooks.client.getLog(id)?.isOnServer === true)
       this.#state.dropDirect(id);
   }
 
-  /** Sets the recipient of a send that was written before this device knew who the other user was. */
+  /** Fills in the recipient of a send that was created before this device knew who the other user was. */
   withRecipient(entry: OutboxEntry): OutboxEntry {
     const to = getRecipient(entry.conversationId, this.#hooks.client.getLog(entry.conversationId));
     return to === entry.conversationId ? entry : { ...entry, to };

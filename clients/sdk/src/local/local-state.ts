@@ -17,7 +17,7 @@ export interface Identity {
 /** A direct conversation that was opened on this device and does not exist on the server yet. */
 export interface LocalDirect {
   readonly peer: UserId;
-  /** Based on the device's clock. The oldest are dropped first when there are too many. */
+  /** Measured with the device's clock. When there are too many conversations, the oldest are dropped first. */
   readonly openTimeMs: number;
 }
 
@@ -25,7 +25,7 @@ export class LocalState {
   identity: Identity | undefined;
   readonly drafts: Map<ConversationId, Draft> = new Map();
   readonly groups: Map<ConversationId, LocalGroup> = new Map();
-  /** In the order in which they were opened. */
+  /** Ordered by when they were opened. */
   readonly directs: Map<ConversationId, LocalDirect> = new Map();
   readonly reads: Map<ConversationId, Sequence> = new Map();
   readonly patches: Map<ConversationId, SettingsPatch> = new Map();
@@ -57,7 +57,7 @@ export class LocalState {
     for (const { key, value } of intents) this.patches.set(id(key), value as SettingsPatch);
   }
 
-  /** Direct conversations that were opened while the tab was passive could not be saved. Keep them and save them now. */
+  /** Direct conversations that were opened while this tab was passive have not been saved yet, so keep them and save them now. */
   async #loadDirects(): Promise<void> {
     const opened = [...this.directs];
     this.directs.clear();
@@ -134,7 +134,7 @@ export class LocalState {
   write(puts: readonly StorePut<OwnTable>[]): void {
     const write: Promise<void> = this.#store
       .writeOwn(puts)
-      // FENCED: the new owner's writes now take precedence.
+      // FENCED means that another tab now owns the data, so its writes take precedence.
       .catch(() => undefined)
       .finally(() => this.#writes.delete(write));
     this.#writes.add(write);

@@ -67,7 +67,7 @@ describe('unread counts and markers', () => {
     const talk = fixture.server.direct(ANA, BO);
     fixture.server.postMessage(talk, BO, 'hi');
     const ana = await fixture.startDevice(ANA);
-    // Wait long enough that the read marker cannot be sent by an automatic resend.
+    // Wait long enough that an automatic resend cannot deliver the read marker.
     await fixture.advance(12_000);
     ana.client.direct(BO).markRead(1);
     fixture.server.isUp = false;
@@ -109,7 +109,7 @@ describe('unread counts and markers', () => {
     await fixture.advance(500);
     assert.deepEqual(reports, [1, 1]);
     assert.equal(talk.members.get(ANA)?.read, 1);
-    // The marker is confirmed by now.
+    // By this point, the marker has been confirmed.
     await fixture.advance(10_000);
     speak();
     await fixture.advance(500);

@@ -1,9 +1,9 @@
 /**
- * Tracks the receipts that this device must send. A message counts as delivered once it is stored locally, and as read
- * once it has been seen. Markers never decrease and are not lost when the device goes offline. The first report is sent
- * immediately, and later reports are sent at most every 100 ms. The server does not respond to reports, so an
- * unconfirmed marker is resent with the next change to its conversation. After a disconnect, the markers from the last
- * 10 s are resent, because the server may have lost them in a crash.
+ * Tracks the receipts that this device needs to send. A message counts as delivered once it is stored locally, and as
+ * read once it has been seen. Markers never move backward and are not lost when the device goes offline. The first
+ * report is sent immediately, and later reports are sent at most every 100 ms. The server does not respond to reports,
+ * so an unconfirmed marker is resent the next time its conversation changes. After a disconnect, the markers from the
+ * last 10 s are resent, in case the server lost them in a crash.
  */
 import type { ClientFrame, ConversationId, ReceiptMark, Sequence } from '../protocol/contract.ts';
 import type { ConversationLog } from '../log/conversation-log.ts';
@@ -35,7 +35,7 @@ export class Markers {
   readonly #hooks: MarkersHooks;
   readonly #delivered = new Map<ConversationId, Sequence>();
   readonly #read = new Map<ConversationId, Sequence>();
-  /** The markers reported on this connection. They are not resent for 10 s, which is how long a confirmation may take. */
+  /** The markers already reported on this connection. They are not resent for 10 s, because a confirmation can take that long. */
   readonly #reported = new Map<string, SentMarker>();
   #recent: SentMarker[] = [];
   #disconnectedAtMs = Number.POSITIVE_INFINITY;
@@ -47,7 +47,10 @@ export class Markers {
     this.#hooks = hooks;
   }
 
-  /** Called when messages have been stored. Their delivery may be reported together with an unconfirmed read marker. */
+  /**
+   * Called after messages have been stored locally. The delivery receipt may be sent together with an unconfirmed read
+   * marker.
+   */
   onStored(id: ConversationId, unconfirmedRead: Sequence | undefined): void {
     if (unconfirmedRead !== undefined) this.read(id, unconfirmedRead);
     const log = this.#hooks.getLog(id);
@@ -60,7 +63,7 @@ export class Markers {
     this.#enqueue('read', id, sequence);
   }
 
-  /** Discards a conversation's markers, because its sequences now refer to different messages. */
+  /** Discards a conversation's markers, because its sequence numbers now refer to different messages. */
   forget(id: ConversationId): void {
     this.#delivered.delete(id);
     this.#read.delete(id);
@@ -95,8 +98,7 @@ export class Markers {
     if (isRecent && reported.sequence >= sequence) return;
     const wanted = kind === 'read' ? this.#read : this.#delivered;
     if ((wanted.get(id) ?? 0) < sequence) wanted.set(id, sequence);
-    // This timer also covers markers that an earlier timer should have reported, in case that report was interrupted by
-    // a disconnect.
+    // This timer also picks up any markers left over from an earlier report that was interrupted by a disconnect.
     const restMs = this.#reportedAtMs + REPORT_MS - this.#host.monotonicMs();
     this.#cancel ??= this.#host.after(Math.max(GATHER_MS, restMs), () => this.#report());
   }

@@ -1,6 +1,7 @@
 /**
- * This user's per-conversation settings. Changes are shown immediately, stored until the server confirms them, and sent
- * as soon as there is a connection. The last value wins, so changes do not queue up.
+ * This user's per-conversation settings. Changes take effect in the UI immediately, are stored until the server
+ * confirms them, and are sent as soon as there is a connection. Only the latest value is kept, so changes do not queue
+ * up.
  */
 import type { ConversationId, ConversationResource } from '../protocol/contract.ts';
 import type { ViewContext, SettingsPatch } from '../views/view-context.ts';
@@ -11,7 +12,7 @@ import type { LocalState } from './local-state.ts';
 import { REASONS } from '../protocol/reasons.ts';
 
 const RETRY_MS = 5_000;
-/** The longest delay that is safe for a timer. Mutes that end later are rechecked after this delay. */
+/** The longest timer delay that is safe to use. If a mute ends later than this, it is checked again when the timer fires. */
 const MUTE_CHECK_MS = 3_600_000;
 
 export interface MySettingsHooks {
@@ -19,7 +20,7 @@ export interface MySettingsHooks {
   onResponse(resource: ConversationResource): void;
   /** Called when a conversation's mute period ends. */
   onUnmuted(id: ConversationId): void;
-  /** Hides messages locally right away. */
+  /** Hides messages on this device without waiting for the server. */
   hidden(id: ConversationId, hiding: PendingHide): void;
 }
 
@@ -119,7 +120,7 @@ export class MySettings {
       .catch((error: unknown) => {
         this.#sending.delete(id);
         const retry = REASONS[getReason(error)].retry;
-        // After a permanent rejection, the server's settings apply.
+        // The change was permanently rejected, so fall back to the server's settings.
         if (retry === 'never' || retry === 'fix') {
           this.#state.confirmPatch(id, patch);
           // Turn the hidden messages into gaps, so that they are fetched again with the next page.

@@ -12,7 +12,7 @@ const USERS_MAX = 200;
 export class PresenceTracker {
   readonly #onChange: () => void;
   readonly #known = new Map<UserId, Presence>();
-  /** The stores that have subscribers, and their users. */
+  /** Maps each store that has subscribers to the users that it watches. */
   readonly #watched = new Map<Cell<PresenceMap>, readonly UserId[]>();
 
   /** `changed` is called when the set of watched users changes. */
@@ -32,13 +32,13 @@ export class PresenceTracker {
     return cell;
   }
 
-  /** If there are more users than the server accepts, returns the most recently watched users. */
+  /** Returns the watched users. If there are more than the server accepts, only the most recently watched are included. */
   users(): readonly UserId[] {
     const users = new Set([...this.#watched.values()].toReversed().flat());
     return [...users].slice(0, USERS_MAX);
   }
 
-  /** Drops all other users, because from now on the server only sends updates for the given users. */
+  /** Discards the presence of everyone except the given users, because the server will no longer send updates for anyone else. */
   keep(users: readonly UserId[]): void {
     const kept = new Set(users);
     for (const id of this.#known.keys()) if (!kept.has(id)) this.#known.delete(id);
@@ -54,7 +54,7 @@ export class PresenceTracker {
       if (watched.some((id) => changed.has(id))) this.#publish(cell, watched);
   }
 
-  /** Clears all presence, which is unknown without a connection. */
+  /** Clears all presence data, because it cannot be known while disconnected. */
   lost(): void {
     this.#known.clear();
     for (const cell of this.#watched.keys()) cell.set(NO_PRESENCE);

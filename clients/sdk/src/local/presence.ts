@@ -1,4 +1,4 @@
-/** A user's presence, both as others see it and as the user sets it. */
+/** A user's presence. The same type is used for reading other users' presence and for setting your own. */
 export interface Presence {
   readonly status: 'online' | 'away' | 'busy' | 'offline';
   readonly lastSeenTimeMs?: number;

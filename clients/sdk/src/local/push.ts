@@ -1,15 +1,15 @@
 /**
- * Push notifications for this device. In a browser, the SDK creates the subscription, and a native app passes in the
- * token from its platform. In both cases, the target is registered with the server on every start, because platforms
- * can change these addresses.
+ * Push notifications for this device. In a browser, the SDK creates the subscription itself. A native app passes in the
+ * token from its platform. In both cases, the push target is registered with the server on every startup, because the
+ * platform can change it.
  */
 import type { Push, PushState, PushTarget } from '../client-interface.ts';
 import { ClientError, featureDisabledError } from '../protocol/errors.ts';
 import { Cell } from '../store.ts';
 
-/** The subset of the browser's push API that is used. */
+/** The parts of the browser's push API that the SDK uses. */
 export interface BrowserPush {
-  /** Undefined if notifications are not available here. */
+  /** Undefined if this environment does not support notifications. */
   readonly permission: 'default' | 'granted' | 'denied' | undefined;
   /** iPhones support notifications only for web apps that are installed on the home screen. */
   readonly mustBeInstalled: boolean;

@@ -100,7 +100,8 @@ describe('conversation log', () => {
       senderUserId: ME,
       content: { message: textContent('first') },
     };
-    // Start with a cache that never contained the row, because the row falls in the gap left by the first listing.
+    // Start with a cache that has never seen the row, because the row falls in the gap left by the initial conversation
+    // list.
     const hole = log(24);
     const ctx = context();
     hole.applyRows(rows(edit), ctx);
@@ -243,7 +244,7 @@ describe('conversation log', () => {
     known.applySync(answer, { asked: 0, isLast: true }, ctx);
     assert.equal(ctx.held.get(1)?.content?.message?.text?.body, 'later');
     assert.deepEqual(known.ranges, [{ from: 1, through: 4 }]);
-    // The edit was omitted from the pushes, so the message has to be fetched in a page.
+    // The edit was never pushed, so the client has to fetch a page to get the message.
     const unknown = log(3);
     const later = context();
     unknown.applyGap({ scope: 'conversation', conversationId: 'cnv', from: 4, head: 4 });

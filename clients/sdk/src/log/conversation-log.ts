@@ -1,10 +1,10 @@
 /**
- * This device's view of one conversation: its resource, the cursor, the cached sequences, the unread count and
- * receipts. This class is pure. It takes rows and responses and returns changed messages. The messages themselves are
- * stored in the cache and passed in when a change needs them.
+ * This device's view of one conversation: its resource, the cursor, the cached ranges, the unread count and receipts.
+ * This class does not perform any I/O. It takes rows and responses and returns the messages that changed. The messages
+ * themselves are stored in the cache and passed in when they are needed.
  *
- * Invariant: every row at or below the cursor has been applied or is in a recorded hole. An out-of-order row is
- * buffered, and only this conversation requests a sync.
+ * Invariant: every row at or below the cursor has either been applied or falls in a recorded hole. A row that arrives
+ * out of order is buffered and triggers a sync for this conversation only.
  */
 import type {
   ConversationId,
@@ -40,7 +40,7 @@ export interface LogRecord {
   readonly resource: ConversationResource;
   readonly epoch: number;
   readonly cursor: Sequence;
-  /** The highest sequence seen. A sync is needed while it is above the cursor. */
+  /** The highest sequence number seen so far. The conversation needs a sync whenever this is ahead of the cursor. */
   readonly head: Sequence;
   readonly ranges: Ranges;
   readonly unread: Unread;
@@ -52,7 +52,10 @@ export interface LogRecord {
 
 export interface RowContext {
   readonly me: UserId;
-  /** Returns the content of one of this device's sends, by key. The server omits the body when it pushes a row to the connection that sent it. */
+  /**
+   * Looks up the content of a message sent from this device. This is needed because the server omits the body when it
+   * pushes a row to the connection that sent it.
+   */
   getOwnBody(key: string): LogRow['body'];
   readonly messages: Messages;
 }
@@ -60,11 +63,11 @@ export interface RowContext {
 export interface RowsOutcome {
   /** New messages from other users. */
   readonly arrived: Message[];
-  /** This user's own rows, which complete sends in the outbox. */
+  /** Rows sent by the current user. Each one completes the matching send in the outbox. */
   readonly own: LogRow[];
   /** True if the resource may be stale because a row changed the members, name or settings. */
   needsResource: boolean;
-  /** The sequences of erased messages that must be removed from the cache. */
+  /** The range of erased messages to remove from the cache. */
   trimmed?: Span;
 }
 
@@ -81,7 +84,7 @@ export class ConversationLog {
   unread: Unread;
   /**
    * True if this conversation was missing from the full conversation list and the server has not yet confirmed whether
-   * this user left it.
+   * the user has left it.
    */
   isDoubtful: boolean;
   readonly receipts: ConversationReceipts = new ConversationReceipts();
@@ -141,12 +144,18 @@ export class ConversationLog {
     return this.cursor < this.head;
   }
 
-  /** Whether the server has started a new epoch, in which the cached messages may have different sequences or not exist at all. */
+  /**
+   * Whether the server has started a new epoch, in which the cached messages may have different sequence numbers or may
+   * not exist at all.
+   */
   isOlderEpoch({ epoch = this.epoch }: ConversationResource): boolean {
     return this.epoch !== 0 && epoch !== this.epoch;
   }
 
-  /** Accepts a resource from any source. An older resource can only update the markers, which never decrease. */
+  /**
+   * Merges in a conversation resource from any source. If the resource is out of date, only its markers are used, and
+   * markers never move backward.
+   */
   applyResource(resource: ConversationResource): void {
     this.isDoubtful = false;
     const head = resource.head ?? 0;
@@ -205,7 +214,7 @@ export class ConversationLog {
     this.unread = withRead(this.unread, sequence);
   }
 
-  /** Returns the sequences of the cached messages that these rows change. */
+  /** Returns the sequence numbers of the cached messages that these rows modify. */
   getTargets(rows: readonly LogRow[], ownBody: RowContext['getOwnBody']): Sequence[] {
     const all = [...rows, ...this.#buffered];
     const targets = all.flatMap(
@@ -217,7 +226,7 @@ export class ConversationLog {
   applyRows(item: ConversationRows, context: RowContext): RowsOutcome {
     const outcome: RowsOutcome = { arrived: [], own: [], needsResource: false };
     if ((item.epoch ?? this.epoch) !== this.epoch && this.epoch !== 0) {
-      // The resource provides the new epoch's initial state.
+      // Refetch the resource to get the initial state of the new epoch.
       return { ...outcome, needsResource: true };
     }
     if (this.epoch === 0) this.epoch = item.epoch ?? 0;
@@ -235,7 +244,7 @@ export class ConversationLog {
       this.cursor = row.sequence;
       this.#apply(row, context, outcome);
     } else {
-      // Only a sync can fetch the rows between the cursor and this row.
+      // There is a gap between the cursor and this row, which only a sync can fill.
       this.head = Math.max(this.head, row.sequence);
       if (
         this.#buffered.length < ASIDE_MAX &&
@@ -266,20 +275,20 @@ export class ConversationLog {
     const body = row.body ?? (isMine ? context.getOwnBody(key) : undefined);
     const whole: LogRow = body === undefined ? row : { ...row, body };
     const held = context.messages.get(row.sequence);
-    // A page that was just fetched may have delivered the message before its row arrived.
+    // The message may already have arrived in a fetched page before its row was pushed.
     const isNew = held === undefined || row.sequence > this.head;
     this.head = Math.max(this.head, row.sequence);
     if (isControl(body)) this.#applyControl(whole, context, outcome);
     else if (body === undefined && held === undefined) {
-      // This is either one of this user's rows whose content is no longer available locally, or an erased row that may
-      // or may not have been a message. Treat it as not loaded, so that a later page request fetches it.
+      // This is either one of the user's own rows whose content is no longer available locally, or an erased row that
+      // may or may not have been a message. Treat it as not loaded, so that a later page request fetches it.
       if (isMine) outcome.own.push(whole);
       this.#moveHead(row, undefined, isMine, context.me);
       return;
     } else {
       const message = pickNewer(held, toMessage(whole));
       context.messages.set(row.sequence, message);
-      // Other users' requests to a bot appear in the bot's notes to self.
+      // When other users send requests to a bot, they appear in the bot's note-to-self conversation.
       const isOthers = !isMine || body?.message?.event !== undefined;
       if (isOthers && isNew) outcome.arrived.push(message);
     }
@@ -293,8 +302,8 @@ export class ConversationLog {
   #applyControl(row: LogRow, context: RowContext, outcome: RowsOutcome): void {
     this.#controls.add(row);
     const target = getTarget(row.body) ?? 0;
-    // Skip a message that is in a hole, because it may be missing earlier changes. Applying this change would make it
-    // look as up to date as a fetched copy that includes all of them.
+    // Skip messages that fall in a hole, because they may be missing earlier changes. Applying this change would make
+    // such a message look as up to date as a freshly fetched copy that has all of them.
     const held = findSpan(this.ranges, target) && context.messages.get(target);
     if (held !== undefined) context.messages.set(target, applyControl(held, row, context.me));
     const last = this.resource.lastMessage;
@@ -340,9 +349,10 @@ export class ConversationLog {
   }
 
   /**
-   * Handles the commit of one of this device's sends. The message is inserted at its sequence even if earlier rows are
-   * missing. A commit below the cursor is a replay, and rows processed since then may have changed the message. Those
-   * rows are applied if they are still available. Otherwise the position remains a hole until a page is fetched.
+   * Handles the commit acknowledgment for a message sent from this device. The message is inserted at its sequence
+   * number even if earlier rows are missing. A commit below the cursor is a replay, so rows processed since then may
+   * have changed the message. Those rows are applied if they are still available. Otherwise the position remains a hole
+   * until a page is fetched.
    */
   applyCommit(committed: Message, context: Pick<RowContext, 'me' | 'messages'>): void {
     const { messages } = context;
@@ -376,13 +386,14 @@ export class ConversationLog {
         this.#mergeMessage(message, context, outcome);
       const { hole } = answer;
       const from = hole?.before ?? o.asked + 1;
-      // Drop the cached ranges inside the hole. They only contain this device's committed sends, and the response does
-      // not include later changes to those messages.
+      // Drop the cached ranges inside the hole. They only contain committed messages sent from this device, and the
+      // response does not include later changes to those messages.
       if (hole !== undefined)
         this.ranges = [...cutAbove(this.ranges, o.asked), ...cutBelow(this.ranges, from)];
       this.ranges = addSpan(this.ranges, { from: Math.max(from, this.first), through });
     }
-    // The resource may be newer than the messages. These messages are now cached, so the rows in between need a sync.
+    // The resource may be newer than the messages. Now that the messages are cached, any rows between them and the
+    // resource's head have to be synced.
     if (answer.conversation !== undefined) this.applyResource(answer.conversation);
     for (const receipt of answer.receipts ?? [])
       if (receipt.userId === this.resource.peerUserId)
@@ -395,7 +406,7 @@ export class ConversationLog {
   }
 
   /**
-   * Accepts a page of Messages.List. Returns false if the page predates changes that are no longer available locally,
+   * Applies a page of Messages.List. Returns false if the page predates changes that are no longer available locally,
    * in which case it must be fetched again.
    */
   applyPage(
@@ -428,7 +439,7 @@ export class ConversationLog {
       this.resource = { ...this.resource, lastMessage: pickNewer(last, message) };
   }
 
-  /** Turns everything cached into a hole, for example after CURSOR_TRUNCATED. */
+  /** Marks all cached messages as missing, for example after CURSOR_TRUNCATED. */
   invalidate(first: Sequence): void {
     this.ranges = [];
     this.first = Math.max(this.first, first);
@@ -455,7 +466,7 @@ export class ConversationLog {
     this.#controls.restart(this.cursor);
   }
 
-  /** The caller must remove the cached messages, because they all become a hole. */
+  /** The caller must remove the cached messages, because the entire log becomes a hole. */
   #resetEpoch(head: Sequence): void {
     const { lastMessage: _lastMessage, ...rest } = this.resource;
     this.resource = { ...rest, head: 0 };
@@ -485,7 +496,7 @@ export class ConversationLog {
   }
 }
 
-/** Returns the incoming resource with the newer of the two previews. */
+/** Returns the incoming resource, with whichever of the two last-message previews is newer. */
 function mergePreview(
   held: ConversationResource,
   incoming: ConversationResource,

@@ -1,7 +1,7 @@
 /**
- * A conversation's delivery and read markers. Other users' markers drive the check marks on this user's messages. This
- * user's markers, as known to the server, determine what this device must report. Markers never decrease, except in a
- * new epoch.
+ * A conversation's delivery and read markers. Other users' markers drive the check marks on the current user's
+ * messages. The server's copy of the current user's markers determines what this device still needs to report. Markers
+ * never move backward, except when a new epoch starts.
  */
 import type { ReceiptsFrame, Sequence } from '../protocol/contract.ts';
 
@@ -24,14 +24,14 @@ const NONE: Watermarks = { delivered: 0, read: 0 };
 export class ConversationReceipts {
   #others: Watermarks = NONE;
   #reported: Watermarks = NONE;
-  /** The receipt counts for this user's newest messages in a group, by sequence. */
+  /** Receipt counts for the current user's most recent messages in a group, keyed by sequence number. */
   readonly #counts = new Map<Sequence, ReceiptCounts>();
 
   get watermarks(): Watermarks {
     return this.#others;
   }
 
-  /** This user's markers as known to the server. If the local markers are higher, they must be reported. */
+  /** The server's copy of the current user's markers. If the local markers are ahead of these, they need to be reported. */
   get reported(): Watermarks {
     return this.#reported;
   }

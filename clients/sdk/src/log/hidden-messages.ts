@@ -1,6 +1,6 @@
 /**
- * Handles messages that are hidden for this user only, either individually or by clearing the history up to a given
- * message. These messages are no longer shown or cached on this device, but other users still see them.
+ * Handles messages that are hidden only for the current user, either individually or by clearing the history up to a
+ * given message. These messages are no longer shown or cached on this device, but other users still see them.
  */
 import type { ConversationResource, Sequence } from '../protocol/contract.ts';
 import { cutBelow, type Ranges, type Span } from './ranges.ts';

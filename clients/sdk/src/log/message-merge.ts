@@ -1,7 +1,7 @@
 /**
- * Pure functions that merge message updates, so that every arrival order gives the same result. A full message replaces
- * the cached one if its changeSequence is higher. A control row (edit, deletion, reaction) applies if its sequence is
- * higher.
+ * Pure functions that merge message updates so that the result is the same regardless of arrival order. A full message
+ * replaces the cached one if its changeSequence is higher. A control row (edit, deletion, reaction) is applied if its
+ * sequence number is higher.
  */
 import type {
   Body,
@@ -12,7 +12,7 @@ import type {
   UserId,
 } from '../protocol/contract.ts';
 
-/** Larger than any sequence. */
+/** Larger than any real sequence number. */
 const DELETED = 2 ** 52;
 
 /** Returns a value that increases with each change to a message. A deleted message never changes again. */
@@ -25,7 +25,7 @@ export function pickNewer(held: Message | undefined, incoming: Message): Message
   return getVersion(incoming) > getVersion(held) ? incoming : held;
 }
 
-/** The sequence of the row that a control row changes. */
+/** Returns the sequence number of the row that a control row targets. */
 export function getTarget(body: Body | undefined): Sequence | undefined {
   return (
     body?.edit?.target.sequence ??
@@ -46,7 +46,10 @@ export function isControl(body: Body | undefined): boolean {
   );
 }
 
-/** Whether a row counts as a message, and as unread until it is deleted. Silent messages do not. */
+/**
+ * Whether a row is included in the message count, and in the unread count unless it is deleted. Silent messages are not
+ * counted.
+ */
 export function isCountable(body: Body | undefined): boolean {
   if (body?.sealed !== undefined) return body.sealed.countable === true;
   return body?.message !== undefined && body.message.silent !== true;
@@ -54,7 +57,8 @@ export function isCountable(body: Body | undefined): boolean {
 
 export function toMessage(row: LogRow): Message {
   const { body, ...rest } = row;
-  // A row without a body was erased before it arrived. This user's own rows have already had their body filled in.
+  // If the body is missing, the row was erased before it arrived. The user's own rows have already had their bodies
+  // filled in by this point.
   return body === undefined ? { ...rest, deleted: true } : { ...rest, content: body };
 }
 

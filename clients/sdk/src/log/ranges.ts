@@ -1,6 +1,6 @@
 /**
- * Tracks which sequences of a conversation are cached on this device, as ascending spans that are disjoint and never
- * adjacent. Sequences are contiguous, so the size of a hole is the distance between two spans.
+ * Tracks which rows of a conversation are cached on this device, as a sorted list of spans that never overlap or touch.
+ * Sequence numbers are contiguous, so the size of a hole is the distance between two spans.
  */
 
 /** Both ends are inclusive. */
@@ -25,14 +25,14 @@ export function addSpan(ranges: Ranges, span: Span): Ranges {
   return limitSpans([...before, { from, through }, ...after], before.length);
 }
 
-/** The part at or below `through`. */
+/** Returns the ranges truncated so that they end at or before `through`. */
 export function cutAbove(ranges: Ranges, through: number): Ranges {
   return ranges
     .filter((span) => span.from <= through)
     .map((span) => (span.through <= through ? span : { from: span.from, through }));
 }
 
-/** The part at or above `from`. */
+/** Returns the ranges truncated so that they start at or after `from`. */
 export function cutBelow(ranges: Ranges, from: number): Ranges {
   return ranges
     .filter((span) => span.through >= from)

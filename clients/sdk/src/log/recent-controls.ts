@@ -1,6 +1,6 @@
 /**
  * The most recent control rows (edits, deletions, reactions). They are used to update a message that was fetched before
- * them or that arrives late. A message that is older than all of them cannot be updated this way.
+ * they were written, or that arrives late. A message that is older than all of them cannot be updated this way.
  */
 import type { LogRow, Sequence, UserId } from '../protocol/contract.ts';
 import { applyControl, getTarget } from './message-merge.ts';
@@ -15,7 +15,7 @@ export interface ControlContext {
 
 export class RecentControls {
   #rows: LogRow[] = [];
-  /** All control rows after this sequence are available. */
+  /** All control rows after this sequence number are available. */
   #from: Sequence;
 
   constructor(from: Sequence) {
@@ -39,7 +39,7 @@ export class RecentControls {
     }
   }
 
-  /** Starts over, treating changes up to this sequence as unknown. */
+  /** Resets the list. Changes up to this sequence number are treated as unknown. */
   restart(from: Sequence): void {
     this.#rows = [];
     this.#from = from;

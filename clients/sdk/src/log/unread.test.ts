@@ -28,10 +28,10 @@ describe('unread count', () => {
     unread = withArrival(unread, arrival(11));
     unread = withArrival(unread, arrival(12, 1, 1));
     assert.deepEqual(unreadCount(unread), { messages: 6, mentions: 1 });
-    // A newer server count already includes the new messages in the range that it covers.
+    // A newer count from the server already includes any new messages in the range it covers.
     unread = withServerCount(unread, server(5, 11, 3));
     assert.deepEqual(unreadCount(unread), { messages: 6, mentions: 1 });
-    // An older server count is ignored.
+    // An older count from the server is ignored.
     unread = withServerCount(unread, server(1, 4, 3));
     assert.deepEqual(unreadCount(unread), { messages: 6, mentions: 1 });
   });

@@ -1,6 +1,7 @@
 /**
- * The unread count is the server's count plus the messages that other users have sent since the server computed it. It
- * is 0 once the user has read to the head. It is never computed from loaded rows. All functions here are pure.
+ * The unread count is the server's count plus any messages that other users have sent since the server computed it. It
+ * drops to 0 once the user has read up to the head, and is never computed from loaded rows. All functions here are
+ * pure.
  */
 export interface Unread {
   /** The server's counts. */
@@ -10,7 +11,10 @@ export interface Unread {
   readonly head: number;
   /** The read marker that the server used for the counts. */
   readonly above?: number;
-  /** Other users' messages after `head`, in ascending order. `n` is greater than 1 if only their count is known. */
+  /**
+   * Messages from other users after `head`, in ascending order. `n` is greater than 1 if we only know how many messages
+   * there were.
+   */
   readonly since: readonly {
     readonly sequence: number;
     readonly n: number;
@@ -22,7 +26,10 @@ export interface Unread {
 
 export const NOTHING_UNREAD: Unread = { count: 0, mentions: 0, head: 0, since: [], readThrough: 0 };
 
-/** Above this limit, the older half is merged into one entry, so that a flood of messages cannot grow the list. */
+/**
+ * When the list exceeds this size, its older half is merged into one entry, so that a flood of messages cannot make it
+ * grow without limit.
+ */
 const SINCE_MAX = 256;
 
 export function unreadCount(unread: Unread): {
@@ -46,8 +53,8 @@ export function withServerCount(
   server: { count: number; mentions: number; head: number; readThrough: number },
 ): Unread {
   const readThrough = Math.max(unread.readThrough, server.readThrough);
-  // An older response does not include messages that have been counted since. If two responses have the same head, the
-  // one with the lower marker is older. A response with a lower marker but a higher head is newer, and means that the
+  // A stale response would be missing messages that we have counted since. If two responses have the same head, the one
+  // with the lower marker is older. A response with a lower marker but a higher head is newer, and means that the
   // server crashed and lost another device's marker.
   const isOlder =
     server.head < unread.head ||

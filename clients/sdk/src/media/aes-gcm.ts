@@ -7,7 +7,10 @@ export interface Cipher {
   open(sealed: Bytes, nonce: Bytes, bound: Bytes): Promise<Bytes>;
 }
 
-/** Uses the platform's implementation. Pages without TLS do not have access to it and fall back to a much slower library. */
+/**
+ * Uses the platform's implementation. It is not available on pages served without TLS, so those fall back to a much
+ * slower library.
+ */
 export async function createCipher(raw: Bytes): Promise<Cipher> {
   const subtle = (crypto as Partial<Crypto>).subtle;
   if (subtle === undefined) {

@@ -5,7 +5,7 @@
  *   nonce    prefix (7 bytes) · chunk number (4, big endian) · 1 for the last chunk, otherwise 0
  *   key      version 1 · 20 (a chunk has 2^20 bytes) · prefix (7) · key (32): the `key` of an attachment
  *
- * The first nine bytes of the key are bound to each chunk.
+ * Each chunk is cryptographically bound to the first nine bytes of the key.
  */
 import { ClientError } from '../protocol/errors.ts';
 import { type Cipher, createCipher } from './aes-gcm.ts';

@@ -14,8 +14,8 @@ import { Uploads } from './uploads.ts';
 type Bytes = Uint8Array<ArrayBuffer>;
 
 /**
- * The message that references a file. If `conversationId` is '', any message that references the file is accepted. The
- * user's own files do not require a message.
+ * Identifies the message that references a file. If `conversationId` is '', any message that references the file is
+ * accepted. A message is not required for the user's own files.
  */
 export interface FilePlace {
   readonly conversationId: ConversationId;
@@ -184,7 +184,7 @@ class LiveFiles implements MediaFiles {
   }
 }
 
-/** A blob URL has the page's origin, so a blob must never have a type that a browser opens as a document. */
+/** Blob URLs share the page's origin, so a blob must never have a type that the browser would open as a document. */
 function toSafeBlob(parts: Blob[], mimeType = ''): Blob {
   return new Blob(parts, { type: SHOWN.test(mimeType) ? mimeType : 'application/octet-stream' });
 }

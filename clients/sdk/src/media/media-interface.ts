@@ -1,4 +1,4 @@
-/** Types for the attachments that an application provides, and the interface that the client needs from the media module. */
+/** Types for the attachments that an application provides, and the interface that the client expects from the media module. */
 import type { Attachment } from '../protocol/contract.ts';
 import type { Reason } from '../protocol/reasons.ts';
 
@@ -38,7 +38,7 @@ export interface MediaServer {
   call<T>(method: string, request: unknown): Promise<T>;
 }
 
-/** Upload callbacks for a message's files. Exactly one of `done` and `failed` is called, unless the files are dropped. */
+/** Upload callbacks for a message's files. Exactly one of `done` and `failed` is called, unless the upload is dropped first. */
 export interface UploadEvents {
   /** Whether files marked `plain` must be encrypted anyway. */
   mustEncrypt?(): Promise<boolean>;

@@ -37,14 +37,14 @@ interface UploadsDependencies {
   readonly server: MediaServer;
   readonly shelf: FileShelf;
   readonly put: PutPart;
-  /** Called when the file is stored on the server under this ID. */
+  /** Called once the file has been stored on the server under this ID. */
   readonly onUploaded: (mediaId: string, file: Blob) => void;
 }
 
 /** Matches the server's part size, which is aligned with encrypted chunk boundaries. */
 const PART_CHUNKS = 8;
 const PART_BYTES: number = PART_CHUNKS * ENCRYPTED_CHUNK_BYTES;
-/** The maximum number of messages whose files are uploaded concurrently. */
+/** The maximum number of messages that can be uploading files at the same time. */
 const RUNNING_MAX = 2;
 /** Status codes indicating that the store rejected the request, as opposed to being busy or down. */
 const REJECTED = /^(4(?!08|29)..|501)$/;
@@ -145,7 +145,7 @@ export class Uploads implements MediaTransfers {
         events.progress(Math.min(1, (before + Math.min(sent, file.blob.size)) / whole));
       let outgoing = file;
       const send = async (): Promise<Attachment> => {
-        // The conversation may have become encrypted while the file was waiting.
+        // Encryption may have been turned on in the conversation while the file was queued.
         if (outgoing.key === undefined && (await events.mustEncrypt?.()) === true)
           outgoing = this.#prepare({ ...file, plain: false });
         return this.#uploadFile(outgoing, signal, progress);

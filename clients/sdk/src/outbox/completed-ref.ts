@@ -1,4 +1,4 @@
-/** A ref for an action that did not need to be sent. */
+/** A ref for an action that completed without anything being sent. */
 import type { Accepted, Key, MessageRef, SendState } from '../message-interface.ts';
 import { Cell } from '../store.ts';
 

@@ -14,8 +14,8 @@ import { ResilientStore } from '../storage/resilient-store.ts';
 import { memoryStore } from '../storage/memory.ts';
 
 /**
- * Creates a phone whose next send is rejected as coming from an outdated database. `answer` supplies the server's
- * responses to its calls.
+ * Creates a phone whose next send is rejected because its local database is out of date. `answer` supplies the server's
+ * responses to the phone's calls.
  */
 async function refusedOnce(
   answer: (call: NonNullable<ClientFrame['call']>, server: FakeServer) => ServerFrame | undefined,
@@ -170,7 +170,10 @@ describe('comparison of doubtful sends', () => {
   });
 });
 
-/** Creates a standalone outbox with a single send, whose rejection reveals that the outbox's database is outdated. */
+/**
+ * Creates a standalone outbox with a single send. The send is rejected in a way that shows that the outbox's database
+ * is out of date.
+ */
 async function refusedOutbox(): Promise<{
   outbox: Outbox;
   comparisons: { resolve(isWhole: boolean): void; reject(error: ClientError): void }[];

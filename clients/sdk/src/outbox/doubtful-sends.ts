@@ -1,10 +1,10 @@
 /**
- * A doubtful send is a message that may already be on the server, under an unknown number. Before transmitting a
- * doubtful send, the client looks for its key in the conversation's rows to avoid a duplicate.
+ * A doubtful send is a message that may already be on the server under a number that we do not know. To avoid creating
+ * a duplicate, the client searches the conversation's rows for the message's key before transmitting it.
  *
- * A send is doubtful in two cases. In the first, the message was queued by an earlier run of the client, and the
- * database may be a restored backup that has no record of later sends. In the second, the server rejected the number
- * because it belongs to another message, which proves that the database was restored from a backup.
+ * This happens in two cases. Either the message was queued by an earlier run of the client, and the database may since
+ * have been restored from a backup that has no record of later sends. Or the server rejected the number because it
+ * belongs to another message, which proves that the database was restored from a backup.
  *
  * Messages that are found are reported as `appeared` and are settled when the comparison ends. A comparison has three
  * possible outcomes: `compared` (the remaining sends are not on the server and can be transmitted), `unreadable` (this
@@ -30,7 +30,7 @@ export class DoubtfulSends {
     if (event.is === 'listed') this.#onListed();
     else {
       const lane = this.#contents.getLane(event.conversationId);
-      // The connection was lost in the meantime, and the next connection repeats the comparison.
+      // The connection was lost in the meantime. The comparison will run again after reconnecting.
       if (!lane.isComparing) return;
       lane.isComparing = false;
       if (event.is === 'not-compared') {
@@ -53,7 +53,7 @@ export class DoubtfulSends {
     this.#contents.effects.push({ is: 'compare', conversationId, keys });
   }
 
-  /** Conversations that were unknown to this device are compared immediately, because the list now includes them. */
+  /** Conversations that this device did not know about are now in the list, so retry their comparisons immediately. */
   #onListed(): void {
     for (const lane of this.#contents.lanes.values()) {
       if (lane.comparisonTries > 0) lane.notBeforeMs = 0;
@@ -75,8 +75,8 @@ export class DoubtfulSends {
   }
 
   /**
-   * A send that already has a number is transmitted with that number, because the server reports its outcome regardless
-   * of membership. A send without a number fails, and the user decides whether to retry.
+   * A send that already has a number is retransmitted with that number, because the server reports its outcome even to
+   * non-members. A send without a number is marked as failed, and the user decides whether to retry.
    */
   #onUnreadable(send: PendingSend, reason: 'NOT_A_MEMBER' | 'COMMIT_UNKNOWN'): void {
     if (send.entry.number !== undefined) {
@@ -89,7 +89,7 @@ export class DoubtfulSends {
   }
 
   /**
-   * Clears the number of each send whose number belongs to another message. If the current outbox assigned that number,
+   * Clears any send numbers that turned out to belong to other messages. If the current outbox assigned one of them,
    * its numbering is stale, so all conversations switch to a new outbox ID.
    */
   #clearUsedNumbers(
@@ -100,7 +100,7 @@ export class DoubtfulSends {
     const contents = this.#contents;
     const refused = sends.filter(({ doubt }) => doubt === 'number-used');
     if (refused.length === 0) return refused;
-    // Another conversation may already have renewed the outbox.
+    // Another conversation may already have triggered the switch to a new outbox ID.
     if (refused.some(({ entry }) => entry.number?.outboxId === contents.outboxId)) {
       contents.outboxId = freshOutboxId;
       contents.isNew = true;

@@ -5,7 +5,7 @@
  * compared with the server's rows. Missing messages are returned to the outbox as failed, and the user decides whether
  * to resend them.
  *
- * LIMIT: if the client exits before the comparison, the list of messages to compare is lost.
+ * Limitation: if the client exits before the comparison, the list of messages to compare is lost.
  */
 import type {
   ConversationId,
@@ -43,12 +43,12 @@ export class LostMessages {
   }
 
   /**
-   * These conversations have been removed from the cache. `own` lists the user's messages with their old sequences, in
-   * ascending order.
+   * These conversations have been removed from the cache. `own` lists the user's messages with their old sequence
+   * numbers, in ascending order.
    */
   take(restarted: SyncOutcome['begunAnew']): void {
     for (const { conversationId, own } of restarted) {
-      // Read state for the old sequences does not apply to the messages that now have those sequences.
+      // The read state refers to the old sequence numbers, which now belong to different messages.
       this.#state.confirmRead(conversationId, Number.MAX_SAFE_INTEGER);
       this.#markers.forget(conversationId);
       this.#views.onReset(conversationId);
@@ -78,9 +78,9 @@ export class LostMessages {
   }
 
   /**
-   * Reads rows, newest first, until the user's oldest message among them is at its original sequence, which implies
-   * that all earlier messages are intact too. The user's newer messages may have been sent after the restore but before
-   * this device detected it.
+   * Reads rows, newest first, until the oldest of the user's messages found so far still has its original sequence
+   * number, which implies that all earlier messages are intact too. We cannot stop at a newer message, because it may
+   * have been sent after the restore but before this device detected it.
    */
   async #findLost(id: ConversationId, own: readonly Message[]): Promise<readonly Message[]> {
     const found = new Set<string | undefined>();
@@ -112,7 +112,7 @@ export class LostMessages {
       action: {
         is: 'message',
         content: written,
-        // The message that it replied to may also be lost.
+        // The message that it was replying to may have been lost too.
         ...(replyTo === undefined || replyTo > through ? {} : { replyTo: { sequence: replyTo } }),
       },
       queuedTimeMs,

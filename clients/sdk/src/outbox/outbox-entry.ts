@@ -1,4 +1,4 @@
-/** The stored form of a send: plain data, saved unchanged in the `own` database. */
+/** The persisted form of a send. It is plain data and is saved as is in the `own` database. */
 import type { Content, Key, SendState } from '../message-interface.ts';
 import type {
   Body,
@@ -11,7 +11,7 @@ import type {
 import { toKnownReason, canStillSucceed } from '../protocol/errors.ts';
 import type { OwnTable, StorePut } from '../storage/store-port.ts';
 
-/** Identifies a message by its sequence, or by its key if it is one of the user's pending messages. */
+/** Identifies a message by its sequence number, or by its key if it is one of the user's pending messages. */
 export type RowRef = { readonly sequence: Sequence } | { readonly key: Key };
 
 export type Action =
@@ -35,7 +35,7 @@ export type Action =
       readonly update: NonNullable<Body['update']>;
     };
 
-/** Assigned before the first transmission and unchanged until the outcome is known. */
+/** Assigned before the first transmission. Does not change until the outcome is known. */
 export interface SendNumber {
   readonly outboxId: string;
   readonly clientSeq: number;
@@ -55,17 +55,17 @@ export interface OutboxEntry {
   readonly after?: Key;
   /** True if the send's files have not been uploaded yet. */
   readonly hasFiles?: boolean;
-  /** The latest known row when the send was created. The send's own row must come after it. Absent if unknown. */
+  /** The latest row that was known when the send was created, if any. The send's own row must come after it. */
   readonly above?: Cursor;
   /**
-   * The time at which the send was created or last retried, according to the device's clock and to the best estimate of
-   * the server's clock. The send fails when both clocks show that a day has passed. The device time is the one
-   * displayed. Older versions did not store the server time.
+   * When the send was created or last retried, according to the device's clock and to our best estimate of the server's
+   * clock. The send fails once a day has passed on both clocks. The UI shows the device time. Older versions did not
+   * store the server time.
    */
   readonly queuedTimeMs: number;
   readonly queuedServerMs?: number;
   readonly number?: SendNumber;
-  /** The body to transmit. It is encrypted only once, because a number always refers to the same content. */
+  /** The body to transmit. It is only encrypted once, because a given send number must always refer to the same content. */
   readonly body?: Body;
   readonly failed?: Failure;
 }
@@ -90,7 +90,7 @@ export interface LaneRecord {
   readonly outboxId: string;
   /** The next clientSeq to assign. */
   readonly next: number;
-  /** The highest clientSeq known to be accepted; 0 if none is. */
+  /** The highest clientSeq known to have been accepted, or 0 if there is none. */
   readonly lastAccepted: number;
 }
 
@@ -107,7 +107,7 @@ export function getDependencies(entry: OutboxEntry): readonly Key[] {
   return keys;
 }
 
-/** Returns the entry with references to `key` replaced by its sequence. */
+/** Returns the entry with any references to `key` replaced by that message's sequence number. */
 export function resolveRefs(entry: OutboxEntry, key: Key, sequence: Sequence): OutboxEntry {
   const { after, ...rest } = entry;
   const kept: OutboxEntry = after === undefined || after === key ? rest : entry;

@@ -26,15 +26,15 @@ export type DeviceEvent =
     }
   /** The entry is durable. */
   | { readonly is: 'saved'; readonly key: Key }
-  /** The upload of this entry's files has finished. If the upload failed, the send also fails. */
+  /** This entry's files have finished uploading. If the upload failed, the send fails too. */
   | {
       readonly is: 'uploaded';
       readonly key: Key;
       readonly result: readonly Attachment[] | Failure;
     }
-  /** Preparation of these entries' content has finished. A send fails if its content could not be prepared. */
+  /** The content of these entries has been prepared. A send fails if its content could not be prepared. */
   | { readonly is: 'sealed'; readonly results: readonly EncryptResult[] }
-  /** The numbers of these entries are durable. */
+  /** The numbers assigned to these entries have been durably stored. */
   | { readonly is: 'numbered'; readonly keys: readonly Key[] }
   /** An accepted send's content is in the cache, so its entry is no longer needed. */
   | { readonly is: 'cached'; readonly entry: OutboxEntry }
@@ -44,7 +44,7 @@ export type DeviceEvent =
   | { readonly is: 'held'; readonly conversationId: ConversationId; readonly isHeld: boolean }
   | { readonly is: 'tick' };
 
-/** Events caused by the user. */
+/** Events triggered by the user. */
 export type UserEvent =
   | { readonly is: 'added'; readonly entry: OutboxEntry }
   /** The server has lost this message. It is marked as failed and can be retried. */
@@ -53,7 +53,7 @@ export type UserEvent =
       readonly is: 'retry';
       readonly key: Key;
       readonly serverMs: number;
-      /** For a rewritten message, the new content and the data to store with it. */
+      /** If the message was edited, the new content and the data to store with it. */
       readonly anew?: {
         readonly content: Content;
         readonly alongside: readonly StorePut<OwnTable>[];
@@ -129,8 +129,8 @@ export type OutboxEffect =
   | { readonly is: 'transmit'; readonly entries: readonly OutboxEntry[] }
   | { readonly is: 'state'; readonly entry: OutboxEntry; readonly state: SendState }
   /**
-   * Store the message in the cache, then report `cached`. After a crash between the two steps, the entry is resent and
-   * the server responds with the original commit.
+   * Store the message in the cache, then report `cached`. If the client crashes between the two steps, the entry is
+   * resent and the server responds with the original commit.
    */
   | { readonly is: 'settled'; readonly settled: SettledSend }
   | { readonly is: 'failed'; readonly entry: OutboxEntry; readonly failed: Failure }

@@ -1,15 +1,15 @@
 /**
  * Decides which of a conversation's sends can be transmitted now, and with which numbers. This module is pure.
  *
- * A send's number (`clientSeq`) counts up from 1 within an outbox and a conversation. Each send includes the accepted
- * or pipelined number that it follows (`after`), so the server can reject an out-of-order send with OUT_OF_ORDER. A
- * transmitted number may have been accepted, so until the outcome is known, the send is retransmitted with that number
- * before any new send.
+ * Send numbers (`clientSeq`) count up from 1 for each outbox and conversation. Each send includes the number of the
+ * accepted or pipelined send before it (`after`), so that the server can reject an out-of-order send with OUT_OF_ORDER.
+ * Once a send has been transmitted, the server may have accepted it, so until we know the outcome, it is retransmitted
+ * with the same number ahead of any new sends.
  *
- * A message fails after waiting for QUEUED_MS_MAX. While the client is running, the wait is measured with monotonic
- * time. Time during which the client was closed or the device was asleep can only be measured with wall clocks, which
- * may be corrected at any point. The smaller of the device's and the server's elapsed times is used, so a jump in one
- * clock does not cause any message to fail.
+ * A message fails after waiting for QUEUED_MS_MAX. While the client is running, the wait is measured with a monotonic
+ * clock. Time during which the client was closed or the device was asleep can only be measured with wall clocks, which
+ * can be adjusted at any point. We use the smaller of the device's and the server's elapsed times, so that a jump in
+ * one clock does not cause messages to fail.
  */
 import type { ConversationId, Sequence, WireError } from '../protocol/contract.ts';
 import { invariant, toKnownReason } from '../protocol/errors.ts';
@@ -64,10 +64,10 @@ export class OutboxLane {
   readonly #accepted = new Map<string, number>();
 
   /**
-   * True if every number that the server has accepted from this outbox was assigned here. A database restored from a
-   * backup does not know which numbers have been used. Until the server accepts a number as new, sends are transmitted
-   * one at a time. Otherwise, if a send were rejected because its number was already used, the sends pipelined after it
-   * would be ordered before it.
+   * True if we know that this lane has a record of every number that the server has accepted from this outbox. A
+   * database that was restored from a backup does not know which numbers have been used, so sends are transmitted one
+   * at a time until the server accepts a number as new. Otherwise, if a send were rejected because its number was
+   * already used, the sends pipelined behind it would end up ahead of it.
    */
   isProven: boolean;
 
@@ -100,13 +100,13 @@ export class OutboxLane {
     return !this.isComparing && this.inFlightCount === 0 && nowMs >= this.notBeforeMs;
   }
 
-  /** Reserves a number that a stored send already has. */
+  /** Marks a number as taken because a stored send is already using it. */
   reserve(number: OutboxNumber): void {
     if (number.outboxId !== this.#record.outboxId || number.clientSeq < this.#record.next) return;
     this.#record = { ...this.#record, next: number.clientSeq + 1 };
   }
 
-  /** Records that the server accepted a send with this number, regardless of how the client learned of it. */
+  /** Records that the server accepted a send with this number, regardless of how the client found out. */
   accepted(number: OutboxNumber): void {
     const known = this.#accepted.get(number.outboxId) ?? 0;
     this.setLastAccepted(number.outboxId, Math.max(known, number.clientSeq));
@@ -134,7 +134,7 @@ export class OutboxLane {
     this.isProven = true;
   }
 
-  /** Once the server's time is known, both clocks can be used to compute how long each send has waited. */
+  /** Now that we know the server's time, we can use both clocks to compute how long each send has been waiting. */
   connected(serverMs: number, moment: EventContext): void {
     this.notBeforeMs = 0;
     this.comparisonTries = 0;
@@ -147,7 +147,7 @@ export class OutboxLane {
     }
   }
 
-  /** Delays the lane after a transient rejection, for which the server may have specified a wait time. */
+  /** Delays the lane after a transient error. The server may have specified how long to wait. */
   delay(send: PendingSend, error: WireError, moment: EventContext): void {
     const shouldWait = REASONS[toKnownReason(error.reason)].retry === 'wait';
     const waitMs = shouldWait ? WAIT_DEFAULT_MS : computeBackoffMs(send.tries, moment);
@@ -170,7 +170,7 @@ export class OutboxLane {
     this.delay(send, error, moment);
   }
 
-  /** If the lane is already waiting, the later deadline applies. */
+  /** If the lane is already waiting, the later deadline wins. */
   waitUntil(monotonicMs: number): void {
     this.notBeforeMs = Math.max(this.notBeforeMs, monotonicMs);
   }
@@ -179,8 +179,8 @@ export class OutboxLane {
   nextTickMs(isLive: boolean): number {
     let next = Number.POSITIVE_INFINITY;
     if (this.sends.length === 0) return next;
-    // Include a wait that has already expired, because a tick is the only event that checks every lane regardless of
-    // activity in other lanes.
+    // Include the deadline even if it has already passed, because a tick is the only event that checks every lane
+    // regardless of activity in other lanes.
     if (isLive && this.notBeforeMs > 0) next = this.notBeforeMs;
     for (const each of this.sends) {
       if (each.step === 'in-flight') next = Math.min(next, each.sentAtMs + RESPONSE_MS_MAX);
@@ -216,7 +216,8 @@ export class OutboxLane {
       const ahead = this.#findNewestInFlight();
       const isProven = this.isProven && outboxId === this.#record.outboxId;
       if (!isProven && ahead !== undefined) break;
-      // The server orders sends only within one outbox, so wait for the responses to sends from another outbox first.
+      // The server only guarantees ordering within a single outbox, so first wait for the responses to any sends from
+      // another outbox.
       if (ahead !== undefined && ahead.outboxId !== outboxId) break;
       this.#assignNumber(each, outboxId, ahead);
       each.step = 'numbering';

@@ -6,7 +6,10 @@ import { COMPARISONS_MAX } from './outbox-lane.ts';
 
 type Loaded = Extract<OutboxEvent, { is: 'loaded' }>;
 
-/** Simulates startup with these unnumbered entries in the database. The `other` entry is in a separate conversation. */
+/**
+ * Simulates startup with these entries in the database, none of which has a sequence number yet. The `other` entry is
+ * in a separate conversation.
+ */
 function loaded(keys: readonly string[], nowMs: number): Loaded {
   return {
     is: 'loaded',
@@ -93,7 +96,8 @@ describe('outbox machine with state from an earlier run', () => {
     script.connect();
     script.compared('cnv', 'box-2');
     assert.deepEqual(script.takeSent(), ['a:1<0']);
-    // The commit is a replay, so an earlier run, or a run after the backup, may have sent more.
+    // The commit is a replay, so more messages may have been sent by an earlier run, or by a run after the backup was
+    // taken.
     const commit = { conversationId: 'cnv', sequence: 1, replayed: true };
     script.step({ is: 'committed', key: 'a', commit });
     script.store();
@@ -128,7 +132,7 @@ describe('outbox machine with state from an earlier run', () => {
     script.compared('cnv', 'box-2');
     assert.deepEqual(script.settled, ['a']);
     assert.deepEqual(script.takeSent(), ['b:1<0']);
-    // No number was rejected, so the outbox id is unchanged.
+    // The server did not reject any sequence number, so the outbox id is unchanged.
     assert.equal(script.machine.outboxId, 'box-1');
   });
 
@@ -160,13 +164,14 @@ describe('outbox machine with state from an earlier run', () => {
     assert.deepEqual(script.takeSent(), ['a:5<0']);
     const failed = { is: 'FAILED', reason: 'NOT_A_MEMBER', retryable: true } as const;
     assert.deepEqual(script.machine.getState('b'), failed);
-    // The server accepted a later number that this database does not know about. It may be the same message.
+    // The server has accepted a later sequence number that the local database does not know about. It may belong to the
+    // same message.
     script.reject('a', { reason: 'OUT_OF_ORDER', metadata: { lastAccepted: '7' } });
     assert.deepEqual(script.getCompared('cnv'), ['a']);
     script.unreadable('cnv', 'COMMIT_UNKNOWN');
     const unknown = { is: 'FAILED', reason: 'COMMIT_UNKNOWN', retryable: true } as const;
     assert.deepEqual(script.machine.getState('a'), unknown);
-    // The user is a member again, so the send is first compared with the log.
+    // The user is a member again, so the outbox first checks whether the message is already in the log.
     script.step({ is: 'retry', key: 'b', serverMs: script.nowMs });
     assert.deepEqual(script.getCompared('cnv'), ['b']);
     assert.deepEqual(script.takeSent(), []);
@@ -183,7 +188,8 @@ describe('outbox machine with state from an earlier run', () => {
     script.connect();
     script.compared('cnv', 'box-2');
     assert.deepEqual(script.takeSent(), ['a:5<0']);
-    // Committing an unused number confirms the numbering, so the remaining sends go out together.
+    // Once the server accepts a sequence number as new, the numbering is known to be correct, so the remaining sends go
+    // out together.
     script.commit('a', 1);
     assert.deepEqual(script.takeSent(), ['b:6<5', 'c:7<6']);
   });

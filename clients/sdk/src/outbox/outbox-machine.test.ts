@@ -43,7 +43,7 @@ describe('outbox machine', () => {
     assert.deepEqual(script.takeSent(), ['a:1<0', 'b:2<1']);
     const [settled] = effects.filter((effect) => effect.is === 'settled');
     assert.ok(settled?.is === 'settled');
-    // The message is only cached now, long after the edit was sent.
+    // The message is not cached until now, long after the edit was sent.
     keep(script.step({ is: 'cached', entry: settled.settled.entry }));
     assert.equal(kept.get('outbox 1'), undefined);
     const stored = kept.get('outbox 2') as OutboxEntry;
@@ -122,7 +122,7 @@ describe('outbox machine', () => {
   it('serves a waiting conversation when capacity frees up, and serves none twice before all others (S14)', () => {
     const script = new OutboxScript();
     script.connect();
-    // A few conversations have a constant backlog, and many have a single message.
+    // A few conversations always have a backlog, while many others have just one message.
     const busy = IN_FLIGHT_MAX / LANE_IN_FLIGHT_MAX;
     for (let i = 0; i < busy; i++)
       for (let n = 0; n < 3 * LANE_IN_FLIGHT_MAX; n++)
@@ -205,7 +205,7 @@ describe('outbox machine', () => {
     script.step({ is: 'cancel', key: 'a' });
     script.store();
     assert.deepEqual(script.takeSent(), ['a:1<0', 'a:1<0']);
-    // A rejected send is not stored on the server, so it can be cancelled again under a new number.
+    // A rejected send is not stored on the server, so it can be cancelled again after it gets a new sequence number.
     script.reject('a', { reason: 'BLOCKED' });
     script.disconnect();
     script.step({ is: 'retry', key: 'a', serverMs: script.nowMs });

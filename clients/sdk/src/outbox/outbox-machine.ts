@@ -1,26 +1,25 @@
 /**
- * The outbox holds a user's sends until the server has received each of them exactly once and in order, despite
- * network, server or device failures. Edits, removals and reactions are sends, just like messages.
+ * The outbox holds everything that a user sends until the server has received it exactly once and in order, even if the
+ * network, server or device fails. Each item is called a send. Messages, edits, removals and reactions are all sends.
  *
  * The lifecycle of a send is saving → queued → numbering → in-flight → settled:
  *
- * - `saving`: its entry is being written to the device.
- * - `queued`: it is waiting for its turn, for a connection, or for a pending message that it refers to. It fails after
- *   a
- *   day. Its content is encrypted when it is next in line.
- * - `numbering`: it has been assigned a number, which is being written to the device.
+ * - `saving`: its entry is being written to local storage.
+ * - `queued`: it is waiting for its turn, for a connection, or for a pending message that it refers to. It times out
+ *   after a day. Its content is encrypted when it reaches the front of the queue.
+ * - `numbering`: it has been assigned a client sequence number, which is being written to local storage.
  * - `in-flight`: it has been transmitted. It settles if the server accepts it and fails if the server rejects it. If
  *   there is no response, or the response asks for a retry, it is queued again with the same number.
- * - `failed`: it is waiting for the user. A retry queues it again, and a cancellation removes it.
+ * - `failed`: it is waiting for the user to either retry it, which queues it again, or cancel it, which removes it.
  * - settled: it has left the outbox. Its message is written to the cache, and then its entry is removed.
  *
- * Three rules prevent duplicates. Nothing is transmitted before its number is durable. A number always refers to the
- * same content, so the server can recognize a retry. A send that may be on the server under another number is compared
- * with the conversation before it is transmitted (doubtful-sends.ts).
+ * Three rules prevent duplicates. First, nothing is transmitted until its number is durable. Second, a number always
+ * refers to the same content, so the server can recognize a retry. Third, if a send might already be on the server
+ * under another number, it is checked against the conversation's rows before it is transmitted (doubtful-sends.ts).
  *
- * This is a pure state machine: it takes events and returns effects, with no clock, storage or network. Its driver
- * (outbox.ts) performs the effects in order and reports back. Each conversation has a lane (outbox-lane.ts), which
- * decides what to transmit next and with which number.
+ * This is a pure state machine: it takes events and returns effects, and does not use a clock, storage or the network.
+ * Its driver (outbox.ts) performs the effects in order and reports back. Each conversation has a lane (outbox-lane.ts),
+ * which decides what to transmit next and which number to use.
  */
 import type { Key, SendState } from '../message-interface.ts';
 import type { ConversationId } from '../protocol/contract.ts';
@@ -54,7 +53,7 @@ export class OutboxMachine {
   readonly #responses = new ResponseHandler(this.#contents);
   readonly #doubtful = new DoubtfulSends(this.#contents);
   #isLive = false;
-  /** True if the server has reported its time during this run. */
+  /** True if the server has reported its time since the client started. */
   #wasLive = false;
 
   step(event: OutboxEvent, moment: EventContext): readonly OutboxEffect[] {
@@ -92,7 +91,7 @@ export class OutboxMachine {
     return this.#contents.lanes.get(conversationId)?.sends.map(({ entry }) => entry) ?? [];
   }
 
-  /** Returns the conversations that have anything in the outbox. */
+  /** Returns the conversations that have at least one entry in the outbox. */
   conversations(): readonly ConversationId[] {
     return [...this.#contents.lanes.values()]
       .filter(({ sends }) => sends.length > 0)
@@ -125,7 +124,7 @@ export class OutboxMachine {
       case 'numbered':
         return this.#onNumbered(event.keys, moment);
       case 'cached':
-        // Write the lane's current state, because later sends may have been assigned numbers in the meantime.
+        // Save the lane's current state, because later sends may have been assigned sequence numbers in the meantime.
         return this.#contents.store([
           toRemoval(event.entry),
           this.#contents.getLane(event.entry.conversationId).put(),
@@ -162,13 +161,14 @@ export class OutboxMachine {
     const contents = this.#contents;
     contents.outboxId = event.outboxId;
     contents.isNew = event.isNew;
-    // A lane from a previous outbox is reset, but the sends that it numbered keep their numbers.
+    // Lanes that belong to a previous outbox are reset, but their sends keep the sequence numbers that they were
+    // assigned.
     for (const lane of event.lanes)
       if (lane.outboxId === event.outboxId)
         contents.lanes.set(lane.conversationId, new OutboxLane(lane, event.isNew));
     for (const entry of event.entries) {
       this.#add(entry, false, moment);
-      // The lane may have been stored before this number was assigned.
+      // The lane may have been saved before this sequence number was assigned.
       if (entry.number !== undefined) contents.getLane(entry.conversationId).reserve(entry.number);
     }
     // A message may have been abandoned just before the last run ended, leaving behind sends that refer to it.
@@ -212,7 +212,7 @@ export class OutboxMachine {
       if (send === undefined) continue;
       send.isSealing = false;
       this.#contents.ready.add(this.#contents.getLane(entry.conversationId));
-      // The send has failed in the meantime and may have been rewritten.
+      // Skip the send if it failed in the meantime, since its content may have been changed.
       if (send.step !== 'queued' || send.entry.action !== entry.action) continue;
       if ('reason' in sealed) this.#contents.fail(send, sealed);
       else send.entry = { ...send.entry, body: sealed };
@@ -223,9 +223,9 @@ export class OutboxMachine {
     const entries: OutboxEntry[] = [];
     for (const key of keys) {
       const send = this.#contents.sends.get(key);
-      // The send was cancelled or settled while its number was being stored.
+      // The send was cancelled or settled while its sequence number was being saved.
       if (send?.step !== 'numbering') continue;
-      // A send that must be re-encrypted no longer has a number.
+      // A send loses its sequence number if it has to be re-encrypted.
       const isGoing = this.#isLive && send.entry.number !== undefined;
       if (isGoing) {
         send.sentAtMs = moment.monotonicMs;
@@ -245,7 +245,7 @@ export class OutboxMachine {
     this.#contents.markAllReady();
   }
 
-  /** The outcome of in-flight sends is now unknown. The next connection retransmits them, oldest first. */
+  /** We no longer know the outcome of any in-flight sends. They are retransmitted after reconnecting, oldest first. */
   #onDisconnect(): void {
     this.#isLive = false;
     for (const send of this.#contents.sends.values())
@@ -287,22 +287,22 @@ export class OutboxMachine {
     const lane = this.#contents.remove(send);
     this.#contents.store([toRemoval(send.entry)]);
     this.#contents.effects.push({ is: 'cancelled', entry: send.entry });
-    // Sends that refer to this one can never be transmitted.
+    // Fail any sends that depend on this one, because they can never be transmitted now.
     for (const other of lane.sends)
       if (getDependencies(other.entry).includes(key))
         this.#contents.fail(other, { reason: 'CANCELED', retryable: false });
   }
 
   /**
-   * Lets conversations transmit or compare sends, subject to the global limits. If no capacity is available, a
-   * conversation keeps its place in the queue. A conversation with in-flight sends becomes ready again when their
-   * responses arrive.
+   * Gives each ready conversation a turn to transmit its sends or check them against the server's rows, subject to the
+   * global limits. If no capacity is available, the conversation keeps its place in the queue. A conversation with
+   * in-flight sends becomes ready again when their responses arrive.
    */
   #runLanes(moment: EventContext): void {
     const { ready, lanes } = this.#contents;
     const line = [...ready];
     ready.clear();
-    // The next connection makes all conversations ready.
+    // All conversations are marked as ready again when the client reconnects.
     if (!this.#isLive) return;
     const unsealed: PendingSend[] = [];
     let sends = IN_FLIGHT_MAX;
@@ -324,12 +324,13 @@ export class OutboxMachine {
       } else if (lane.sends.some(({ step }) => step === 'queued')) ready.add(lane);
     }
     for (const each of unsealed) each.isSealing = true;
-    // This effect must be last, because its results must not be stored before the numbers that were just assigned.
+    // This effect must come last, so that its results are not saved before the sequence numbers that were just
+    // assigned.
     if (unsealed.length > 0)
       this.#contents.effects.push({ is: 'seal', entries: unsealed.map(({ entry }) => entry) });
   }
 
-  /** Assigns numbers to at most `space` eligible sends. They are transmitted once their numbers are durable. */
+  /** Assigns sequence numbers to up to `space` eligible sends. They are transmitted once those numbers are durable. */
   #transmit(lane: OutboxLane, space: number, moment: EventContext): number {
     const picked = lane.pick(space, moment.monotonicMs);
     if (picked.length > 0)

@@ -58,14 +58,14 @@ export class OutboxState {
     this.effects.push({ is: 'state', entry: send.entry, state: toSendState(send) });
   }
 
-  /** Writes `puts` in one transaction. `numbered` lists the sends to transmit once it is durable. */
+  /** Writes `puts` in one transaction. `numbered` lists the sends to transmit once the transaction is durable. */
   store(puts: readonly StorePut<OwnTable>[], numbered: readonly Key[] = []): void {
     this.effects.push({ is: 'store', puts, numbered });
   }
 
   /**
-   * A rejection is final, so the send's number is cleared and a retry is assigned a new one. If the send timed out
-   * after a day, its outcome may be unknown, so it keeps its number and a retry reveals the outcome.
+   * A rejection is final, so we clear the send's number and assign a new one on retry. A send that timed out after a
+   * day may have an unknown outcome, so it keeps its number, which lets a retry find out what happened.
    */
   fail(send: PendingSend, failed: Failure): void {
     const entry = failed.reason === 'DEADLINE' ? send.entry : withoutNumber(send.entry);

@@ -1,6 +1,6 @@
 /**
  * Drives the outbox state machine. This class applies the machine's effects to the store, the connection and the cache
- * in order, and feeds the results back. It also manages the refs that senders hold.
+ * in order, and feeds the results back. It also manages the message refs that are returned to callers.
  */
 import type { Content, Key, MessageRef, SendState } from '../message-interface.ts';
 import type { ContentPort } from '../protocol/content-port.ts';
@@ -40,14 +40,17 @@ import { type ClockRecord, ServerClock } from './server-clock.ts';
 import type { Cell } from '../store.ts';
 import { type OwnTable, type StorePut, under } from '../storage/store-port.ts';
 
-/** The number of recently accepted sends whose content is retained, because the server pushes their rows without content. */
+/**
+ * How many recently accepted sends to keep the content of. This is needed because the server omits the content when it
+ * pushes their rows back to us.
+ */
 const RECENT_MAX = 512;
 
-/** An accepted send and its sender-visible state, which advances as receipts arrive. */
+/** An accepted send and the state shown to the sender, which is updated as receipts arrive. */
 export interface SettledRef extends SettledSend {
   readonly ref: MessageRef;
   readonly state: Cell<SendState>;
-  /** True once all known data about the send has been cached. */
+  /** True once everything we know about the send has been written to the cache. */
   isCached: boolean;
 }
 
@@ -59,14 +62,14 @@ export interface OutboxHooks {
   me(): { readonly userId: string; readonly deviceId: string };
   /** Writes the message to the cache and calls `done` once it is stored. */
   committed(settled: SettledSend, message: Message | undefined, done: () => void): void;
-  /** Called when a settled send's message is in the cache. */
+  /** Called once the message for a settled send has been written to the cache. */
   cached(conversationId: ConversationId): void;
   failed(entry: OutboxEntry, reason: Reason): void;
   /** Called when the rows or states of the user's messages in this conversation change. */
   changed(conversationId: ConversationId, settled?: SettledRef): void;
   /**
-   * Reads the rows that may contain these sends, and settles any sends that it finds. Returns false if this user is not
-   * allowed to read some of the rows.
+   * Reads the rows that may contain these sends, and settles any sends that it finds there. Returns false if the user
+   * does not have permission to read some of the rows.
    */
   compare(conversationId: ConversationId, keys: readonly Key[]): Promise<boolean>;
 }
@@ -87,10 +90,10 @@ export class Outbox {
   #isStopped = true;
   #hasSent = false;
   readonly #writes = new Set<Promise<void>>();
-  /** Conversations whose sends are being compared with the server's rows. */
+  /** Conversations whose pending sends are being checked against the server's rows. */
   readonly #comparing = new Set<ConversationId>();
 
-  /** `former` is the outbox from before this start or takeover. Unsent messages keep their refs. */
+  /** `former` is the outbox that was in use before this restart or tab takeover. Unsent messages keep their refs. */
   constructor(o: {
     store: ResilientStore;
     host: HostPort;
@@ -108,7 +111,7 @@ export class Outbox {
     this.#clock = new ServerClock(o.host);
   }
 
-  /** Reads the stored outbox, and generates an outbox ID if the database has none. */
+  /** Loads the stored outbox, and generates an outbox ID if the database does not have one yet. */
   async load(): Promise<void> {
     const [storedEntries, storedLanes, [clock], [meta]] = await Promise.all([
       this.#store.readOwn('outbox', under()),
@@ -145,11 +148,11 @@ export class Outbox {
       this.#refs.set(entry.key, ref);
       former.delete(entry.key);
     }
-    // These messages were either sent or cancelled by another owner, or never stored. There is no way to tell which.
+    // Either another tab sent or cancelled these messages, or they were never stored. There is no way to tell which.
     for (const ref of former.values()) ref.markUnknown();
   }
 
-  /** Resolves once all earlier writes to the device have completed or failed. */
+  /** Resolves once all pending writes to local storage have completed or failed. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#files?.stop();
@@ -159,16 +162,16 @@ export class Outbox {
   }
 
   /**
-   * Stores the entry in the same transaction as the writes from `alongside`, which remove the original draft. After a
-   * crash, the text is therefore in either the draft or the outbox, but not both. `alongside` is not called if the
-   * entry is rejected.
+   * Stores the entry in the same transaction as the writes from `alongside`, which delete the original draft. This
+   * guarantees that after a crash, the text is in either the draft or the outbox, but not both. `alongside` is not
+   * called if the entry is rejected.
    */
   add(
     entry: Omit<OutboxEntry, 'ordinal' | 'queuedTimeMs' | 'queuedServerMs'>,
     alongside: () => readonly StorePut<OwnTable>[],
     files: readonly OutgoingFile[] = [],
   ): MessageRef {
-    // The new ordinal could collide with a stored entry and overwrite it.
+    // If we allowed this, the new entry's ordinal could collide with a stored entry and overwrite it.
     if (this.#isStopped) throw new ClientError('TOKEN_INVALID', 'start the client first');
     if (this.machine.size >= ENTRIES_MAX)
       throw new ClientError('OVERLOADED', 'too many pending messages');
@@ -189,11 +192,11 @@ export class Outbox {
     return ref;
   }
 
-  /** Returns a message to the outbox after the server accepted and then lost it. */
+  /** Puts a message back in the outbox if the server accepted it but later lost it. */
   requeue(entry: Omit<OutboxEntry, 'ordinal' | 'failed'>): void {
     const { key } = entry;
     if (this.#isStopped || this.machine.size >= ENTRIES_MAX || this.machine.entry(key)) return;
-    // The message's position belonged to an earlier epoch. The message is definitely not on the server, so this is not
+    // The message was committed in an earlier epoch. We know that it is no longer on the server, so do not use
     // COMMIT_UNKNOWN.
     const failed = { reason: 'CURSOR_TRUNCATED', retryable: true } as const;
     const ref = new SendRef(key);
@@ -225,14 +228,17 @@ export class Outbox {
     return this.#refs.get(key);
   }
 
-  /** Returns the content of one of the user's sends while it is pending and shortly afterwards. */
+  /**
+   * Returns the content of one of the user's sends. It is available while the send is pending and for a short time
+   * afterwards.
+   */
   getBody(key: Key): Body | undefined {
     const entry = this.machine.entry(key);
     if (entry === undefined) return this.#recent.get(key);
     return getDependencies(entry).length === 0 ? toBody(entry.action) : undefined;
   }
 
-  /** Called on connect. Receives the server's time if the server reported it. */
+  /** Called on connect, with the server's time if the server reported it. */
   connected(serverTimeMs: number | undefined): void {
     if (serverTimeMs !== undefined) {
       const value = this.#clock.update(serverTimeMs);
@@ -246,12 +252,12 @@ export class Outbox {
     this.#step({ is: 'disconnected' });
   }
 
-  /** Called when the conversation list is complete. */
+  /** Called once the conversation list has been fully loaded. */
   listed(): void {
     this.#step({ is: 'listed' });
   }
 
-  /** Holds the sends to a group that was created offline until the group exists on the server. */
+  /** Holds back messages to a group that was created offline until the group exists on the server. */
   setPaused(conversationId: ConversationId, isHeld: boolean): void {
     this.#step({ is: 'held', conversationId, isHeld });
   }
@@ -333,7 +339,7 @@ export class Outbox {
   }
 
   #onResponse(entry: OutboxEntry, frame: ServerFrame | undefined): void {
-    // A missing frame means that the connection closed, which `disconnected` has already reported.
+    // If there is no frame, the connection has closed, and `disconnected` has already reported that.
     if (frame?.commit !== undefined)
       this.#step({ is: 'committed', key: entry.key, commit: frame.commit });
     else if (frame?.error !== undefined)
@@ -383,7 +389,8 @@ export class Outbox {
   }
 
   #compare(conversationId: ConversationId, keys: readonly Key[]): void {
-    // A comparison that started on an earlier connection either continues on this one, or fails and is requested again.
+    // A check that started on an earlier connection will either continue on this connection, or fail and be requested
+    // again.
     if (this.#comparing.has(conversationId)) return;
     this.#comparing.add(conversationId);
     const ended = (event: OutboxEvent): void => {
@@ -412,7 +419,7 @@ export class Outbox {
       .then(() => {
         if (!this.#isStopped) then();
       })
-      // FENCED means that another owner now has the outbox and sends its contents.
+      // FENCED means that another tab now owns the outbox and will send its contents.
       .catch(() => undefined)
       .finally(() => this.#writes.delete(write));
     this.#writes.add(write);
@@ -446,7 +453,7 @@ export class Outbox {
     if (this.#isStopped) return;
     const at = this.machine.nextTickMs();
     if (at === undefined) return;
-    // Wait at least 10 ms to avoid a busy loop, and no longer than timers support.
+    // Wait at least 10 ms to avoid a busy loop, and cap the delay at a value that timers can handle.
     const ms = Math.min(Math.max(at - this.#host.monotonicMs(), 10), 3_600_000);
     this.#cancelTimer = this.#host.after(ms, () => this.#step({ is: 'tick' }));
   }

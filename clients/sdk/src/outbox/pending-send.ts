@@ -1,4 +1,4 @@
-/** A pending send: its stored entry plus the in-memory state from this run of the client. */
+/** A pending send, which consists of its stored entry and any in-memory state built up since the client started. */
 import type { SendState } from '../message-interface.ts';
 import type { EventContext } from '../host.ts';
 import { REASONS } from '../protocol/reasons.ts';
@@ -11,12 +11,13 @@ export const QUEUED_MS_MAX: number = 24 * 3600 * 1000;
 export type SendStep = 'saving' | 'queued' | 'numbering' | 'in-flight' | 'failed';
 
 /**
- * The reason why a message may already be on the server under an unknown number.
+ * Why a message may already be on the server under an unknown sequence number.
  *
- * - `earlier-run`: an earlier run of the client wrote the message, and the database may be a restored backup.
+ * - `earlier-run`: the message was written during an earlier run of the client, and the database may have been restored
+ *   from a backup.
  * - `number-used`: the server rejected the message's number because it belongs to another message.
- * - `unreadable`: the user is not allowed to read the rows that could contain the message, so it is sent with its
- *   existing number and the server reports the outcome for that number.
+ * - `unreadable`: the user does not have permission to read the rows that could contain the message, so it is sent with
+ *   its existing number and the server reports the outcome for that number.
  */
 export type DoubtReason = 'none' | 'earlier-run' | 'number-used' | 'unreadable';
 
@@ -28,11 +29,14 @@ export interface PendingSend {
   isSealing: boolean;
   /** Monotonic time of the last transmission. */
   sentAtMs: number;
-  /** True if the send may already have been transmitted with its number. In that case, only a response can show whether it was accepted. */
+  /**
+   * True if the send may already have been transmitted with its sequence number. In that case, the only way to know
+   * whether it was accepted is to get a response.
+   */
   hasLeft: boolean;
   /** The monotonic time at which the send times out. */
   dueMs: number;
-  /** True if the server's time was known when the send was written, so both clocks can measure how long it has waited. */
+  /** True if the server's time was known when the send was created, so its age can be measured with either clock. */
   isDated: boolean;
   /** The number of consecutive responses that asked for a retry. */
   tries: number;
@@ -63,7 +67,7 @@ export function toSendState({ entry, step }: PendingSend): SendState {
   return { is: 'SENDING', step: entry.hasFiles === true ? 'uploading' : 'queued' };
 }
 
-/** Requeues a failed send, optionally with new content. It keeps its number if it has one. */
+/** Requeues a failed send, optionally with new content. If the send already has a sequence number, it keeps it. */
 export function requeueSend(
   send: PendingSend,
   { serverMs, anew: replacement }: Extract<OutboxEvent, { is: 'retry' }>,
@@ -85,14 +89,17 @@ export function isOverdue({ step, dueMs }: PendingSend, moment: EventContext): b
 }
 
 /**
- * A send can be cancelled as long as it has definitely not left the device. A failed send can always be cancelled. If
- * the server did accept it, its row will still appear.
+ * A send can be cancelled as long as we are sure that it has not left the device. A failed send can always be
+ * cancelled, although its row will still appear if the server did accept it.
  */
 export function isCancellable({ entry, step, hasLeft }: PendingSend): boolean {
   return step === 'failed' || entry.number === undefined || !hasLeft;
 }
 
-/** Whether this is a failed message that is definitely not on the server, so the user can change it and keep the same key. */
+/**
+ * Returns true if the message failed and is definitely not on the server, which means that the user can edit it and
+ * keep the same key.
+ */
 export function isRewritable({ entry, doubt }: PendingSend): boolean {
   const { failed, number, action } = entry;
   if (failed === undefined || number !== undefined || action.is !== 'message') return false;

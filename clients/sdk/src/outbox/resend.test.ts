@@ -24,7 +24,7 @@ describe('resending', () => {
           const held = pairs
             .map((pair) => pair.value as { key: string; number?: { clientSeq: number } })
             .find((entry) => entry.key === clientMessageId);
-          // The entry is either already settled or stored under this exact number.
+          // The entry is either already settled or stored with this exact sequence number.
           if (held !== undefined) assert.equal(held.number?.clientSeq, clientSeq);
         }),
       );
@@ -77,7 +77,7 @@ describe('resending', () => {
     assert.equal(bad.state.get().is, 'SENT');
     assert.deepEqual(getTexts(timeline), ['x', 'y', 'z', 'bad']);
     assert.equal((await bad.accepted).sequence, 4);
-    // S6: retry keeps the key.
+    // S6: a retry reuses the same key.
     assert.equal(fixture.server.direct(ANA, BO).rows[3]?.clientMessageId, bad.key);
   });
 

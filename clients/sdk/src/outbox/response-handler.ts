@@ -35,7 +35,7 @@ export class ResponseHandler {
     const { number } = send.entry;
     switch (event.is) {
       case 'committed':
-        // The server had not seen this number, so it has not seen any higher number either.
+        // This sequence number was new to the server, so the server cannot have seen any higher ones either.
         if (event.commit.replayed !== true && number !== undefined)
           this.#contents.getLane(send.entry.conversationId).confirm(number);
         return this.#onAccepted(send, toPosition(event.commit, moment), number);
@@ -61,12 +61,12 @@ export class ResponseHandler {
     this.#contents.effects.push({ is: 'settled', settled: { entry: send.entry, ...at } });
   }
 
-  /** Replaces references to the accepted send's key with its sequence, which unblocks the sends that depend on it. */
+  /** Replaces references to the accepted send's key with its sequence number, which unblocks the sends that depend on it. */
   #resolve(lane: OutboxLane, key: Key, { sequence }: Place): void {
     const waiting = lane.sends.filter(({ entry }) => getDependencies(entry).includes(key));
     for (const each of waiting) each.entry = resolveRefs(each.entry, key, sequence);
-    // Store these entries now rather than when the message is cached. By then they may have been assigned numbers,
-    // which would be lost.
+    // Save these entries now instead of waiting until the message is cached. By then they may have been assigned
+    // sequence numbers, and the later write would lose them.
     if (waiting.length > 0) this.#contents.store(waiting.map(({ entry }) => toPut(entry)));
   }
 
@@ -80,7 +80,8 @@ export class ResponseHandler {
     const reason = toKnownReason(error.reason);
     if (reason === 'OUT_OF_ORDER') this.#onOutOfOrder(send, lane, error);
     else if (reason === 'IDEMPOTENCY_CONFLICT' || reason === 'TOO_OLD') {
-      // The comparison assigns a new number. If the new number is also rejected, back off to avoid a tight loop.
+      // Checking the send against the server's rows gives it a new sequence number. If that number is also rejected,
+      // back off to avoid a tight loop.
       if (send.tries > 0) lane.waitUntil(moment.monotonicMs + computeBackoffMs(send.tries, moment));
       send.tries += 1;
       send.doubt = 'number-used';
@@ -90,7 +91,7 @@ export class ResponseHandler {
     this.#contents.setStep(send, 'queued');
   }
 
-  /** Either the preceding send was rejected, or this send's number is lower than an accepted number. */
+  /** Either the previous send was rejected, or this send's sequence number is lower than one that was already accepted. */
   #onOutOfOrder(send: PendingSend, lane: OutboxLane, error: WireError): void {
     lane.isSettling = true;
     const { number } = send.entry;
@@ -98,10 +99,11 @@ export class ResponseHandler {
     if (number === undefined || !Number.isSafeInteger(lastAccepted)) return;
     lane.setLastAccepted(number.outboxId, lastAccepted);
     if (lastAccepted < number.clientSeq) return;
-    // A message that was never compared may be on the server under a later number.
-    if (send.doubt === 'unreadable') send.doubt = 'number-used';
-    // An unused number that is lower than an accepted number can never be accepted, so it is safe to assign a new
+    // This message was never checked against the server's rows, so it may already be there under a higher sequence
     // number.
+    if (send.doubt === 'unreadable') send.doubt = 'number-used';
+    // The server will never accept an unused sequence number that is lower than one it has already accepted, so it is
+    // safe to assign a new one.
     else send.entry = withoutNumber(send.entry);
   }
 }

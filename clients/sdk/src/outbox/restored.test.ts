@@ -18,7 +18,7 @@ import { memoryStore } from '../storage/memory.ts';
 const OWN: readonly OwnTable[] = ['meta', 'outbox', 'lanes', 'drafts', 'groups'];
 const CACHE: readonly CacheTable[] = ['meta', 'conversations', 'messages', 'users'];
 
-/** Snapshots a database. Without the cache, the copy also represents a database whose cache the browser cleared. */
+/** Takes a snapshot of a database. A snapshot that leaves out the cache also simulates the browser having cleared the cache. */
 async function copyOf(store: StorePort, what: 'whole' | 'own'): Promise<StorePort> {
   const copy = memoryStore();
   const fence = await copy.claim();
@@ -53,7 +53,10 @@ class Restoring {
     return copyOf(this.#store, 'own');
   }
 
-  /** Creates a backup that includes the cache, with some messages sent to Bo and one written offline. */
+  /**
+   * Creates a backup that includes the cache. It contains some messages that were sent to Bo and one that was written
+   * offline.
+   */
   async wholeBackup(sent: readonly string[], kept: string): Promise<StorePort> {
     const ana = await this.first();
     for (const text of sent) ana.client.direct(BO).send(textContent(text));
@@ -66,7 +69,10 @@ class Restoring {
     return copyOf(this.#store, 'whole');
   }
 
-  /** Creates a backup without the cache. Its sends are queued behind a message that is later dropped, so all their numbers shift. */
+  /**
+   * Creates a backup without the cache. Its pending sends are queued behind a message that is later dropped, which
+   * shifts all of their sequence numbers.
+   */
   async skewedBackup(phone: TestDevice, chat: Conversation, write: () => void): Promise<StorePort> {
     await this.offline();
     const dropped = chat.send(textContent('dropped'));
@@ -85,7 +91,7 @@ class Restoring {
     await phone.client.stop();
   }
 
-  /** Starts a phone on an old database with a different random seed. Incoming frames are delayed. */
+  /** Starts a phone from an old database, using a different random seed. Incoming frames are delayed. */
   restored(store: StorePort): TestDevice {
     const phone = this.world.createDevice(ANA, { store, deviceId: 'dev_ana', seed: this.#seed++ });
     const isOnItsWay = new WeakSet<object>();
@@ -114,7 +120,8 @@ describe('a restored database', () => {
     await r.world.advance(2_000);
     first.client.direct(BO).send(textContent('after the backup'));
     await r.live(first, 500);
-    // The backup still has 'kept' queued, and the next numbers that it would assign have already been used.
+    // The backup still has 'kept' in its queue, and the sequence numbers that it would assign next have already been
+    // used.
     const restored = r.restored(backup);
     await restored.client.start();
     const timeline = restored.client.direct(BO).timeline();
@@ -134,7 +141,7 @@ describe('a restored database', () => {
     const later = Array.from({ length: 40 }, (_, i) => `later ${i}`);
     for (const text of later) first.client.direct(BO).send(textContent(text));
     await r.live(first, 5_000);
-    // More messages than a resume delivers.
+    // Send more messages than a resume can deliver.
     const talk = r.world.server.direct(ANA, BO);
     for (let i = 0; i < 300; i++) r.world.server.postMessage(talk, BO, `away ${i}`);
     r.world.server.pageMessagesMax = 40;
@@ -159,7 +166,8 @@ describe('a restored database', () => {
       for (let i = 0; i < away; i++) r.world.server.postMessage(talk, BO, `away ${i}`);
       const restored = r.restored(backup);
       await restored.client.start();
-      // The rows in a page settle some of the sends, but their numbers do not prove anything about the other sends.
+      // Loading a page of rows resolves some of the pending sends, but their sequence numbers do not prove anything
+      // about the remaining sends.
       restored.client.direct(BO).timeline();
       restored.client.direct(BO).send(textContent('new'));
       await r.world.advance(30_000);
@@ -204,7 +212,7 @@ describe('a restored database', () => {
     await r.world.advance(60_000);
     assert.ok(rejections > 1);
     const rows = r.world.server.conversations.get(group.id)?.rows ?? [];
-    // The message that was dropped after the backup is now sent, because the backup has no record of it being dropped.
+    // The message that was dropped after the backup is now sent, because the backup predates the drop.
     assert.deepEqual(saidIn(rows).slice(-3), ['one', 'x', 'dropped']);
   });
 
@@ -229,7 +237,7 @@ describe('a restored database', () => {
     const talk = r.world.server.direct(ANA, BO);
     for (let i = 0; i < 500; i++) r.world.server.postMessage(talk, BO, `away ${i}`);
     const restored = r.restored(backup);
-    // The phone's clock is days ahead.
+    // Set the phone's clock several days ahead.
     const nowMs = restored.host.nowMs.bind(restored.host);
     restored.host.nowMs = () => nowMs() + 5 * 86_400_000;
     await restored.client.start();
@@ -252,14 +260,15 @@ describe('a restored database', () => {
     const refs = ['x1', 'x2', 'x3'].map((text) => group.send(textContent(text)));
     await r.world.advance(100);
     const backup = await r.backup();
-    // After the backup, only the direct conversation uses up send numbers that the backup has no record of.
+    // After the backup, use up more client sequence numbers, but only in the direct conversation. The backup does not
+    // know about them.
     ana.client.direct(BO).send(textContent('unknown'));
     for (const ref of refs) {
       ref.accepted.catch(() => undefined);
       assert.equal(ref.cancel(), true);
     }
     await r.live(ana, 5_000);
-    // Delay the first send to the group until there is a new outbox.
+    // Delay the first send to the group until a new outbox has been created.
     let isSlow = true;
     r.world.server.onRequest = ({ send }) => {
       if (send?.to !== group.id || !isSlow) return undefined;
@@ -288,7 +297,7 @@ describe('a restored database', () => {
       await r.world.advance(500);
       const talk = r.world.server.conversations.get(group.id);
       assert.ok(talk);
-      // Either the message was sent and the response was lost, or it was not sent before the backup.
+      // At the time of the backup, the message has either been sent with its response lost, or not been sent at all.
       r.world.server.onFrame = (frame) => (frame.commit === undefined ? [frame] : []);
       if (!isNumbered) await r.offline();
       group.send(textContent('x'));
@@ -332,7 +341,7 @@ describe('a restored database', () => {
     const backup = await r.skewedBackup(ana, chat, () => {
       for (const text of ['edited', 'edited again']) chat.edit(key, textContent(text));
     });
-    // The second edit is more than one page of rows later.
+    // Place the second edit more than a full page of rows later.
     const [second] = talk.rows.splice(22, 1);
     assert.equal(second?.body?.edit?.message?.text?.body, 'edited again');
     for (let i = 0; i < 450; i++) r.world.server.postMessage(talk, BO, `away ${i}`);
@@ -358,7 +367,7 @@ describe('a restored database', () => {
     chat.send(textContent('one'));
     await r.world.advance(300);
     const backup = await r.skewedBackup(ana, chat, () => void chat.send(textContent('two')));
-    // More messages than a sync delivers.
+    // Send more messages than a sync can deliver.
     const talk = r.world.server.direct(ANA, BO);
     for (let i = 0; i < 60; i++) r.world.server.postMessage(talk, BO, `away ${i}`);
     const fence = await backup.claim();

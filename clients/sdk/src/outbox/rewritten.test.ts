@@ -106,7 +106,7 @@ describe('pasted text', () => {
   });
 });
 
-/** Creates a message that the server stored a day ago but whose sender never received the acknowledgement. */
+/** Creates a message that the server stored a day ago, without the sender ever receiving the acknowledgement. */
 async function ghost(fixture: ClientFixture, ana: TestDevice): Promise<string> {
   fixture.server.onFrame = (frame) =>
     frame.commit === undefined && frame.rows === undefined && frame.token === undefined

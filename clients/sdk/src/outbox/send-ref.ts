@@ -8,7 +8,7 @@ import { Cell, isShallowEqual } from '../store.ts';
 import type { Failure } from './outbox-entry.ts';
 import type { SettledSend } from './outbox-events.ts';
 
-/** Both methods return whether they had an effect. */
+/** Both methods return true if they had any effect. */
 export interface RefActions {
   retry(): boolean;
   cancel(): boolean;
@@ -29,14 +29,14 @@ export class SendRef implements MessageRef {
     this.#resetPromise();
   }
 
-  /** Called when an outbox holds the message, either as pending or as failed. */
+  /** Called when the message is in an outbox, whether it is pending or has failed. */
   held(actions: RefActions, failed: Failure | undefined): void {
     this.#actions = actions;
     if (failed === undefined) this.markPending();
     else this.markRejected(failed);
   }
 
-  /** Called when the message is no longer in any outbox and it is not known whether the message was sent. */
+  /** Called when the message is no longer in any outbox and we do not know whether it was sent. */
   markUnknown(): void {
     const reason = 'COMMIT_UNKNOWN';
     this.#actions = undefined;
@@ -58,7 +58,7 @@ export class SendRef implements MessageRef {
   }
 
   settled(settled: SettledSend): void {
-    // A failed message may turn out to have been accepted if its row appears.
+    // If the row for a failed message shows up, the message was accepted after all.
     this.markPending();
     const { sequence, timeMs, queued } = settled;
     this.state.set({ is: queued > 0 ? 'STORED' : 'SENT' });
@@ -70,7 +70,7 @@ export class SendRef implements MessageRef {
     this.#reject(new ClientError(failure.reason, 'not sent', failure));
   }
 
-  /** Called when the message will be sent after all, so `accepted` becomes a pending promise again. */
+  /** Called when a failed message is going to be sent after all. Resets `accepted` to a pending promise. */
   markPending(): void {
     if (this.#isRejected) this.#resetPromise();
   }
@@ -81,7 +81,7 @@ export class SendRef implements MessageRef {
       this.#resolve = resolve;
       this.#reject = reject;
     });
-    // Avoid an unhandled rejection, because an application may read the outcome only from `state`.
+    // Avoid an unhandled rejection, because the application may only watch `state` and never await the promise.
     this.#promise.catch(() => undefined);
   }
 }

@@ -151,7 +151,7 @@ describe('sending', () => {
     const fixture = new ClientFixture();
     const ana = await fixture.startDevice(ANA);
     let inFlight = 0;
-    // Rows also settle sends, so drop every frame and not only the commits.
+    // Incoming rows can also confirm a send, so drop every frame rather than just the commits.
     fixture.server.onFrame = () => [];
     fixture.server.onRequest = (frame) => {
       if (frame.send !== undefined) inFlight += 1;

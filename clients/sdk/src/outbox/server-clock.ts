@@ -1,12 +1,12 @@
 /**
  * This device's estimate of the server's time. A phone's wall clock may be off by days and may be corrected at any
- * moment, so the estimate is the last server time plus the monotonic time elapsed since. Across restarts only the wall
- * clock is available, and it is adjusted by the offset last measured against the server. The estimate never runs
- * backward.
+ * moment, so the estimate is the last known server time plus the monotonic time elapsed since then. After a restart,
+ * only the wall clock is available, so it is adjusted by its last measured offset from the server. The estimate never
+ * goes backward.
  */
 import type { HostPort } from '../host.ts';
 
-/** The state persisted for the next run. */
+/** The state that is persisted across restarts. */
 export interface ClockRecord {
   readonly serverMs: number;
   readonly wallMs: number;

@@ -1,4 +1,7 @@
-/** Sends numbered entries as frames. Each entry produces exactly one result, which is undefined if the connection closed. */
+/**
+ * Sends outbox entries as frames once they have sequence numbers. Each entry produces exactly one result, which is
+ * undefined if the connection closed.
+ */
 import type { Connection } from '../connection/connection.ts';
 import type { LocalDirects } from '../local/local-directs.ts';
 import type { ClientFrame } from '../protocol/contract.ts';

@@ -15,7 +15,7 @@ import type { EncryptedConversations } from '../encrypted/encryption-interface.t
 import { ClientError } from './errors.ts';
 import type { Body } from './contract.ts';
 
-/** Fake encryption that takes longest for the first message. */
+/** A fake encryption module that is slowest on the first message. */
 class SlowSeal implements EncryptedConversations {
   readonly inUse = new Cell(false);
   readonly seen: string[] = [];

@@ -11,7 +11,7 @@ import type { Reason } from './reasons.ts';
 export interface EncryptOptions {
   /** The message's client-assigned ID, which is visible to other users. */
   readonly key: Key;
-  /** The reason why the server rejected the previous ciphertext, if the keys changed in the meantime. */
+  /** Why the server rejected the previous ciphertext. Set if the keys changed in the meantime. */
   readonly refusal?: Reason;
 }
 
@@ -21,16 +21,19 @@ export interface ContentPort {
    * ClientError, the send fails with that reason.
    */
   seal(conversationId: ConversationId, body: Body, sealing: EncryptOptions): Body | Promise<Body>;
-  /** Whether the rejected ciphertext is stale because the keys have changed. If so, the content is encrypted again. */
+  /** Returns true if the ciphertext was rejected because the keys have changed. In that case, the content is encrypted again. */
   isStale?(key: Key, reason: Reason): boolean;
-  /** Whether files marked `plain` must be encrypted anyway. Called right before their upload. */
+  /** Returns true if files marked `plain` must be encrypted anyway. Called right before they are uploaded. */
   mustEncryptFiles?(conversationId: ConversationId): Promise<boolean>;
 }
 
 /** Requests that would reveal user content to the server. */
 const REVEALING = /^(Bots\.(Press|Run)|Messages\.Search)$/;
 
-/** For clients without end-to-end encryption. The server would reject plaintext too, but only after reading it. */
+/**
+ * Used by clients that do not support end-to-end encryption. The server would also reject plaintext sent to an
+ * encrypted conversation, but by then it would already have seen the content.
+ */
 export function createPlaintextPort(
   isEncrypted: (id: ConversationId) => boolean,
 ): ContentPort & { intercept<T>(method: string, request: unknown): Promise<T> | undefined } {

@@ -1,7 +1,7 @@
 /**
- * The protocol's types (docs/build/protocol.md) as plain JSON. An absent field has its default value, and only
- * identifiers are always present. 64-bit integers are JSON numbers (<= 2^53-1). Unknown fields and frame kinds are
- * ignored.
+ * The protocol's types (docs/build/protocol.md) as plain JSON. Omitted fields take their default value, and only
+ * identifiers are guaranteed to be present. 64-bit integers are JSON numbers (<= 2^53-1). Unknown fields and frame
+ * kinds are ignored.
  */
 import type { Reason } from './reasons.ts';
 
@@ -67,7 +67,7 @@ export interface TextMessage {
   readonly forwardOf?: string;
   readonly custom?: { readonly schema: string; readonly data: string };
   readonly fallback?: string;
-  /** The message is deleted for everyone this long after it was sent. */
+  /** How long after sending the message is deleted for everyone. */
   readonly expireAfterMs?: number;
   readonly silent?: boolean;
   /**
@@ -78,7 +78,7 @@ export interface TextMessage {
   readonly card?: LinkCard;
   /** Buttons shown below the text of a bot's message. */
   readonly buttons?: readonly { readonly buttons?: readonly Button[] }[];
-  /** A user's request to a bot that was not sent as a message. It appears in the bot's notes to self. */
+  /** A request from a user to a bot that was not posted as a message. It appears in the bot's notes-to-self conversation. */
   readonly event?: BotEvent;
 }
 
@@ -99,7 +99,7 @@ export interface BotEvent {
   readonly kind: 'press' | 'command';
   readonly userId: UserId;
   readonly conversationId: ConversationId;
-  /** The message and the button that a button press refers to. */
+  /** For a button press, these identify the message and the button. */
   readonly sequence?: Sequence;
   readonly buttonId?: string;
 }
@@ -116,7 +116,7 @@ export interface Target {
   readonly clientSeq?: number;
 }
 
-/** A row's body has exactly one key. For an unknown kind, the message's `fallback` is shown. */
+/** A row's body has exactly one key. If the client does not recognize the kind, it shows the message's `fallback`. */
 export interface Body {
   readonly message?: TextMessage;
   readonly edit?: { readonly target: Target; readonly message: TextMessage };
@@ -154,11 +154,14 @@ export interface Body {
   readonly update?: {
     readonly fields?: readonly string[];
     readonly name?: string;
-    /** Used in encrypted groups, where members send the description to each other. */
+    /** Used in encrypted groups, where the description is shared between members as a message. */
     readonly description?: string;
     readonly closed?: boolean;
   };
-  /** If `deleted` is set, the messages remain as deleted messages. Otherwise the readable history starts after them. */
+  /**
+   * If `deleted` is set, the trimmed messages still appear, marked as deleted. Otherwise, the visible history starts
+   * after them.
+   */
   readonly trim?: {
     readonly from?: Sequence;
     readonly through?: Sequence;
@@ -184,7 +187,7 @@ export interface Privacy {
 
 export interface User {
   readonly userId: UserId;
-  /** deleted: the account no longer exists, but its messages may remain. */
+  /** `deleted` means that the account no longer exists, although its messages may remain. */
   readonly kind?: 'person' | 'bot' | 'guest' | 'service' | 'deleted';
   readonly username?: string;
   readonly displayName?: string;
@@ -194,9 +197,9 @@ export interface User {
   /** The commands that a bot accepts. */
   readonly commands?: readonly BotCommand[];
   readonly lastSeenTimeMs?: number;
-  /** Only for the current user. */
+  /** Only set for the current user. */
   readonly privacy?: Privacy;
-  /** Only for the current user. An `admin` may operate the server. */
+  /** Only set for the current user. An `admin` is allowed to administer the server. */
   readonly role?: 'admin';
   readonly createTimeMs?: number;
   readonly updateTimeMs?: number;
@@ -243,7 +246,7 @@ export interface ConversationSettings {
   readonly slowModeMs?: number;
 }
 
-/** A conversation's resource, as this user sees it. */
+/** The conversation resource, as seen by the current user. */
 export interface ConversationResource {
   readonly conversationId: ConversationId;
   readonly kind?: 'direct' | 'group';
@@ -251,10 +254,10 @@ export interface ConversationResource {
   readonly pictureMediaId?: string;
   readonly creatorUserId?: UserId;
   readonly encryption?: 'none' | 'mls';
-  /** Only with mls: the latest row that changed the keys or members, and the latest commit. */
+  /** Only set for MLS conversations: the latest row that changed the keys or members, and the latest commit. */
   readonly mlsEpoch?: Sequence;
   readonly mlsCommit?: Sequence;
-  /** Only with mls: the row that enabled encryption. Absent if the conversation was encrypted from the start. */
+  /** Only set for MLS conversations: the row that enabled encryption. Absent if the conversation was encrypted from the start. */
   readonly encryptedFrom?: Sequence;
   readonly memberCount?: number;
   readonly membersMax?: number;
@@ -317,7 +320,7 @@ export interface InvitePreview {
   readonly name: string;
   readonly pictureUrl?: string;
   readonly memberCount: number;
-  /** An encrypted group has no visible name, and only users with an account can join it. */
+  /** If the group is encrypted, its name is not visible and only users with an account can join. */
   readonly encrypted?: boolean;
 }
 
@@ -365,7 +368,7 @@ export interface Message {
   readonly outboxId?: string;
   readonly clientSeq?: number;
   readonly clientMessageId?: string;
-  /** Absent when deleted. */
+  /** Absent if the message was deleted. */
   readonly content?: Body;
   readonly editTimeMs?: number;
   readonly editCount?: number;
@@ -449,7 +452,7 @@ export interface PresenceUpdate {
     readonly userId: UserId;
     readonly status?: 'online' | 'away' | 'busy' | 'offline';
     readonly lastSeenTimeMs?: number;
-    /** The update time of the User. A cached user with an older value is stale. */
+    /** When the user was last updated. A cached user with an older timestamp is stale. */
     readonly updateTimeMs?: number;
   }[];
 }

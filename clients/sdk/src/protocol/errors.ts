@@ -25,9 +25,9 @@ export class ClientError extends Error {
 }
 
 /**
- * Reasons that are final even though they are not marked "fix": the target is gone or never existed, has expired, or is
- * permanently closed. Other reasons marked "never" (a block, a role, a membership, a quota) describe conditions that
- * can change, after which the same request is accepted.
+ * Reasons that are final even though they are not marked "fix", because the target was deleted, never existed, has
+ * expired or is permanently closed. The other reasons marked "never" (a block, a role, a membership, a quota) describe
+ * conditions that can change, so the same request may be accepted later.
  */
 const FINAL: ReadonlySet<Reason> = new Set<Reason>([
   'SENDER_MISMATCH',
@@ -44,18 +44,18 @@ const FINAL: ReadonlySet<Reason> = new Set<Reason>([
   'ENCRYPTED_NO_SEARCH',
 ]);
 
-/** Whether a request that was rejected for this reason may still succeed unchanged. */
+/** Whether a request that was rejected for this reason could still succeed if it is retried as is. */
 export function canStillSucceed(reason: Reason): boolean {
   return REASONS[reason].retry !== 'fix' && !FINAL.has(reason);
 }
 
-/** Whether the request should be retried automatically, after a delay or with the next credential. */
+/** Whether the request should be retried automatically, either after a delay or with new credentials. */
 export function shouldRetryLater(reason: Reason): boolean {
   const { retry } = REASONS[reason];
   return retry === 'wait' || retry === 'backoff' || retry === 'sign_in';
 }
 
-/** Maps a reason that this version does not know to INVARIANT, which is retried later. */
+/** Maps any reason that this version does not recognize to INVARIANT, so that the request is retried later. */
 export function toKnownReason(reason: string | undefined): Reason {
   return reason !== undefined && Object.hasOwn(REASONS, reason) ? (reason as Reason) : 'INVARIANT';
 }

@@ -1,6 +1,7 @@
 /**
  * An ID is `<prefix>_` followed by the 16 bytes of a UUID, encoded as 26 lowercase Crockford base32 characters.
- * Conversation IDs are derived, so direct conversations and groups have their IDs before any server knows about them.
+ * Conversation IDs are derived deterministically, so a direct conversation or group has an ID before any server knows
+ * about it.
  */
 import { sha256 } from '@noble/hashes/sha2.js';
 import type { ConversationId, UserId } from './contract.ts';
@@ -51,9 +52,12 @@ export function isId(prefix: string, text: string): boolean {
   return decodeId(prefix, text) !== undefined;
 }
 
-/** Returns the ID of the direct conversation between two users. Passing the same user twice gives their notes to self. */
+/**
+ * Returns the ID of the direct conversation between two users. Passing the same user twice returns the ID of their
+ * notes-to-self conversation.
+ */
 export function directConversationId(a: UserId, b: UserId): ConversationId {
-  // IDs have the same sort order as text and as bytes.
+  // IDs sort the same way whether they are compared as text or as bytes.
   const [low, high] = a <= b ? [a, b] : [b, a];
   return deriveId('parley.direct.v1\0', decodeUserId(low), decodeUserId(high));
 }
@@ -62,7 +66,7 @@ export function groupConversationId(creator: UserId, requestId: string): Convers
   return deriveId('parley.group.v1\0', decodeUserId(creator), parseUuid(requestId));
 }
 
-/** Returns a message's global ID, built from its time, its sequence and the end of its conversation ID. */
+/** Returns a message's global ID, built from its timestamp, its sequence number and the last part of its conversation ID. */
 export function buildMessageId(
   conversationId: ConversationId,
   { timeMs, sequence }: { readonly timeMs: number; readonly sequence: number },

@@ -29,8 +29,8 @@ export interface Form {
   readonly pieces: readonly string[];
   readonly pattern: RegExp;
   /**
-   * The minimum number of letters that must precede a match in the middle of a word. Infinity allows matches only at
-   * the start of a word.
+   * The minimum number of letters that must precede a match in the middle of a word. Infinity means that only the start
+   * of a word can match.
    */
   readonly leadMin: number;
   /** Whether the match must end at a word boundary, must not end inside a number, or may end anywhere. */
@@ -45,18 +45,18 @@ export interface SearchableText {
   readonly spellings: readonly string[];
 }
 
-/** LIMIT: further terms are ignored. */
+/** Limitation: any terms beyond this number are ignored. */
 const TERMS_MAX = 12;
 /** The maximum number of matches per form. More would not fit in a snippet. */
 const MATCHES_MAX = 80;
 /**
- * Rejected matches may overlap until their total length reaches this multiple of the text's length. Only repetitive
- * text reaches the limit.
+ * After a match is rejected, the search backs up to look for an overlapping match. It stops doing so once the total
+ * length of the rejected matches reaches this multiple of the text length, which only happens with repetitive text.
  */
 const REJECTED_LENGTHS_MAX = 4;
 /** The maximum distance that a highlight is extended in each direction to cover the whole word. */
 const EXTENSION_UNITS_MAX = 40;
-/** Phones replace straight quotes with language-specific typographic quotes. */
+/** Includes language-specific typographic quotes, because phones substitute them for straight quotes. */
 const PHRASE = /["“”„«»「『＂]([^"“”„«»」』＂]*)["“”«»」』＂]/;
 const PARTICLE = '(?:에서|에게|으로|부터|까지|[은는이가을를의에도만와과로])';
 const WORD_END_IN_KOREAN = new RegExp(`들?${PARTICLE}{0,2}(?![가-힣])`, 'y');
@@ -89,9 +89,9 @@ const INFLECTIONS: readonly (readonly [RegExp, string])[] = [
  */
 const UMLAUT_PLURAL = /^(.*[äöü].+?)e[nr]?$/i;
 
-/** An empty result means that the query has nothing to search for. */
+/** An empty result means that the query does not contain any searchable terms. */
 export function parseQuery(query: string): readonly Term[] {
-  // Splitting puts the quoted parts at the odd indexes.
+  // After the split, the quoted phrases are at the odd indexes.
   const terms = query.split(PHRASE).flatMap((part, i) => {
     if (i % 2 === 1) return [getSpellings(part).flatMap((phrase) => buildForm(phrase, 'phrase'))];
     return part.split(/[^\S\ufeff]+|[、。，]/).map(buildWordForms);
@@ -134,7 +134,7 @@ function buildForm(spelling: string, role: 'prefix' | 'suffix' | 'inflection' | 
     return `${GAP}${needsGap ? '+' : '*'}${literal}`;
   });
   const letters = /^[\p{L}\p{M}]*/u.exec(first)?.[0].length ?? 0;
-  // Shorter terms are more likely to match by accident, such as `rain` in `training`.
+  // Shorter terms are more likely to produce false matches, such as `rain` in `training`.
   const isPart = role !== 'phrase' && letters >= (role === 'suffix' ? 3 : 4);
   const leadMin = isPart ? Math.max(1, Math.min(3, 7 - letters)) : Infinity;
   let end: Form['end'] = 'any';
@@ -200,7 +200,7 @@ function findHighlights(
     });
 }
 
-/** The start and end of each match, extended to whole words. */
+/** Returns the start and end of each match, extended to word boundaries. */
 function findMatches(form: Form, text: string): readonly (readonly [number, number])[] {
   const { pattern } = form;
   const matches: (readonly [number, number])[] = [];

@@ -1,12 +1,12 @@
 // Copied from core/name-search.ts by `npm run generate`; do not edit.
 /**
- * Name search, shared by servers and clients. It ignores differences in case, accents, apostrophes, hyphens, width and
- * word order, and accepts substitutes for letters that are missing from a keyboard. A name matches if every word in the
- * query is a prefix of one of the name's parts. This module is pure and has no imports because the SDK contains a copy
- * of it.
+ * Name search, shared by servers and clients. It ignores differences in case, accents, apostrophes, hyphens, character
+ * width and word order, and accepts common substitutes for letters that a keyboard may not have. A name matches if
+ * every word in the query is a prefix of one of the name's parts. This module is pure and has no imports, because the
+ * SDK contains a copy of it.
  */
 
-/** A part of a name: either letters with their combining marks and digits, or a single symbol (emoji). */
+/** Matches one part of a name: either a run of letters, combining marks and digits, or a single symbol (emoji). */
 const PARTS = /[\p{L}\p{M}\p{N}]+|\p{So}/gu;
 const APOSTROPHES =
   /['\u2018\u2019\u201b\u02b9-\u02bf\u2032\u05f3\u1fbf\u1ffd`\u00b4\uff07\u{a78c}]/gu;
@@ -23,7 +23,7 @@ const LETTERS: Readonly<Record<string, string>> = {
   ...{ ŋ: 'n', ə: 'e', ƙ: 'k', ɓ: 'b', ɗ: 'd', ς: 'σ', ґ: 'г' },
   ...{ ٱ: 'ا', ى: 'ي', ی: 'ي', ک: 'ك', ة: 'ه' },
 };
-/** Letters that users also type as two letters when they are not available on the keyboard. */
+/** Letters that are often typed as two letters when the keyboard does not have them. */
 const DIGRAPHS: Readonly<Record<string, string>> = { ä: 'ae', ö: 'oe', ü: 'ue', ø: 'oe', å: 'aa' };
 const DIGRAPH_LETTERS = /[äöüøå]/g;
 const LETTER = new RegExp(`[${Object.keys(LETTERS).join('')}]`, 'gu');
@@ -49,9 +49,9 @@ export function splitQuery(query: string): readonly string[] {
 }
 
 /**
- * Returns the strings that query words are prefix-matched against: each part of a name, joined with any parts attached
- * after it. `O’Malley` yields `omalley` and `malley`, `Jean-Luc` yields `jeanluc` and `luc`, and `Müller` yields
- * `muller` and `mueller`.
+ * Returns the strings that query words are prefix-matched against: each part of the name, concatenated with any parts
+ * that are attached to its end. For example, `O’Malley` yields `omalley` and `malley`, `Jean-Luc` yields `jeanluc` and
+ * `luc`, and `Müller` yields `muller` and `mueller`.
  */
 export function splitName(name: string): readonly string[] {
   const found = new Set<string>();

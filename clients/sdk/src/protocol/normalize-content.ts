@@ -1,6 +1,6 @@
 /**
- * Normalizes a message's line endings as the server does, because users paste text from Windows and classic Mac OS.
- * This happens before the message is stored locally, so that the displayed text matches what is sent.
+ * Normalizes a message's line endings the same way the server does, because users paste text from Windows and classic
+ * Mac OS. This happens before the message is stored locally, so that the displayed text matches what is sent.
  */
 import type { Content } from '../message-interface.ts';
 import { remapRanges, normalizeLineEnds } from './text-cleanup.ts';
@@ -12,7 +12,7 @@ export function normalizeContent(content: Content): Content {
   const kept =
     fallback === undefined ? content : { ...content, fallback: normalizeLineEnds(fallback) };
   if (text === undefined || keptBody === body) return kept;
-  // A field whose value is 0 may be omitted.
+  // Fields with a value of 0 may be omitted.
   const entities = text.entities?.map((each) => ({ offset: 0, length: 0, ...each }));
   const moved = entities === undefined ? {} : { entities: remapRanges(body, entities) };
   return { ...kept, text: { ...text, body: keptBody, ...moved } };

@@ -1,4 +1,4 @@
-/** The cache is bounded (S12). The oldest data that is not being viewed is evicted and reappears as a gap. */
+/** Tests the cache size limit (S12). The oldest data that is not on screen is evicted, and shows up as a gap in the timeline. */
 import 'fake-indexeddb/auto';
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

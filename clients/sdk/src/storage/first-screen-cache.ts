@@ -57,7 +57,7 @@ export class FirstScreenCache {
     };
     await this.#store
       .writeCache([{ table: 'meta', key: ['shelf'], value }])
-      // The next change retries the save. A passive tab should not save at all.
+      // The save is retried on the next change. A passive tab is not supposed to save anyway.
       .catch(() => undefined);
   }
 }

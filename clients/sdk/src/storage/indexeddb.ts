@@ -2,9 +2,9 @@
  * The IndexedDB store. It uses two databases, so that losing the cache never affects `own`. The fence is stored in
  * `own` and is read in every write transaction.
  *
- * Write transactions run sequentially, each transaction on `own` waits for the disk, and sending one message takes
- * several transactions. Writes to `own` are therefore added to the transaction that is already queued, so a slow device
- * produces larger transactions instead of a longer queue.
+ * Write transactions run one at a time, each transaction on `own` waits for the disk, and sending a message takes
+ * several transactions. To keep up, new writes to `own` join the transaction that is already queued, so a slow device
+ * ends up with larger transactions instead of a longer queue.
  */
 import { type IDBPDatabase, type IDBPObjectStore, type IDBPTransaction, openDB } from 'idb';
 import { ClientError } from '../protocol/errors.ts';
@@ -85,7 +85,7 @@ class IdbStore implements StorePort {
     return this.#read('cache', table, range);
   }
 
-  /** The writes to `own` are on disk when this resolves. */
+  /** Resolves once the writes to `own` are on disk. */
   async writeOwn(puts: readonly StorePut<OwnTable>[], fence: number): Promise<void> {
     checkSizes(puts);
     if (this.#batch?.fence !== fence) this.#batch = this.#startBatch(fence);
@@ -183,7 +183,8 @@ class IdbStore implements StorePort {
           for (const table of [...upgraded.objectStoreNames]) upgraded.deleteObjectStore(table);
         for (const table of TABLES[database]) upgraded.createObjectStore(table);
       },
-      // Another tab has a newer version, or storage was cleared. The next use reopens the database.
+      // Another tab has opened a newer version, or storage was cleared. The database is reopened the next time it is
+      // used.
       blocking: () => this.#closeDatabase(database),
       terminated: () => this.#closeDatabase(database),
     });

@@ -1,6 +1,7 @@
 /**
- * Loads the cache at startup. The shelf lists the conversations on the first screen, so these are read first and the
- * rest follow in order. Unreadable records are treated as not cached, because the server has all the data.
+ * Loads the cache at startup. The conversations on the first screen, which are listed in the shelf record, are read
+ * first, and the rest follow in order. Unreadable records are treated as cache misses, because the server has all the
+ * data.
  */
 import type { UserId } from '../protocol/contract.ts';
 import { ConversationLog, type LogRecord } from '../log/conversation-log.ts';
@@ -17,7 +18,7 @@ export interface FirstScreen extends FirstScreenRecord {
   readonly logs: readonly ConversationLog[];
 }
 
-/** Reads the conversations listed in the shelf. Returns undefined if there is no shelf. */
+/** Reads the conversations listed in the shelf record. Returns undefined if the record does not exist. */
 export async function loadFirstScreen(
   store: ResilientStore,
   me: UserId,
@@ -42,7 +43,7 @@ export interface LoadedCache {
   readonly transports: readonly StoredPair[];
 }
 
-/** Reads all conversations, in chunks, and the token that covers them. */
+/** Reads all conversations in chunks, along with the sync token that covers them. */
 export async function loadCache(
   store: ResilientStore,
   take: (logs: readonly ConversationLog[]) => void,
@@ -64,7 +65,7 @@ export async function loadCache(
   const [contacts] = await store.readCache('meta', under('contacts'));
   const transports = await store.readCache('meta', under('transport'));
   const { syncToken = '' } = (token?.value ?? {}) as { syncToken?: string };
-  // Discard the token if a damaged record was skipped, because the token would still cover that record. Without a
+  // If a damaged record was skipped, discard the token, because it implies that we still have that record. Without a
   // token, the list is fetched again.
   return { users, contacts, syncToken: isSound ? syncToken : '', transports };
 }

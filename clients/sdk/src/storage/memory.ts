@@ -20,7 +20,7 @@ export function memoryStore(): StorePort {
 }
 
 interface SortedTable {
-  /** In ascending order. */
+  /** Sorted in ascending order. */
   readonly keys: StoreKey[];
   readonly values: string[];
 }

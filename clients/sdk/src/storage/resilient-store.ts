@@ -16,7 +16,7 @@ import type {
 } from './store-port.ts';
 
 export interface ResilientStoreEvents {
-  /** Called when storage is lost, along with the cache's contents. */
+  /** Called when storage becomes unavailable and the cached data is lost. */
   onLost(): void;
   /** Called when another owner has claimed the data. */
   onFenced(): void;
@@ -100,7 +100,7 @@ export class ResilientStore {
     return true;
   }
 
-  /** Runs once, on the first failure. Later failures wait for it. */
+  /** Falls back to the in-memory store on the first failure. Later failures wait for the same fallback to finish. */
   #fallBackToMemory(): Promise<void> {
     this.#fallback ??= (async () => {
       const memory = memoryStore();

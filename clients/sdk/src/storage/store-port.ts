@@ -21,7 +21,7 @@ export type StoreKey = readonly (string | number)[];
 export interface StorePut<T extends string> {
   readonly table: T;
   readonly key: StoreKey;
-  /** Plain JSON. If absent, the key is deleted. */
+  /** A plain JSON value. If omitted, the key is deleted. */
   readonly value?: unknown;
 }
 
@@ -30,7 +30,7 @@ export interface StoreRange {
   readonly from: StoreKey;
   readonly through: StoreKey;
   readonly limit?: number;
-  /** Largest key first. */
+  /** If true, results are returned in descending key order. */
   readonly reverse?: boolean;
 }
 
@@ -55,8 +55,8 @@ export interface StorePort {
 }
 
 /**
- * The limit is larger than any message that a server accepts: 64 KiB of protobuf grows by at most 6x in JSON, which
- * happens when every byte is a control character. A rejected value prevents its whole batch from being stored.
+ * Large enough for any message that a server accepts. 64 KiB of protobuf grows by at most 6x as JSON, in the worst case
+ * where every byte is a control character. If a value is rejected, its entire batch fails to be stored.
  */
 export const VALUE_BYTES_MAX: number = 512 * 1024;
 

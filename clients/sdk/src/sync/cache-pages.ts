@@ -1,10 +1,10 @@
 /**
- * Limits the size of the message cache. Sizes are tracked per page of 64 sequences. When the cache is full, the oldest
- * pages by server time are evicted, except pages that a window is showing or that were just read. Evicted pages become
- * holes, which are refetched when the user scrolls to them. The outbox, drafts and markers are stored in the other
- * database and are never evicted.
+ * Limits the size of the message cache. Sizes are tracked per page of 64 sequence numbers. When the cache is full, the
+ * oldest pages by server time are evicted, except for pages that are visible in a window or were just read. Evicted
+ * pages leave gaps, which are refetched when the user scrolls to them. The outbox, drafts and markers are stored in the
+ * other database and are never evicted.
  *
- * Invariant: a page's record is written in the same transaction as its messages, so the sizes are correct after any
+ * Invariant: a page's record is written in the same transaction as its messages, so the sizes are still correct after a
  * crash.
  */
 import type { ConversationId, Message, Sequence } from '../protocol/contract.ts';
@@ -14,13 +14,16 @@ import type { CacheTable, StoredPair, StorePut } from '../storage/store-port.ts'
 
 /** The size limit for the whole cache, unless the application sets `cacheBytesMax`. */
 export const CACHE_BYTES_MAX = 200_000_000;
-/** The fraction reserved for messages. The list, names and the shelf use the rest and have their own limits. */
+/**
+ * The fraction of the cache reserved for messages. The rest is used by the conversation list, names and the shelf
+ * record, which have their own limits.
+ */
 const MESSAGES_SHARE = 0.8;
 /** Eviction frees space until usage falls to this fraction of the limit, so that the next message does not trigger eviction again. */
 const LOW_SHARE = 0.99;
 /**
- * The fraction of recently written pages that are protected from eviction, because a page that was just read is about
- * to be shown.
+ * The most recently written pages, up to this fraction of the limit, are protected from eviction, because a page that
+ * was just read is about to be displayed.
  */
 const RECENT_SHARE = 0.05;
 /** Enough for two Messages.List responses, each of which may start and end mid-page. */
@@ -44,7 +47,7 @@ interface Page {
 
 export class CachePages {
   readonly #bytesMax: number;
-  /** Least recently written first. */
+  /** Ordered from least to most recently written. */
   readonly #pages = new Map<string, Page>();
   #bytes = 0;
 
@@ -72,7 +75,10 @@ export class CachePages {
     return this.#bytes > this.#bytesMax;
   }
 
-  /** Accounts for written and erased messages, and returns the records that must be written with them. */
+  /**
+   * Updates page sizes for messages that were written or erased, and returns the page records to write in the same
+   * transaction.
+   */
   track(messages: Iterable<MessageSizeDelta>): StorePut<CacheTable>[] {
     const touched = new Map<string, Page>();
     for (const { conversationId, sequence, timeMs, bytes } of messages) {

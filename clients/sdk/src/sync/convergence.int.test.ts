@@ -1,6 +1,6 @@
 /**
- * Checks that every arrival order converges (S7) and that no message is lost or duplicated (S4, S5), over random
- * histories with lost replies, duplicate pushes, gaps, late pages, dropped connections and crashes.
+ * Checks that the client converges regardless of arrival order (S7) and that messages are never lost or duplicated (S4,
+ * S5). Uses random histories with lost replies, duplicate pushes, gaps, late pages, dropped connections and crashes.
  */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
@@ -49,7 +49,7 @@ type Step =
   | { readonly is: 'wait'; readonly ms: number }
   | { readonly is: 'fault'; readonly kind: 'lost-commit' | 'double' | 'gap' | 'none' };
 
-/** The message index, counted from the newest so that changes affect visible messages. */
+/** The message index, counting back from the newest message so that changes affect messages that are visible. */
 const at = fc.nat({ max: 80 });
 const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 6, arbitrary: fc.constantFrom<Step>({ is: 'send' }, { is: 'theirs' }) },
@@ -103,8 +103,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 /**
- * Over a WebSocket, replies and pushes arrive in the order the server wrote them. When they use separate requests,
- * either may arrive first.
+ * Over a WebSocket, replies and pushes arrive in the order the server wrote them. If they travel in separate requests,
+ * either one may arrive first.
  */
 type Ahead = 'none' | 'replies' | 'pushes';
 const BEHIND_MS = 30;
@@ -135,7 +135,7 @@ class Run {
     this.world.server.append(this.talk, BO, createCommit(0));
   }
 
-  /** The conversation as it would appear on a server that can read it. */
+  /** The conversation as it would look on a server that could read its messages. */
   get open(): FakeConversation {
     return this.#isSealed ? createPlaintextCopy(this.talk) : this.talk;
   }
@@ -213,7 +213,8 @@ class Run {
         this.theirs({ message: textContent(`theirs ${this.talk.head}`) });
         return;
       case 'edit':
-        // When the server cannot read messages, the devices enforce that users can only edit their own messages.
+        // When the server cannot read messages, it is up to the devices to enforce that users only edit their own
+        // messages.
         if (
           target !== undefined &&
           !this.#isDeleted(target) &&
@@ -254,7 +255,7 @@ class Run {
         const [oldest] = this.#open;
         if (this.#open.length > 2) this.#open.shift();
         oldest?.close();
-        // Pick any position. Messages fetched there may evict messages fetched elsewhere.
+        // Jump to an arbitrary position. Fetching the messages there may evict messages that were fetched earlier.
         const sequence = 1 + ((each.at * 97) % this.talk.head);
         this.#open.push(chat.timeline({ sequence }));
         await this.phone.host.advance(5);
@@ -307,7 +308,7 @@ class Run {
     if (areHere) this.#e2ee.client?.onKeysReady(this.talk.id);
   }
 
-  /** Ends all faults: the network is up, nothing more is lost, and time advances. */
+  /** Clears all faults, so that the network is up and nothing else is lost, and then advances time. */
   async heal(): Promise<void> {
     this.#fault = 'none';
     this.#setKeys(true);
@@ -356,7 +357,7 @@ class Run {
     await this.#checkWeights();
   }
 
-  /** Checks that the recorded page sizes match the stored data, regardless of what was evicted, erased or wiped (S12). */
+  /** Checks that the recorded page sizes match the stored data, no matter what has been evicted, erased or wiped (S12). */
   async #checkWeights(): Promise<void> {
     const all = { from: [], through: ['\uffff'] };
     const weights = new Map<string, number>();

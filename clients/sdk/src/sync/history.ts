@@ -24,7 +24,7 @@ export interface HistoryHooks {
   readonly client: Pick<ServerCalls, 'call'>;
   sync(): Sync;
   entry(key: Key): OutboxEntry | undefined;
-  /** Called with a fetched row that may be one of this user's sends. */
+  /** Called for each fetched row that might have been sent by this user. */
   onRow(row: LogRow): void;
 }
 
@@ -45,7 +45,7 @@ export class History {
 
   /**
    * Returns the cached messages in [from, through], in ascending order. If `isNewest` is set, returns the newest
-   * `limit` of them.
+   * `limit` messages in that range.
    */
   async readMessages(
     id: ConversationId,
@@ -102,7 +102,7 @@ export class History {
     const left = (): OutboxEntry[] => keys.flatMap((key) => this.#hooks.entry(key) ?? []);
     const log = this.#hooks.sync().machine.logs.get(id);
     if (log === undefined) return this.#rejectUnknown(id);
-    // If that row is unknown, compare against all readable rows.
+    // If we don't know the newest row at the time the send was created, compare against all readable rows.
     const knownOf = ({ above }: OutboxEntry): Sequence | undefined =>
       above?.epoch === log.epoch ? (above.sequence ?? 0) : undefined;
     const floor = Math.min(...left().map((entry) => knownOf(entry) ?? 0));
@@ -120,7 +120,10 @@ export class History {
     return left().every((entry) => (knownOf(entry) ?? 0) >= log.first - 1);
   }
 
-  /** Either the server rejects the read, or the conversation will appear in the list that is currently being fetched. */
+  /**
+   * Handles a conversation that is not known locally. Either the server will reject the read, or the conversation will
+   * show up in the list that is currently being fetched.
+   */
   async #rejectUnknown(id: ConversationId): Promise<never> {
     await this.#hooks.client.call<ListMessagesAnswer>('Messages.List', {
       conversationId: id,

@@ -30,14 +30,14 @@ export function getCoveredRange(
     const from = request.after + 1;
     return isShort ? { from, through: answer.asOf ?? answer.head ?? from } : { from };
   }
-  // In a page centered on a position, either half may be short, so only the range between the first and last messages
-  // is known to be complete.
+  // When a page is centered on a position, either half may come up short, so only the range between the first and last
+  // messages is known to be complete.
   if (request.around !== undefined || request.atTimeMs !== undefined) return {};
   const through = answer.asOf ?? answer.head ?? 0;
   return isShort ? { from: 1, through } : { through };
 }
 
-/** Whether there are no more messages beyond the response in the direction of the read. */
+/** Returns true if the response reaches the end of the history in the direction being read. */
 export function isAtEdge(request: PageRequest, answer: ListMessagesAnswer): boolean {
   const count = answer.messages?.length ?? 0;
   return answer.cut !== true && count < (request.limit ?? LIMIT_DEFAULT);

@@ -1,4 +1,4 @@
-/** Reads a paginated response through to its last page, with no limit on the number of pages. */
+/** Reads every page of a paginated response, with no limit on the number of pages. */
 import { ClientError } from '../protocol/errors.ts';
 
 /**

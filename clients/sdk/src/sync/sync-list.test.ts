@@ -21,7 +21,7 @@ describe('reading the whole list', () => {
     const fixture = new ClientFixture();
     fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'hi');
     const inner = memoryStore();
-    // Make storage slow enough that both frames are queued by the time it responds.
+    // Slow down storage so that both frames have been queued by the time it responds.
     const slow = {
       ...bindMethods(inner),
       readCache: async (...a: Parameters<typeof inner.readCache>) => {
@@ -48,7 +48,7 @@ describe('reading the whole list', () => {
       if (frame.call?.method !== 'Sync.ListConversations') return undefined;
       lists += 1;
       if (lists > 1) return undefined;
-      // The response is stale. The later change is not pushed, so the gap is the only signal.
+      // Return a stale response. The newer change is never pushed, so the gap is the only sign of it.
       connection.pushRaw({ gap: { scope: 'all', reason: 'RESYNC' } });
       const { onFrame } = fixture.server;
       fixture.server.onFrame = () => [];

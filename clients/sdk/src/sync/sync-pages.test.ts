@@ -14,7 +14,7 @@ import {
 const SYNC = 'Sync.SyncConversation';
 const LIST = 'Sync.ListConversations';
 
-/** Creates a phone that was offline while all its cached messages were edited. Each sync page contains one edit. */
+/** Creates a phone that was offline while all of its cached messages were edited. Each sync page contains one edit. */
 async function setUpOfflineEdits(
   edits: number,
   o: TestDeviceOptions = {},
@@ -33,7 +33,7 @@ async function setUpOfflineEdits(
     fixture.server.append(talk, BO, {
       edit: { target: { sequence: n }, message: { text: { body: `e${n}` } } },
     });
-  // More messages than a resume delivers.
+  // Send more messages than a resume can deliver.
   for (let i = 0; i < 260; i++) fixture.server.postMessage(talk, BO, `away ${i}`);
   fixture.server.pageMessagesMax = 1;
   fixture.server.calls.length = 0;

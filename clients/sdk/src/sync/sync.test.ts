@@ -49,7 +49,7 @@ describe('sync', () => {
       fixture.server.append(talk, BO, {
         edit: { target: { sequence: n }, message: { text: { body: `e${n}` } } },
       });
-    // More messages than a resume delivers.
+    // Send more messages than a resume can deliver.
     for (let i = 0; i < 260; i++) fixture.server.postMessage(talk, BO, `away ${i}`);
     fixture.server.pageMessagesMax = 6;
     fixture.server.calls.length = 0;
@@ -86,7 +86,7 @@ describe('sync', () => {
   it('hides no messages when content is much larger as JSON than the server’s limit', async () => {
     const fixture = new ClientFixture();
     const ana = await fixture.startDevice(ANA);
-    // 60 KB of protobuf.
+    // This comes to 60 KB when encoded as protobuf.
     const entities = Array.from({ length: 6_000 }, () => ({ type: 'bold', length: 1 }));
     const text = { body: 'x', entities };
     fixture.server.append(fixture.server.direct(ANA, BO), BO, { message: { text } });
@@ -127,7 +127,7 @@ describe('sync', () => {
       if (i % 3 === 0) await fixture.advance(50);
     }
     await fixture.advance(300);
-    // Tokens count changes, including markers. A token must never cover a row that has not been stored.
+    // A token counts changes, including marker updates. It must never advance past a row that has not been stored yet.
     for (const { token, head } of seen) {
       const changes = Number(token.slice(1) || 0);
       const claimed = Math.max(0, ...[...rowsAt].filter(([at]) => at <= changes).map(([, n]) => n));
@@ -209,7 +209,7 @@ describe('sync', () => {
     for (let i = 1; i <= 60; i++) fixture.server.postMessage(talk, BO, `m${i}`);
     await fixture.advance(500);
     await ana.client.stop();
-    // On a new device, the timeline contains only holes.
+    // On a new device, the timeline is all holes.
     const tablet = await fixture.startDevice(ANA);
     const held: (() => void)[] = [];
     fixture.server.onFrame = (frame, connection) => {
@@ -281,7 +281,8 @@ describe('sync', () => {
       isExpired = false;
       return { ready: { resumed: false, epoch: 7 } };
     };
-    // The rejection above responds to the hello without making the connection ready. The next attempt fetches the list.
+    // The handler above responds to the hello, but the connection does not become ready. The next attempt fetches the
+    // list.
     ana.host.emitSignal('online');
     const timeline = ana.client.direct(BO).timeline();
     await fixture.advance(1_000);
@@ -353,7 +354,7 @@ describe('sync', () => {
   });
 });
 
-/** Creates a group and returns a rename function that pushes only the row. */
+/** Creates a group, and returns a function that renames it by pushing only the row. */
 async function withGroup(): Promise<{
   world: ClientFixture;
   rename(to: string): void;

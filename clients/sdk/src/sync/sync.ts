@@ -1,7 +1,8 @@
 /**
- * Drives the sync machine. Events are processed in batches: the required data is read from the cache, the machine
- * processes the events, and all changes are written in one transaction with the sync token that covers them. Also
- * fetches any outstanding data from the server: the conversation list, a conversation's changes, or a stale resource.
+ * Drives the sync state machine. Events are processed in batches: the required data is read from the cache, the state
+ * machine processes the events, and all changes are written in one transaction along with the sync token that covers
+ * them. Also fetches anything that is still needed from the server: the conversation list, a conversation's changes, or
+ * a stale resource.
  */
 import { CachePages, type PageSpan, getMessageSize } from './cache-pages.ts';
 import type {
@@ -30,8 +31,8 @@ import {
 /** The maximum number of events per transaction. */
 const BATCH_MAX = 64;
 /**
- * The maximum number of pushes waiting to be applied. Above this, the connection is dropped and resumes from the stored
- * token.
+ * The maximum number of pushes waiting to be applied. If this is exceeded, the client disconnects and resumes from the
+ * stored token.
  */
 export const QUEUE_MAX = 4_096;
 const SYNCS_AT_ONCE = 6;
@@ -40,7 +41,7 @@ const PAGES_WAITING_MAX = 8;
 const SYNC_RETRY_MS = 2_000;
 /** How long a sync waits for rows, which usually arrive right after their resource. */
 const GRACE_MS = 150;
-/** The maximum number of this user's messages per conversation to check against a server that was restored from a backup. */
+/** After the server is restored from a backup, the maximum number of this user's messages to check per conversation. */
 const OWN_KEPT_MAX = 200;
 const LATE_MS = 5_000;
 
@@ -52,12 +53,12 @@ export interface SyncHooks {
   };
   /** Called before the write, as soon as the UI can be updated. */
   changed(outcome: SyncOutcome, messages: MessageBatch): void;
-  /** Called after the write, when it is safe to report the stored messages to the server. */
+  /** Called after the write, once it is safe to acknowledge the stored messages to the server. */
   onStored(outcome: SyncOutcome): void;
   listed(): void;
   /** Called when too many pushes are queued. The connection must restart from the stored token. */
   onOverflow(): void;
-  /** Whether a window is showing any part of this page, which prevents its eviction. */
+  /** Whether any part of this page is visible in a window. Visible pages are not evicted. */
   isShown(page: PageSpan): boolean;
 }
 
@@ -119,7 +120,7 @@ export class Sync {
     if (!this.#isRunning) this.#running = this.#run();
   }
 
-  /** Returns the messages that are not in the cache yet, which a cache read would miss. */
+  /** Returns the messages that have not been written to the cache yet, and that a cache read would therefore miss. */
   getUnwritten(id: ConversationId): readonly Message[] {
     return [...(this.#unwritten?.changed().get(id)?.values() ?? [])];
   }
@@ -195,7 +196,7 @@ export class Sync {
       puts.push(this.#pages.untrack(page));
     }
     puts.push(...this.#buildLogPuts(touched));
-    // FENCED: another tab now owns the cache and tracks its size itself.
+    // A FENCED error means that another tab now owns the cache and is responsible for limiting its size.
     await this.#store.writeCache(puts).catch(() => undefined);
     return excess.length > 0;
   }
@@ -227,7 +228,8 @@ export class Sync {
       puts.push(...(await this.#buildPuts(outcome, messages)));
       await this.#store.writeCache(puts);
     } catch (error) {
-      // FENCED: a passive tab keeps showing its data but must not report any of it.
+      // A FENCED error means that this tab is now passive. It keeps displaying its data but must not report any of it
+      // to the server.
       if (getReason(error) !== 'FENCED') throw error;
       for (const event of batch) if (event.is === 'page') event.done(false);
       return;
@@ -243,7 +245,7 @@ export class Sync {
     const { conversationId, sequences } = need;
     if (sequences.length === 0) return;
     const sorted = [...new Set(sequences)].sort((a, b) => a - b);
-    // Read nearby sequences together, and the rest individually.
+    // Read nearby sequence numbers as a single range, and the rest individually.
     for (let i = 0; i < sorted.length; ) {
       let j = i;
       while (j + 1 < sorted.length && (sorted[j + 1] ?? 0) - (sorted[j] ?? 0) <= 8) j += 1;
@@ -307,8 +309,8 @@ export class Sync {
   }
 
   #delaySync(ms: number, id: ConversationId): void {
-    // Until `caughtUp`, the missing rows are still in flight, and every conversation is checked afterward anyway. A
-    // running sync also performs this check when it finishes.
+    // Until `caughtUp`, the missing rows are still in flight, and we check every conversation afterward anyway. A sync
+    // that is already running does the same check when it finishes.
     if (!this.#isCaughtUp || this.#inFlight.has(id)) return;
     if (this.#delayed.has(id) || this.#pending.has(id)) return;
     this.#delayed.set(
@@ -352,7 +354,7 @@ export class Sync {
     }
   }
 
-  /** Newer rows may have arrived since the read. After a failure, all the rows are still outstanding. */
+  /** Another sync may be needed, either because newer rows arrived after the read or because this sync failed. */
   #onSyncEnded(id: ConversationId, againMs: number): void {
     this.#inFlight.delete(id);
     if (this.machine.logs.get(id)?.owesSync === true) this.#delaySync(againMs, id);
@@ -389,17 +391,17 @@ export class Sync {
     await this.settled();
   }
 
-  /** Waits if storage is slower than the network, so that pages do not pile up. */
+  /** Applies backpressure when storage is slower than the network, so that pages do not pile up. */
   async #waitForStorage(): Promise<void> {
     if (this.#queue.length >= PAGES_WAITING_MAX) await this.settled();
   }
 
-  /** Resolves when everything pushed so far is applied and stored. */
+  /** Resolves once everything pushed so far has been applied and stored. */
   async settled(): Promise<void> {
     while (this.#isRunning) await this.#running;
   }
 
-  /** Returns the delay before the conversation is retried, if it still needs a sync by then. */
+  /** Returns how long to wait before retrying the conversation, if it still needs a sync by then. */
   #onSyncFailed(conversationId: ConversationId, error: unknown): number {
     const reason = getReason(error);
     if (reason === 'CURSOR_TRUNCATED' || reason === 'BAD_CURSOR') {
@@ -420,7 +422,7 @@ export class Sync {
     try {
       do await this.#fetchListOnce(generation);
       while (
-        // Fetch the list again if a gap occurred after the server read it.
+        // Fetch the list again if we missed any changes after the server read it.
         this.machine.isListOwed &&
         generation === this.#generation
       );
@@ -443,12 +445,12 @@ export class Sync {
   async #fetchListOnce(generation: number): Promise<void> {
     const round = this.machine.listRound;
     await readPages(async (pageToken) => {
-      // The next connection fetches its own list.
+      // The next connection will start its own list fetch.
       if (generation !== this.#generation) return '';
       const answer = await this.#hooks.client.call<ListConversationsAnswer>(
         'Sync.ListConversations',
         {
-          // The first page fills one screen.
+          // The first page only needs to fill one screen.
           ...(pageToken === '' ? { pageSize: 30 } : { pageSize: 200, pageToken }),
         },
       );
@@ -463,7 +465,7 @@ export class Sync {
     this.#staleResources.add(conversationId);
     if (this.#refreshing.has(conversationId)) return;
     this.#refreshing.add(conversationId);
-    // A single fetch covers a burst of membership rows.
+    // Wait briefly so that a burst of membership rows triggers only one fetch.
     this.#setTimer(ms, () => {
       this.#refreshing.delete(conversationId);
       this.#hooks.client.call<ConversationResource>('Conversations.Get', { conversationId }).then(
@@ -482,7 +484,7 @@ export class Sync {
   }
 
   #finishRefresh(event: SyncEvent, conversationId: ConversationId): void {
-    // If the resource was requested again in the meantime, that response is still pending.
+    // If the resource was requested again in the meantime, we are still waiting for that response.
     if (!this.#refreshing.has(conversationId)) this.#staleResources.delete(conversationId);
     this.push(event);
   }

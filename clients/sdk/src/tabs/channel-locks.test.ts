@@ -10,7 +10,10 @@ import {
 } from './channel-locks.ts';
 import type { LockPort } from './locks.ts';
 
-/** A fake BroadcastChannel with just what the locks need. Messages reach all other channels with the same name one tick later. */
+/**
+ * A minimal fake BroadcastChannel for the lock tests. Messages are delivered one tick later to all other channels with
+ * the same name.
+ */
 function channels(): { readonly Channel: ChannelConstructor; crash(): void } {
   const open = new Set<ChannelLike>();
   const Channel = class implements ChannelLike {

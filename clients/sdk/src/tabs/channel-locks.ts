@@ -45,7 +45,8 @@ class ChannelLease implements Lease {
   #isClosed = false;
   #notifyLost = (): void => undefined;
   readonly #onPageHide = (): void => {
-    // The page is being closed or suspended and can no longer respond. If it is restored, it may wait for the lock.
+    // The page is being closed or suspended and can no longer respond. If it is restored, it can queue for the lock
+    // again.
     this.release();
     this.#notifyLost();
   };

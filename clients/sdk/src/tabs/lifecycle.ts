@@ -1,8 +1,8 @@
 /**
- * The client lifecycle: start, stop, and which tab or process owns this device's data. Startup reads local data and
- * never waits for the network. A client that loses ownership becomes passive. It keeps showing its data but stops
- * writing, and it can take over again later. Work left over from an earlier start or takeover has no effect once the
- * next one begins.
+ * Manages the client lifecycle: starting, stopping, and deciding which tab or process owns this device's data. Startup
+ * reads local data and never waits for the network. A client that loses ownership becomes passive: it keeps showing its
+ * data but stops writing, and it can take over again later. Once a new start or takeover begins, any work left over
+ * from the previous one has no effect.
  */
 import type { Credential } from '../account-interface.ts';
 import type { UserId } from '../protocol/contract.ts';
@@ -13,9 +13,9 @@ import type { Lease, LockPort } from './locks.ts';
 import type { LocalState } from '../local/local-state.ts';
 import type { ResilientStore } from '../storage/resilient-store.ts';
 
-/** The maximum number of attempts to claim the data while another client is claiming it at the same time. */
+/** The maximum number of attempts to claim the data when racing with another client. */
 const CLAIMS_MAX = 3;
-/** A reloaded page reclaims its data within this time, so other tabs do not need to show a change. */
+/** How long a reloaded page has to reclaim its data. Other tabs wait this long so that they do not react to a simple reload. */
 export const RELOAD_MS_MAX = 1_000;
 
 export interface LifecycleOptions {
@@ -23,7 +23,10 @@ export interface LifecycleOptions {
   readonly own: LocalState;
   /** Only called on the very first start, when the credential is the only way to identify the account. */
   credential(): Promise<Credential>;
-  /** If absent, a takeover by another client is detected only through the fence, and the owner's exit is not detected at all. */
+  /**
+   * Without locks, a takeover by another client can only be detected through the fence, and we cannot detect when the
+   * owner exits.
+   */
   readonly locks: LockPort | undefined;
   /** Returns the name of the lock for an account's data. */
   readonly lockName: (userId: UserId) => string;
@@ -35,7 +38,7 @@ export interface LifecycleOptions {
 export interface LifecycleHooks {
   /** Called once the account is known. */
   onIdentified(userId: UserId): void;
-  /** Called with the first screen, if there is a shelf. */
+  /** Called with the data for the first screen, if it has been cached. */
   shelf(first: FirstScreen | undefined): void;
   loadOutbox(): Promise<void>;
   /** Called once the first screen can be shown and the user is allowed to write. */
@@ -44,15 +47,15 @@ export interface LifecycleHooks {
   onLogs(logs: readonly ConversationLog[]): void;
   /** Called when the whole cache is loaded. The client may connect unless it has lost ownership in the meantime. */
   onLoaded(loaded: LoadedCache): void;
-  /** Called when another client has taken ownership, so writes must stop. Resolves like `halt`. */
+  /** Called when another client has taken ownership, so writes must stop. Resolves under the same conditions as `halt`. */
   onPassive(): Promise<void>;
   /** Stops all activity but keeps the visible state. */
   halt(): Promise<void>;
-  /** Called when the loaded state is invalid, so a new outbox and a new sync are needed. */
+  /** Called when the loaded state is no longer valid, so the outbox and the sync must be recreated. */
   onReset(): void;
   /** Called when this client has taken over the data. */
   onTakeover(): void;
-  /** Called when the previous owner has signed out and removed the data, so there is no account. */
+  /** Called when the previous owner has signed out and removed the data, so the account is gone. */
   signedOut(): void;
 }
 
@@ -69,7 +72,7 @@ export class Lifecycle {
   #loading: Promise<void> | undefined;
   #halting: Promise<void> | undefined;
   #takingOver: Promise<void> | undefined;
-  /** Controls the wait for ownership while another tab has the data. */
+  /** Used to abort the wait for ownership while another tab owns the data. */
   #waiting: AbortController | undefined;
   /** Incremented on each stop and takeover, which invalidates any earlier start. */
   #generation = 0;
@@ -92,15 +95,15 @@ export class Lifecycle {
     return this.#starting;
   }
 
-  /** When this resolves, no timers, locks or open stores remain. */
+  /** Resolves once all timers have been cleared, all locks released and all stores closed. */
   async stop(): Promise<void> {
     await this.#stop(async () => undefined);
   }
 
   /**
-   * Stops and removes all data from the device. The next tab to take ownership will not find an account, so the other
-   * tabs are signed out too. A passive tab takes ownership first, because anything that the owner wrote in the meantime
-   * would otherwise survive.
+   * Stops the client and removes all data from the device. The next tab to take ownership will not find an account, so
+   * the other tabs are signed out too. A passive tab takes ownership first, because otherwise anything that the owner
+   * wrote in the meantime would survive the wipe.
    */
   async stopAndWipe(userId: UserId): Promise<void> {
     if (this.#isPassive) await this.#claim(userId, this.#generation);
@@ -123,8 +126,8 @@ export class Lifecycle {
     this.#lease = undefined;
     try {
       await this.#hooks.halt();
-      // A start in progress will detect that it has been invalidated. Only the very first start can be blocked on a
-      // credential.
+      // A start that is in progress will notice that it has been invalidated. Only the very first start can be blocked
+      // waiting for a credential.
       if (this.#options.own.identity !== undefined) await starting?.catch(() => undefined);
       await this.#takingOver?.catch(() => undefined);
       await this.#loading?.catch(() => undefined);
@@ -191,7 +194,7 @@ export class Lifecycle {
     return true;
   }
 
-  /** Releases the lock, so that the next tab in line also learns of the sign-out. */
+  /** Releases the lock, so that the next waiting tab also finds out about the sign-out. */
   #onSignedOut(): void {
     this.#starting = undefined;
     this.#isPassive = false;
@@ -298,9 +301,9 @@ export class Lifecycle {
     this.#hooks.onRunning();
     if (this.#isLost) this.becomePassive();
     this.#loading = this.#loadRest(life);
-    // Any caller that awaits the promise still sees a failure.
+    // Avoid an unhandled rejection. Callers that await the promise still see the error.
     this.#loading.catch(() => undefined);
-    // Without a shelf, there is nothing to show until the rest has loaded.
+    // If the first screen was not cached, there is nothing to show until the rest has loaded.
     if (first === undefined) await this.#loading;
   }
 

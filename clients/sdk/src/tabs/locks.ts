@@ -1,7 +1,8 @@
 /**
- * One tab or process owns an account's data in a browser profile. It holds a named lock, which the newest tab steals.
- * The previous owner is notified and queues for the lock, so it regains ownership when the new owner exits. The lock is
- * only advisory. The fence in the `own` database decides which writes are accepted.
+ * Only one tab or process at a time owns an account's data in a browser profile. The owner holds a named lock, which
+ * the most recently opened tab steals. The previous owner is notified and queues for the lock, so it regains ownership
+ * when the new owner exits. The lock is only advisory: the fence in the `own` database decides which writes are
+ * accepted.
  */
 export interface Lease {
   /** Resolves when another tab steals the lock. Never resolves after `release`. */

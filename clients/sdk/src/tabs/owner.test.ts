@@ -6,7 +6,7 @@ import { type StorePort, under } from '../storage/store-port.ts';
 import { TabsFixture } from '../../test/tabs-fixture.ts';
 import { ANA, BO, textContent, getTexts, ClientFixture } from '../../test/client-fixture.ts';
 
-/** Wraps the tabs' store so that selected calls from one tab block until the test releases them. */
+/** Wraps the store that the tabs share, so that selected calls from one tab block until the test releases them. */
 function slow(
   store: StorePort,
   waits: (method: string, ...args: unknown[]) => boolean,

@@ -1,4 +1,4 @@
-/** The browser's Web Locks, with a fallback for browsers that lack them. */
+/** Wraps the Web Locks API, with a fallback for browsers that do not support it. */
 import { type ChannelConstructor, createChannelLocks } from './channel-locks.ts';
 import { platformHost } from '../host.ts';
 import type { Lease, LockPort } from './locks.ts';
@@ -13,8 +13,8 @@ interface LockManagerLike {
 }
 
 /**
- * Uses Web Locks if they are available. Pages served over plain HTTP do not have them and use a BroadcastChannel
- * instead. If that is also unavailable, the server notifies the older connection that it was REPLACED.
+ * Uses Web Locks if available. Pages served over plain HTTP do not have access to them and use a BroadcastChannel
+ * instead. If that is not available either, we rely on the server notifying the older connection that it was REPLACED.
  */
 export function webLocks(): LockPort | undefined {
   const platform = globalThis as {

@@ -4,8 +4,8 @@ import { findSpan } from '../log/ranges.ts';
 import type { SettledRef } from '../outbox/outbox.ts';
 
 /**
- * Whether the log reflects an accepted send. A message must be cached or be in a recorded hole that a page will fill.
- * For a change, its row must have been applied.
+ * Whether the log already reflects an accepted send. A message must either be cached or fall in a known hole that a
+ * page fetch will fill. For a change to an existing message, its row must have been applied.
  */
 export function isInLog(settled: SettledRef, log: ConversationLog | undefined): boolean {
   if (log === undefined) return true;

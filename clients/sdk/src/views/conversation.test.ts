@@ -115,7 +115,7 @@ describe('conversation views', () => {
       members.get().items.map((member) => member.userId),
       [ANA, BO],
     );
-    // This list is no longer being observed.
+    // This list no longer has any subscribers.
     assert.deepEqual(closed.get().items, []);
   });
 
@@ -144,7 +144,7 @@ describe('conversation views', () => {
     await fixture.advance(5_000);
     assert.deepEqual(watched.get(), { of: 2, queued: 0, delivered: 1, read: 1 });
     assert.deepEqual(seen, [1]);
-    // The receipts are fetched only once, not again on the next connection.
+    // The receipts are only fetched once, and are not refetched after a reconnect.
     fixture.server.cut();
     await fixture.advance(5_000);
     assert.equal(asked, 1);

@@ -68,7 +68,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
   readonly #typingTimers = new Map<UserId, () => void>();
   readonly #quotes: Quotes;
   readonly #receipts: MessageReceipts;
-  /** This user's sends that have been accepted but are not in the log yet. They stay visible unchanged, to avoid flicker. */
+  /** This user's sends that have been accepted but are not in the log yet. We keep displaying them as is, to avoid flicker. */
   readonly #accepted = new Map<Key, SettledRef>();
   #row: ConversationRow | undefined;
 
@@ -368,7 +368,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
     };
   }
 
-  /** Returns the row for a message outside any timeline, or undefined if it is not shown as a message. */
+  /** Builds the row for a message that is not part of a timeline. Returns undefined if it would not be displayed as a message. */
   getRow(message: Message): MessageRow | undefined {
     const input = { ...this.rowsInput(), messages: [message], holes: [], pending: [] };
     const [row] = new RowBuilder().build(input);
@@ -431,7 +431,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
     return this.#context.outbox.machine.entry(key) === undefined ? {} : { after: key };
   }
 
-  /** References a message by key while it is pending, and by sequence afterward. */
+  /** Refers to a message by its key while it is pending, and by its sequence number afterward. */
   #toRowRef(key: Key): RowRef {
     if (this.#context.outbox.machine.entry(key) !== undefined) return { key };
     const sequence = this.#findSequence(key);

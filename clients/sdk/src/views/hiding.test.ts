@@ -10,7 +10,7 @@ import {
   type TestDevice,
 } from '../../test/client-fixture.ts';
 
-/** Sets up three messages from Bo, and Ana's phone. */
+/** Sets up Ana's phone and three messages from Bo. */
 async function setUpMessages(): Promise<{ world: ClientFixture; ana: TestDevice }> {
   const fixture = new ClientFixture();
   for (const text of ['one', 'two', 'three'])

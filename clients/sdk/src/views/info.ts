@@ -33,7 +33,7 @@ export interface InfoContext {
   /** Whether this user has blocked the given user. */
   isBlocked(id: UserId): boolean;
   readonly localGroup: LocalGroup | undefined;
-  /** Fields that only clients with encryption can supply. */
+  /** Fields that are only available in clients with encryption support. */
   readonly more: Partial<Pick<Info, 'plainBecause' | 'encrypted' | 'plaintextThrough'>> | undefined;
   readonly nowMs: number;
 }
@@ -50,7 +50,7 @@ export function buildInfo(
   const kind = resource?.kind ?? 'direct';
   const my = resource?.me;
   const isOnServer = log?.isOnServer === true && context.localGroup === undefined;
-  // Both users may write in a direct conversation that has no messages yet.
+  // Both users can send messages in a direct conversation that is still empty.
   const role = (my === undefined && isOnServer ? '' : (my?.role ?? 'member')) || undefined;
   const unread = unreadCount(log?.unread ?? NOTHING_UNREAD);
   const peer = kind === 'direct' ? resource?.peerUserId : undefined;

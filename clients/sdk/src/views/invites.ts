@@ -50,7 +50,7 @@ export class LiveInvites implements Invites {
   }
 }
 
-/** The server's web client is served from its root. */
+/** The web client is served from the server's root URL. */
 function buildInviteLink(url: string, code: string): string {
   return `${url.replace(/\/$/, '')}/join/${code}`;
 }

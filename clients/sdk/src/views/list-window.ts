@@ -115,8 +115,8 @@ export class LiveListWindow implements ListWindow {
 
   #isShown(log: ConversationLog, hasPending: boolean): boolean {
     const isKept = log.isOnServer || hasPending || this.#source.shouldList(log.id);
-    // A conversation that this user has left is not listed unless it still has their unsent messages. Searching by name
-    // still finds it.
+    // Hide a conversation that this user has left, unless they still have unsent messages in it. It can still be found
+    // by searching for its name.
     const isLeft = log.resource.me?.role === '';
     if (!isKept || (isLeft && !hasPending && this.#text === '')) return false;
     const isArchived = log.resource.me?.archived === true;

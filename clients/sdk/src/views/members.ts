@@ -60,7 +60,7 @@ export class LiveMembers implements Members {
     return this.#loading;
   }
 
-  /** Called when a row or the resource reports a membership change. */
+  /** Called when a row or the conversation resource indicates a membership change. */
   changed(): void {
     if (this.#isLoaded || this.#state.isWatched) this.load().catch(() => undefined);
   }
@@ -130,7 +130,8 @@ export class LiveMembers implements Members {
     const shown = sealed === undefined ? listed : await sealed.withReaders(this.#id, listed);
     if (listed !== this.#listed) return;
     if (this.#isLoaded) this.#state.set(shown);
-    // Show the readers even if the server withholds its member list. In that case, members are not marked as unlisted.
+    // Show the users who can decrypt the conversation even if the server does not return its member list. In that case,
+    // do not mark any of them as unlisted.
     else if (this.#hasFailed && shown !== listed)
       this.#state.set({ ...shown, items: shown.items.map(({ userId }) => ({ userId })) });
   }

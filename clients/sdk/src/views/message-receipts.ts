@@ -123,7 +123,7 @@ export class MessageReceipts {
 function getCounts(log: ConversationLog, sequence: Sequence): Receipts {
   const counts = log.receipts.getCounts(sequence) ?? NONE;
   if (log.resource.kind !== 'direct') return counts;
-  // In a direct conversation, the counts follow the other user's markers.
+  // In a direct conversation, the counts are derived from the other user's markers.
   const { delivered, read } = log.receipts.watermarks;
   const isDelivered = sequence <= delivered;
   return {

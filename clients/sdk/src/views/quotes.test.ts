@@ -6,7 +6,7 @@ import { ANA, BO, messages, type TestDevice, ClientFixture } from '../../test/cl
 
 const LIST = 'Messages.List';
 
-/** Creates a phone that, while offline, opened a screen of replies to messages that it has not cached. */
+/** Creates a phone that opened a screenful of replies while it was offline. The quoted messages are not in its cache. */
 async function opened(
   count: number,
 ): Promise<{ world: ClientFixture; ana: TestDevice; timeline: Timeline }> {
@@ -34,7 +34,7 @@ function bare(timeline: Timeline): number {
     .length;
 }
 
-/** Records the quote requests that the server receives. `answer` may reject a request. */
+/** Records the quote requests that the server receives. Use `answer` to reject a request. */
 function recordRequests(
   fixture: ClientFixture,
   answer: (sequence: number) => ServerFrame | undefined,
@@ -80,7 +80,7 @@ describe('quotes', () => {
     fixture.server.onRequest = (frame) => {
       const request = frame.call?.request as { sequence?: number } | undefined;
       if (frame.call?.method !== 'Messages.List' || request?.sequence !== 3) return undefined;
-      // The page has been read, but the delete is pushed before the response.
+      // The server has already read the page, but pushes the delete before it sends the response.
       const result = { messages: talk.getPage(3, 3), asOf: talk.head, first: 1, head: talk.head };
       const answer = { result: structuredClone(result) };
       isOvertaken = true;

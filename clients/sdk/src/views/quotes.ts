@@ -1,7 +1,8 @@
 /**
- * Loads the messages that replies quote, from the local cache or from the server. Only a few are fetched at a time,
- * because a screen full of replies to old messages would otherwise trigger many requests. A quote that could not be
- * loaded is bare (empty). While a row shows a bare quote, loading is retried after a delay or on the next connection.
+ * Loads the messages that are quoted in replies, from the local cache or from the server. Only a few are fetched at a
+ * time, because a screen full of replies to old messages would otherwise trigger a flood of requests. A quote that
+ * could not be loaded is left empty. As long as a row is showing an empty quote, loading is retried after a delay or on
+ * the next connection.
  */
 import type { Quote } from '../message-interface.ts';
 import type { ConversationId, Message, Sequence } from '../protocol/contract.ts';
@@ -15,14 +16,14 @@ import { Cell, type Store, type Watch } from '../store.ts';
 const KEPT_MAX = 1000;
 /** The connection limits the total number of concurrent calls, so leave room for other modules. */
 const IN_FLIGHT_MAX = 4;
-/** Exceeds the maximum number of pinned messages in a conversation. */
+/** Larger than the maximum number of pinned messages in a conversation. */
 const STORES_MAX = 64;
 const RETRY_MS = 2_000;
 const RETRY_MS_MAX = 30_000;
 
 interface CachedQuote {
   readonly quote: Quote;
-  /** The changeSequence of the quoted message, or 0 if the quote is bare. */
+  /** The changeSequence of the quoted message, or 0 if the quote is empty. */
   readonly change: Sequence;
 }
 
@@ -35,7 +36,7 @@ export class Quotes {
   /** Quotes that an application displays outside the rows. */
   readonly #stores = new Map<Sequence, Cell<Quote>>();
   readonly #quotes = new Map<Sequence, CachedQuote>();
-  /** Bare quotes to fetch from the server. Failed quotes are queued after those not yet tried. */
+  /** Empty quotes that need to be fetched from the server. Quotes that failed to load go to the back of the queue. */
   readonly #waiting = new Set<Sequence>();
   #inFlight = 0;
   /** The number of consecutive backoff delays without a successful response. */
@@ -81,8 +82,8 @@ export class Quotes {
   }
 
   /**
-   * Updates the quote from a message that was loaded or changed. Returns true if the message is newer than the quote. A
-   * response can be older than a push that arrived before it.
+   * Updates the quote from a message that was loaded or changed. Returns true if the message is newer than the quote.
+   * The check is needed because a response can be older than a push that arrived before it.
    */
   take(message: Message): boolean {
     const { sequence } = message;

@@ -1,6 +1,6 @@
 /**
- * The delivery states of the user's own messages in one conversation. Each has its own store, so a receipt that covers
- * many messages notifies only the indicators that it changes. States only move forward.
+ * The delivery states of the user's own messages in one conversation. Each message has its own store, so a receipt that
+ * covers many messages only updates the indicators that actually change. States only move forward.
  */
 import type { Key, SendState } from '../message-interface.ts';
 import type { Sequence, UserId } from '../protocol/contract.ts';

@@ -1,7 +1,7 @@
 /**
- * Builds a timeline's rows from messages, holes and the outbox. Rows are ordered by sequence, followed by the user's
- * pending messages in the order they were written, and never by time. An unchanged row keeps its object identity, so a
- * view renders only what changed.
+ * Builds a timeline's rows from messages, holes and the outbox. Rows are ordered by sequence number, never by
+ * timestamp, and are followed by the user's pending messages in the order they were written. Unchanged rows keep their
+ * object identity, so a view only re-renders the rows that changed.
  */
 import type {
   HoleRow,
@@ -25,14 +25,14 @@ import { isControl, applyReaction } from '../log/message-merge.ts';
 import type { OutboxEntry } from '../outbox/outbox-entry.ts';
 import type { Span } from '../log/ranges.ts';
 
-/** One of the user's edits, removals or reactions that has not been applied to the message yet. */
+/** An edit, deletion or reaction by the current user that has not been applied to the message yet. */
 export interface PendingChange {
   readonly entry: OutboxEntry;
   readonly ref: MessageRef;
 }
 
 export interface RowsInput {
-  /** In ascending sequence order. */
+  /** Sorted by sequence number, ascending. */
   readonly messages: readonly Message[];
   readonly holes: readonly Span[];
   /** The user's pending messages, in the order they were written. */
@@ -93,7 +93,8 @@ export class RowBuilder {
     };
     for (const message of input.messages) {
       holeBefore(message.sequence);
-      // The outbox still has this message and is about to settle it. Until then, show the pending row instead.
+      // This message is still in the outbox, which is about to mark it as sent. Until then, show the pending row
+      // instead.
       const key = getRowKey(message);
       if (message.senderUserId === input.me && pendingKeys.has(key)) continue;
       if (isControl(message.content)) continue;
@@ -132,11 +133,11 @@ function isService(message: Message): boolean {
 interface Preview {
   readonly text: string;
   readonly entities?: readonly Entity[];
-  /** Set for a message that has no text. */
+  /** Only set if the message does not contain any text. */
   readonly file?: Attachment;
 }
 
-/** Returns the part of a message that previews and quotes show. */
+/** Returns the part of a message that is shown in previews and quotes. */
 export function toPreview(message: Message | undefined): Preview {
   const { text, attachments, fallback } = message?.content?.message ?? {};
   if (text?.body) {
@@ -158,7 +159,7 @@ export function toQuote(message: Message | undefined, sequence: Sequence): Quote
   };
 }
 
-/** Pages fill a hole from its upper end, so its key is based on its lower end, which does not move. */
+/** A hole is keyed by its lower end, which stays fixed because pages fill the hole from the upper end. */
 function putHole(
   hole: Span,
   put: (key: string, from: readonly unknown[], make: (key: string) => Row) => void,

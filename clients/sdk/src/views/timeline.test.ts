@@ -60,7 +60,7 @@ describe('timeline', () => {
       dense();
     }
     assert.deepEqual(sequences(timeline), range(1, 170));
-    // Page toward newer messages on a device that has nothing cached.
+    // Page forward on a device with an empty cache.
     const other = await world.startDevice(ANA);
     const middle = other.client.direct(BO).timeline({ sequence: 80 });
     await world.advance(300);
@@ -69,7 +69,7 @@ describe('timeline', () => {
       await Promise.all([middle.more('newer'), world.advance(100)]);
     const all = sequences(middle);
     assert.deepEqual(all, range(all[0] ?? 0, 170));
-    // Jumping by time goes to the exact position, not to the middle of the loaded range.
+    // Jumping to a time lands on the exact position, not in the middle of the loaded range.
     const { timeMs = 0 } = world.server.direct(ANA, BO).rows[39] ?? {};
     await Promise.all([middle.moveTo({ at: new Date(timeMs) }), world.advance(300)]);
     assert.ok(sequences(middle).includes(40));
@@ -350,7 +350,7 @@ describe('timeline', () => {
     ana.host.emitSignal('online');
     await world.advance(5_000);
     assert.equal(messages(timeline).at(-1)?.quote?.text, 'm3');
-    // After one read the data is on the device, so later connections do not request it again.
+    // Once the data has been fetched, it is stored on the device, so it is not requested again after a reconnect.
     const pages = (): number =>
       world.server.calls.filter((method) => method === 'Messages.List').length;
     const before = pages();

@@ -1,5 +1,5 @@
 /**
- * A window of at most 200 rows over a conversation. It immediately shows the rows cached on this device. Missing ranges
+ * A window of at most 200 rows over a conversation. Rows cached on this device are shown immediately. Missing ranges
  * appear as holes, which are filled automatically while the window is open and the server is reachable.
  */
 import type { Place, Timeline, TimelineState } from '../conversation-interface.ts';
@@ -33,11 +33,14 @@ export class WindowTimeline implements Timeline {
   readonly #owner: TimelineOwner;
   readonly #builder = new RowBuilder();
   readonly #state: Cell<TimelineState>;
-  /** The messages in the window, by sequence. */
+  /** The messages in the window, keyed by sequence number. */
   #messages = new Map<Sequence, Message>();
-  /** Messages that changed while a jump was loading. The jump's response is older and must not overwrite them. */
+  /** Messages that changed while a jump was loading. The response to the jump is older than these and must not overwrite them. */
   #changedDuringJump = new Map<Sequence, Message>();
-  /** The range of sequences covered. `#through` applies only while the window is not at the end. */
+  /**
+   * The range of sequence numbers that the window covers. `#through` is ignored while the window is at the end of the
+   * conversation.
+   */
   #from: Sequence = 1;
   #through: Sequence = 0;
   #isAtEnd = true;
@@ -97,7 +100,7 @@ export class WindowTimeline implements Timeline {
     } else if (isFollowing && !this.#isAtEnd) this.#catchUp();
   }
 
-  /** Moves the window to the end after this user sends a message. */
+  /** Moves the window to the end of the conversation after the user sends a message. */
   onSent(): void {
     this.follow(true);
     if (!this.#isAtEnd) this.moveTo('latest').catch(() => undefined);
@@ -137,7 +140,7 @@ export class WindowTimeline implements Timeline {
     this.#fill();
   }
 
-  /** Applies messages that changed in the cache because of rows, pages or syncs. */
+  /** Updates the window with messages that changed in the cache as a result of pushed rows, fetched pages or syncs. */
   take(changed: ReadonlyMap<Sequence, Message>): void {
     const me = this.#context.me();
     for (const [sequence, message] of changed) {
@@ -240,7 +243,8 @@ export class WindowTimeline implements Timeline {
   async #loadAtKey(key: string, jump: number): Promise<void> {
     for (const message of this.#messages.values())
       if (getRowKey(message) === key) return this.#loadAround(message.sequence, jump);
-    // LIMIT: a key is found only among the latest 200 cached messages. A sequence can be found anywhere.
+    // Limitation: lookup by key only searches the latest 200 cached messages. Lookup by sequence number works for any
+    // message.
     const newest = await this.#context.history.readMessages(this.#owner.id, {
       from: 1,
       through: Number.MAX_SAFE_INTEGER,
@@ -295,8 +299,8 @@ export class WindowTimeline implements Timeline {
   }
 
   /**
-   * Returns a function that checks that the start of the window has not moved since this call. Loaded rows are
-   * discarded if it has moved.
+   * Returns a function that checks whether the start of the window is still where it was at the time of this call. If
+   * it has moved, the caller discards the rows that it loaded.
    */
   #createTopGuard(): () => boolean {
     const jump = this.#jumpId;
@@ -349,13 +353,13 @@ export class WindowTimeline implements Timeline {
   async #fetchPage(request: PageRequest): Promise<ListMessagesAnswer> {
     if (!this.#context.isReady()) throw new ClientError('BACKEND_UNAVAILABLE', 'not connected');
     const answer = await this.#context.history.readPage(this.#owner.id, request);
-    // A page that was truncated for size counts as the corresponding fraction of a page.
+    // If the page was truncated because of its size, count it as only a fraction of a page.
     const part = (answer.messages?.length ?? 0) / PAGE_ROWS;
     if (answer.cut === true) this.#fillCount = Math.max(0, this.#fillCount - 1 + part);
     return answer;
   }
 
-  /** Fills the newest hole in the window, or the space above a window that is nearly empty. */
+  /** Fills the newest hole in the window or, if the window is nearly empty, loads the messages above it. */
   #fill(): void {
     if (
       this.#isFilling ||

@@ -12,12 +12,12 @@ import type { StoredPair } from '../storage/store-port.ts';
 
 const BATCH_MS = 20;
 /**
- * The server reports name changes for users whose presence is being watched. Other users on the screen are refetched at
+ * The server pushes name changes for users whose presence we are watching. All other visible users are refetched at
  * this interval.
  */
 export const REFRESH_MS = 10_000;
 const IDS_MAX = 200;
-/** The number of times that a user returned by `get` is refreshed, even without a subscriber. */
+/** How many times to refresh a user after a call to `get`, even if there are no subscribers. */
 const REFRESHES_AFTER_GET = 6;
 /** The maximum number of users kept in memory. When it is exceeded, unwatched users are evicted. */
 export const CACHED_MAX = 5_000;
@@ -163,7 +163,7 @@ export class UserStore implements People {
 
   /** Called when the client connects, with the features that the server supports. */
   onOnline(features: readonly string[] = []): void {
-    // If this fails, the next connection reads the contacts again.
+    // If this fails, the contacts are fetched again on the next connection.
     if (features.includes('contacts')) this.#contacts.read().catch(() => undefined);
     this.#fresh.clear();
     for (const [id, cell] of this.#cells)
@@ -218,7 +218,7 @@ export class UserStore implements People {
     const ids = [...this.#pending].slice(0, IDS_MAX);
     for (const id of ids) this.#pending.delete(id);
     if (ids.length === 0 || !this.#server.isReady()) return;
-    // Include users that the server does not know, so that each is requested only once per connection.
+    // Include IDs that the server does not recognize, so that each is requested only once per connection.
     for (const id of ids) this.#fresh.add(id);
     this.#server
       .call<{ users?: readonly User[] }>('Users.Search', { ids })
@@ -244,7 +244,8 @@ export class UserStore implements People {
       this.#fresh.delete(id);
       forgotten.push(id);
     }
-    // The stored user cache is also bounded. An evicted user is fetched again when next displayed.
+    // Evict them from the persistent cache too, to limit its size. An evicted user is fetched again the next time they
+    // are displayed.
     this.#store
       .writeCache(forgotten.map((id) => ({ table: 'users', key: [id] })))
       .catch(() => undefined);

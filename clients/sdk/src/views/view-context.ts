@@ -13,7 +13,7 @@ import type { ServerCalls } from '../connection/connection.ts';
 
 export interface OpenTimeline {
   close(): void;
-  /** Returns the range of sequences that the timeline covers. */
+  /** Returns the range of sequence numbers that the timeline covers. */
   getSpan(): Span;
 }
 
@@ -36,11 +36,11 @@ export interface ViewContext extends ServerCalls {
   syncNow(id: ConversationId): void;
   markRead(id: ConversationId, sequence: Sequence): void;
   setTyping(id: ConversationId): void;
-  /** Changes this user's settings for a conversation. The change is shown immediately and sent as soon as possible. */
+  /** Changes the current user's settings for a conversation. The change is shown immediately and sent as soon as possible. */
   setSettings(id: ConversationId, patch: SettingsPatch): void;
   /**
-   * Reports that one of the conversation's stores is now watched (1) or unwatched (-1). The conversation stays alive
-   * while any is watched.
+   * Called when one of the conversation's stores gains a subscriber (1) or loses it (-1). The conversation is kept
+   * alive as long as any of its stores is being watched.
    */
   watch(conversation: object, by: 1 | -1): void;
   onTimelineOpen(timeline: OpenTimeline, id: ConversationId): void;

@@ -1,7 +1,7 @@
 /**
- * Tracks the conversations, lists and timelines that an application holds, plus the total unread count, and notifies
- * them of changes. Conversations are held weakly unless one of their stores is watched. A new object is created if a
- * collected conversation is requested again.
+ * Tracks the conversations, lists and timelines that the application is using, plus the total unread count, and
+ * notifies them of changes. Conversations are held by weak references unless one of their stores is being watched. If a
+ * conversation is requested again after being garbage collected, a new object is created.
  */
 import type { Filter } from '../conversation-interface.ts';
 import type { ConversationId, UserId } from '../protocol/contract.ts';
@@ -15,7 +15,7 @@ import { Derived } from '../store.ts';
 import type { SyncOutcome } from '../sync/sync-machine.ts';
 
 const TIMELINES_MAX = 3;
-/** Dead references are swept each time this many have been created. */
+/** Dead weak references are swept once per this many new conversation objects. */
 const SWEEP_AT = 1_024;
 
 export interface UnreadCounts {
@@ -30,7 +30,7 @@ export class Views {
   /** The number of watched stores for each conversation. */
   readonly #watched = new Map<object, number>();
   readonly #windows = new Set<LiveListWindow>();
-  /** In the order they were opened. */
+  /** Open timelines, in the order they were opened. */
   readonly #timelines = new Map<OpenTimeline, LiveConversation>();
   readonly #scheduled = new Set<() => void>();
   #isScheduled = false;
@@ -104,14 +104,14 @@ export class Views {
   }
 
   onOutboxChange(id: ConversationId, settled: SettledRef | undefined): void {
-    // A settled send's state store is reused for its row. The sender may only have a reference to that store, so create
-    // the conversation object if necessary.
+    // When a send completes, its state store is reused for its row. That store may be the only thing the caller still
+    // references, so recreate the conversation object if necessary.
     const conversation = settled === undefined ? this.#find(id) : this.conversation(id);
     conversation?.onOutboxChange(settled);
     this.refreshLists();
   }
 
-  /** Called when an accepted send is in the cache. */
+  /** Called once an accepted send has been written to the cache. */
   onSendCached(id: ConversationId): void {
     if (this.#find(id)?.onSendCached() === true) this.refreshLists();
   }
@@ -122,7 +122,7 @@ export class Views {
     this.refreshLists();
   }
 
-  /** Called when the client is connected. */
+  /** Called when the client connects. */
   onOnline(): void {
     for (const conversation of this.#getAll()) conversation.onOnline();
   }
@@ -141,7 +141,7 @@ export class Views {
     this.#timelines.delete(timeline);
   }
 
-  /** Reports that one of the conversation's stores is now watched (1) or unwatched (-1). */
+  /** Called when one of the conversation's stores becomes watched (1) or is no longer watched (-1). */
   watch(conversation: object, by: 1 | -1): void {
     const watched = (this.#watched.get(conversation) ?? 0) + by;
     if (watched > 0) this.#watched.set(conversation, watched);
@@ -177,7 +177,7 @@ export class Views {
     return [...this.#timelines.values()].map((conversation) => conversation.id);
   }
 
-  /** Returns the conversation if an application still holds it. */
+  /** Returns the conversation if the application still holds a reference to it. */
   #find(id: ConversationId): LiveConversation | undefined {
     return this.#conversations.get(id)?.deref();
   }

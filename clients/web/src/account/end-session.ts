@@ -11,7 +11,10 @@ const REVOKED: ReadonlySet<string> = new Set([
   'REFRESH_REUSED',
 ]);
 
-/** Removes all data and the tokens. Returns `WIPE_FAILED` if data may remain; the tokens are removed even then. */
+/**
+ * Removes all local data and the tokens. Returns `WIPE_FAILED` if some data may have been left behind. The tokens are
+ * removed in either case.
+ */
 export async function signOutAndWipe(
   client: Pick<Client, 'signOut'>,
   auth: Pick<Auth, 'signOut'>,
@@ -26,8 +29,8 @@ export async function signOutAndWipe(
 }
 
 /**
- * Removes the cached messages of a revoked session. Keys, drafts and unsent messages are always kept, because they are
- * not stored anywhere else, and a password reset can revoke the session on the only device that has the keys.
+ * Removes the cached messages after a session is revoked. Keys, drafts and unsent messages are always kept, because
+ * they are not stored anywhere else, and a password reset can revoke the session on the only device that has the keys.
  */
 export async function cleanUpEndedSession(
   reason: string,
@@ -37,7 +40,7 @@ export async function cleanUpEndedSession(
   await closeNotifications();
   if (!REVOKED.has(reason)) return undefined;
   try {
-    // A running client would write to the cache again.
+    // Stop the client first, or it would write to the cache again.
     await client.stop();
     await store.open();
     await store.wipe('cache');

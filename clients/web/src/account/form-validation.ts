@@ -50,7 +50,7 @@ export function validateForm({
   return undefined;
 }
 
-/** Returns the error to show for a rejected form. */
+/** Returns the error to show when the server rejects the form. */
 export function toFormError(error: unknown, entry: SignInValues): FormError {
   const reason = getReason(error);
   const fix = getSuggestedFix(error);

@@ -1,4 +1,4 @@
-/** The group invite page for signed-out users, who can join with an account or as a guest. */
+/** The group invite page for signed-out users. They can join with an account or as a guest. */
 import type { InvitePreview, User } from '@parley/sdk';
 import type { Auth } from '@parley/sdk/auth';
 import { type SubmitEvent, type ReactNode, useId, useState } from 'react';

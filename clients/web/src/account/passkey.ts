@@ -7,7 +7,7 @@ export function hasPasskeys(): boolean {
   return isKnown && !/^[\d.]+$|^\[/.test(location.hostname);
 }
 
-/** Returns undefined if the user cancelled or has no passkey on this device. */
+/** Returns undefined if the user canceled or does not have a passkey on this device. */
 export async function requestPasskey(options: string): Promise<string | undefined> {
   const parsed = JSON.parse(options) as PublicKeyCredentialRequestOptionsJSON;
   const publicKey = PublicKeyCredential.parseRequestOptionsFromJSON(parsed);

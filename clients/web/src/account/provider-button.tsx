@@ -7,7 +7,7 @@ import { redirectToProvider } from './provider.ts';
 
 interface ProviderButtonProps {
   readonly auth: Auth;
-  /** Empty if the operator did not name the provider. */
+  /** Empty if the operator has not configured a name for the provider. */
   readonly name: string;
   readonly invite: string | undefined;
   /** True if this is the only sign-in method. */

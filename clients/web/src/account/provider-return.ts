@@ -5,7 +5,10 @@ export const RETURN_PATH = '/sign-in';
 /** The storage key for a sign-in in progress. */
 export const PENDING_SIGN_IN_KEY = 'parley.provider';
 
-/** Whether this page load is a redirect from the provider. A signed-in user may have visited the provider to reauthenticate. */
+/**
+ * Whether this page load is a redirect from the provider. This can also happen when the user is already signed in, if
+ * they went to the provider to reauthenticate.
+ */
 export function isProviderRedirect(isSignedIn: boolean): boolean {
   const isAnswer = location.pathname === RETURN_PATH && /[?&](code|error)=/.test(location.search);
   return isAnswer && (!isSignedIn || localStorage.getItem(PENDING_SIGN_IN_KEY) !== null);

@@ -41,7 +41,7 @@ export async function completeSignIn(auth: Auth): Promise<User> {
     returnedUrl,
     ...(inviteCode === undefined ? {} : { inviteCode }),
   });
-  // Clear the stored username. Otherwise the console would ask this user for the previous user's password.
+  // Clear the stored username. Otherwise the admin console would prompt this user for the previous user's password.
   saveUsername(undefined);
   return user;
 }

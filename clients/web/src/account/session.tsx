@@ -18,7 +18,7 @@ export interface SessionProps {
   readonly userId: string;
   /** Called when the chat becomes visible. */
   readonly onOpen: () => void;
-  /** Called when the server ends the session, or with no reason when the user signs out. */
+  /** Called with the reason when the server ends the session, or with undefined when the user signs out. */
   readonly onEnd: (reason: string | undefined) => void;
 }
 
@@ -33,7 +33,8 @@ export function Session({ auth, userId, onOpen, onEnd }: SessionProps): ReactNod
   const [open, setOpen] = useState<OpenSession | undefined>(undefined);
   // Taking over from another tab starts a new client with the data that the other tab stored on the device.
   const [turn, setTurn] = useState(0);
-  // Signing out revokes the session, and the server reports that immediately. That report should be ignored.
+  // Signing out revokes the session, and the server immediately notifies us of the revocation. This flag lets us ignore
+  // that notification.
   const isLeaving = useRef(false);
   useEffect(() => {
     const over = new AbortController();

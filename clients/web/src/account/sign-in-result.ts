@@ -1,7 +1,7 @@
 /** Handles a sign-in result: either the user is signed in, or the server requires another step. */
 import { type Entered, type WantedStep, wantedStep } from '@parley/sdk/auth';
 
-/** Rejects if the sign-in fails with a final error. */
+/** Rejects if the sign-in fails outright. */
 export async function handleSignIn(
   work: Promise<Entered>,
   entered: (user: Entered) => void,

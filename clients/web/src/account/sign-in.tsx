@@ -10,7 +10,7 @@ import { type SignInValues, validateForm, type FormError, toFormError } from './
 import { Field } from './field.tsx';
 import { extractInviteCode, type SignupPolicy } from './signup-policy.ts';
 
-/** These are loaded lazily, because not every user needs them and the form should not wait for them. */
+/** These are loaded lazily, because not every user needs them and they should not delay the form. */
 const ProviderButton = lazy(async () => {
   const { ProviderButton: button } = await import('./provider-button.tsx');
   return { default: button };
@@ -179,7 +179,7 @@ function ModeSwitch({ isNew, isAwaited, isClosed, onSwitch }: ModeSwitchProps): 
 }
 
 interface FieldsProps {
-  /** A new account needs an email address in one of these domains. If empty, no address is required. */
+  /** New accounts must have an email address in one of these domains. If the list is empty, an address is not required. */
   readonly domains: readonly string[];
   readonly isNew: boolean;
   readonly isAwaited: boolean;

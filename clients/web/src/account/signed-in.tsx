@@ -1,4 +1,4 @@
-/** The signed-in view. It immediately shows whatever is available, and then shows the chat once it has loaded and opened. */
+/** The signed-in view. It shows whatever is available right away, and switches to the chat once that has loaded and opened. */
 import type { Auth } from '@parley/sdk/auth';
 import { type ComponentType, type ReactNode, useCallback, useEffect, useState } from 'react';
 import { StartupPlaceholder } from '../list/startup-placeholder.tsx';
@@ -34,7 +34,7 @@ export function SignedIn(props: SignedInProps): ReactNode {
   );
 }
 
-/** Avoids React's `lazy`, which keeps the fallback on screen for 0.3 s before it shows the loaded component. */
+/** We avoid React's `lazy` here, because it keeps the fallback on screen for 0.3 s before showing the loaded component. */
 function useSession(): LoadState {
   const [loaded, setLoaded] = useState<LoadState>(undefined);
   useEffect(() => {

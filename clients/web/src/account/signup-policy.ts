@@ -1,22 +1,25 @@
-/** The server's sign-up rules, and the invitation that the user arrived with. */
+/** The server's sign-up policy, and the invitation in the page's URL. */
 
 export interface SignupPolicy {
   readonly mode: 'open' | 'invite' | 'closed';
-  /** True if the server has no accounts yet. */
+  /** True if the server does not have any accounts yet. */
   readonly isFirst: boolean;
   /** True if a group invite link is enough to join as a guest. */
   readonly hasGuests: boolean;
   /** True if users sign in with a username and password. */
   readonly passwords: boolean;
-  /** The name of the single sign-on provider, or '' if it has no name. */
+  /** The name of the single sign-on provider, or '' if it is unnamed. */
   readonly provider?: string | undefined;
   /** True if the server can send email, such as password reset links. */
   readonly emails: boolean;
-  /** New accounts need an email address in one of these domains. If empty, no address is required. */
+  /** New accounts must have an email address in one of these domains. If the list is empty, an address is not required. */
   readonly signupDomains: readonly string[];
 }
 
-/** The fallback if the server does not return its terms. If a sign-up is then rejected, the error provides the details. */
+/**
+ * The defaults to use if the server does not return its sign-up policy. If a sign-up is then rejected, the error
+ * provides the details.
+ */
 const UNKNOWN: SignupPolicy = {
   mode: 'open',
   isFirst: false,

@@ -11,7 +11,10 @@ export interface InvitationState {
   readonly trouble?: string;
 }
 
-/** `typed` means that the user may still be typing, which matters because the server limits lookups per minute. */
+/**
+ * Set `typed` if the user may still be typing. The lookup is then debounced, because the server limits the number of
+ * lookups per minute.
+ */
 export function useInvitation(auth: Auth, invitation: string, typed = false): InvitationState {
   const [found, setFound] = useState<InvitationState>({});
   useEffect(() => {

@@ -1,4 +1,7 @@
-/** Calls admin.v1 with the current access token. If a call requires a fresh sign-in, it prompts the user and then continues. */
+/**
+ * Calls admin.v1 with the current access token. If a call requires reauthentication, prompts the user to sign in again
+ * and then continues.
+ */
 import type { Auth } from '@parley/sdk/auth';
 import { createContext, useCallback, useContext, useEffect, useRef, useState } from 'react';
 import { getReason, describeReason } from '../text/reason-text.ts';
@@ -6,10 +9,13 @@ import { adminStrings } from './admin-strings.ts';
 
 const SERVICE = '/parley.admin.v1.AdminService/';
 const DEADLINE_MS = 30_000;
-/** This polling rate is well below an account's rate limit. The audit log records identical reads only once every ten minutes. */
+/**
+ * This polling rate is well below the per-account rate limit. The audit log records identical reads only once every ten
+ * minutes.
+ */
 const WATCH_MS = 4000;
 
-/** A server rejection with the server's own message, which states the cause and what to do. */
+/** An error returned by the server. It carries the server's own message, which explains the cause and what to do about it. */
 export class AdminError extends Error {
   readonly reason: string;
 
@@ -166,7 +172,7 @@ const PAGE = 50;
 interface ListRequest<T> {
   /** The response field that holds the items. */
   readonly field: string;
-  /** Returns the key for requesting the page that follows an item. */
+  /** Returns the pagination key for fetching the page after the given item. */
   readonly getKey: (item: T) => string;
   readonly request?: Readonly<Record<string, unknown>>;
 }

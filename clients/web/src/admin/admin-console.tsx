@@ -51,7 +51,7 @@ export function AdminConsole({ auth }: { auth: Auth }): ReactNode {
         pendingPrompt.current = undefined;
         setWaiting(undefined);
       });
-    // Concurrent calls that need a fresh sign-in wait for the same prompt.
+    // Concurrent calls that require reauthentication share a single prompt.
     return new AdminClient(auth, () => (pendingPrompt.current ??= promptSignIn()));
   }, [auth]);
   return (

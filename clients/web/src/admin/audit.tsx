@@ -77,7 +77,7 @@ function Principal({ id, name }: { id: string; name: string | undefined }): Reac
   return name || id;
 }
 
-/** Omits device IDs, which are meaningless to a reader. They are still searchable in the server's list. */
+/** Omits device IDs, which are meaningless to a human reader. They can still be searched for in the server's list. */
 function parseDetails(details: string | undefined): readonly string[] {
   const known = JSON.parse(details || '{}') as Readonly<Record<string, unknown>>;
   return Object.entries(known)

@@ -1,4 +1,4 @@
-/** The backups page: lists backups, shows whether they can be restored, and starts a new one. */
+/** The backups page. It lists backups, shows whether they can be restored, and lets the operator start a new one. */
 import type { ReactNode } from 'react';
 import { useTimes } from '../chat/use-times.tsx';
 import type { BackupStatus as Kept } from './contract.ts';

@@ -232,7 +232,7 @@ export function Switch({ label, isOn, onToggle }: SwitchProps): ReactNode {
 
 const UNITS = ['byte', 'kilobyte', 'megabyte', 'gigabyte', 'terabyte'] as const;
 
-/** 1,536 → "1.5 kB". */
+/** Formats a byte count, for example 1,536 → "1.5 kB". */
 export function formatBytes(bytes = 0): string {
   let at = 0;
   let size = bytes;

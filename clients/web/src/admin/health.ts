@@ -11,7 +11,7 @@ export function getNodeStatus({ state }: ClusterNode): NodeStatus {
 
 /** Returns whether none, some or all chats are stalled. A shard without a leader cannot accept messages. */
 export function getOutageScope({ nodes = [], shards = [] }: Cluster): 'none' | 'some' | 'all' {
-  // Only responding nodes report their shards.
+  // Only nodes that responded report their shards.
   if (shards.length === 0) return nodes.some(({ state }) => state === undefined) ? 'all' : 'none';
   const unled = shards.filter(({ leader = 0 }) => leader === 0).length;
   if (unled === 0) return 'none';

@@ -1,4 +1,4 @@
-/** Creates an account for another user, with a password to give to them. */
+/** Creates an account on behalf of another user, along with a password to pass on to them. */
 import { type ReactNode, useState } from 'react';
 import type { CreatedUser } from './contract.ts';
 import { useAdmin } from './admin-client.ts';

@@ -42,7 +42,7 @@ export function Overview(): ReactNode {
   const connections = states.reduce((sum, state) => sum + (state.connections ?? 0), 0);
   const serving = nodes.filter((node) => getNodeStatus(node) === 'serves').length;
   const freeBytes = Math.min(...states.map(({ diskFreeBytes = 0 }) => diskFreeBytes));
-  // Any node may have responded, so node-specific values are not shown for a multi-node cluster.
+  // The response could have come from any node, so node-specific values are not shown for a multi-node cluster.
   const machines: readonly (readonly [string, ReactNode])[] =
     nodes.length > 1
       ? [

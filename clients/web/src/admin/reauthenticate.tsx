@@ -91,7 +91,7 @@ async function getTwoFactorResponse(
   return answer === undefined ? { code } : { passkey: answer };
 }
 
-/** For SSO accounts, which have no password on this server. */
+/** Reauthentication for SSO accounts, which do not have a password on this server. */
 function SsoReauth({ auth }: { auth: Auth }): ReactNode {
   const [terms, setTerms] = useState<SignupPolicy | undefined>(undefined);
   useEffect(() => void fetchSignupPolicy().then(setTerms), []);

@@ -70,7 +70,7 @@ export function replaceRoute(link: string): void {
   dispatchEvent(new HashChangeEvent('hashchange'));
 }
 
-/** Redirects `/admin`, which is the URL that users type. */
+/** Redirects `/admin` to the console, since that is the URL users are likely to type. */
 export function redirectAdminPath(): void {
   if (/^\/admin\/?$/.test(location.pathname)) history.replaceState(null, '', `/${START}`);
 }
@@ -80,7 +80,7 @@ function subscribe(fn: () => void): () => void {
   return () => removeEventListener('hashchange', fn);
 }
 
-/** Returns the text undecoded if the URL was cut off in the middle of a character. */
+/** Falls back to the raw text if the URL was truncated in the middle of an encoded character. */
 function safeDecode(text: string): string {
   try {
     return decodeURIComponent(text);

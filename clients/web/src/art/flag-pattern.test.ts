@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { deriveFlag, getInvitedGroupId, HUES, PATTERNS } from './flag-pattern.ts';
 
-/** Returns the last four base32 characters of an id that ends in these two bytes. */
+/** Returns the last four base32 characters of an ID that ends in these two bytes. */
 function idEndingIn(second: number, last: number): string {
   const alphabet = '0123456789abcdefghjkmnpqrstvwxyz';
   const bits = (second << 8) | last;

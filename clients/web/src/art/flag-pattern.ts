@@ -44,7 +44,7 @@ export function deriveFlag(id: string): Flag {
   return { pattern: PATTERNS[second % PATTERNS.length] ?? 'border', hue: last % HUES };
 }
 
-/** Returns the last 16 of an ID's 128 bits. The last four base32 characters contain 20 bits. */
+/** Returns the last 16 bits of a 128-bit ID. They come from the last four base32 characters, which encode 20 bits. */
 function getLastBytes(id: string): { second: number; last: number } {
   let bits = 0;
   for (const char of id.slice(-4)) bits = (bits << 5) | Math.max(0, ALPHABET.indexOf(char));

@@ -9,7 +9,7 @@ interface FlagProps {
   readonly name: string;
   readonly group?: boolean;
   readonly size?: 'small' | 'medium' | 'large' | 'big';
-  /** Overrides the ID's hue when adjacent avatars would have the same color. */
+  /** Overrides the hue derived from the ID, for when adjacent avatars would otherwise be the same color. */
   readonly hue?: number;
   /** The status of a connected user: online, away or busy. It is also shown as text next to the avatar. */
   readonly status?: string | undefined;
@@ -29,7 +29,7 @@ interface PlainFlagProps extends Omit<FlagProps, 'picture'> {
   readonly src?: string | undefined;
 }
 
-/** Also works on pages without a signed-in user. */
+/** Also works on pages where no user is signed in. */
 export function Flag(props: PlainFlagProps): ReactNode {
   const { id, name, group = false, size = 'medium', hue, status, src } = props;
   const flag = deriveFlag(id);

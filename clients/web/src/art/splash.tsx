@@ -1,4 +1,4 @@
-/** Shown while the client is loading. It takes focus so that keyboard focus is never lost. */
+/** Shown while the client is loading. It takes focus so that keyboard users always have a focused element. */
 import type { ReactNode } from 'react';
 import { strings } from '../i18n/strings.ts';
 import { Brand } from './brand.tsx';
@@ -17,7 +17,7 @@ export function Splash(): ReactNode {
   );
 }
 
-/** Defined at module level, because a new function on each render would steal focus every time. */
+/** Defined at module level, because passing a new function on each render would steal focus every time. */
 function takeFocus(node: HTMLElement | null): void {
   node?.focus();
 }

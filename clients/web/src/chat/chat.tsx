@@ -1,4 +1,4 @@
-/** The signed-in app shell. It has three side-by-side regions, which phones show one at a time. */
+/** The app shell for signed-in users. It has three side-by-side regions. On phones, only one region is shown at a time. */
 import type { Client, Conversation } from '@parley/sdk';
 import { ClientProvider, useStore } from '@parley/sdk/react';
 import type { Auth } from '@parley/sdk/auth';
@@ -40,7 +40,7 @@ interface ChatProps {
   readonly client: Client;
   readonly auth: Auth;
   readonly signOut: () => void;
-  /** Makes this tab the owner again. */
+  /** Makes this tab the owner of the local data again. */
   readonly takeOver: () => void;
 }
 
@@ -200,7 +200,7 @@ function useLeave(selected: string | undefined): () => void {
   return useCallback(() => {
     const row = document.querySelector<HTMLElement>(`[data-conversation="${selected ?? ''}"]`);
     closeConversation();
-    // Wait for a frame, because on a phone the list has only just become visible.
+    // Wait for the next frame, because on a phone the list has only just become visible.
     requestAnimationFrame(() => row?.focus());
   }, [selected]);
 }
@@ -224,7 +224,7 @@ function useUnreadTitle(client: Client): void {
   }, [messages]);
 }
 
-/** Focuses the list initially. An open conversation takes focus by itself. */
+/** Gives the list the initial focus. If a conversation is open, it handles focus itself. */
 function useFirstFocus(): void {
   useEffect(() => {
     if (document.activeElement !== document.body) return;

@@ -9,7 +9,7 @@ import { handleMenuKey, type MenuAnchor, openMenuAt } from './menu.ts';
 import { useIsReadOnly } from './use-title.ts';
 
 export interface ConversationMenuHandle {
-  /** `from` is the control that focus returns to. */
+  /** `from` is the control that receives focus when the menu closes. */
   readonly open: (id: string, from: HTMLElement, near?: MenuAnchor) => void;
 }
 

@@ -34,7 +34,7 @@ export function ConversationPane(props: ConversationPaneProps): ReactNode {
   const [sends, setSends] = useState(0);
   const edits = useEdits(conversation, timeline);
   useEffect(() => {
-    // On touch devices, the keyboard would cover the messages.
+    // Do not autofocus on touch devices, because the on-screen keyboard would cover the messages.
     if (!matchMedia('(pointer: coarse)').matches) field.current?.focus();
   }, []);
   return (
@@ -81,8 +81,8 @@ interface EditActions {
 }
 
 /**
- * Editing reuses the composer. The text that was being composed is saved in the draft, so it is restored even after a
- * reload or a switch to another conversation.
+ * Editing reuses the composer. Any text that the user was composing is saved in the draft, so it can be restored even
+ * after a reload or after switching to another conversation.
  */
 function useEdits(conversation: Conversation, timeline: Timeline): EditActions {
   const begin = useCallback(
@@ -203,7 +203,7 @@ function Subtitle({ conversation, presence }: SubtitleProps): ReactNode {
   );
 }
 
-/** The maximum group size for tracking each member's presence. */
+/** Member presence is only tracked in groups up to this size. */
 const PRESENCE_MEMBERS_MAX = 50;
 
 /** Shows how many other members are online. */

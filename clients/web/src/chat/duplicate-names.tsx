@@ -14,7 +14,7 @@ import { getNamedUsers } from '../timeline/service-text.ts';
 
 const DuplicateNamesContext = createContext<ReadonlySet<string>>(new Set());
 
-/** Returns the name, with the username if it is needed to disambiguate. */
+/** Returns the user's name, adding the username if another user has the same name. */
 export function useDistinctName(userId: string | undefined): string {
   const client = useClient();
   const user = useStore(userId === undefined ? undefined : client.people.get(userId));
@@ -23,7 +23,7 @@ export function useDistinctName(userId: string | undefined): string {
   return isDoubtful && getHandle(user) !== '' ? `${name} ${getHandle(user)}` : name;
 }
 
-/** Provides the names that are shared by more than one user in these rows. */
+/** Provides the set of names that more than one user in these rows has in common. */
 export function DuplicateNamesProvider(props: {
   readonly rows: readonly Row[];
   children: ReactNode;

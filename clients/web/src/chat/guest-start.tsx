@@ -1,4 +1,4 @@
-/** A guest has only one conversation, which opens automatically. */
+/** Automatically opens the conversation for a guest, since a guest only has one. */
 import { useConversations, useMe } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useRef } from 'react';
 import { openConversation } from './route.ts';

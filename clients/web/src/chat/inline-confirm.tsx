@@ -7,7 +7,7 @@ interface InlineConfirmProps {
   readonly follows: string;
   readonly yes: string;
   readonly no?: string;
-  /** Set if the action is not destructive, so its button is not red. */
+  /** Set this if the action is not destructive, so that its button is not shown in red. */
   readonly isHarmless?: boolean;
   readonly onConfirm: () => void;
   readonly onCancel: () => void;

@@ -1,6 +1,6 @@
 /**
- * Rarely used screens. They are split from the chat bundle and loaded shortly after it, so that the chat appears sooner
- * and the screens are ready when needed.
+ * Rarely used screens. They are split out of the chat bundle and loaded shortly afterward, so that the chat appears
+ * sooner and the screens are still ready when needed.
  */
 import { type ComponentType, lazy, type ReactNode, Suspense, useEffect, useState } from 'react';
 import { loadRareStrings, strings } from '../i18n/strings.ts';
@@ -37,13 +37,13 @@ export const UnlockSheet = lazyScreen(
   async () => (await import('../encryption/unlock.tsx')).UnlockSheet,
 );
 
-/** Leaves time for the first paint and its network requests. */
+/** This delay leaves time for the first paint and the network requests that go with it. */
 const LOAD_AFTER_MS = 1_000;
 
 export function usePreloadScreens(): void {
   useEffect(() => {
     const timer = setTimeout(() => {
-      // A screen that fails to load now is requested again when it is opened.
+      // If a screen fails to preload, it is requested again when the user opens it.
       for (const load of loaders) load().catch(() => undefined);
     }, LOAD_AFTER_MS);
     return () => clearTimeout(timer);
@@ -61,8 +61,8 @@ function lazyScreen<P extends object>(
   loaders.push(loading);
   const Screen = lazy(async () => ({ default: await loading().catch(() => LoadError) }));
   return function OnDemand(props) {
-    // React renders lazy components up to 0.3 s late even if they are already loaded, so they would miss any key
-    // presses during that time.
+    // React can take up to 0.3 s to render a lazy component even if it is already loaded, and any key presses during
+    // that time would be lost.
     const [Ready] = useState(() => loaded);
     if (Ready !== undefined) return <Ready {...props} />;
     return (
@@ -73,7 +73,7 @@ function lazyScreen<P extends object>(
   };
 }
 
-/** After an upgrade, the server serves a newer build of the page, so reloading fixes the problem. */
+/** Loading can fail after an upgrade because the server now serves a newer build. Reloading the page fixes that. */
 function LoadError({ onClose }: { readonly onClose?: () => void }): ReactNode {
   const notice = (
     <div className="sheet-body">

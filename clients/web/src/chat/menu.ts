@@ -1,6 +1,6 @@
 /**
- * Positioning, keyboard navigation and dismissal for popover menus. The popovers are `manual`, because the browser
- * closes auto popovers as soon as the finger lifts after a long press.
+ * Handles positioning, keyboard navigation and dismissal for popover menus. The popovers are `manual`, because the
+ * browser closes `auto` popovers as soon as the user lifts their finger after a long press.
  */
 import type { KeyboardEvent } from 'react';
 
@@ -10,7 +10,7 @@ const EDGE_PX = 8;
 /** A menu's anchor: a control or a click position. */
 export type MenuAnchor = Element | { readonly x: number; readonly y: number };
 
-/** Opens the menu below its anchor, aligned to the anchor's side, or above the anchor if there is no room. */
+/** Opens the menu below its anchor and aligned with the anchor's edge, or above the anchor if there is no room below. */
 export function openMenuAt(menu: HTMLElement, near: MenuAnchor): void {
   if (!menu.matches(':popover-open')) {
     menu.showPopover();
@@ -30,7 +30,7 @@ export function openMenuAt(menu: HTMLElement, near: MenuAnchor): void {
 export function handleMenuKey(e: KeyboardEvent<HTMLElement>, close: () => void): void {
   const items = [...e.currentTarget.querySelectorAll<HTMLElement>('[role^="menuitem"]')];
   const at = items.findIndex((item) => item === document.activeElement);
-  // A horizontal row of items counts as one stop when navigating down.
+  // When moving down, treat a horizontal row of items as a single item.
   const isBeside = items[at]?.closest('.quick') !== null && at !== -1;
   const down = isBeside ? items.findIndex((item) => item.closest('.quick') === null) : at + 1;
   const next = {

@@ -27,7 +27,7 @@ export function openConversation(id: string, sequence?: number): void {
   else replace(hash);
 }
 
-/** Calls `go` once whenever the URL points to a message, including on the initial load. */
+/** Calls `go` once each time the URL points to a message, including on the initial page load. */
 export function useLinkedMessage(id: string, go: (sequence: number) => void): void {
   const sequence = useSyncExternalStore(subscribe, () => {
     const [, conversation, named] = CONVERSATION.exec(location.hash) ?? [];

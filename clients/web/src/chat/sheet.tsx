@@ -17,7 +17,8 @@ interface SheetProps {
 export function Sheet(props: SheetProps): ReactNode {
   const dialog = useRef<HTMLDialogElement>(null);
   const title = useId();
-  // Use a layout effect, because its cleanup runs while the dialog is still in the DOM, which lets focus be restored.
+  // Use a layout effect, because its cleanup runs while the dialog is still in the DOM, which allows the browser to
+  // restore focus.
   useLayoutEffect(() => {
     const node = dialog.current;
     node?.showModal();
@@ -31,7 +32,7 @@ export function Sheet(props: SheetProps): ReactNode {
       className={props.side === true ? 'sheet-side' : 'card'}
       aria-labelledby={title}
       onCancel={(e) => {
-        // React also propagates this event to an enclosing sheet.
+        // React also bubbles this event up to any enclosing sheet, so ignore events from nested sheets.
         if (e.target !== e.currentTarget) return;
         e.preventDefault();
         props.close();
@@ -68,13 +69,13 @@ export function Sheet(props: SheetProps): ReactNode {
 }
 
 interface FooterButtonProps {
-  /** The reason why the button is disabled, or undefined if it is enabled. */
+  /** Why the button is disabled, or undefined if it is enabled. */
   readonly missing: string | undefined;
   readonly onClick: () => void;
   readonly children: ReactNode;
 }
 
-/** The sheet's primary button. While it is disabled, it shows the reason. */
+/** The sheet's primary button. While the button is disabled, the reason is shown next to it. */
 export function FooterButton({ missing, onClick, children }: FooterButtonProps): ReactNode {
   return (
     <>

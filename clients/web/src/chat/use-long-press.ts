@@ -4,7 +4,7 @@ import { type RefObject, useEffect } from 'react';
 const PRESS_MS = 450;
 const MOVED_PX = 10;
 
-/** Calls `press` with the pressed element that matches the `pick` selector. */
+/** Calls `press` when an element that matches the `pick` selector is long-pressed. */
 export function useLongPress(
   box: RefObject<HTMLElement | null>,
   pick: string,

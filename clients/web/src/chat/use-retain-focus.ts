@@ -1,6 +1,6 @@
 /**
- * Keeps focus within a part of the page when the focused control disappears after use. Focus moves to the control that
- * takes its place, never to the body.
+ * Keeps focus inside a section of the page when the focused control disappears after being used. Focus moves to the
+ * control that replaces it instead of falling back to the body.
  */
 import { type RefObject, useEffect } from 'react';
 
@@ -19,7 +19,7 @@ export function useRetainFocus(box: RefObject<HTMLElement | null>): void {
     const note = (e: FocusEvent): void => {
       at = controls().findIndex((each) => each === e.target);
     };
-    // A click outside all controls deliberately clears focus.
+    // Clicking outside any control clears focus on purpose, so do not restore it.
     const leave = (): void => {
       at = -1;
     };

@@ -47,7 +47,7 @@ function runShortcut(name: string, shell: ShellKeysOptions): boolean {
   }
 }
 
-/** The element that receives focus in each region, in order. */
+/** Selectors for the element that receives focus in each region, in navigation order. */
 const STOPS = [
   '.list-row[tabindex="0"]',
   '.column [data-key][tabindex="0"]',
@@ -69,7 +69,7 @@ function findRegion(node: Element | null): Element | null {
   return node?.closest('.composer, .timeline, [data-region]') ?? null;
 }
 
-/** The number of conversations, counted from the top of the list, that the Alt+arrow keys can reach. */
+/** The Alt+arrow shortcuts can only reach this many conversations from the top of the list. */
 const WALK_MAX = 200;
 
 function switchConversation(

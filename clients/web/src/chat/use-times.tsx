@@ -1,5 +1,5 @@
 /**
- * Provides every component in the shell with time formatting relative to the current day. Components re-render when the
+ * Provides time formatters, relative to the current day, to every component in the shell. Components re-render when the
  * day or the time zone changes.
  */
 import { useStore } from '@parley/sdk/react';
@@ -27,7 +27,7 @@ export function TimesProvider({ children }: { children: ReactNode }): ReactNode 
   useEffect(() => {
     const check = (): void => calendar.refresh();
     const timer = setInterval(check, CHECK_INTERVAL_MS);
-    // Timers are delayed on a hidden page and paused on a sleeping machine.
+    // Timers are throttled while the page is hidden and paused while the machine is asleep.
     document.addEventListener('visibilitychange', check);
     return () => {
       clearInterval(timer);

@@ -1,4 +1,4 @@
-/** Hooks for the names of users and conversations, and for whether this tab may write. */
+/** Hooks that return user and conversation names, and whether this tab is read-only. */
 import type { Conversation } from '@parley/sdk';
 import { useConnection, useInfo, useMe, usePerson } from '@parley/sdk/react';
 import { getDisplayName } from '../text/names.ts';

@@ -1,4 +1,4 @@
-/** Parses bot commands in text, for completion and for finding the receiving bot. */
+/** Parses bot commands in text, for autocompletion and to determine which bot a command is for. */
 import type { BotCommand, User } from '@parley/sdk';
 
 export interface CommandSuggestion {
@@ -32,7 +32,7 @@ export function completeCommand(
   return `/${command.name} ${isGroup ? `@${bot.username ?? ''} ` : ''}${rest}`;
 }
 
-/** Returns the bot that receives this text as a hidden command, or undefined if it is an ordinary message. */
+/** If the text is a hidden command, returns the bot that should receive it. Returns undefined for an ordinary message. */
 export function findHiddenRecipient(
   text: string,
   all: readonly CommandSuggestion[],

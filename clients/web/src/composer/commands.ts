@@ -1,6 +1,6 @@
 /**
- * Bot commands in the composer. A command is a message that starts with `/` and names the bot, so that everyone can see
- * what happened. If the bot declares a command as hidden, the command is sent only to the bot.
+ * Bot commands in the composer. A command is sent as a message that starts with `/` and names the bot, so that everyone
+ * can see what happened. If the bot declares a command as hidden, it is only sent to the bot.
  */
 import type { Client, Conversation } from '@parley/sdk';
 import { useClient, usePerson, useStore } from '@parley/sdk/react';
@@ -80,7 +80,7 @@ export function trySendHidden(
       : undefined;
   if (bot === undefined) return false;
   conversation.bots.run(bot.userId, draft.text.trim()).then(
-    // Keep anything that was typed in the meantime.
+    // Do not clear the draft if the user has typed anything in the meantime.
     () => conversation.draft.get() === draft && conversation.draft.set({ text: '' }),
     (error: unknown) => refuse(getReason(error)),
   );

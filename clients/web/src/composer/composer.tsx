@@ -58,10 +58,10 @@ interface ComposerProps {
   readonly onLeave: () => void;
 }
 
-/** The server's limit on code points per message. */
+/** The maximum number of code points that the server allows in a message. */
 const BODY_MAX = 8_000;
 const NEARLY_FULL = 7_500;
-/** The server's limit on files per message. */
+/** The maximum number of files that the server allows in a message. */
 const FILES_MAX = 10;
 
 export function Composer(props: ComposerProps): ReactNode {
@@ -136,7 +136,7 @@ export function Composer(props: ComposerProps): ReactNode {
   );
 }
 
-/** Keeps the current draft. */
+/** Sends a voice message without clearing the current draft. */
 function sendVoiceMessage({ conversation, onSent }: ComposerProps, file: OutgoingFile): void {
   conversation.send(applyMessageTimer(conversation.id, {}), { files: [file], keepDraft: true });
   onSent();
@@ -397,7 +397,7 @@ function LengthCounter({ draft }: { draft: Draft }): ReactNode {
   );
 }
 
-/** Reads the row's current value without subscribing, because the composer does not track other timeline changes. */
+/** Reads the row's current value without subscribing, because the composer does not need to react to other timeline changes. */
 function findRow(timeline: Timeline, key: string | undefined): MessageRow | undefined {
   const row = timeline.get().rows.find((each) => each.key === key);
   return row?.is === 'message' ? row : undefined;
@@ -426,7 +426,7 @@ function useIsTouch(): boolean {
   return useSyncExternalStore(subscribeTouch, () => matchMedia('(pointer: coarse)').matches);
 }
 
-/** Resizes the field by measuring it in browsers that do not support `field-sizing: content`. */
+/** Measures the field and resizes it to fit, for browsers that do not support `field-sizing: content`. */
 function useAutoResize(field: RefObject<HTMLTextAreaElement | null>, text: string): void {
   useLayoutEffect(() => {
     const area = field.current;

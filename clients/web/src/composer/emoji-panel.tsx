@@ -1,4 +1,4 @@
-/** The emoji picker. Its data is served by this server, in the user's language. */
+/** The emoji picker. The emoji data is loaded from this server in the user's language. */
 import { EmojiPicker } from 'frimousse';
 import { type ReactNode, useEffect, useRef } from 'react';
 import { strings } from '../i18n/strings.ts';

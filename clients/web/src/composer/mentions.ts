@@ -55,7 +55,7 @@ export function useMentions(
   const [active, setActive] = useState(0);
   const isSuggesting = begun !== undefined && kind === 'group';
   useEffect(() => {
-    // Cached members are suggested while this loads, and when offline.
+    // Cached members are suggested until this finishes loading, or if the device is offline.
     if (isSuggesting) conversation.members.load().catch(() => undefined);
   }, [conversation, isSuggesting]);
   const users = useMemo(

@@ -1,6 +1,6 @@
 /**
- * The disappearing message timer for this user's messages, per conversation. Each message carries its own timer, so the
- * setting is stored only on this device.
+ * Stores this user's disappearing message timer for each conversation. Every message carries its own timer, so the
+ * setting only needs to be stored on this device.
  */
 import type { Content, ConversationId } from '@parley/sdk';
 import { useSyncExternalStore } from 'react';
@@ -20,7 +20,7 @@ export function setMessageTimer(id: ConversationId, afterMs: number): void {
   for (const fn of listeners) fn();
 }
 
-/** Adds the selected time to live to the content, if one is set. */
+/** Adds the conversation's disappearing message timer to the content, if one is set. */
 export function applyMessageTimer(id: ConversationId, content: Content): Content {
   const expireAfterMs = readTimers()[id] ?? 0;
   return expireAfterMs > 0 ? { ...content, expireAfterMs } : content;

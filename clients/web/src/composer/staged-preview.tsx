@@ -1,4 +1,4 @@
-/** Shows a preview of the draft's first link above the field, until it is dismissed or sent. */
+/** Shows a preview of the first link in the draft above the text field, until the user dismisses it or sends the message. */
 import type { Info, LinkCard, MessageRow } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useMemo, useState } from 'react';
@@ -35,7 +35,8 @@ export function useStagedPreview({ text, info, edited }: PreviewInput): StagedPr
   const url = useMemo(() => findFirstWebLink(text), [text]);
   const [found, setFound] = useState<LinkCard | undefined>(undefined);
   const [leftOut, setLeftOut] = useState<string | undefined>(undefined);
-  // If the link was already in the message being edited, keep its existing preview, or leave it without one.
+  // If the link was already in the message being edited, keep the existing preview. If it did not have one, do not add
+  // one.
   const { text: before, card: held } = edited?.content ?? {};
   const isOld = url !== undefined && findFirstWebLink(before?.body ?? '') === url;
   const { phase } = useEncryption();
@@ -45,7 +46,7 @@ export function useStagedPreview({ text, info, edited }: PreviewInput): StagedPr
   useEffect(() => {
     if (!shouldFetch) return undefined;
     let isOver = false;
-    // Another of the account's devices may know that the conversation is encrypted.
+    // One of the account's other devices may already know that the conversation is encrypted.
     const fetchCard = async (): Promise<LinkCard | undefined> =>
       (await encrypted?.isEncrypted(id)) === true ? undefined : files.card(url);
     const pause = setTimeout(() => {

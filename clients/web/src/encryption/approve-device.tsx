@@ -1,4 +1,4 @@
-/** Links a new device from an existing one, using either device's QR code or a typed code. */
+/** Links a new device from an existing one, either by scanning a QR code on one of the devices or by typing a code. */
 import { useClient } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useState } from 'react';
 import { InlineConfirm } from '../chat/inline-confirm.tsx';
@@ -139,7 +139,7 @@ function ApprovalPrompt({
 
 interface DeviceWithCode {
   readonly name?: string;
-  /** The reason why the last poll did not find a device. */
+  /** Why the last poll did not find a device. */
   readonly problem?: string;
 }
 

@@ -1,4 +1,4 @@
-/** An input for a code. It accepts spaces and lowercase letters, and the encryption module normalizes the value. */
+/** A form for entering a code. It accepts spaces and lowercase letters, since the encryption module normalizes the value. */
 import { type ReactNode, type SubmitEvent, useId, useRef, useState } from 'react';
 import { readField } from '../text/form-text.ts';
 import { getReason, describeReason } from '../text/reason-text.ts';

@@ -1,4 +1,4 @@
-/** The prompts that a user can dismiss on this device until they sign out. */
+/** The prompts that the user can dismiss on this device. They stay dismissed until the user signs out. */
 type Prompt = 'unlock' | 'recovery';
 
 const KEYS: Readonly<Record<Prompt, string>> = {

@@ -1,6 +1,6 @@
 /**
- * Turns on encryption in a conversation after the user confirms. If a member prevents encryption, shows which member it
- * is and how to fix the problem.
+ * Turns on encryption in a conversation after the user confirms. If encryption cannot be enabled because of a member,
+ * shows which member and how to fix the problem.
  */
 import type { Conversation } from '@parley/sdk';
 import { useInfo, usePerson } from '@parley/sdk/react';

@@ -1,4 +1,4 @@
-/** The switch that makes a new group encrypted, with an explanation. */
+/** The toggle that enables encryption for a new group, along with an explanation. */
 import type { User } from '@parley/sdk';
 import { type ReactNode, useId, useState } from 'react';
 import { strings } from '../i18n/strings.ts';
@@ -7,7 +7,7 @@ import { useMissingKeys } from './use-missing-keys.ts';
 
 interface EncryptChoice {
   readonly encrypted: boolean;
-  /** The reason why a group with these users cannot be encrypted. */
+  /** Why a group with these users cannot be encrypted. */
   readonly inTheWay: string | undefined;
   readonly field: ReactNode;
 }

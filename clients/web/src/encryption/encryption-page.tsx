@@ -1,6 +1,6 @@
 /**
- * The encryption settings page, for the recovery code and for linking another device. On a locked device, it shows the
- * ways to unlock.
+ * The encryption settings page, where the user manages the recovery code and links other devices. On a locked device,
+ * it shows the unlock options.
  */
 import { type ReactNode, useState } from 'react';
 import { strings } from '../i18n/strings.ts';

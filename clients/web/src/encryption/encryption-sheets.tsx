@@ -1,6 +1,6 @@
 /**
- * The encryption sheets, which can be opened from several parts of the page. A locked device opens the unlock sheet
- * automatically if the user has encrypted chats, until the user dismisses it.
+ * The encryption sheets, which can be opened from several parts of the page. If this device is locked and the user has
+ * encrypted chats, the unlock sheet opens automatically until the user dismisses it.
  */
 import { useMe } from '@parley/sdk/react';
 import { type ReactNode, useContext, useEffect, useRef, useState } from 'react';
@@ -51,7 +51,7 @@ function DetailSheet({
   return <UnlockSheet scanned={sheet.linkWith} onClose={onClose} />;
 }
 
-/** Opens the sheet for a scanned QR code, as soon as the key state of this device is known. */
+/** Opens the sheet for a scanned QR code as soon as we know whether this device has the keys. */
 function useDeviceLink(setOpen: (open: OpenSheet) => void): void {
   const { phase } = useEncryption();
   const notify = useToast();
@@ -70,13 +70,13 @@ function useDeviceLink(setOpen: (open: OpenSheet) => void): void {
   }, [phase, setOpen, notify]);
 }
 
-/** Closes the sheet and shows a notice when the device is unlocked by any method. */
+/** Closes the sheet and shows a notice when the device is unlocked, regardless of how it was unlocked. */
 function useUnlockSheet(setOpen: (change: (open: OpenSheet) => OpenSheet) => void): void {
   const { phase } = useEncryption();
   const notify = useToast();
   const before = useRef(phase);
   const hasChats = useHasEncryptedChats();
-  // Never interrupt an open conversation. An encrypted conversation shows a banner instead.
+  // Never interrupt the user while a conversation is open. Encrypted conversations show a banner instead.
   const isInList = useRoute() === undefined;
   const shouldPrompt = phase === 'locked' && hasChats && isInList;
   useEffect(() => {
@@ -93,7 +93,7 @@ function useUnlockSheet(setOpen: (change: (open: OpenSheet) => OpenSheet) => voi
   }, [phase, hasChats, setOpen, notify]);
 }
 
-/** Resumes an interrupted key rotation on the next start. */
+/** Resumes an interrupted key rotation the next time the app starts. */
 function usePendingRotation(): void {
   const endToEnd = useContext(EncryptionContext);
   const { phase } = useEncryption();

@@ -15,9 +15,9 @@ export function EncryptionStatus({ conversation }: { conversation: Conversation 
   const me = useClient().me.get().userId;
   const name = useName(info.peer) || strings.someone;
   const { phase } = useEncryption();
-  // The conversation has no messages yet, and nothing is known to prevent encryption.
+  // The conversation does not have any messages yet and, as far as we know, nothing prevents it from being encrypted.
   const isOpen = !info.encrypted && !isKnownPlaintext(info, phase);
-  // This is the only reason that a client can detect when encryption is off.
+  // When encryption is turned off, this is the only reason that the client can detect.
   const reason = info.plainBecause ?? (phase === 'off' ? 'server' : undefined);
   const outcome = wouldStartPlaintext(info) ? strings.firstDecides : strings.serverReads;
   const other = info.peer === me ? undefined : info.peer;

@@ -1,5 +1,5 @@
 /**
- * Displays a number or code that users compare or type. Each group of characters appears in the same position on every
+ * Displays a number or code for users to compare or type. The characters are grouped and laid out the same way on every
  * screen.
  */
 import type { ReactNode } from 'react';
@@ -15,7 +15,7 @@ export function GroupedCode({ text, size, columns }: GroupedCodeProps): ReactNod
   return (
     <p className="grouped" data-columns={columns} dir="ltr" translate="no">
       {splitIntoGroups(text, size).map((group, i) => (
-        // The space separates the groups when they are copied.
+        // The space keeps the groups separate when the text is copied.
         <span key={i}>{group} </span>
       ))}
     </p>

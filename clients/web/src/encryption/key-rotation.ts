@@ -1,9 +1,12 @@
-/** Rotates an account's keys after one of its devices is signed out. An interrupted rotation stays pending on this device. */
+/**
+ * Rotates an account's keys after one of its devices is signed out. If the rotation is interrupted, it remains pending
+ * on this device.
+ */
 import type { EndToEnd } from '@parley/sdk';
 
 const KEY = 'parley.key-change';
 
-/** Tracked per account, so that another account that signs in here later keeps its keys and recovery code. */
+/** This is tracked per account, so that a different account that signs in here later does not lose its keys and recovery code. */
 export function isRotationPending(userId: string): boolean {
   return localStorage.getItem(`${KEY}.${userId}`) === 'due';
 }
@@ -13,7 +16,7 @@ export function markRotationPending(userId: string): void {
   localStorage.setItem(`${KEY}.${userId}`, 'due');
 }
 
-/** The ids of devices that were removed, or `others` to remove all other devices first. */
+/** The IDs of the devices that were removed, or `others` to remove all other devices first. */
 export type RemovedDevices = readonly string[] | 'others';
 
 export async function rotateKeys(

@@ -58,7 +58,7 @@ function useWaitingDevice(): [WaitingDevice | undefined, (device: undefined) => 
       if (isChecking || document.hidden) return;
       isChecking = true;
       checkedMs = performance.now();
-      // After a failure, the next user activity triggers another check.
+      // If the check fails, it is retried the next time the user is active.
       const waiting = await findWaitingDevices(client, endToEnd).catch(() => undefined);
       isChecking = false;
       if (waiting !== undefined && !signal.aborted)

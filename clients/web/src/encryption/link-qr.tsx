@@ -1,4 +1,4 @@
-/** The QR code for linking a device. Space is reserved for it until the code is available. */
+/** The QR code for linking a device. Reserves space in the layout until the code is available. */
 import type { ReactNode } from 'react';
 import { QrCode } from '../account/qr-code.tsx';
 import { strings } from '../i18n/strings.ts';

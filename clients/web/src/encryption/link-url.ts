@@ -1,9 +1,9 @@
 /**
- * The device-linking URLs in QR codes, which a phone's camera app opens. The code is in the fragment, which browsers
- * never send to the server.
+ * The URLs that are encoded in device-linking QR codes and opened by a phone's camera app. The code is in the fragment,
+ * which browsers never send to the server.
  */
 
-/** `approve`: the QR code is shown by the new device. `link`: it is shown by an existing device. */
+/** `approve` is for a QR code shown by the new device, and `link` is for one shown by an existing device. */
 export type LinkAction = 'approve' | 'link';
 
 const LINK = /^#\/device\/(approve|link)\/((?:[0-9A-Z]{4}-){3}[0-9A-Z]{4})$/;

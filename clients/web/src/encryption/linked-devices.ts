@@ -1,4 +1,4 @@
-/** Checks whether another device could link this one. */
+/** Checks whether the user has another device that could be used to link this one. */
 import type { Devices, EndToEnd } from '@parley/sdk';
 
 /** A device without a session does not count, because signing out on a device deletes its keys. */

@@ -1,12 +1,15 @@
 /**
- * Loads encryption if the server supports it. The server is queried only on the first start, and the result is cached
- * so that an offline start can use it. The client reports any later change.
+ * Loads the encryption module if the server supports encryption. The server is only queried the first time the app
+ * starts, and the result is cached so that the app can start offline. The client reports any later changes.
  */
 import type { Client, EndToEnd } from '@parley/sdk';
 
 const KEY = 'parley.encryption';
 const FEATURES = ['encryption', 'optionalEncryption'];
-/** If the server does not respond in time, the app starts without encryption and restarts once support is known. */
+/**
+ * If the server does not respond within this time, the app starts without encryption and restarts once it learns that
+ * the server supports it.
+ */
 const META_TIMEOUT_MS = 3_000;
 
 export async function loadEncryption(): Promise<EndToEnd | undefined> {

@@ -1,6 +1,6 @@
 /**
- * Determines whether the server can read the next message in a conversation. For a new direct conversation, this is
- * undecided until its first message.
+ * Determines whether the server will be able to read the next message in a conversation. For a new direct conversation,
+ * this is not decided until the first message is sent.
  */
 import type { EncryptionState, Info } from '@parley/sdk';
 
@@ -16,8 +16,8 @@ export function isKnownPlaintext(
 }
 
 /**
- * Returns true if the conversation has no messages yet and a device without keys is preventing encryption. In that
- * case, waiting for the device would still allow encryption.
+ * Returns true if the conversation does not have any messages yet and a device without keys is preventing encryption.
+ * In that case, the conversation can still be encrypted if the user waits for that device.
  */
 export function wouldStartPlaintext({ onServer, plainBecause }: EncryptionInfo): boolean {
   return !onServer && (plainBecause === 'here' || plainBecause === 'there');

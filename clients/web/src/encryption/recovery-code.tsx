@@ -1,4 +1,7 @@
-/** Creates the recovery code and shows it once. The code restores encrypted messages if all devices are lost. */
+/**
+ * Creates a recovery code and shows it only once. The code lets the user restore their encrypted messages if they lose
+ * all of their devices.
+ */
 import { useMe } from '@parley/sdk/react';
 import { type ReactNode, useCallback, useEffect, useState } from 'react';
 import { Sheet } from '../chat/sheet.tsx';

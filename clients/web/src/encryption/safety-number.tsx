@@ -27,14 +27,14 @@ export function SafetySheet({ userId, onClose }: SafetySheetProps): ReactNode {
 
 interface SafetyNumberProps {
   readonly userId: string;
-  /** The newest row of the conversation that the number is shown for. Keys change only through new rows. */
+  /** The newest row in the conversation that the safety number is shown for. Keys can only change when a new row arrives. */
   readonly asOf?: number;
 }
 
 export function SafetyNumber({ userId, asOf }: SafetyNumberProps): ReactNode {
   const endToEnd = useEndToEnd();
   const { phase } = useEncryption();
-  // A user's key in a group can differ from their key in the DM, so use the open conversation's number.
+  // A user's key in a group can differ from their key in a DM, so show the safety number for the open conversation.
   const conversationId = useRoute();
   const name = useName(userId) || strings.someone;
   const [known, setKnown] = useState<Known | undefined>(undefined);
@@ -48,7 +48,7 @@ export function SafetyNumber({ userId, asOf }: SafetyNumberProps): ReactNode {
     }
   }, [endToEnd, userId, conversationId]);
   useEffect(() => {
-    // A locked device cannot compute its own half of the number.
+    // A locked device cannot compute its own half of the safety number.
     if (phase === 'ready') void load();
   }, [load, phase, asOf]);
   const mark = (isVerified: boolean): void => {

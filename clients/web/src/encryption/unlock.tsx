@@ -34,7 +34,7 @@ export function UnlockSheet({ onClose, scanned }: UnlockSheetProps): ReactNode {
         ) : undefined
       }
     >
-      {/* The sheet opens automatically, so do not focus any button, because it could be pressed by mistake. */}
+      {/* The sheet opens automatically, so do not focus a button that the user might then press by accident. */}
       <div className="sheet-body" data-focus tabIndex={-1}>
         {scanned === undefined ? <Unlock /> : <LinkWithScanned code={scanned} onCancel={onClose} />}
       </div>

@@ -19,7 +19,7 @@ export function useEncryption(): EncryptionState {
   return useStore(useContext(EncryptionContext)?.state) ?? OFF;
 }
 
-/** Whether the user has an encrypted conversation. Users who do not have one are never prompted about keys. */
+/** Whether the user has any encrypted conversations. If not, they are never prompted about keys. */
 export function useHasEncryptedChats(): boolean {
   return useStore(useClient().encrypted?.inUse) === true;
 }

@@ -1,4 +1,4 @@
-/** Reports whether another linked device is signed in, for screens that require one. */
+/** Reports whether another linked device is signed in, for screens that need one. */
 import { useClient } from '@parley/sdk/react';
 import { useContext, useEffect, useState } from 'react';
 import { hasOtherLinkedDevice } from './linked-devices.ts';
@@ -6,7 +6,7 @@ import { EncryptionContext } from './use-encryption.ts';
 
 const POLL_MS = 10_000;
 
-/** Polls while `isNeeded`. Returns undefined before the first response and after an error. */
+/** Polls while `isNeeded` is true. Returns undefined before the first response and after an error. */
 export function useHasOtherLinkedDevice(isNeeded: boolean): boolean | undefined {
   const { devices } = useClient();
   const endToEnd = useContext(EncryptionContext);

@@ -1,4 +1,4 @@
-/** Detects selected users who cannot be in an encrypted group because they have no keys. */
+/** Detects selected users who cannot be added to an encrypted group because they do not have keys. */
 import type { User } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { useEffect, useState } from 'react';
@@ -7,7 +7,7 @@ import { strings } from '../i18n/strings.ts';
 
 const NO_USERS: ReadonlySet<string> = new Set();
 
-/** Returns a message about the first user who has no keys, or undefined if no such user is known. */
+/** Returns a message about the first user who does not have keys, or undefined if none has been found. */
 export function useMissingKeys(users: readonly User[], isEncrypted: boolean): string | undefined {
   const client = useClient();
   const [lacking, setLacking] = useState(NO_USERS);

@@ -116,7 +116,7 @@ export const enAdmin = {
   reportedBy: (who: string) => `Reported by ${who}`,
   aboutWhom: 'Reported user',
   reportedMessages: 'Reported messages',
-  /** Signature status of encrypted messages that the reporter's device disclosed. */
+  /** The signature status of encrypted messages that were submitted with a report. */
   reportProofs: {
     holds: 'Encrypted. Verified: the sender signed this text.',
     fails: 'Encrypted. Not verified: the sender didn’t sign this text.',

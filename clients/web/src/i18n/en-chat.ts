@@ -265,7 +265,7 @@ export const enChat = {
   notChanged: 'Change not saved.',
   copied: 'Copied.',
   notCopied: 'Couldn’t copy. Select the text and copy it manually.',
-  /** Announced after a message by screen readers. */
+  /** Screen readers announce these after a message. */
   states: {
     SENDING: 'sending',
     SENT: 'sent',

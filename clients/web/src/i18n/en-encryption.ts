@@ -46,7 +46,7 @@ export const enEncryption = {
   pictureIsSeen: 'Your server admin can see the group photo.',
   noGuestsHere: 'You need an account to join this encrypted group.',
 
-  // Content leaving an encrypted conversation
+  // Sharing content outside an encrypted conversation
   askForwardOut: 'Forward to an unencrypted chat?',
   askForwardOutMore: 'Your server admin will be able to read it.',
   reportSealedNote:

@@ -1,4 +1,4 @@
-/** English strings for rarely opened screens. */
+/** English strings for rarely used screens. */
 import { enAccount } from './en-account.ts';
 import { enEncryption } from './en-encryption.ts';
 import { enUsers } from './en-users.ts';

@@ -31,7 +31,7 @@ export function getChosenLanguage(): string | undefined {
   return kept !== null && kept in LANGUAGES ? kept : undefined;
 }
 
-/** Shows the page in another language. The page reloads, because nearly every string changes. */
+/** Switches the UI to another language. This reloads the page, because nearly every string changes. */
 export function chooseLanguage(language: string | undefined): void {
   if (language === undefined) localStorage.removeItem(KEY);
   else localStorage.setItem(KEY, language);
@@ -63,8 +63,8 @@ export function resolveLanguage(chosen: string | undefined, preferred: readonly 
 }
 
 /**
- * Returns the locale for formatting times and dates in the user's region, or undefined for the browser's default. A
- * language that is not among the browser's preferences uses its own default locale.
+ * Returns the locale for formatting times and dates in the user's region, or undefined to use the browser's default. If
+ * the chosen language is not among the browser's preferred languages, its default locale is used.
  */
 export function resolveLocale(
   chosen: string | undefined,

@@ -1,4 +1,4 @@
-/** An action row in the details of a user or conversation. */
+/** An action row in the details panel for a user or conversation. */
 import type { ReactNode } from 'react';
 import { Icon, type IconName } from '../art/icons.tsx';
 

@@ -1,4 +1,4 @@
-/** Actions on an entire group and all of its messages. Irreversible actions ask for confirmation. */
+/** Actions that affect an entire group and all of its messages. Irreversible actions require confirmation. */
 import type { Conversation } from '@parley/sdk';
 import { useInfo } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';

@@ -1,4 +1,7 @@
-/** A group's description and member permissions. Each option applies immediately, while the description has a save button. */
+/**
+ * Settings for a group's description and member permissions. Changes to the options apply immediately, but the
+ * description has its own save button.
+ */
 import type { Conversation, ConversationSettings } from '@parley/sdk';
 import { useInfo } from '@parley/sdk/react';
 import { type SubmitEvent, type ReactNode, useState } from 'react';
@@ -26,7 +29,7 @@ export function GroupSettings({ conversation, onClose }: GroupSettingsProps): Re
       setNote({ text: describeReason(getReason(error)), isTrouble: true });
     }
   };
-  // A choice is shown optimistically and reverted if the server rejects it.
+  // Show the user's choice optimistically, and revert it if the server rejects it.
   const [chosen, setChosen] = useState<ConversationSettings>({});
   const shown = { ...settings, ...chosen };
   const choose = (change: ConversationSettings): void => {

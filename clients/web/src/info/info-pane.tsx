@@ -1,4 +1,7 @@
-/** The conversation details pane: a user, or a group with its members and the actions that the current role allows. */
+/**
+ * The conversation details pane. It shows either the other user, or the group with its members and the actions
+ * available to the current user's role.
+ */
 import type { Conversation, Member, Role } from '@parley/sdk';
 import { useClient, useMembers, useStore } from '@parley/sdk/react';
 import { type ReactNode, useRef, useState } from 'react';

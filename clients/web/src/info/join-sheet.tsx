@@ -1,4 +1,4 @@
-/** Previews a group and joins it by link or code. */
+/** Shows a preview of a group and lets the user join it with a link or code. */
 import type { Auth } from '@parley/sdk/auth';
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useEffect, useId, useMemo, useState } from 'react';
@@ -45,7 +45,7 @@ export function JoinSheet({ auth, code, onOpen, close }: JoinSheetProps): ReactN
         <button
           type="button"
           className="button primary"
-          // A user who arrived by link only needs to press Enter once the group is shown.
+          // Focus the button once the preview has loaded, so that a user who followed a link can just press Enter.
           key={preview === undefined ? 'not yet' : 'ready'}
           autoFocus={preview !== undefined && code !== ''}
           disabled={preview === undefined}
@@ -88,7 +88,7 @@ export function JoinSheet({ auth, code, onOpen, close }: JoinSheetProps): ReactN
   );
 }
 
-/** For an existing member, the link simply opens the group. */
+/** If the user is already a member, the link just opens the group. */
 function useOpenIfMember(code: string, enter: (id: string) => void): void {
   const client = useClient();
   const group = useMemo(
@@ -96,7 +96,7 @@ function useOpenIfMember(code: string, enter: (id: string) => void): void {
     [client, code],
   );
   const info = useStore(group?.info);
-  // A conversation that is not known locally is not yet marked as a group.
+  // `kind` is not set to 'group' until the conversation is known locally.
   const isIn = info?.kind === 'group' && info.role !== undefined;
   useEffect(() => {
     if (group !== undefined && isIn) enter(group.id);

@@ -92,7 +92,7 @@ interface ConfirmActionProps extends MemberMenuProps {
   readonly onClose: () => void;
 }
 
-/** Asks for confirmation, because the user cannot undo either action. */
+/** Asks for confirmation before removing a member or transferring ownership, because neither can be undone. */
 function ConfirmAction({ what, run, onClose, ...props }: ConfirmActionProps): ReactNode {
   const { members } = props.conversation;
   const name = props.name || strings.thisMember;

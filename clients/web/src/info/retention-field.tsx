@@ -1,4 +1,7 @@
-/** A conversation's message retention period. Owners can change it. Other members see it only if it is set. */
+/**
+ * A conversation's message retention period. Owners can change it. Other members only see this field if a period has
+ * been set.
+ */
 import type { Conversation } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import { type ReactNode, useId, useState } from 'react';
@@ -12,7 +15,7 @@ export function RetentionField({ conversation }: { conversation: Conversation })
   const id = useId();
   const info = useStore(conversation.info);
   const isOffered = useHasFeature()('keeping');
-  // A choice is shown optimistically and reverted if the server rejects it.
+  // The new value is shown optimistically and reverted if the server rejects it.
   const [chosen, setChosen] = useState<number | undefined>(undefined);
   const [problem, setProblem] = useState('');
   const keepMs = chosen ?? info.keepMs;
@@ -57,7 +60,7 @@ export function RetentionField({ conversation }: { conversation: Conversation })
   );
 }
 
-/** Another client may have set a period that is not offered here. */
+/** Another client may have set a period that is not one of the options listed here. */
 function getRetentionOptions(keepMs: number): readonly (readonly [string, string])[] {
   const offered = Object.entries(strings.keepingTimes).sort(([a], [b]) => Number(a) - Number(b));
   const isOffered = offered.some(([ms]) => Number(ms) === keepMs);

@@ -11,7 +11,10 @@ export interface RoleChoices {
 
 const ALL: readonly Role[] = ['owner', 'admin', 'member'];
 
-/** Returns undefined if no action is allowed. Owners can do everything, and admins manage members and guests. */
+/**
+ * Returns undefined if the user is not allowed to take any action. Owners can do everything, and admins can manage
+ * members and guests.
+ */
 export function getRoleChoices(mine: Role | undefined, theirs: Role): RoleChoices | undefined {
   if (mine === 'owner') return { roles: ALL.filter((role) => role !== theirs), canRemove: true };
   if (mine === 'admin' && (theirs === 'member' || theirs === 'guest'))

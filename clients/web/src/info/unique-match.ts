@@ -1,4 +1,4 @@
-/** The user that Enter selects: the only match, or the user whose username was typed in full. */
+/** Returns the user to select when Enter is pressed: either the only match, or the user whose username matches exactly. */
 import type { User } from '@parley/sdk';
 
 export function findUniqueMatch(users: readonly User[], text: string): User | undefined {

@@ -1,4 +1,7 @@
-/** Actions on a user: add or remove as a contact, block or unblock, and report. Only blocking asks for confirmation. */
+/**
+ * The actions available for a user: add or remove as a contact, block or unblock, and report. Only blocking asks for
+ * confirmation.
+ */
 import { useClient, useStore } from '@parley/sdk/react';
 import { type ReactNode, useState } from 'react';
 import { InlineConfirm } from '../chat/inline-confirm.tsx';

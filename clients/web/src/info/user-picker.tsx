@@ -1,6 +1,6 @@
 /**
- * Searches users by name and selects several. After each selection, the field is ready for the next name, and Enter
- * selects the only match.
+ * A picker for searching users by name and selecting several of them. The field is cleared after each selection, ready
+ * for the next name. If there is only one match, Enter selects it.
  */
 import type { User } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
@@ -23,7 +23,7 @@ interface UserPickerProps {
   readonly onChange: (users: readonly User[]) => void;
   /** Users who are already in the group and cannot be selected. */
   readonly without: ReadonlySet<string>;
-  /** Called when Enter is pressed in an empty field, which completes the selection. */
+  /** Called when the user presses Enter in the empty field to finish selecting. */
   readonly onDone: () => void;
 }
 
@@ -41,7 +41,7 @@ export function UserPicker(props: UserPickerProps): ReactNode {
         ? props.picked.filter((p) => p.userId !== user.userId)
         : [...props.picked, user],
     );
-    // If nothing was typed, do not bring up a phone's keyboard.
+    // On a phone, do not bring up the keyboard unless the user was already typing.
     if (text !== '' || !matchMedia('(pointer: coarse)').matches) field.current?.focus();
     setText('');
   };
@@ -54,7 +54,7 @@ export function UserPicker(props: UserPickerProps): ReactNode {
   });
   const onKeyDown = (e: KeyboardEvent): void => {
     if (e.key !== 'Enter' || e.nativeEvent.isComposing) return;
-    // The next focused control must not also receive this key press.
+    // Prevent the key press from also reaching the control that receives focus next.
     e.preventDefault();
     if (text.trim() === '') props.onDone();
     else take();
@@ -112,7 +112,7 @@ function useCandidates(text: string): UserSearchResult {
   return isWaiting ? { ...found, users: atHand.filter((user) => matchesQuery(user, text)) } : found;
 }
 
-/** If Enter is pressed before the search results arrive, it takes effect when they do. */
+/** If Enter is pressed before the search results arrive, defers the action until they do. */
 function useDeferredEnter(
   text: string,
   state: UserSearchResult['state'],

@@ -1,4 +1,4 @@
-/** Creates and revokes the URLs that other programs use to post to a group. Each URL can be copied only once. */
+/** Creates and revokes the webhook URLs that other programs use to post to a group. There is only one chance to copy each URL. */
 import type { Conversation, Webhook } from '@parley/sdk';
 import { type SubmitEvent, type ReactNode, useCallback, useEffect, useState } from 'react';
 import { Icon } from '../art/icons.tsx';

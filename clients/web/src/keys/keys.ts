@@ -1,4 +1,4 @@
-/** Names key presses, such as `Ctrl+K` or `Alt+Shift+ArrowUp`. Cmd counts as Ctrl on platforms that use Cmd. */
+/** Converts key presses to names such as `Ctrl+K` or `Alt+Shift+ArrowUp`. On platforms that use Cmd, it is treated as Ctrl. */
 
 export interface KeyPress {
   readonly key: string;
@@ -11,7 +11,7 @@ export interface KeyPress {
 
 export function getKeyName(e: KeyPress): string {
   const key = e.key.length === 1 ? e.key.toUpperCase() : e.key;
-  // A symbol already implies whether Shift was pressed, but a named key or a letter does not.
+  // Only include Shift for letters and named keys. For symbols, the character itself shows whether Shift was pressed.
   const isShifted = e.shiftKey && (e.key.length > 1 || key !== e.key.toLowerCase());
   const mods = [
     e.ctrlKey || e.metaKey ? 'Ctrl' : '',

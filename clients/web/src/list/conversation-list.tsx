@@ -1,7 +1,7 @@
 /**
- * The conversation list renders a window of rows with a fixed height of 64 px, so scroll positions are easy to
- * calculate and no virtualizer is needed. The list is a single tab stop and is navigated with the arrow keys, Home and
- * End.
+ * The conversation list only renders a window of rows. Each row has a fixed height of 64 px, so scroll positions are
+ * easy to calculate and we do not need a virtualization library. The list is a single tab stop and is navigated with
+ * the arrow keys, Home and End.
  */
 import type { Filter, ListWindow } from '@parley/sdk';
 import { useConversations } from '@parley/sdk/react';
@@ -106,7 +106,10 @@ export function ConversationList(props: ConversationListProps): ReactNode {
   );
 }
 
-/** Shown below the list if the archive is not empty. New messages in unmuted archived conversations are indicated only here. */
+/**
+ * Shown below the list if the archive is not empty. This is the only place that indicates new messages in archived
+ * conversations that are not muted.
+ */
 function ArchiveLink({ onFilter }: Pick<ConversationListProps, 'onFilter'>): ReactNode {
   const [{ total, rows }] = useConversations({ filter: 'archived' });
   if (total === 0) return null;

@@ -27,7 +27,7 @@ export function ListPane(props: ListPaneProps): ReactNode {
   const [text, setText] = useState('');
   const [filter, setFilter] = useState<Filter>('all');
   const finder = useRef<HTMLButtonElement>(null);
-  /** The archive and filter buttons replace each other, so move the focus too. */
+  /** The archive button and the filter buttons replace each other, so the focus has to be moved too. */
   const choose = (next: Filter): void => {
     flushSync(() => setFilter(next));
     if (next === 'archived' || filter === 'archived')

@@ -82,7 +82,7 @@ export const ListRow = memo(function ListRow(props: ListRowProps): ReactNode {
   );
 });
 
-/** Yellow signals that attention is needed. Mentions are yellow even in muted conversations. */
+/** Yellow means that the conversation needs attention. Mentions are yellow even in muted conversations. */
 function UnreadBadge({ row }: Pick<ListRowProps, 'row'>): ReactNode {
   return (
     <span className="badges">

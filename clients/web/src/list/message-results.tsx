@@ -1,6 +1,6 @@
 /**
- * Message search results, each with the text around the match. They come from the server and from encrypted messages
- * that only this device can read. Clicking a result jumps to the message.
+ * Message search results, each showing the text around the match. Results come from the server and from a local search
+ * of the encrypted messages that only this device can read. Clicking a result jumps to the message.
  */
 import type { Found, FoundMessage, FoundStore } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
@@ -41,7 +41,7 @@ export function useMessageSearch(text: string): MessageSearch | undefined {
 
 export function MessageResults({ search, found, onOpen }: MessageResultsProps): ReactNode {
   const { hits } = found;
-  // Local results arrive all at once, regardless of how many there are.
+  // Limit how many results are shown, because local results all arrive at once, no matter how many there are.
   const [count, setCount] = useState(SHOWN_AT_ONCE);
   const more = (): void => {
     if (count >= hits.length) void search.more();
@@ -66,7 +66,7 @@ export function MessageResults({ search, found, onOpen }: MessageResultsProps): 
   );
 }
 
-/** Returns the text after a short pause in typing. */
+/** Debounces the text, updating it only after a short pause in typing. */
 function useDebounced(text: string): string {
   const [settled, setSettled] = useState('');
   useEffect(() => {

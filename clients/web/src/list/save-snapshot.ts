@@ -1,4 +1,4 @@
-/** Writes the snapshot that snapshot.ts reads. It is a separate module because it loads with the chat. */
+/** Writes the snapshot that snapshot.ts reads. This is a separate module because it is loaded together with the chat UI. */
 import { readSession } from '../account/session-store.ts';
 import {
   getDayKey,
@@ -32,7 +32,7 @@ function writeSnapshot(snapshot: Snapshot): void {
   try {
     localStorage.setItem(KEY, text);
   } catch {
-    // Storage is full, and the previous snapshot is out of date.
+    // Storage is full. Discard the previous snapshot, since it is now out of date.
     clearSnapshot();
   }
 }

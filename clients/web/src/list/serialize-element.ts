@@ -2,10 +2,10 @@
 import { truncate } from '../text/text-cleanup.ts';
 import type { SerializedNode } from './snapshot.ts';
 
-/** How much of an element is kept: all of it, the element without its children, or nothing. */
+/** How much of an element to serialize: all of it, just the element without its children, or nothing. */
 export type CaptureMode = 'whole' | 'empty' | 'none';
 
-/** The maximum amount of text that a line can display. */
+/** The maximum number of characters that a line can display. */
 const TEXT_MAX = 200;
 
 export function serializeElement(

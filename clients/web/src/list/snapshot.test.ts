@@ -7,7 +7,7 @@ import { parseMatchingSnapshot } from './snapshot.ts';
 const ANA = { userId: 'usr_ana', form: 'index-1.js en' };
 const KEPT = JSON.stringify({ ...ANA, day: 'today', parts: [['p', {}, 'hi']] });
 
-/** A stub with only the parts of an element that are read. */
+/** A stub element with only the properties that the code under test reads. */
 function element(name: string, attributes: Record<string, string>, ...inside: unknown[]): Element {
   const childNodes = inside.map((each) =>
     typeof each === 'string' ? { textContent: each } : each,

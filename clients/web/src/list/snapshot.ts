@@ -1,7 +1,7 @@
 /**
- * A snapshot of the elements at the top of the list as last shown. The next startup displays it before the client
- * loads. It belongs to one user and is removed when that user signs out. It is stored in localStorage, which a page can
- * read synchronously.
+ * A snapshot of the top of the conversation list as it was last shown. On the next startup, it is displayed while the
+ * client loads. The snapshot belongs to a single user and is deleted when that user signs out. It is stored in
+ * localStorage so that the page can read it synchronously.
  */
 
 /** A text node, or an element with its attributes and children. */
@@ -30,7 +30,7 @@ export function clearSnapshot(): void {
   localStorage.removeItem(KEY);
 }
 
-/** Returns the list pane to insert into the page, or undefined if there is no snapshot that this user may see. */
+/** Returns the list pane to insert into the page, or undefined if there is no snapshot for this user. */
 export function renderSnapshot(userId: string): DocumentFragment | undefined {
   const kept = parseMatchingSnapshot(localStorage.getItem(KEY), { userId, form: getBuildKey() });
   if (kept === undefined) return undefined;
@@ -56,7 +56,7 @@ export function parseSnapshot(text: string | null): Snapshot | undefined {
   }
 }
 
-/** The script's file name is derived from the entire contents of the build. */
+/** The script's file name identifies the build, because it is derived from the build's entire contents. */
 export function getBuildKey(): string {
   const script = document.querySelector<HTMLScriptElement>('script[type="module"]');
   return `${script?.src} ${document.documentElement.lang}`;

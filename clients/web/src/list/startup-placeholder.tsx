@@ -1,6 +1,6 @@
 /**
- * The placeholder shown while the client opens: the last known list next to the logo. Clicking a row opens the
- * conversation as soon as the client is ready.
+ * The placeholder shown while the client is starting up: the last known conversation list, next to the logo. Clicking a
+ * row opens that conversation as soon as the client is ready.
  */
 import { type ReactNode, useLayoutEffect, useRef, useState } from 'react';
 import { Splash } from '../art/splash.tsx';

@@ -7,19 +7,19 @@ import { serializeElement, type CaptureMode } from './serialize-element.ts';
 import { clearSnapshotText, saveSnapshot } from './save-snapshot.ts';
 import type { SerializedNode } from './snapshot.ts';
 
-/** This is also the maximum time that deleted or expired text can remain in the snapshot. */
+/** This interval also limits how long deleted or expired text can remain in the snapshot. */
 const KEEP_EVERY_MS = 10_000;
 
 /** Transient elements: presence, typing indicators, connection status and open menus. */
 const FLEETING = '.there, .sr-only, .live, .status, .menu';
 
-/** The text in a row. For an encrypted conversation, this text is never stored outside the client's own storage. */
+/** Matches the text in a row. For encrypted conversations, this text is never saved outside the client's own storage. */
 const TEXT_SELECTOR = '.name, .preview, .flag b';
 
 /** `isWanted` is true if the list shows all conversations, as it does at startup. */
 export function useSnapshot(box: RefObject<HTMLElement | null>, isWanted: boolean): void {
   const client = useClient();
-  // The tab that owns the data has more complete state.
+  // Leave the snapshot to the tab that owns the data, because its state is more complete.
   const isReadOnly = useIsReadOnly();
   useEffect(() => {
     if (!isWanted || isReadOnly) return;
@@ -29,7 +29,7 @@ export function useSnapshot(box: RefObject<HTMLElement | null>, isWanted: boolea
       else saveSnapshot(client.me.get().userId, parts);
     };
     const timer = setInterval(keep, KEEP_EVERY_MS);
-    // A hidden page may be closed without further events.
+    // Save now, because a hidden page can be closed without firing any more events.
     document.addEventListener('visibilitychange', keep);
     return () => {
       clearInterval(timer);
@@ -39,7 +39,7 @@ export function useSnapshot(box: RefObject<HTMLElement | null>, isWanted: boolea
   }, [box, client, isReadOnly, isWanted]);
 }
 
-/** Returns the list pane with one screen of rows, or undefined if the first rows are not currently shown. */
+/** Returns the list pane with one screenful of rows, or undefined if the top of the list is not currently shown. */
 function captureTopRows(box: HTMLElement, client: Client): readonly SerializedNode[] | undefined {
   const region = box.parentElement;
   const isAtTop = box.querySelector<HTMLElement>('.list-rows > li')?.dataset['index'] === '0';
@@ -59,12 +59,12 @@ function isEncrypted(element: Element, client: Client): boolean {
   return id !== undefined && client.conversation(id).info.get().encrypted;
 }
 
-/** Whether a row is below the fold at this screen size. */
+/** Returns true if a row is below the fold at the current screen size. */
 function isBelowFold(element: Element): boolean {
   return element.matches('.list-rows > li') && (element as HTMLElement).offsetTop > innerHeight;
 }
 
-/** Only the rows are interactive before the client is ready. */
+/** Disables an element. Until the client is ready, only the rows are interactive. */
 function makeInert(drawn: SerializedNode): SerializedNode {
   if (typeof drawn === 'string') return drawn;
   const [name, attributes, ...inside] = drawn;

@@ -1,4 +1,4 @@
-/** A user in a list: the name, plus the handle if it adds information. */
+/** Displays a user in a list, showing their name and, if it adds any information, their handle. */
 import type { User } from '@parley/sdk';
 import type { ReactNode } from 'react';
 import { BotBadge } from '../art/bot-badge.tsx';

@@ -55,9 +55,9 @@ export function useConversationSearch(text: string): readonly ConversationRow[] 
 }
 
 /**
- * Returns contacts and users from recent conversations, followed by the users that the server lists (everyone on a
- * small server, no one on a large server). If `everyMs` is set, it polls the server, which is useful when the user is
- * waiting for someone to sign up.
+ * Returns contacts and users from recent conversations, followed by any users that the server lists (a small server
+ * lists everyone, and a large one does not list anyone). If `everyMs` is set, polls the server at that interval, which
+ * is useful when the user is waiting for someone to sign up.
  */
 export function useSuggestedUsers(everyMs?: number): readonly User[] {
   const client = useClient();

@@ -28,7 +28,7 @@ export function Welcome({ onNewChat, onMessage }: WelcomeProps): ReactNode {
   const me = useStore(useClient().me);
   const rows = useConversationSearch('');
   const isNew = rows.length === 0;
-  // Users with an existing conversation already appear in the list.
+  // Exclude users who already have a conversation, because they already appear in the list.
   const known = new Set([me.userId, ...rows.map((row) => row.peer)]);
   const people = useSuggestedUsers(isNew ? POLL_INTERVAL_MS : undefined).filter(
     (user) => !known.has(user.userId),
@@ -89,7 +89,7 @@ function SuggestedUser({
   );
 }
 
-/** If sign-up is open, the server's URL serves as the invitation. */
+/** If anyone can sign up, the server's URL is all that is needed to invite someone. */
 function Invite(): ReactNode {
   const copy = useCopy();
   const terms = useSignupTerms();

@@ -1,11 +1,14 @@
-/** Splits formatted text into display blocks. Each block contains whole lines and is made up of uniformly styled pieces. */
+/**
+ * Splits formatted text into blocks for display. Each block contains whole lines and is made up of pieces that each
+ * have a single style.
+ */
 import type { Entity } from '@parley/sdk';
 import { findLinks } from './links.ts';
 import { LINE_MARKERS } from './parser.ts';
 
 export interface Segment {
   readonly text: string;
-  /** The entity types that cover the piece: bold, italic, strike, code. */
+  /** The entity types that apply to this piece: bold, italic, strike or code. */
   readonly looks: readonly string[];
   readonly href?: string;
   /** The mentioned user, or 'all' for everyone. */
@@ -15,7 +18,7 @@ export interface Segment {
 export interface Block {
   readonly is: 'text' | 'pre' | 'quote' | 'bullet' | 'number';
   readonly pieces: readonly Segment[];
-  /** For an item in a numbered list, its number as written. */
+  /** For a numbered list item, the number that the author typed. */
   readonly mark?: string;
 }
 
@@ -35,7 +38,7 @@ export function toBlocks(text: FormattedText): Block[] {
   const { body } = text;
   const blocks: Block[] = [];
   const plain = (from: number, to: number): void => {
-    // The line breaks next to a block belong to that block.
+    // Line breaks directly before or after a block are treated as part of that block.
     const start = from > 0 && body.charAt(from) === '\n' ? from + 1 : from;
     const end = to < body.length && body.charAt(to - 1) === '\n' ? to - 1 : to;
     if (start < end)
@@ -82,7 +85,7 @@ function splitLines(body: string, { from, to }: Span): Span[] {
   return lines;
 }
 
-/** Splits at the start and end of every entity, so that entities can overlap arbitrarily. */
+/** Splits the text at the start and end of every entity, so that entities can overlap in any way. */
 function splitSegments({ body, entities = [] }: FormattedText, { from, to }: Span): Segment[] {
   const inside = entities.filter((entity) => {
     const span = toSpan(entity);

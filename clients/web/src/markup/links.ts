@@ -20,7 +20,7 @@ const LINK =
 /** Trailing punctuation that ends the sentence rather than the URL. */
 const TRAILING = /[.,;:!?'’…،؛؟।]+$/u;
 const CLOSING: Readonly<Record<string, string>> = { ')': '(', ']': '[', '}': '{' };
-/** Top-level domains never mix scripts, so anything after the Latin letters is part of the surrounding sentence. */
+/** Top-level domains never mix writing systems, so anything after the Latin letters is part of the surrounding sentence. */
 const HOST_AND_WORDS = /^(https?:\/\/[^/?#]*\.[a-z]{2,})[^\p{ASCII}][^./?#]*(?:[/?#]|$)/iu;
 
 export function findLinks(text: string): LinkMatch[] {
@@ -46,7 +46,7 @@ function trimAddress(found: string): string {
   return address.slice(0, findUnmatchedBracket(address)).replace(TRAILING, '');
 }
 
-/** An unmatched closing bracket pairs with a bracket before the URL, so the URL ends there. */
+/** An unmatched closing bracket belongs to an opening bracket that comes before the URL, so it marks the end of the URL. */
 function findUnmatchedBracket(address: string): number {
   const open: string[] = [];
   for (let i = 0; i < address.length; i++) {

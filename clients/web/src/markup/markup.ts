@@ -29,7 +29,10 @@ interface MentionTarget extends Pick<Entity, 'type' | 'userId'> {
 }
 
 const LINK = /(\\?)\[([^[\]]{1,1000})\]\((https?:\/\/(?:[^\s()]|\([^\s()]*\))+)\)/y;
-/** After a Latin letter or a digit, `@` is part of an address. East Asian input methods type the full-width `＠`. */
+/**
+ * An `@` that follows a Latin letter or a digit is part of an email address. The full-width `＠` is also accepted,
+ * because East Asian input methods produce it.
+ */
 export const MENTION_START: RegExp = /(?<![\p{sc=Latn}\d_@])[@＠]/uy;
 const NAME_UNITS_MAX = 50;
 /** Matches at positions in the middle of a word, where a name cannot end. */
@@ -42,7 +45,7 @@ export function parseMarkup(source: string, find: MentionResolver = () => undefi
   return writer.result();
 }
 
-/** Returns the markup that produces this text, for editing. */
+/** Converts formatted text back to markup so that it can be edited. */
 export function toMarkup({
   body,
   entities = [],
@@ -128,7 +131,7 @@ class EntityWriter implements Output {
     return { length: source.length, write };
   }
 
-  /** Takes the longest name that ends at a word boundary, so `@Ana Ruiz` is one mention. */
+  /** Matches the longest name that ends at a word boundary, so that `@Ana Ruiz` is a single mention. */
   #matchMention(line: string, at: number): Token | undefined {
     if (matchAt(MENTION_START, line, at) === undefined) return undefined;
     for (let end = Math.min(line.length, at + 1 + NAME_UNITS_MAX); end > at + 1; end--) {
@@ -146,12 +149,12 @@ class EntityWriter implements Output {
   }
 }
 
-/** Names match regardless of case and character width. */
+/** Normalizes a name so that matching ignores case and character width. */
 export function foldName(name: string): string {
   return name.normalize('NFKC').toLowerCase();
 }
 
-/** A word in a script without spaces, such as a Japanese honorific or a Korean particle, may follow a name directly. */
+/** In languages written without spaces, a word such as a Japanese honorific or a Korean particle can directly follow a name. */
 function isNameBoundary(line: string, end: number): boolean {
   const next = matchAt(NAME_CONTINUES, line, end)?.[0];
   return next === undefined || (UNSPACED_SCRIPTS.test(next) && !/\p{M}/u.test(next));
@@ -199,7 +202,7 @@ function getDelimiters(
   delimiters: typeof SIGNS,
 ): readonly [string, string] {
   if (type === 'link') return ['[', `](${url ?? ''})`];
-  // Use more backticks than the longest run in the code.
+  // Use more backticks than the longest run of backticks inside the code.
   const runs = body.slice(offset, offset + length).match(/`+/g) ?? [];
   const ticks = runs.reduce((most, run) => Math.max(most, run.length), 0) + 1;
   if (type === 'pre') {

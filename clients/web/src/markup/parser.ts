@@ -31,7 +31,7 @@ export interface Syntax {
   readonly writePlain?: (text: string) => void;
   readonly writeCode?: (text: string) => void;
   readonly writeUrl?: (url: string) => void;
-  /** Returns true if it wrote the line itself. */
+  /** Returns true if the callback has written the line itself. */
   readonly writeLine?: (line: string, previous: string) => boolean;
 }
 
@@ -40,7 +40,7 @@ export const LINE_MARKERS: Readonly<Record<'quote' | 'bullet' | 'number', RegExp
   bullet: /^[-*+•] /,
   number: /^\d{1,9}[.)] /,
 };
-/** Scripts that do not put a space between a word and the next word or particle. */
+/** Writing systems that do not put a space between a word and the following word or particle. */
 export const UNSPACED_SCRIPTS: RegExp =
   /[\p{scx=Han}\p{scx=Hira}\p{scx=Kana}\p{sc=Hang}\p{sc=Thai}\p{sc=Laoo}\p{sc=Khmr}\p{sc=Mymr}]/u;
 
@@ -66,13 +66,16 @@ const URL_END = /([*_~]{1,6})[.,;:!?)"']{0,4}$/;
 const DUNDER =
   /__(?:all|call|class|dev|dict|dir|doc|enter|eq|exit|file|func|future|hash|init|iter|len|line|main|mocks|name|new|next|proto|pycache|repr|slots|str|tests|version|[gs]et(?:attr|item))__/iy;
 const DELIMITERS = /(\\?[*_~])\1*/y;
-/** A delimiter with one of these characters directly outside it is treated as part of a word, a path or an expression. */
+/** A delimiter that has one of these characters on its outer side is treated as part of a word, path or expression. */
 const JOINS_BEFORE = /(?:[\p{L}\p{N}]|[)\]}/\\.=^$@#%+<])\p{M}*$/u;
 const JOINS_AFTER = /^(?:[\p{L}\p{N}([{/=^$@#+]|\\(?![*_~`])|\.[a-z\d*])/iu;
 const NOT_PUNCTUATION = /[^\s!-/:-@[-`{-~]/;
 /** Limits the nesting depth and the work done for each closing delimiter. */
 const OPENERS_MAX = 32;
-/** Limits how many times the search for a closing fence can scan to the end of the text. After that, fences are treated as plain text. */
+/**
+ * Limits how many times the search for a closing fence can scan to the end of the text. Once the limit is reached,
+ * fences are treated as plain text.
+ */
 const FULL_SCANS_MAX = 16;
 
 export function writeMarkup(source: string, syntax: Syntax): void {
@@ -212,7 +215,7 @@ function writeLines(text: string, syntax: Syntax, startsLine: boolean): void {
 type Piece = string | (() => void);
 
 interface DelimiterRun {
-  /** The delimiters without backslashes. They are removed as they are paired. */
+  /** The delimiter characters, without backslashes. Each one is removed from this string once it has been matched. */
   delimiters: string;
   readonly isTriple: boolean;
   readonly isEscaped: boolean;
@@ -317,7 +320,7 @@ class InlineParser {
     closer.delimiters = closer.delimiters.slice(size);
     this.#pieces[piece] = run.delimiters;
     this.#openers.length = run.delimiters === '' ? index : index + 1;
-    // A backslash acts as an escape only here, where it suppresses formatting.
+    // This is the only place where a backslash acts as an escape character: it suppresses the formatting.
     this.#pieces.push(() =>
       run.isEscaped
         ? this.#writePieces([delimiter, ...inner, delimiter])
@@ -331,7 +334,7 @@ function getFlanking(line: string, run: DelimiterRun): { canOpen: boolean; canCl
   const before = line.slice(Math.max(0, run.from - 4), run.from);
   const after = line.slice(run.to, run.to + 2);
   const [left, right] = [before.slice(-1), after.charAt(0)];
-  // Single delimiters require a word boundary in every script, because 长*宽*高 is a multiplication.
+  // Single delimiters require a word boundary in every script, so that 长*宽*高 is treated as multiplication.
   const needsBoundary = run.delimiters.length === 1 || !UNSPACED_SCRIPTS.test(left + right);
   const isEmoticon = left === right && /[-^;']/.test(left);
   const isDrive = run.isEscaped && /\b[a-z]:$/i.test(before);

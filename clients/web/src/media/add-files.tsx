@@ -1,4 +1,7 @@
-/** Adds files to a message by file picker, drag and drop anywhere on the page, paste or voice recording. */
+/**
+ * Lets the user attach files to a message by using the file picker, dropping them anywhere on the page, pasting or
+ * recording a voice message.
+ */
 import type { ConversationId, OutgoingFile } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import {
@@ -143,7 +146,7 @@ function FileButton({ staged }: { staged: StagedFiles }): ReactNode {
   );
 }
 
-/** While mounted, adds dropped files to this conversation. */
+/** While the component is mounted, files dropped on the page are attached to this conversation. */
 function useDroppedFiles(staged: StagedFiles | undefined): void {
   const notify = useToast();
   useEffect(() => {
@@ -178,7 +181,8 @@ function useDroppedFiles(staged: StagedFiles | undefined): void {
 
 function pasteFiles(e: ClipboardEvent, staged: StagedFiles): void {
   const { files, types } = e.clipboardData;
-  // Spreadsheets and similar apps copy an image of the text along with the text.
+  // If the clipboard also contains text, paste that instead. Spreadsheets and similar apps copy both the text and an
+  // image of it.
   if (files.length === 0 || types.includes('text/plain')) return;
   e.preventDefault();
   staged.add(files);

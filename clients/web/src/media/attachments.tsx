@@ -30,7 +30,7 @@ interface AttachmentsProps {
 interface ItemProps extends FileRef {
   readonly file: Attachment;
   readonly tabIndex: number;
-  /** Whether this is the only image. Otherwise, the image is cropped to a square. */
+  /** Whether this is the message's only image. If it is not, the image is cropped to a square. */
   readonly isAlone: boolean;
 }
 
@@ -59,7 +59,7 @@ export function Attachments({ row, state, isActive }: AttachmentsProps): ReactNo
 }
 
 interface MediaProps extends ItemProps {
-  /** Called if this browser cannot decode the file, which is then offered for download. */
+  /** Called if this browser cannot decode the file. The file is then offered as a download instead. */
   readonly onUndecodable: () => void;
 }
 
@@ -109,7 +109,7 @@ function ImageAttachment(props: MediaProps): ReactNode {
   );
 }
 
-/** The video is loaded on demand. Until it is played, only the poster is loaded. */
+/** Only the poster is loaded at first. The video itself is loaded when the user plays it. */
 function VideoAttachment(props: MediaProps): ReactNode {
   const { row, file, tabIndex } = props;
   const files = useFiles();
@@ -223,7 +223,7 @@ export function BlurredPreview({ file }: { file: Attachment }): ReactNode {
   return <img className="tiny" src={`data:image/webp;base64,${file.preview}`} alt="" />;
 }
 
-/** Computes an image's box from the dimensions in the message. */
+/** Computes an image's display size from the dimensions stored in the message. */
 function computeBoxStyle({ file, isAlone }: Pick<ItemProps, 'file' | 'isAlone'>): CSSProperties {
   const { width = 4, height = 3 } = file;
   if (!isAlone || width === 0 || height === 0) return { aspectRatio: '1' };

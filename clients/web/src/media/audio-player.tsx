@@ -71,7 +71,7 @@ export function AudioPlayer(props: AudioPlayerProps): ReactNode {
   );
 }
 
-/** Each bar is a vertical line centered on the midline. */
+/** Each bar is a vertical line, centered vertically in the waveform. */
 function buildWaveformBars(waveform: string | undefined): readonly string[] {
   const values = waveform === undefined ? '' : atob(waveform);
   return Array.from({ length: BARS }, (_, i) => {

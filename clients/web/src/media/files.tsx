@@ -21,7 +21,7 @@ interface ConversationScope {
 
 const ScopeContext = createContext<ConversationScope | undefined>(undefined);
 
-/** Wraps one conversation. */
+/** The context provider for a single conversation. */
 export function ConversationScopeProvider(
   props: ConversationScope & { readonly children: ReactNode },
 ): ReactNode {
@@ -42,16 +42,16 @@ export interface FileRef {
   readonly index: number;
 }
 
-/** The index that refers to the image of a message's link preview. */
+/** A special index that refers to the link preview's image. */
 export const LINK_PREVIEW_INDEX = -1;
 
 export interface OpenedFile {
-  /** A URL local to this page. Undefined until the file has been requested and loaded. */
+  /** A local object URL. Undefined until the file has been requested and loaded. */
   readonly url: string | undefined;
   readonly hasFailed: boolean;
 }
 
-/** Opens the file as soon as it is needed. The user's own files are shown from this device while they upload. */
+/** Opens the file as soon as it is needed. While the user's own files are uploading, the local copies are shown. */
 export function useOpenedFile({ row, index }: FileRef, isWanted: boolean): OpenedFile {
   const files = useFiles();
   const { connection } = useClient();
@@ -95,6 +95,6 @@ async function loadFile(files: MediaFiles, location: FileLocation): Promise<Blob
   const { attachment, index, key, conversationId, sequence } = location;
   const waiting = sequence === 0 ? (await files.waiting(key))[index] : undefined;
   if (waiting !== undefined) return waiting;
-  // The file cannot be referenced by message position until the message has reached the server.
+  // Until the message reaches the server, it does not have a sequence number that can be used to look up the file.
   return files.open(attachment, { conversationId: sequence === 0 ? '' : conversationId, sequence });
 }

@@ -1,4 +1,4 @@
-/** Computes the dimensions of an image for sending. */
+/** Computes the dimensions that an image is scaled to before it is sent. */
 
 export interface Size {
   readonly width: number;
@@ -8,11 +8,11 @@ export interface Size {
 const LONG_SIDE = 2048;
 /** The short side is never scaled below this size, so that the text in a long screenshot stays legible. */
 const SHORT_SIDE_MIN = 1280;
-/** The size limits of WebP and of a canvas on iOS. */
+/** The maximum sizes supported by WebP and by canvases on iOS. */
 const SIDE_MAX = 16_383;
 const PIXELS_MAX = 4096 * 4096;
 
-/** Returns undefined if the image cannot be redrawn at a legible size. */
+/** Returns undefined if resizing would make the image illegible. */
 export function computeUploadSize(size: Size): Size | undefined {
   const [long, short] = [Math.max(size.width, size.height), Math.min(size.width, size.height)];
   const sent = scaleSize(size, Math.min(1, Math.max(LONG_SIDE / long, SHORT_SIDE_MIN / short)));
@@ -20,7 +20,7 @@ export function computeUploadSize(size: Size): Size | undefined {
   return Math.max(width, height) > SIDE_MAX || width * height > PIXELS_MAX ? undefined : sent;
 }
 
-/** The size of the blurred preview that is part of the message. */
+/** Returns the size of the blurred preview that is embedded in the message. */
 export function computePreviewSize(size: Size): Size {
   return scaleSize(size, 24 / Math.max(size.width, size.height));
 }

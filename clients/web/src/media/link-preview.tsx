@@ -36,7 +36,7 @@ export function LinkPreview({ row, isActive }: LinkPreviewProps): ReactNode {
   );
 }
 
-/** Identifies the site by the link's actual destination, regardless of the name that the page declares. */
+/** Shows the site that the link actually points to, not the name that the page claims for itself. */
 export function LinkPreviewText({ card }: { card: LinkCard }): ReactNode {
   return (
     <span className="card-words">

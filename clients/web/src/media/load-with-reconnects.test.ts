@@ -4,7 +4,7 @@ import type { ConnectionState } from '@parley/sdk';
 import { describe, it } from 'mocha';
 import { loadWithReconnects } from './load-with-reconnects.ts';
 
-/** Starts to load before the first connection. Each entry of `attempts` settles one call of `load`. */
+/** Starts loading before the first connection is established. Each entry in `attempts` settles one call to `load`. */
 async function startLoading(): Promise<{
   attempts: ((succeeded: boolean) => void)[];
   enter: (...phases: ConnectionState['phase'][]) => Promise<void>;

@@ -1,4 +1,4 @@
-/** Stored messages appear before the client has connected, so the first attempt to load their files may fail. */
+/** Cached messages are shown before the client has connected, so the first attempt to load their files may fail. */
 import type { ConnectionState, Store } from '@parley/sdk';
 
 /**

@@ -21,13 +21,13 @@ interface Budget {
 
 const READ_AHEAD_BYTES = 64 * 1024;
 const SCAN_BYTES = 4 * 1024 * 1024;
-/** The overlap between scanned windows, which is longer than the longest possible match. */
+/** The overlap between consecutive scan windows. It is longer than the longest possible match. */
 const OVERLAP_BYTES = 256;
 const METADATA_BYTES_MAX = 16 * 1024 * 1024;
 const BOXES_MAX = 300;
 /** The work budget per image, counted in PNG chunks and Exif fields. It is enough for a TIFF of about 800 pages. */
 const STEPS_MAX = 200_000;
-/** The cost of an Exif field that is not in the read-ahead buffer. */
+/** The number of steps charged for reading an Exif field that is not in the read-ahead buffer. */
 const SOURCE_READ_STEPS = 200;
 const PATCHES_MAX = 100_000;
 const SPACE = 0x20;
@@ -39,8 +39,8 @@ const GPS_TAG_MAX = 0x1f;
 /** Indexed by TIFF field type. */
 const TYPE_BYTES = [0, 1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8];
 /**
- * Matches a position in XMP, or in ISO 6709 format as used in the video part of a motion photo. The second group is the
- * value.
+ * Matches GPS coordinates in XMP, or in the ISO 6709 format used in the video part of a motion photo. The second
+ * capture group is the value.
  */
 const POSITION_TEXT =
   /(:GPS\w{0,8}(?:Latitude|Longt?itude|Altitude)(?:=["']|>))([^"'<]{1,64})|[+-]\d\d\.\d{2,12}[+-]\d{3}\.\d{2,12}[\d.+-]{0,16}\//gi;
@@ -49,7 +49,10 @@ const PNG_METADATA_TEXT = /^(XML:com\.adobe\.xmp|Raw profile type )/;
 const LOCATION_KEY = /©xyz|loci|location|gps|exif/i;
 /** Matches a Matroska TagName that contains "location", followed by the ID and one-byte size of its TagString. */
 const MATROSKA_LOCATION = /E£.[\w.]{0,40}location.{0,64}?D[\u0087‡](.)/gis;
-/** Matches the Segment ID, then the SeekID of Tags and the ID of its SeekPosition. A dot stands for 0x80 to 0x9f. */
+/**
+ * Matches the Segment ID, followed by the SeekID for Tags and the ID of its SeekPosition. Dots are used in place of
+ * bytes in the range 0x80 to 0x9f.
+ */
 // oxlint-disable-next-line no-control-regex -- Matroska element ids
 const MATROSKA_TAGS_SEEK = /\x18S.g.{0,999}?S«.\x12TÃgS¬/s;
 
@@ -64,7 +67,7 @@ export async function findImageLocation(source: ByteSource): Promise<readonly Pa
 }
 
 /**
- * Handles MP4, QuickTime, Matroska and WebM metadata, reading only a limited part of the file. LIMIT: GPS tracks that
+ * Handles MP4, QuickTime, Matroska and WebM metadata, reading only a limited part of the file. Limitation: GPS tracks that
  * action cameras and dashcams record as a separate stream are not removed.
  */
 export async function findVideoLocation(source: ByteSource): Promise<readonly Patch[]> {
@@ -109,7 +112,10 @@ export function applyPatches(
   return copy;
 }
 
-/** Reads ahead, because each read from the source may be a request. Ranges past the end are truncated. */
+/**
+ * Reads ahead, because each read from the source may require a separate request. Ranges that extend past the end of the
+ * file are truncated.
+ */
 class Reader {
   readonly size: number;
   readonly #source: ByteSource;
@@ -137,7 +143,7 @@ class Reader {
     return this.#bytes.subarray(from - this.#offset, until - this.#offset);
   }
 
-  /** Reads an unsigned integer. Returns 0 past the end. */
+  /** Reads an unsigned integer. Returns 0 if the offset is past the end of the file. */
   async readUint(from: number, length: number, isLittleEndian = false): Promise<number> {
     const bytes = [...(await this.read(from, length))];
     return (isLittleEndian ? bytes.toReversed() : bytes).reduce((sum, byte) => sum * 256 + byte, 0);
@@ -160,7 +166,7 @@ async function scan(file: Reader, budget: Budget): Promise<Patch[]> {
   return patches;
 }
 
-/** Empties the GPS directory of each page (Exif 2.32 §4.6.3). Random bytes fail the structure checks. */
+/** Clears the GPS directory of each page (Exif 2.32 §4.6.3). Data that is not really Exif is rejected by the structure checks. */
 async function findExifPatches(
   file: Reader,
   base: number,

@@ -6,7 +6,7 @@ import { IMAGE_HEAD_BYTES, isAnimatedImage } from './animated-image.ts';
 import { computePreviewSize, computeUploadSize, type Size } from './image-size.ts';
 
 export interface DownscaledImage extends Size {
-  /** Undefined if redrawing would lose frames or make text illegible. */
+  /** Undefined if redrawing the image would drop animation frames or make text illegible. */
   readonly file: Blob | undefined;
   readonly preview: string;
 }
@@ -48,7 +48,8 @@ async function redraw(
   context.drawImage(bitmap, 0, 0, width, height);
   const encoded = await canvas.convertToBlob({ type: 'image/webp', quality });
   if (encoded.type === 'image/webp') return encoded;
-  // Safari cannot encode WebP and returns a PNG, which is ten times larger. JPEG would make transparency black.
+  // Safari cannot encode WebP and falls back to PNG, which is ten times larger. Use JPEG instead, unless the image has
+  // transparent areas, which JPEG would turn black.
   const { data } = context.getImageData(0, 0, width, height);
   for (let alpha = 3; alpha < data.length; alpha += 4) if (data[alpha] !== 255) return encoded;
   return canvas.convertToBlob({ type: 'image/jpeg', quality });

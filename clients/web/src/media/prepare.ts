@@ -17,10 +17,10 @@ const BINARY = 'application/octet-stream';
 export async function prepareFile(file: File): Promise<OutgoingFile> {
   const { name } = file;
   const kind = getFileKind({ mimeType: file.type });
-  // Reading fails if the file no longer exists. The upload reports that error later.
+  // Reading fails if the file no longer exists. Ignore that here, because the upload will report the error later.
   const blob = await stripLocation(file).catch(() => file);
   try {
-    // Only Safari decodes HEIC.
+    // Only Safari can decode HEIC.
     switch (/^image\/hei[cf]$/.test(file.type) ? 'picture' : kind) {
       case 'picture':
         return await prepareImage(file, blob);
@@ -104,7 +104,7 @@ async function downscaleInWorker(file: File): Promise<DownscaledImage> {
 function readVideoMetadata(file: File): Promise<Omit<OutgoingFile, 'blob'>> {
   return withPlayer(file, document.createElement('video'), async (player) => {
     const { videoWidth: width, videoHeight: height } = player;
-    // If the browser does not support the video codec, it plays only the audio.
+    // If the browser does not support the video codec, it only plays the audio track.
     if (width === 0) return getDuration(player);
     const preview = await capturePreview(player).catch(() => ({}));
     return { width, height, ...preview, ...getDuration(player) };
@@ -112,7 +112,7 @@ function readVideoMetadata(file: File): Promise<Omit<OutgoingFile, 'blob'>> {
 }
 
 async function capturePreview(player: HTMLVideoElement): Promise<{ preview: string }> {
-  // The first frame is often black.
+  // Skip ahead a little, because the first frame is often black.
   player.currentTime = Math.min(0.5, player.duration / 2);
   await waitForEvent(player, 'seeked', PREVIEW_MS);
   const size = computePreviewSize({ width: player.videoWidth, height: player.videoHeight });
@@ -137,7 +137,7 @@ async function withPlayer<P extends HTMLMediaElement, T>(
     player.preload = 'auto';
     player.muted = true;
     player.src = url;
-    // iOS does not load anything without this call, and loads only the metadata until the video plays.
+    // iOS does not load anything without this call. Even then, it only loads the metadata until the video is played.
     player.load();
     await waitForEvent(player, 'loadedmetadata', PLAYER_MS);
     return await read(player);

@@ -10,6 +10,6 @@ export function saveUrl(url: string, name: string): void {
 export function saveBlob(blob: Blob, name: string): void {
   const url = URL.createObjectURL(blob);
   saveUrl(url, name);
-  // Browsers read the URL after the click, so revoke it later.
+  // The browser reads the URL some time after the click, so do not revoke it right away.
   setTimeout(() => URL.revokeObjectURL(url), 60_000);
 }

@@ -1,4 +1,7 @@
-/** Files that were chosen but not sent yet, by conversation. They are kept when the user switches conversations. */
+/**
+ * The files that have been selected but not sent yet, for each conversation. They are kept when the user switches
+ * conversations.
+ */
 import type { ConversationId, OutgoingFile, Store } from '@parley/sdk';
 import { getCameraKind } from './file-kind.ts';
 
@@ -24,7 +27,7 @@ export class StagedFiles implements Store<readonly StagedFile[]> {
     return () => this.#listeners.delete(fn);
   }
 
-  /** Whether photos and videos are sent unchanged, as plain files. The choice applies to one message. */
+  /** Whether photos and videos are sent unmodified, as plain files. This only applies to the next message. */
   get sendsOriginals(): boolean {
     return this.#sendsOriginals;
   }
@@ -50,7 +53,7 @@ export class StagedFiles implements Store<readonly StagedFile[]> {
     this.#set(this.#files.filter((one) => one.id !== id));
   }
 
-  /** Takes the files for sending. */
+  /** Removes and returns the files so that they can be sent. */
   take(): readonly OutgoingFile[] {
     const ready = this.#files.flatMap(({ file, ready: prepared }) =>
       this.#sendsOriginals && getCameraKind(file) !== undefined

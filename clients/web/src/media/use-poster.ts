@@ -3,10 +3,10 @@ import type { Attachment, MessageRow } from '@parley/sdk';
 import { useEffect, useState } from 'react';
 import { useFiles, useConversationScope } from './files.tsx';
 
-/** The delays between successive requests, until the poster is available. */
+/** The delays before each attempt to fetch the poster, which may not be available yet. */
 const RETRY_DELAYS_MS = [0, 5_000, 20_000];
 
-/** Returns a URL local to this page, or undefined if there is no poster yet. */
+/** Returns a local object URL, or undefined if there is no poster yet. */
 export function usePoster(
   { sequence = 0 }: MessageRow,
   video: Attachment,
@@ -30,7 +30,7 @@ export function usePoster(
             if (poster === undefined) scheduleFetch(time + 1);
             else if (!isOver) setUrl((made = URL.createObjectURL(poster)));
           },
-          // The client may not have connected yet.
+          // Retry, because the client may not have connected yet.
           () => scheduleFetch(time + 1),
         );
       }, afterMs);

@@ -1,4 +1,4 @@
-/** A full-page image viewer. The arrows move to the conversation's other loaded images. */
+/** A full-page image viewer. The arrows step through the other images that have been loaded in the conversation. */
 import type { MessageRow } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
 import {

@@ -1,4 +1,4 @@
-/** The parts of `/v1/openapi.json` that the page shows, and the text generated from them. */
+/** Types for the parts of `/v1/openapi.json` that the page displays, and functions that generate text from them. */
 
 export interface Schema {
   readonly $ref?: string;

@@ -111,7 +111,8 @@ function renderInlineCode(text: string): (string | HTMLElement)[] {
 }
 
 function buildInitialBody({ verb, request }: Operation, document: OpenApi): object {
-  // This kind of PATCH changes every resource field that it contains, so an example with all fields would clear them.
+  // This kind of PATCH updates every field that is present in the request, so an example that listed all the fields
+  // would clear them.
   if (request === undefined || (verb === 'PATCH' && request.$ref !== undefined)) return {};
   const example = Object(buildExample(request, document)) as Record<string, unknown>;
   // Browsers generate UUIDs only on pages served over TLS or from localhost.

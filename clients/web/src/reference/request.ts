@@ -2,7 +2,7 @@
 import type { Operation } from './document.ts';
 
 export interface FormValues {
-  /** Keyed by parameter name. An empty value omits the parameter. */
+  /** The form values, keyed by parameter name. Parameters with an empty value are omitted. */
   readonly values: ReadonlyMap<string, string>;
   readonly body: string;
 }
@@ -32,7 +32,7 @@ export function buildRequest(operation: Operation, filled: FormValues): TestRequ
   return { ...request, body: filled.body };
 }
 
-/** The token is a shell variable, so that no one copies a live token into a script. */
+/** The command reads the token from a shell variable, so that users do not end up pasting a live token into a script. */
 export function toCurl(request: TestRequest, origin: string, needsToken: boolean): string {
   const { method, target, headers, body } = request;
   const parts = [`curl -X ${method} ${shellQuote(origin + target)}`];

@@ -1,4 +1,4 @@
-/** The page's signed-in session. The tokens last only as long as the page and are not stored anywhere. */
+/** The page's signed-in session. The tokens are only kept in memory and are lost when the page is closed. */
 
 interface Tokens {
   readonly accessToken: string;

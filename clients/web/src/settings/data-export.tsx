@@ -31,7 +31,7 @@ export function DataExport({ auth }: { auth: Auth }): ReactNode {
   );
 }
 
-/** The server's export omits encrypted conversations, so this device exports the ones that it can read. */
+/** The server's export does not include encrypted conversations, so this device exports the ones it can decrypt. */
 function EncryptedExport(): ReactNode {
   const client = useClient();
   const { phase } = useEncryption();

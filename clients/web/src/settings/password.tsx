@@ -13,7 +13,7 @@ interface PasswordProps {
 }
 
 interface FieldError {
-  /** True if the error concerns the current password and is shown below that field. */
+  /** True if the error is about the current password, in which case it is shown below that field. */
   readonly isOld: boolean;
   readonly text: string;
 }
@@ -93,7 +93,7 @@ function ErrorMessage({ text }: { text: string }): ReactNode {
 
 interface PasswordChangedProps {
   readonly keyStatus: ReactNode;
-  /** If true, `keyStatus` contains the main action, which creates a new recovery code. */
+  /** If true, the primary button is the one in `keyStatus`, which creates a new recovery code. */
   readonly isCodeMissing: boolean;
   readonly onDone: () => void;
 }

@@ -22,7 +22,8 @@ export function Profile(): ReactNode {
     try {
       await client.me.update({
         displayName,
-        // Omit an unchanged status text, so that a server without that feature still accepts the name.
+        // Leave out the status text if it hasn't changed, so that the name can still be saved on a server that doesn't
+        // support status text.
         ...(statusText === (me.statusText ?? '') ? {} : { statusText }),
       });
       setNote(strings.saved);
@@ -43,7 +44,7 @@ export function Profile(): ReactNode {
             dir="auto"
             maxLength={NAME_MAX}
             autoComplete="name"
-            // Refill the field if the name loads later, but keep any name that the user has typed.
+            // Reset the field if the name loads late, but keep anything that the user has typed.
             key={me.displayName}
             defaultValue={me.displayName ?? ''}
           />
@@ -80,7 +81,7 @@ export function Profile(): ReactNode {
   );
 }
 
-/** The username, which is used to sign in and to find the user. */
+/** The username, which is used for signing in and lets other people find the user. */
 export function Username({ onDone }: { onDone: () => void }): ReactNode {
   const client = useClient();
   const me = useMe();

@@ -4,7 +4,7 @@ import { getReason } from '../text/reason-text.ts';
 
 interface RevokeOptions {
   readonly devices: Devices;
-  /** All sessions of the account. */
+  /** All of the account's sessions. */
   readonly sessions: readonly Session[];
   readonly ended: readonly Session[];
 }
@@ -24,7 +24,7 @@ export async function removeDevices({
 }: RevokeOptions): Promise<readonly string[]> {
   const here = sessions.find(({ current }) => current === true)?.deviceId;
   const others = new Set(ended.map(({ deviceId }) => deviceId).filter((id) => id !== here));
-  // For an older session on this device, end only the session.
+  // For older sessions on this device, end the session but don't remove the device.
   const older = ended.filter(({ deviceId }) => deviceId === here);
   await revokeSessions({ devices, sessions, ended: older });
   const removals = await Promise.allSettled([...others].map((id) => removeDevice(devices, id)));
@@ -43,7 +43,7 @@ async function removeDevice(devices: Devices, id: string): Promise<void> {
   }
 }
 
-/** Appends an entry without a session ID for each device that holds keys but is not signed in. */
+/** Adds an entry (with no session ID) for each device that holds keys but is not signed in. */
 export function withKeyHolders(
   sessions: readonly Session[],
   holders: readonly string[],

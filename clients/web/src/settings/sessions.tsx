@@ -35,7 +35,8 @@ export function Sessions(): ReactNode {
       const removed = hasKeys ? await removeDevices(ending) : [];
       if (removed.length > 0) changeKeys(removed);
       await load();
-      // The rotation runs in the background, and these devices stay listed until it has revoked them.
+      // Key rotation runs in the background, and these devices would stay in the list until it revokes them, so hide
+      // them now.
       setSessions((all) => all?.filter(({ deviceId }) => !removed.includes(deviceId)));
     } catch (error) {
       setErrorText(describeReason(getReason(error)));

@@ -1,4 +1,4 @@
-/** Signs out of this device, with a warning if that may delete the only copy of the encryption keys. */
+/** Signs out of this device. Shows a warning first if signing out could delete the only copy of the encryption keys. */
 import { type ReactNode, useState } from 'react';
 import { InlineConfirm } from '../chat/inline-confirm.tsx';
 import { useEncryption, useHasEncryptedChats } from '../encryption/use-encryption.ts';
@@ -21,7 +21,7 @@ export function SignOut(props: { isGuest: boolean; signOut: () => void }): React
       </button>
     );
   }
-  // Also show the warning if the server could not be queried.
+  // Also show the warning if we couldn't check with the server.
   if (needsOtherDevice && hasOtherDevice !== true) {
     return (
       <InlineConfirm

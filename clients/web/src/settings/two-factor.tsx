@@ -74,7 +74,7 @@ export function TwoFactorPage({ auth, own, onChange }: TwoFactorProps): ReactNod
 interface FactorActions {
   /** An authenticator app that has not been verified yet. */
   readonly app: NewFactor | undefined;
-  /** Shown only once. */
+  /** The recovery codes, which are only shown once. */
   readonly codes: readonly string[];
   readonly trouble: string | undefined;
   readonly addApp: () => Promise<void>;
@@ -84,7 +84,7 @@ interface FactorActions {
   readonly remove: (factor: Factor) => Promise<void>;
 }
 
-/** Every action requires the password, which the user enters once. */
+/** Every action requires the password, but the user only has to enter it once. */
 function useFactorActions(
   auth: Auth,
   form: RefObject<HTMLFormElement | null>,
@@ -125,7 +125,7 @@ function useFactorActions(
       act(async (password) => {
         const { ticket, options = '' } = await ways.beginFactor({ kind: 'passkey', password });
         const passkey = await createPasskey(options);
-        // No error is needed if the user dismissed the browser's prompt.
+        // Don't show an error if the user dismissed the browser's prompt.
         return passkey === undefined ? [] : ways.addFactor({ ticket, passkey });
       }),
     newCodes: () => act((password) => ways.newRecoveryCodes({ password })),

@@ -9,7 +9,7 @@ export interface AccountSignIn extends OwnSignIn {
   readonly emails: boolean;
 }
 
-/** Returns the sign-in methods (undefined until loaded) and a function that refetches them. Guests have no account. */
+/** Returns the sign-in methods (undefined until loaded) and a function that refetches them. Guests do not have an account. */
 export function useSignInMethods(
   auth: Auth,
   isGuest: boolean,
@@ -19,7 +19,7 @@ export function useSignInMethods(
     if (isGuest) return;
     Promise.all([signInWays(auth).get(), fetchSignupPolicy()]).then(
       ([ways, { emails }]) => setOwn({ ...ways, hasPassword: ways.hasPassword === true, emails }),
-      // On failure, these pages are omitted until the settings are reopened.
+      // If the request fails, the sign-in pages stay hidden until the settings are reopened.
       () => undefined,
     );
   }, [auth, isGuest]);

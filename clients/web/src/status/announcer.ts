@@ -1,6 +1,7 @@
 /**
- * Screen reader announcements. Uses one polite live region, separate from the timeline so that paging is not announced.
- * Makes at most one announcement every 1.5 s, and combines anything that arrives in between.
+ * Screen reader announcements. Uses a single polite live region that is separate from the timeline, so that loading
+ * more messages does not trigger announcements. Announces at most once every 1.5 s and batches anything that arrives in
+ * between.
  */
 import { strings } from '../i18n/strings.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Detects a proxy that allows HTTP requests but blocks live connections. The browser reports only that a connection
- * failed, so right after the handshake, a plain HTTP request queries the server for the cause.
+ * Detects a proxy that allows HTTP requests but blocks WebSocket connections. The browser does not say why a connection
+ * failed, so right after a failed handshake we send a plain HTTP request to ask the server for the cause.
  */
 import { useEffect, useState } from 'react';
 import { getSuggestedFix, getReason } from '../text/reason-text.ts';
@@ -50,7 +50,7 @@ async function probeHttp(): Promise<NetworkState> {
   try {
     const init = { cache: 'no-store', signal: AbortSignal.timeout(ANSWER_MS_MAX) } as const;
     const body: unknown = await (await fetch(PATH, init)).json();
-    // A response without an error reason comes from a proxy whose upstream server is unavailable.
+    // If the response does not include an error reason, it came from a proxy whose upstream server is unavailable.
     return getReason(body) === undefined ? OPEN : { isBlocked: true, mend: getSuggestedFix(body) };
   } catch {
     return OPEN;

@@ -1,6 +1,6 @@
 /**
- * Shows notifications for new messages while Parley is open in the background, except for muted or visible
- * conversations. Permission is requested only after the user clicks to enable them.
+ * Shows notifications for new messages while Parley is open in the background, unless the conversation is muted or
+ * currently visible. Permission is only requested after the user clicks to enable notifications.
  */
 import { type Client, type MessageRow, notifyLevel } from '@parley/sdk';
 import { useEffect, useSyncExternalStore } from 'react';
@@ -12,7 +12,10 @@ import { getSpokenText } from '../timeline/row-text.ts';
 import { strings } from '../i18n/strings.ts';
 import { closeNotifications, trackNotification } from './shown-notifications.ts';
 
-/** ask: permission has not been requested yet · no: notifications are unsupported here or permanently denied. */
+/**
+ * `ask` means that permission has not been requested yet. `no` means that notifications are unsupported or have been
+ * permanently denied.
+ */
 export type NotificationState = 'ask' | 'on' | 'off' | 'no';
 
 const KEY = 'parley.notifications';
@@ -43,7 +46,7 @@ export async function setNotificationsEnabled(isOn: boolean): Promise<void> {
 export function useNotifications(client: Client, selected: string | undefined): void {
   usePush(client);
   useEffect(() => {
-    // The server does not remove a browser's last notification.
+    // The server never dismisses a browser's last notification, so close it here.
     if (selected !== undefined) void closeNotifications(selected);
   }, [selected]);
   useEffect(
@@ -80,7 +83,8 @@ function usePush(client: Client): void {
   useEffect(() => {
     if (features?.has('push') !== true || state === 'ask' || state === 'no') return;
     const { push } = client;
-    // Without push, notifications still work while a page is open. Some browsers support only this mode.
+    // Ignore errors. Even without push, notifications work while a page is open, which is all that some browsers
+    // support.
     (state === 'on' ? push.enable() : push.disable()).catch(() => undefined);
   }, [client, features, state]);
 }
@@ -101,11 +105,12 @@ async function showNotification(client: Client, id: string, row: MessageRow): Pr
   const title = info.kind === 'group' ? getTitle(info, client.me.get().userId) : sender;
   const text = getSpokenText(row, client);
   const body = info.kind === 'group' ? `${sender}: ${text}` : text;
-  // Use one notification per conversation. The next message replaces it, and alerts again only with `renotify`.
+  // Use one notification per conversation. Each new message replaces it, and `renotify` is needed for the replacement
+  // to alert the user again.
   const options = { body, tag: id, renotify: true, icon: '/icon-192.png', data: id };
   const worker = 'serviceWorker' in navigator ? navigator.serviceWorker : undefined;
   const registration = await worker?.getRegistration();
-  // Phones accept notifications only from service workers, which are unavailable without TLS.
+  // Mobile browsers only allow notifications from service workers, which are unavailable without TLS.
   if (registration?.active) return registration.showNotification(title, options);
   const notification = new Notification(title, options);
   trackNotification(notification);

@@ -1,6 +1,6 @@
 /** Closes the notifications that are on screen, because they contain message text. */
 
-/** Notifications that the page showed itself because there is no service worker. */
+/** Notifications created directly by the page because there is no service worker. */
 const pageNotifications = new Map<string, Notification>();
 
 /** A notification replaces the previous one with the same tag, so only the newest is kept. */
@@ -8,7 +8,7 @@ export function trackNotification(notification: Notification): void {
   pageNotifications.set(notification.tag, notification);
 }
 
-/** Closes the notification with this tag, or all of them. */
+/** Closes the notification with the given tag, or all notifications if the tag is omitted. */
 export async function closeNotifications(tag = ''): Promise<void> {
   for (const notification of pageNotifications.values())
     if (tag === '' || notification.tag === tag) {

@@ -14,7 +14,7 @@ import {
 } from './status.ts';
 
 interface StatusTabProps {
-  /** Comes from `useIsLate`, in a component that stays mounted while the tab moves between regions. */
+  /** The result of `useIsLate`, which is called in a component that stays mounted when the tab moves to a different region. */
   readonly isLate: boolean;
   readonly takeOver: () => void;
 }

@@ -10,7 +10,7 @@ export type Status =
   | { readonly is: 'passive' }
   | { readonly is: 'not-saved' }
   | { readonly is: 'offline'; readonly waiting: number }
-  /** Requests reach the server, but live connections do not. */
+  /** HTTP requests reach the server, but WebSocket connections do not. */
   | { readonly is: 'blocked'; readonly mend: string | undefined }
   /** The client will not retry automatically. */
   | { readonly is: 'refused'; readonly reason: Reason }
@@ -19,9 +19,9 @@ export type Status =
 
 export const STATUS_AFTER_MS = 5_000;
 
-/** The state of the network path while there is no connection. */
+/** The result of probing the network while the client is disconnected. */
 export interface NetworkState {
-  /** True if requests get through but live connections do not. */
+  /** True if HTTP requests get through but WebSocket connections do not. */
   readonly isBlocked: boolean;
   /** The fix that the server suggests. */
   readonly mend?: string | undefined;

@@ -47,7 +47,7 @@ export function ToastProvider({ children }: { children: ReactNode }): ReactNode 
       {children}
       <div className="notice" role="status">
         {text !== '' && (
-          // This also appears above an open dialog, because the most recently shown element is on top.
+          // This shows up even above an open dialog, because the most recently shown element is always on top.
           <span key={toastKey} popover="manual" ref={(node) => node?.showPopover()}>
             {text}
           </span>

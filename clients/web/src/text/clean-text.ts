@@ -1,7 +1,7 @@
 /** Cleans typed or pasted text so that it can be sent. */
 import { isBlank, normalizeLineEnds } from './text-cleanup.ts';
 
-/** Invisible characters that the server rejects. They come from terminals and corrupted pasted text. */
+/** Invisible characters that the server rejects. They can come from terminal output or corrupted text that was pasted in. */
 // oxlint-disable-next-line no-control-regex -- they are what is looked for
 const NO_TEXT = /[\0-\u0008\u000e-\u001f]|\p{Surrogate}/gu;
 

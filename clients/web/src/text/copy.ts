@@ -3,7 +3,7 @@
  * copy command works in those cases, if called from a key press or click.
  */
 export async function copyText(text: string): Promise<boolean> {
-  // This is undefined on plain HTTP, despite its type.
+  // This is undefined on plain HTTP, despite what its type says.
   const clipboard = navigator.clipboard as Clipboard | undefined;
   if (clipboard !== undefined) {
     try {

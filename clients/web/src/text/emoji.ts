@@ -1,8 +1,8 @@
 /** Messages that consist of only 1–3 emoji are shown large and without a bubble. */
 
 const EMOJI_MAX = 3;
-// `v` and RGI_Emoji are newer than our compile target, but our supported browsers have them. If they are missing, emoji
-// are simply not enlarged.
+// The `v` flag and RGI_Emoji are newer than our compile target, but all our supported browsers have them. If they are
+// missing, emoji are simply not enlarged.
 const ONLY_EMOJI = ((): RegExp | undefined => {
   try {
     return new RegExp(`^(?:\\p{RGI_Emoji}\\s*){1,${EMOJI_MAX}}$`, 'v');

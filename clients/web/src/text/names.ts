@@ -10,7 +10,7 @@ export function getDisplayName(user: User | undefined): string {
 
 /** Returns `@username`, unless the username is already shown as the name. */
 export function getHandle(user: User | undefined): string {
-  // Guests and webhooks have numeric usernames, which are not used to look them up.
+  // Guests and webhooks have numeric usernames that aren't used for looking them up.
   if (user?.username === undefined || user.kind === 'guest' || user.kind === 'service') return '';
   return user.username === getDisplayName(user) ? '' : `@${user.username}`;
 }
@@ -37,7 +37,7 @@ export function findNamesakes(users: readonly (User | undefined)[]): ReadonlySet
   );
 }
 
-/** Returns the initials for a flag: the first letters of the first and last words, or the name itself if it is short. */
+/** Returns the initials for an avatar: the first letters of the first and last words, or the whole name if it is short. */
 export function getInitials(name: string): string {
   const spaced = name.trim().split(/\s+/u);
   // In a username, the parts are separated by punctuation.
@@ -50,7 +50,7 @@ export function getInitials(name: string): string {
   return both.toLocaleUpperCase();
 }
 
-/** Created lazily, so that a browser without `Intl.Segmenter` can still load the page that reports the problem. */
+/** Created lazily, so that a browser without `Intl.Segmenter` can still load the page that says it is unsupported. */
 let segmenter: Intl.Segmenter | undefined;
 
 /** Splits a word into graphemes, so that a letter and its accents count as one. */

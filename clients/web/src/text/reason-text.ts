@@ -3,7 +3,7 @@ import { strings } from '../i18n/strings.ts';
 
 export function describeReason(reason: string | undefined): string {
   if (reason === undefined) return strings.otherwise;
-  // The chat's strings are not available until the chat has loaded.
+  // The chat UI's strings are not available until its code has loaded.
   const ofChat = strings.chatReasons as typeof strings.chatReasons | undefined;
   return strings.reasons[reason] ?? ofChat?.[reason] ?? strings.otherwise;
 }
@@ -15,7 +15,7 @@ export function describePasswordError(error: unknown): string {
   return isCommon ? strings.commonPassword : describeReason(reason);
 }
 
-/** Returns an error's reason. An error without a reason is a network failure. */
+/** Returns the error's reason. If it doesn't have one, the error is a network failure. */
 export function getReason(error: unknown): string | undefined {
   if (typeof error !== 'object' || error === null || !('reason' in error)) return undefined;
   return typeof error.reason === 'string' ? error.reason : undefined;

@@ -6,12 +6,12 @@
 
 export interface TimeFormatter {
   readonly formatTime: (timeMs: number) => string;
-  /** For a date separator: today, yesterday, or the date. The year is included unless it is the current year. */
+  /** Formats a date separator as today, yesterday, or the date. The year is omitted if it is the current year. */
   readonly formatDay: (timeMs: number) => string;
-  /** For a list row: the time if it is today, otherwise the date. */
+  /** Formats a timestamp for a list row. Shows the time if it is today, and the date otherwise. */
   readonly formatShort: (timeMs: number) => string;
   readonly formatDateTime: (timeMs: number) => string;
-  /** The width of the longest time, in digits. */
+  /** The width of the longest formatted time, measured in digits. */
   readonly width: number;
 }
 

@@ -35,7 +35,7 @@ interface HoleProps extends FeedItemProps {
   readonly timeline: Timeline;
 }
 
-/** A placeholder for rows that are not on this device. Sequences are contiguous, so their count is known. */
+/** A placeholder for rows that are not on this device. Sequence numbers are contiguous, so we know how many rows are missing. */
 export function HolePlaceholder({ row, timeline, isActive, setSize }: HoleProps): ReactNode {
   const [isLoading, setLoading] = useState(false);
   const count = row.before - row.after - 1;

@@ -1,6 +1,6 @@
 /**
- * The elements at the ends of a timeline: the beginning or a loading state, the typing indicator, and the button that
- * jumps to the newest row.
+ * The elements at either end of a timeline: the start-of-conversation marker or loading indicator, the typing
+ * indicator, and the button that jumps to the newest row.
  */
 import type { Conversation, Info, Timeline, TimelineState } from '@parley/sdk';
 import { useStore } from '@parley/sdk/react';
@@ -21,7 +21,7 @@ interface EdgeProps {
   readonly title: string;
 }
 
-/** Shown above the oldest row: an error with Retry, a loading state, or the beginning of the conversation. */
+/** Shown above the oldest row. Renders an error with a Retry button, a loading indicator, or the start of the conversation. */
 export function OlderEdge(props: EdgeProps): ReactNode {
   const { state, timeline } = props;
   if (!props.isTop) return null;
@@ -107,7 +107,7 @@ export function TypingIndicator({ conversation }: { conversation: Conversation }
 
 interface JumpProps {
   readonly scrollToEnd: () => void;
-  /** Messages that have been in view are already read, so all unread messages are below the viewport. */
+  /** Any message that has been visible is already marked as read, so all unread messages are below the viewport. */
   readonly below: number;
 }
 

@@ -1,4 +1,4 @@
-/** Determines which part of a row the server rejected: the message itself, or this user's latest change to it. */
+/** Determines whether the server rejected the message itself or this user's latest change to it. */
 import type { MessageRef, MessageRow } from '@parley/sdk';
 import { describeReason } from '../text/reason-text.ts';
 import { strings } from '../i18n/strings.ts';
@@ -15,14 +15,14 @@ export function getFailure(row: MessageRow): Failure | undefined {
   return toFailure(row.pending, true) ?? toFailure(row.change, false);
 }
 
-/** Errors about the text itself. The message may be accepted with different text. */
+/** Errors caused by the text itself. The message might be accepted if the text is changed. */
 const TEXT_REFUSED: ReadonlySet<string> = new Set([
   'BAD_TEXT',
   'PAYLOAD_TOO_LARGE',
   'MESSAGE_REFUSED',
 ]);
 
-/** Whether "Edit" can succeed. The message must be on the server, or have been rejected because of its text. */
+/** Whether the message can be edited. It must either exist on the server or have been rejected because of its text. */
 export function isEditable(row: MessageRow): boolean {
   if (!row.mine || row.deleted || row.content?.text === undefined) return false;
   const state = (row.pending ?? row.change)?.state.get();

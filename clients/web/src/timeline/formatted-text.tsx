@@ -8,14 +8,14 @@ import { MentionName } from './inline-text.tsx';
 
 interface FormattedTextProps {
   readonly text: Text;
-  /** Links in the focused row are reachable with Tab. */
+  /** If true, the row is focused and its links are reachable with Tab. */
   readonly isActive: boolean;
 }
 
 export function FormattedText({ text, isActive }: FormattedTextProps): ReactNode {
   const groups = useMemo(() => groupBlocks(toBlocks(text)), [text]);
   return groups.map((group, i) => (
-    // The parts of a text are never reordered, so the index is a safe key.
+    // The blocks are never reordered, so it is safe to use the index as the key.
     <BlockGroup key={i} group={group} isActive={isActive} />
   ));
 }

@@ -1,4 +1,4 @@
-/** Selects where to forward a message: a conversation, or a user found by name. */
+/** A picker for the destination of a forwarded message, which can be a conversation or a user found by name. */
 import type { Conversation } from '@parley/sdk';
 import { useClient } from '@parley/sdk/react';
 import { type KeyboardEvent, type ReactNode, useState } from 'react';
@@ -71,7 +71,7 @@ export function ForwardSheet({ conversation, messageKey, close }: ForwardSheetPr
   );
 }
 
-/** Moves focus to the first result, where pressing Enter again forwards the message. */
+/** Moves focus to the first result, so that pressing Enter again forwards the message there. */
 function focusFirstResult(e: KeyboardEvent<HTMLInputElement>): void {
   if (e.nativeEvent.isComposing || !['Enter', 'ArrowDown'].includes(e.key)) return;
   e.preventDefault();

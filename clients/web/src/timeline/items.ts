@@ -1,7 +1,7 @@
 /**
- * Pure functions that build the timeline's items from its rows: dividers (a new day, the first unread row, the first
- * unsent row) and runs. A run is a group of rows from one sender on one day, with less than five minutes between
- * consecutive rows.
+ * Pure functions that turn the timeline's rows into items: dividers (for a new day, the first unread row and the first
+ * unsent row) and runs. A run is a group of rows from the same sender on the same day, each less than five minutes
+ * after the previous one.
  */
 import type { MessageRow, Row, SendState, Store } from '@parley/sdk';
 
@@ -18,12 +18,12 @@ export interface RunPosition {
 }
 
 export interface ItemOptions {
-  /** The sequence of the row below the unread divider. Absent if there is no divider. */
+  /** The sequence number of the row below the unread divider. Absent if there is no divider. */
   readonly newFrom?: number | undefined;
   /** The count shown on the unsent divider, or 0 if there is no such divider. */
   readonly unsent: number;
   readonly getDayKey: (timeMs: number) => string;
-  /** Kept by the caller for the lifetime of one timeline. See `startsRun`. */
+  /** A cache that the caller keeps for the lifetime of the timeline. See `startsRun`. */
   readonly decided: Map<string, { readonly after: string; readonly first: boolean }>;
 }
 
@@ -54,7 +54,7 @@ export function buildItems(rows: readonly Row[], options: ItemOptions): Item[] {
       hasNew = isMarked = true;
     }
     if (!hasUnsent && hasClock(row)) {
-      // This divider is transient. It does not end a run, so that no row changes height because of it.
+      // This divider is transient, so it does not end a run. Otherwise rows would change height when it appears.
       items.push({ is: 'unsent', key: 'unsent', count: options.unsent });
       hasUnsent = true;
     }
@@ -74,7 +74,10 @@ export function getPendingStates(rows: readonly Row[]): Store<SendState>[] {
   );
 }
 
-/** Whether the row shows a clock icon. An accepted message shows its check mark shortly before its row is assigned a sequence. */
+/**
+ * Whether the row shows a clock icon. An accepted message gets its check mark shortly before its row is assigned a
+ * sequence number.
+ */
 export function isSending(state: SendState): boolean {
   return state.is === 'SENDING';
 }
@@ -88,7 +91,7 @@ export function isPending(row: Row): boolean {
   return row.is === 'message' && row.sequence === undefined;
 }
 
-/** Whether the unread divider goes above this row. This user's messages and service rows are never unread. */
+/** Whether the unread divider goes above this row. Service rows and the user's own messages never count as unread. */
 export function startsUnread(row: Row, newFrom: number): boolean {
   if (row.is === 'hole') return row.before > newFrom;
   if (row.is === 'service' || (row.is === 'message' && row.mine)) return false;
@@ -118,7 +121,7 @@ function exceedsRunGap(row: MessageRow, before: MessageRow): boolean {
   return Math.abs(row.timeMs - before.timeMs) >= RUN_GAP_MS;
 }
 
-/** Pending rows never start a new day, because only the server determines the date. */
+/** Pending rows never start a new day, because their date is up to the server. */
 function getRowDay(row: Row, dayKeyOf: (timeMs: number) => string): string | undefined {
   return row.is === 'hole' || isPending(row) ? undefined : dayKeyOf(row.timeMs);
 }

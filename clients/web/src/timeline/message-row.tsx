@@ -58,10 +58,10 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
   useStore(row.change?.state);
   const failure = getFailure(row);
   const accountName = useDistinctName(row.sender);
-  // An imported integration's account may represent several senders.
+  // For imported messages, a single integration account may represent several senders.
   const name = row.content?.origin?.sender || accountName || strings.someone;
   const time = useTimes().formatTime(row.timeMs);
-  // A message that was just written animates into place.
+  // Animate the message into place if the user has just written it.
   const [isFresh] = useState(row.sequence === undefined);
   const label = [
     row.mine ? strings.youName : name,
@@ -125,7 +125,7 @@ function openMenuAt(e: MouseEvent<HTMLElement>, { row, actions }: MessageProps):
   actions.openMenu(row.key, isKey ? e.currentTarget : { x: e.clientX, y: e.clientY });
 }
 
-/** The initials come from the name only, not from the suffix that distinguishes users with the same name. */
+/** Take the initials from the name alone, without the suffix that distinguishes users with the same name. */
 function SenderFlag({ userId, hue }: { userId: string; hue: number | undefined }): ReactNode {
   return <FlagAvatar id={userId} name={useName(userId)} size="small" {...hueProp(hue)} />;
 }

@@ -1,4 +1,7 @@
-/** Reactions in a message's menu: quick access to common emoji, a button for all others, and the list of who reacted. */
+/**
+ * The reactions section of a message's menu: shortcuts for common emoji, a button for all other emoji, and the list of
+ * who reacted.
+ */
 import type { Conversation, MessageRow, Reactor } from '@parley/sdk';
 import { type ReactNode, useEffect, useState } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';

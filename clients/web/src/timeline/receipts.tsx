@@ -48,10 +48,13 @@ interface SheetProps {
   readonly close: () => void;
 }
 
-/** Shorter delays are considered normal sending time. */
+/** Delays shorter than this are considered normal send latency. */
 const WAITED_MS_MIN = 10_000;
 
-/** If the message was queued on the sender's device, returns the time at which it was written. Version 7 keys start with that timestamp. */
+/**
+ * If the message was queued on the sender's device, returns the time at which it was written. Keys that are version 7
+ * UUIDs start with that timestamp.
+ */
 function getQueuedTime({ key, timeMs }: MessageRow): number | undefined {
   const writtenMs =
     key[14] === '7' ? Number.parseInt(key.slice(0, 13).replace('-', ''), 16) : timeMs;

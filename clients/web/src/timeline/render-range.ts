@@ -1,6 +1,6 @@
 /**
- * Pure functions that select which loaded rows are rendered, up to 120 real rows. The range is identified by keys, so
- * loading and trimming elsewhere do not shift it.
+ * Pure functions that select which of the loaded rows to render, up to a maximum of 120 real rows. The range is
+ * identified by row keys, so it does not shift when rows are loaded or trimmed elsewhere.
  */
 
 export const RENDERED_MAX = 120;
@@ -10,7 +10,7 @@ const STEP = 30;
 export interface RenderRange {
   /** The first rendered row. */
   readonly from: string | undefined;
-  /** The last rendered row. If undefined, the range follows the end and new rows appear immediately. */
+  /** The last rendered row. If undefined, the range extends to the end of the timeline and new rows appear immediately. */
   readonly to: string | undefined;
 }
 
@@ -42,7 +42,7 @@ export function pinEnd(rows: readonly Keyed[], shown: RenderRange): RenderRange 
   return { from: rows[from]?.key, to: rows[to - 1]?.key };
 }
 
-/** Resumes following the end once the user has scrolled back to it and there are no more rows below. */
+/** Starts showing new rows automatically again once the user has scrolled back to the end and there are no more rows below. */
 export function followEnd(rows: readonly Keyed[], shown: RenderRange): RenderRange {
   return { from: rows[toSlice(rows, shown).from]?.key, to: undefined };
 }

@@ -56,7 +56,7 @@ export function getActions(row: MessageRow, context: ActionContext): Action[] {
   ];
 }
 
-/** Returns the actions that create other messages from this one. */
+/** Returns the actions that create a new message based on this one. */
 function getShareActions({ key }: MessageRow, context: ActionContext): Action[] {
   const reply: Action = {
     does: 'reply',
@@ -104,7 +104,7 @@ function getModifyActions(row: MessageRow, context: ActionContext): Action[] {
   return actions;
 }
 
-/** Returns the actions for a pending or failed send, or for a failed change, including on a deleted row. */
+/** Returns the actions for a pending or failed send, or for a failed change. Also applies to deleted rows. */
 function getUnsettledActions(row: MessageRow): Action[] {
   const failure = getFailure(row);
   const ref = failure?.ref ?? row.pending;

@@ -13,7 +13,7 @@ export function getRowText(row: MessageRow): string {
   return text?.body || describeFiles(row.content) || fallback || strings.unknownMessage;
 }
 
-/** Returns the text for reading aloud, with the names of the mentioned users. */
+/** Returns the text for screen readers, with mentions resolved to user names. */
 export function getSpokenText(row: MessageRow, client: Client): string {
   const { text } = row.content ?? {};
   if (row.deleted || !text?.body) return getRowText(row);

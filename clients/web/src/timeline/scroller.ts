@@ -98,7 +98,7 @@ export class Scroller {
   }
 
   readonly #onScroll = (): void => {
-    // Our own write also fires a scroll event. Only the user's scrolling sets the anchor.
+    // Setting scrollTop from code also fires a scroll event. Only update the anchor when the user scrolls.
     const isOwn = this.#box.scrollTop === this.#lastSetTop;
     this.#lastSetTop = Number.NaN;
     if (!isOwn) this.saveAnchor();

@@ -6,7 +6,7 @@
 const SEEN_MS = 500;
 
 export class SeenRows {
-  /** When each visible row came into view, by sequence, earliest first. */
+  /** The time at which each visible row came into view, keyed by sequence number, earliest first. */
   readonly #visibleSince = new Map<number, number>();
   /** Rows that came into view before this time have been reported. */
   #reportedMs = Number.NEGATIVE_INFINITY;
@@ -19,7 +19,7 @@ export class SeenRows {
     this.#visibleSince.delete(sequence);
   }
 
-  /** Restarts the timing of visible rows when the window regains focus. */
+  /** Restarts the timers for visible rows when the window regains focus. */
   restart(nowMs: number): void {
     for (const sequence of this.#visibleSince.keys()) this.#visibleSince.set(sequence, nowMs);
     this.#reportedMs = Number.NEGATIVE_INFINITY;

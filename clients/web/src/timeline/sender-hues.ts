@@ -1,7 +1,7 @@
 /**
- * Assigns colors to the senders in a conversation. Each sender keeps their flag's color if it is not taken, and
- * adjacent senders never share a color. Assignments are the only stored state, so a color does not change once it has
- * been shown.
+ * Assigns colors to the senders in a conversation. Each sender gets the color of their generated avatar unless it is
+ * already taken, and adjacent senders never share a color. Assignments are the only state that is stored, so a color
+ * does not change once it has been shown.
  */
 import type { Row } from '@parley/sdk';
 import { deriveFlag, HUES } from '../art/flag-pattern.ts';
@@ -9,7 +9,7 @@ import { deriveFlag, HUES } from '../art/flag-pattern.ts';
 export class SenderHues {
   readonly #bySender = new Map<string, number>();
 
-  /** Returns the hue of each row from other users, by key. */
+  /** Returns the hue for each row sent by another user, indexed by row key. */
   assign(rows: readonly Row[]): ReadonlyMap<string, number> {
     const hues = new Map<string, number>();
     let before: { readonly speaker: string; readonly hue: number } | undefined;
@@ -23,7 +23,10 @@ export class SenderHues {
     return hues;
   }
 
-  /** Returns the hue of each row's quoted sender, by key. If that sender has rows of their own, the hue matches them. */
+  /**
+   * Returns the hue for the sender quoted in each row, indexed by row key. It matches the hue of that sender's own
+   * rows, if they have any.
+   */
   assignQuoted(rows: readonly Row[]): ReadonlyMap<string, number> {
     const hues = new Map<string, number>();
     for (const row of rows) {
@@ -34,7 +37,10 @@ export class SenderHues {
     return hues;
   }
 
-  /** With more senders than colors, some share a color. If adjacent senders collide, this run uses the next color. */
+  /**
+   * If there are more senders than colors, some have to share. When two adjacent senders have the same color, this run
+   * of messages uses the next color instead.
+   */
   #pickDistinct(speaker: string, neighbour: number | undefined): number {
     const hue = this.#getHue(speaker);
     return hue === neighbour ? (hue + 1) % HUES : hue;

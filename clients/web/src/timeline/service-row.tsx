@@ -47,7 +47,7 @@ interface KeyChangeAdviceProps {
   readonly isActive: boolean;
 }
 
-/** A change to the user's own safety number results from their own action. */
+/** If the user's own safety number changed, it was because of something they did. */
 function KeyChangeAdvice({ changed, isActive }: KeyChangeAdviceProps): ReactNode {
   const me = useClient().me.get().userId;
   const show = useEncryptionSheet();
@@ -68,7 +68,7 @@ function KeyChangeAdvice({ changed, isActive }: KeyChangeAdviceProps): ReactNode
   );
 }
 
-/** Looks up names for up to NAMES_MAX users, because the number of hooks must be fixed. */
+/** The maximum number of names to look up. There has to be a limit because the number of hook calls must be constant. */
 const NAMES_MAX = 8;
 
 function useNames(ids: readonly string[]): (id: string) => string {

@@ -1,4 +1,4 @@
-/** The timeline, rendered as a feed of articles in a column-reverse box with one child. */
+/** The timeline, rendered as a feed of articles inside a column-reverse container with a single child. */
 import type { Conversation, Info, Row, Timeline, TimelineState } from '@parley/sdk';
 import { useClient, useStore } from '@parley/sdk/react';
 import {
@@ -45,7 +45,7 @@ interface TimelineViewProps {
   readonly title: string;
   readonly edit: (key: string) => void;
   readonly reply: (key: string) => void;
-  /** The number of this user's sends. Each send scrolls to the end. */
+  /** The number of messages that this user has sent. The timeline scrolls to the end after each one. */
   readonly sends: number;
   readonly onLeave: () => void;
 }
@@ -130,7 +130,7 @@ function useTimelineState(timeline: Timeline): TimelineState {
   return useMemo(() => ({ ...state, rows }), [state, rows]);
 }
 
-/** Returns the unread count at the time the unread divider was drawn. */
+/** Returns the unread count as of when the unread divider was placed. */
 function useUnreadCount({ info }: Conversation, newFrom: number | undefined): number {
   // oxlint-disable-next-line react-hooks/exhaustive-deps -- read again only with another line
   return useMemo(() => info.get().unread, [info, newFrom]);
@@ -187,7 +187,7 @@ function useItems(shown: readonly Row[], state: TimelineState, sends: number): I
   const isLive = useStore(useClient().connection).phase === 'live';
   const decided = useRef(new Map<string, { after: string; first: boolean }>());
   const unsent = useUnsentIndicator(state.rows, isLive);
-  // Day boundaries change at midnight and with the time zone.
+  // Day boundaries have to be recomputed at midnight and when the time zone changes.
   const times = useTimes();
   return useMemo(
     () =>
@@ -242,7 +242,8 @@ function Items({ items, rows, activeKey, setSize, ...rest }: ItemsProps): ReactN
             key={item.key}
             item={item}
             isActive={isActive}
-            // The total changes with every message, and only the row being announced needs it. -1 means unknown.
+            // The total changes with every message, so only pass it to the row that is being announced. -1 means
+            // unknown.
             setSize={isActive ? setSize : -1}
             hue={hues?.own.get(item.key)}
             quotedHue={hues?.quoted.get(item.key)}

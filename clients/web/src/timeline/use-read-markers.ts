@@ -1,4 +1,7 @@
-/** A row counts as read once half of it has been visible for 500 ms with the window focused. Read markers only move forward. */
+/**
+ * A row is considered read once half of it has been visible for 500 ms while the window has focus. Read markers only
+ * move forward.
+ */
 import type { Conversation } from '@parley/sdk';
 import { type RefObject, useEffect, useRef } from 'react';
 import { SeenRows } from './seen-rows.ts';
@@ -24,7 +27,8 @@ export function useReadMarkers(
     };
     const mark = (): void => {
       timer = undefined;
-      // Do not mark anything as read while the user is not viewing the page. `again` restarts the timing afterwards.
+      // Do not mark anything as read while the user is not looking at the page. `again` restarts the timer when they
+      // come back.
       if (!isPageActive()) return;
       markReadThrough(conversation, seen.readThrough(performance.now()));
       wait();
@@ -72,7 +76,7 @@ function isPageActive(): boolean {
   return document.hasFocus() && document.visibilityState === 'visible';
 }
 
-/** A row taller than the view counts once it fills half of the view. */
+/** A row that is taller than the viewport is considered visible once it fills half of the viewport. */
 function isHalfVisible(entry: IntersectionObserverEntry, root: HTMLElement): boolean {
   return (
     entry.intersectionRatio >= HALF || entry.intersectionRect.height >= root.clientHeight * HALF

@@ -1,6 +1,7 @@
 /**
- * Tracks the user's position in a timeline and decides which rows to render. Within 50 px of the end, the view follows
- * new messages. Otherwise, new messages are held back and counted. The rendered range grows at the edges.
+ * Tracks the user's scroll position in a timeline and decides which rows to render. Within 50 px of the end, the view
+ * auto-scrolls to new messages. Otherwise, new messages are held back and counted. The rendered range is extended as
+ * the user reaches either edge.
  */
 import type { Row, Timeline, TimelineState } from '@parley/sdk';
 import { type RefObject, useCallback, useEffect, useLayoutEffect, useRef, useState } from 'react';
@@ -23,14 +24,14 @@ export interface Viewport {
   readonly isFollowing: boolean;
   readonly scrollToEnd: () => void;
   readonly scrollToRow: (row: HTMLElement) => void;
-  /** Jumps to the message with this sequence, wherever it is, and briefly highlights it. */
+  /** Jumps to the message with this sequence number, wherever it is, and briefly highlights it. */
   readonly jumpToSequence: (sequence: number) => void;
   readonly grow: (edge: 'older' | 'newer') => void;
 }
 
 /**
  * Where to position the unread divider when the timeline opens, and where to position a jump target. Both are measured
- * from the top of the box.
+ * from the top of the container.
  */
 const NEW_LINE_AT = 0.2;
 const JUMP_TARGET_AT = 0.35;
@@ -58,7 +59,7 @@ export function useViewport(
     (edge: 'older' | 'newer') => {
       const { state, shown } = now.current;
       const { from, to } = toSlice(state.rows, shown);
-      // Loaded rows are rendered immediately. A failed load waits for Retry.
+      // Rows that are already loaded are rendered immediately. After a failed load, wait for the user to click Retry.
       const mayLoad = state.failed === undefined && state.loading === undefined;
       if (edge === 'older') {
         if (from > 0) setShown(growOlder(state.rows, shown));
@@ -76,7 +77,7 @@ export function useViewport(
     const { to } = toSlice(state.rows, shown);
     const isWhole = to === state.rows.length && state.atEnd;
     if (!pane.isFollowing && shown.to === undefined) setShown(pinEnd(state.rows, shown));
-    // At the end of a window that stops short of the latest row, load the next rows.
+    // If we have reached the end of the loaded rows but there are newer ones, load the next page.
     else if (pane.isFollowing && shown.to === undefined && !state.atEnd) grow('newer');
     else if (pane.isFollowing && shown.to !== undefined) {
       if (isWhole) setShown(followEnd(state.rows, shown));
@@ -131,7 +132,7 @@ function useJumpToSequence(
       now.current.asked = sequence;
       const { rows } = now.current.state;
       if (findRow(rows, sequence) === undefined) void timeline.moveTo({ sequence });
-      // Force a render, because the positioning effect looks for the target after each render.
+      // Force a re-render, because the positioning effect looks for the target after each render.
       else setShown((shown) => ({ ...shown }));
     },
     [timeline, now, setShown],
@@ -143,7 +144,7 @@ interface ViewportState {
   shown: RenderRange;
   isPlaced: boolean;
   wantsEnd: boolean;
-  /** The sequence of the message to jump to. */
+  /** The sequence number of the message to jump to. */
   asked: number | undefined;
 }
 
@@ -151,7 +152,7 @@ function findRow(rows: readonly Row[], sequence: number): Row | undefined {
   return rows.find((row) => row.is !== 'hole' && row.sequence === sequence);
 }
 
-/** Runs until the rows around the target are loaded and rendered. */
+/** Called repeatedly until the rows around the target have been loaded and rendered. */
 function showJumpTarget(
   pane: Scroller,
   now: ViewportState,
@@ -197,8 +198,8 @@ interface PlacementState {
 }
 
 /**
- * Opens the timeline at the unread divider if the divider is above the viewport, and otherwise at the end. Runs until
- * the rows are available.
+ * Opens the timeline at the unread divider if the divider would be above the viewport, and at the end otherwise. Called
+ * repeatedly until the rows are available.
  */
 function setInitialPosition(
   pane: Scroller,

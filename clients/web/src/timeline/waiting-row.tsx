@@ -1,4 +1,7 @@
-/** A placeholder for a message that cannot be decrypted yet. It appears in the message's position, on its sender's side. */
+/**
+ * A placeholder for a message that cannot be decrypted yet. It takes the message's place in the timeline and is aligned
+ * like the sender's other messages.
+ */
 import type { WaitingRow } from '@parley/sdk';
 import { memo, type ReactNode } from 'react';
 import { useDistinctName } from '../chat/duplicate-names.tsx';

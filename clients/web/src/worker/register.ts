@@ -1,4 +1,4 @@
-/** Registers the service worker where browsers support it: over TLS and on localhost. */
+/** Registers the service worker where browsers allow it, which is over TLS and on localhost. */
 import { toWorkerUrl } from './policy.ts';
 
 export function startServiceWorker(): void {

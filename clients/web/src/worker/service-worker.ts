@@ -1,6 +1,6 @@
 /**
- * Caches the client's own files so that it can open offline. Messages are stored in the SDK's store. Pages are fetched
- * from the network when it is available. The build injects the file names.
+ * Caches the web client's static files so that it can start offline. Messages are cached separately, in the SDK's
+ * store. Pages are fetched from the network whenever it is available. The list of files is injected at build time.
  */
 import { findLocalName } from './local-name.ts';
 
@@ -67,7 +67,7 @@ worker.addEventListener('activate', (e) => e.waitUntil(pruneCache()));
 worker.addEventListener('fetch', (e) => {
   const { pathname, origin } = new URL(e.request.url);
   if (e.request.method !== 'GET' || origin !== location.origin) return;
-  // Paths under /v1/ are the server's own pages.
+  // Paths under /v1/ are handled by the server itself.
   if (pathname.startsWith('/v1/')) return;
   if (e.request.mode === 'navigate') e.respondWith(fetchPage(e.request));
   else if (FILES.includes(pathname)) e.respondWith(fetchAsset(e.request));
@@ -103,7 +103,7 @@ async function handlePush(payload: PushPayload): Promise<void> {
   });
 }
 
-/** The client's string tables are too large for a worker that starts for each notification. */
+/** Hard-coded because the client's string tables are too large to load in a worker that starts up for every notification. */
 function getNewMessageText(): string {
   return worker.navigator.language.startsWith('de') ? 'Neue Nachricht' : 'New message';
 }
