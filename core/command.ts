@@ -1,8 +1,8 @@
 /**
  * Commands are the entries proposed to a shard's log. A gateway decodes and validates a request once, then encodes the
- * fields that `apply` needs alongside the body bytes, which the broker never decodes. The encoded command is the
- * payload of a `command` record and, once the leader has timestamped it, of the log entry. These are on-disk formats,
- * covered by golden tests (command-codec.test.ts).
+ * fields that `apply` needs alongside the body bytes, which the broker never decodes. The encoded command is used as
+ * the payload of a `command` record and, once the leader has timestamped it, as the payload of the log entry. These are
+ * on-disk formats, covered by golden tests (command-codec.test.ts).
  */
 import { readU53, toDataView, writeU53 } from './bytes.ts';
 import { invariant } from './invariant.ts';
@@ -75,11 +75,11 @@ export const SEND_FLAG = {
   outbox: 16,
   /** `peer` is set. The send was addressed to `direct:usr_x` and may create the conversation. */
   direct: 64,
-  /** `target` is a clientSeq from the sender's outbox, not a sequence. */
+  /** `target` is a clientSeq from the sender's outbox rather than a row sequence number. */
   targetIsClientSeq: 128,
   /**
-   * Marks a send that the gateway rejected based on state outside the log. The rejection is returned only if the send
-   * is not found in the send window. `target` is unused, and the body is the reason string.
+   * Marks a send that the gateway rejected based on state outside the log. The rejection is only returned if the send
+   * is not already in the send window. `target` is unused, and the body is the reason string.
    */
   veto: 256,
   /** Removes a reaction or a pin. */
@@ -104,7 +104,7 @@ export interface SendCommand extends CommandHeader {
   readonly clientMessageId: Uint8Array;
   /** A keyed hash of (clientMessageId, body), used to detect identical content without revealing it. */
   readonly payloadHash: Uint8Array;
-  /** The other user of a direct conversation, or zero. Equal to the caller for notes to self. */
+  /** The other participant in a direct conversation, or zero. For notes to self, this is the same as the caller. */
   readonly peer: Uint8Array;
   /** 16 bytes per user. For a reaction, this holds the UTF-8 emoji, zero-padded to a multiple of 16. */
   readonly mentions: Uint8Array;
@@ -115,7 +115,7 @@ export interface SendCommand extends CommandHeader {
 
 export interface MarkCommand extends CommandHeader {
   readonly kind: typeof COMMAND_KIND.mark;
-  /** 0 = unchanged. */
+  /** 0 leaves the marker unchanged. */
   readonly deliveredThrough: number;
   readonly readThrough: number;
   /** Set if the reader's settings hide their read receipts from others. */
@@ -169,11 +169,11 @@ export interface UpdateConversationCommand extends CommandHeader {
   readonly description?: string;
   readonly pictureMediaId?: string;
   readonly settings?: GroupSettings;
-  /** The conversation's message retention period. 0 means the server-wide setting. */
+  /** The conversation's message retention period. 0 means that the server-wide setting applies. */
   readonly keepMs?: number;
   /** Turns on end-to-end encryption. A command with this flag does not change anything else. */
   readonly encrypt?: true;
-  /** The etag that must still match, or 0 for an unconditional change. */
+  /** The expected etag, or 0 for an unconditional change. */
   readonly ifVersion: number;
 }
 
@@ -204,7 +204,7 @@ export interface SetBlockCommand extends CommandHeader {
 /** Sent by the leader to remove expired messages. */
 export interface TrimCommand extends CommandHeader {
   readonly kind: typeof COMMAND_KIND.trim;
-  /** If true, one message is deleted. Otherwise all rows through `through` are removed. */
+  /** If true, a single message is deleted. Otherwise all rows up to and including `through` are removed. */
   readonly deletes: boolean;
   readonly from: number;
   readonly through: number;
@@ -221,13 +221,13 @@ export interface HideMessageCommand extends CommandHeader {
 export interface CreateInviteCommand extends CommandHeader {
   readonly kind: typeof COMMAND_KIND.createInvite;
   readonly invite: Uint8Array;
-  /** 8 unpredictable bytes, which together with the conversation ID form the code. */
+  /** 8 random bytes. Together with the conversation ID, they form the invitation code. */
   readonly secret: Uint8Array;
   /** The only user who may accept the invitation, or zero. */
   readonly target: Uint8Array;
   /** 0 = unlimited. */
   readonly usesMax: number;
-  /** 0 = never. */
+  /** 0 = never expires. */
   readonly expireTimeMs: number;
 }
 
@@ -239,7 +239,7 @@ export interface RevokeInviteCommand extends CommandHeader {
 export interface AcceptInviteCommand extends CommandHeader {
   readonly kind: typeof COMMAND_KIND.acceptInvite;
   readonly secret: Uint8Array;
-  /** True if the caller has no account. */
+  /** True if the caller does not have an account. */
   readonly isGuest: boolean;
 }
 
@@ -249,7 +249,10 @@ export interface ForgetMemberCommand extends CommandHeader {
   readonly user: Uint8Array;
 }
 
-/** Sent by the courier to the user's shard. It may be delivered twice, and the highest sequence wins. */
+/**
+ * Sent by the dispatcher to the user's shard. It may be delivered twice, and the command with the highest sequence
+ * number wins.
+ */
 interface AccountMembershipCommand extends CommandHeader {
   readonly kind: typeof COMMAND_KIND.accountMembership;
   readonly conversation: Uint8Array;
@@ -262,7 +265,7 @@ interface AccountSessionRevokedCommand extends CommandHeader {
   readonly session: Uint8Array;
 }
 
-/** The account has been erased, so no record of its memberships is kept. */
+/** Sent when an account has been erased, so that all records of its memberships are removed. */
 interface AccountForgottenCommand extends CommandHeader {
   readonly kind: typeof COMMAND_KIND.accountForgotten;
 }
@@ -284,7 +287,7 @@ export interface ShardSettingsCommand extends CommandHeader {
 interface ConsumedCommand extends CommandHeader {
   readonly kind: typeof COMMAND_KIND.consumed;
   readonly consumer: string;
-  /** The log index through which all entries have been consumed, for each of the consumer's partitions. */
+  /** For each of the consumer's partitions, the log index up to which all entries have been consumed. */
   readonly cursors: readonly number[];
 }
 
@@ -320,9 +323,9 @@ export type Command =
   | HoldsCommand;
 
 /**
- * The body kind in a command for an expiring message. The resulting row is an ordinary message. Newer replicas reject
- * expiring messages until all replicas support expiry, but replicas running the first version would ignore the expiry
- * time and append the message. Using a kind that they do not recognize makes them reject it too.
+ * The body kind that commands use for expiring messages. The resulting row is an ordinary message. Newer replicas
+ * reject expiring messages until all replicas support expiry, but replicas running the first release would ignore the
+ * expiry time and append the message. Using a kind that they do not recognize makes them reject it too.
  */
 const EXPIRING = 7;
 
@@ -334,11 +337,11 @@ export const SEND_OFFSET = {
   mentionCount: 58,
   /** u32 */
   expireAfterS: 60,
-  /** u53, as are the next two. */
+  /** u53. The next two fields are also u53. */
   clientSeq: 64,
   after: 72,
   target: 80,
-  /** 16 bytes, as are all fields through `peer`. The first four have the same layout as in a row. */
+  /** This field and all the following ones through `peer` are 16 bytes each. The first four have the same layout as in a row. */
   device: 88,
   outbox: 104,
   clientMessageId: 120,
@@ -362,7 +365,7 @@ export function commandCaller(bytes: Uint8Array): Uint8Array {
   return bytes.subarray(COMMAND_OFFSET.caller, COMMAND_OFFSET.caller + 16);
 }
 
-/** Flags an encoded marker command, in place, so that its reads are hidden from others. */
+/** Sets a flag on an encoded marker command, in place, to hide the user's read receipts from others. */
 export function hideReads(mark: Uint8Array): void {
   invariant(commandKind(mark) === COMMAND_KIND.mark, 'command.mark-hides-reads');
   mark[COMMAND_OFFSET.flags] = (mark[COMMAND_OFFSET.flags] ?? 0) | MARK_FLAG.hidesReads;
@@ -420,7 +423,7 @@ export function encodeSend(command: Omit<SendCommand, 'kind'>): Uint8Array {
   return bytes;
 }
 
-/** Reads a send in place. Sends are the only commands on the hot path. */
+/** Reads a send command in place. Sends are the only commands on the hot path. */
 export class SendView {
   readonly bytes: Uint8Array;
   readonly #view: DataView;

@@ -43,7 +43,7 @@ import { readCommit, getLaneKey, overloadedError, unavailableError } from './sto
 import { StoreLink, type Route } from './store-link.ts';
 
 interface StoresOptions {
-  /** One function per store that creates a new Link to it. If the function throws, it is called again later. */
+  /** One factory function per store, which creates a new Link to that store. If it throws, it is called again later. */
   readonly connect: readonly (() => Link)[];
   /** The stores' node numbers, for logging. */
   readonly nodes?: readonly number[] | undefined;
@@ -51,7 +51,7 @@ interface StoresOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Logger;
-  /** Called for a record that is not a response to a request. Its bytes are valid until the callback returns. */
+  /** Called for each record that is not a response to a request. The record's bytes are only valid until the callback returns. */
   readonly onPush: (kind: RecordKind, at: number, slab: Slab) => void;
   /** Called after all records in a slab have been handled. */
   readonly onSlabDone: () => void;
@@ -73,11 +73,14 @@ type Callback<T> = (outcome: T | ParleyError) => void;
 interface QueryHeader {
   /** The method number. */
   readonly number: number;
-  /** A conversation or user. The query goes to the leader of its shard. */
+  /** The conversation or user ID used for routing. The query goes to the leader of that key's shard. */
   readonly key: Uint8Array;
   readonly user: Uint8Array;
   readonly device: Uint8Array;
-  /** Whether this query is part of a larger one. If the shard's leader has changed, the query fails and the caller splits the larger query again. */
+  /**
+   * True if this query is part of a larger one. If the shard's leader has changed, the query fails and the caller has
+   * to split up the larger query again.
+   */
   readonly isPart?: boolean;
 }
 
@@ -96,7 +99,7 @@ interface PendingRequest {
   readonly request: number;
   readonly shard: number;
   readonly isPart: boolean;
-  /** `extra` is the method for a query and the round for a command. */
+  /** `extra` holds the method number for a query, or the round number for a command. */
   readonly header: RecordHeader & { extra: number };
   readonly payload: Uint8Array;
   readonly deadlineMs: number;
@@ -113,7 +116,10 @@ interface PendingRequest {
 const COMMAND_DEADLINE_MS = 10_000;
 export const QUERY_DEADLINE_MS = 10_000;
 const PENDING_MAX = 65_536;
-/** Larger responses are used in place and retain their slab. Smaller responses are copied so that the slab can be reused. */
+/**
+ * Responses above this size are used in place and keep their slab alive. Smaller ones are copied so that the slab can
+ * be reused.
+ */
 const SLAB_KEEPING_BYTES = 16_384;
 const RETRY_DELAY_MS = 50;
 const SWEEP_MS = 250;
@@ -125,7 +131,10 @@ export class Stores implements Metered {
   readonly #leaders: ShardLeaders;
   /** Indexed by shard. 1 means that a command is waiting to be resent and later commands are queued behind it. */
   readonly #isHeld: Uint8Array;
-  /** Indexed by shard. After a transient error, a store rejects the rest of the round, and the whole round is then resent. */
+  /**
+   * The current round number for each shard. After a transient error, a store rejects all remaining commands in the
+   * round, and the whole round is then resent.
+   */
   readonly #rounds: Uint32Array;
   readonly #pending = new TransientMap<number, PendingRequest>();
   #lastRequest = 0;
@@ -134,7 +143,7 @@ export class Stores implements Metered {
   #isStopped = false;
   #retries = 0;
   #unknownOutcomes = 0;
-  /** The store whose slab is being read. */
+  /** The store that sent the slab currently being read. */
   #currentStore = 0;
   readonly #onRecord = (at: number, slab: Slab): void => this.#handleRecord(at, slab);
 
@@ -201,7 +210,7 @@ export class Stores implements Metered {
 
   /**
    * Proposes a command and calls `done` with its commit, no later than the deadline. Retried sends are deduplicated by
-   * their own ids. A group change is assigned an id here.
+   * the IDs they already have. Group changes are assigned an ID here.
    */
   command(bytes: Uint8Array, done: Callback<Commit>): void {
     this.#submit({
@@ -233,7 +242,10 @@ export class Stores implements Metered {
     });
   }
 
-  /** Sends a command without waiting for a response. Used for read and delivery markers: if one is lost, its connection resends it. */
+  /**
+   * Sends a command without waiting for a response. Used for read and delivery markers, which the connection resends if
+   * they are lost.
+   */
   post(command: Uint8Array): void {
     const key = commandKey(command);
     const link = this.#getLeaderLink(this.#getShard(key));
@@ -249,7 +261,7 @@ export class Stores implements Metered {
     for (const link of this.#links) link.addRoutes(users, 0);
   }
 
-  /** Sends all of this gateway's users to a store that does not know any of them yet. */
+  /** Sends the full list of this gateway's users to a store that does not have any of them yet. */
   syncRoutes(store: number, users: readonly Route[]): void {
     this.#links[store]?.addRoutes(users, ROUTES_FLAG.all);
   }
@@ -258,7 +270,7 @@ export class Stores implements Metered {
     for (const link of this.#links) link.removeRoutes(handles);
   }
 
-  /** Starts or stops pushing all rows of these conversations to this gateway. */
+  /** Subscribes this gateway to all rows in these conversations, or unsubscribes it. */
   subscribe(conversations: readonly Uint8Array[], isOn: boolean): void {
     for (const link of this.#links) link.subscribe(conversations, isOn);
   }
@@ -391,7 +403,7 @@ export class Stores implements Metered {
     onCommit?.(answer);
   }
 
-  /** Returns the payload in a form that stays valid for as long as the caller needs it. */
+  /** Returns the payload, copying or retaining it so that it stays valid for as long as the caller needs it. */
   #retainPayload(at: number, slab: Slab): Uint8Array {
     const payload = payloadAt(slab, at);
     return payload.length < SLAB_KEEPING_BYTES ? payload.slice() : holdPayload(slab, at);
@@ -486,14 +498,14 @@ export class Stores implements Metered {
     }
   }
 
-  /** Handles the sending store's report that it has gained or lost leadership of the shard. */
+  /** Handles a store's announcement that it has gained or lost leadership of the shard. */
   #onLeadership(shard: number, term: number, flags: number): void {
     if (flags === LEADS_FLAG.engineAway) return this.#leaders.engineAway(shard);
     if ((flags & LEADS_FLAG.now) === 0) return this.#leaders.clearLeader(shard, this.#currentStore);
     if (!this.#leaders.setLeader(shard, this.#currentStore, term)) return;
     this.#isHeld[shard] = 0;
     this.#rounds[shard]! += 1;
-    // This includes requests still pending on the previous leader, because that store may be down.
+    // Also resend requests that are still pending on the previous leader, because that store may be down.
     this.#resend((pending) => pending.shard === shard);
   }
 }

@@ -26,7 +26,10 @@ const NONE: readonly never[] = [];
 export class Raft implements RaftCore {
   readonly id: ReplicaId;
   readonly #settings: RaftSettings;
-  /** True if this replica may have lost acknowledged state. If so, it permanently stops sending messages. */
+  /**
+   * True if this replica may have lost state that it already acknowledged. In that case it permanently stops sending
+   * messages.
+   */
   readonly #isSuspect: boolean;
   readonly #log: RaftLog;
   readonly #election: Election;
@@ -37,12 +40,12 @@ export class Raft implements RaftCore {
   #vote: ReplicaId;
   #role: Role = 'follower';
   #leader = NO_ID;
-  /** Set if and only if the role is leader. */
+  /** Defined exactly when this replica is the leader. */
   #leadership: Leadership | undefined;
-  /** The reason this replica requested pre-votes. The election that follows has the same cause. */
+  /** Why this replica started a pre-vote. The election that follows is reported with the same cause. */
   #campaignCause: TransitionCause = 'election-timeout';
 
-  // Accumulated for the next `take()`.
+  // These accumulate until the next call to `take()`.
   #transitions: readonly Transition[] = NONE;
   #releasedReads: readonly PendingRead[] = NONE;
   #rejectedReads: readonly number[] = NONE;
@@ -65,7 +68,7 @@ export class Raft implements RaftCore {
     this.#term = restored.hard.term;
     this.#vote = restored.hard.vote;
     this.#writtenHard = restored.hard;
-    // A sole voter does not wait for a leader, because no other replica can lead.
+    // If this is the only voter, no other replica can become leader, so there is no point in waiting.
     if (this.#isSoleVoter()) this.#election.shortenTimeout(0);
   }
 
@@ -180,7 +183,10 @@ export class Raft implements RaftCore {
     return this.#leadership;
   }
 
-  /** Sets the role without an election. The replica either becomes the leader for the term or follows the leader that contacts it in that term. */
+  /**
+   * Sets the role without an election. The replica either becomes the leader for the term or becomes a follower of
+   * whichever leader contacts it in that term.
+   */
   assumeRole(term: Term, role: 'leader' | 'follower'): void {
     if (role === 'follower') return this.#becomeFollower(term, NO_ID, 'engine');
     this.#enter({ role: 'candidate', term, leader: NO_ID, cause: 'engine', from: NO_ID });
@@ -246,7 +252,7 @@ export class Raft implements RaftCore {
     return this.#writtenHard.term !== this.#term || this.#writtenHard.vote !== this.#vote;
   }
 
-  /** A commit index change alone is not worth a sync, because the next leader resends it after a restart. */
+  /** Don't sync just because the commit index changed. After a restart, the next leader will send it again. */
   #takeHardState(isWriting: boolean): HardState | undefined {
     const before = this.#writtenHard;
     const { commit } = this.#log;
@@ -273,11 +279,11 @@ export class Raft implements RaftCore {
   }
 
   #onElectionTimeout(): void {
-    // This replica's own vote is not durable yet, and a new election in a later term would have to wait just as long
-    // for the disk.
+    // Don't start another election while this replica's own vote is still being persisted. An election in a later term
+    // would have to wait just as long for the disk.
     if (this.#role === 'candidate' && !this.#election.hasVoteOf(this.id)) return;
     if (this.#canCampaign()) this.#campaign('election-timeout');
-    // A learner must also forget a lost leader, or it would ignore every candidate.
+    // Even a learner has to forget a leader that has timed out. Otherwise it would ignore every candidate.
     else if (this.#leader !== NO_ID) this.#stepDown('election-timeout');
   }
 
@@ -315,7 +321,7 @@ export class Raft implements RaftCore {
     this.#becomeFollower(this.#term, NO_ID, cause);
   }
 
-  /** Enters a new role and discards all state of the previous role. */
+  /** Switches to a new role and discards all state associated with the previous one. */
   #enter(transition: Transition): void {
     const { role, term, leader } = transition;
     invariant(term >= this.#term, 'replica.term-never-falls', () => ({ term, own: this.#term }));
@@ -424,7 +430,7 @@ export class Raft implements RaftCore {
     else this.#dispatch(message);
   }
 
-  /** Any replica that sees a newer term becomes a follower in that term. Returns false if the message should be ignored. */
+  /** A replica that sees a newer term becomes a follower in that term. Returns false if the message should be ignored. */
   #adoptNewerTerm(message: Message): boolean {
     const isVote = message.kind === 'vote' || message.kind === 'pre-vote';
     const isTransfer = message.kind === 'vote' && message.isTransfer;
@@ -478,7 +484,7 @@ export class Raft implements RaftCore {
         if (this.#role === 'follower' && this.#canCampaign()) this.#startElection('transfer');
         return;
       case 'stale-term':
-        return; // The message carries only its term, which was handled above.
+        return; // The term is the only information in this message, and it was handled above.
       default:
         return unreachable('replica.message-known', message);
     }

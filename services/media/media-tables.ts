@@ -1,4 +1,4 @@
-/** Stores files' metadata and references in the accounts database (PostgreSQL). */
+/** Stores file metadata and references in the accounts database (PostgreSQL). */
 import type { Database, Row, Statement, Value } from '../database/database.ts';
 import {
   readId,
@@ -15,7 +15,7 @@ import type { Part } from './ports.ts';
 
 export type MediaState = 'uploading' | 'processing' | 'ready' | 'failed' | 'gone';
 
-/** The rendition that replaces the file itself: an image without its camera metadata. */
+/** The rendition that is served in place of the uploaded file: the image with its camera metadata removed. */
 export const ORIGINAL = 'original';
 
 /** A smaller version of a file, stored next to the original. */
@@ -48,7 +48,7 @@ export interface ReferenceRow {
   readonly mediaId: string;
   readonly conversation: Uint8Array;
   readonly namedBy: Uint8Array;
-  /** The message's sequence is greater than this value. */
+  /** The message's sequence number is greater than this value. */
   readonly after: number;
   /** 0 if not yet known. */
   readonly sequence: number;
@@ -61,13 +61,16 @@ const USE_COLUMNS = 'media_id, conversation_id, named_by, after_sequence, sequen
 const CLAIMED_AT_ONCE = 200;
 /** Used in place of a message ID when a file is used as a group's image. */
 export const GROUP_IMAGE: Uint8Array = new Uint8Array(16);
-/** The sequence recorded for a group image that was replaced but is retained under a legal hold. Such an image is not served. */
+/**
+ * The sequence number recorded for a group image that was replaced but is retained under a legal hold. These images are
+ * not served.
+ */
 export const REPLACED_IMAGE = 1;
 
 /**
- * The `worked_at` value of a queued file. Claims are recorded in `claimed_at` instead. Version 0.2.0 claims files whose
- * `worked_at` is null or in the past, and would serve a video without removing its location. The index `media_queued`
- * uses the same value.
+ * The `worked_at` value of a queued file. Claims are recorded in `claimed_at` instead, because version 0.2.0 claims any
+ * file whose `worked_at` is null or in the past, and would serve a video without stripping its location metadata. The
+ * index `media_queued` uses the same value.
  */
 const QUEUED = `'9999-01-01T00:00:00Z'::timestamptz`;
 
@@ -147,7 +150,7 @@ const SQL = {
     'media_drop_use',
     'delete from media_uses where media_id = $1 and conversation_id = $2 and named_by = $3',
   ),
-  // A profile retains a file only if the profile's own user uploaded it.
+  // A profile only keeps a file from being deleted if the profile's owner uploaded it.
   unnamed: read(
     'media_unnamed',
     `select media_id, named_at from media m
@@ -167,8 +170,8 @@ const SQL = {
     `update media set state = 'gone' where media_id = $1 and named_at is not distinct from $2 and not held
      returning ${COLUMNS}`,
   ),
-  // Hides the file from everyone. Its bytes are removed when the hold ends. Held files are determined hourly, so a
-  // newer file may be held without being marked yet.
+  // Hides the file from everyone. Its contents are deleted when the hold ends. Files are only marked as held once an
+  // hour, so a newer file may be under a hold without being marked yet.
   hide: write(
     'media_hide',
     `update media set state = 'gone', held = true
@@ -243,8 +246,8 @@ export class MediaTables {
   }
 
   /**
-   * Returns false if the request is a duplicate or the user is over quota (the user's own quota if set, otherwise
-   * `userBytesMax`). If `workedMs` is given, the file is not processed.
+   * Returns false if the request is a duplicate or the user is over quota (their custom quota if they have one,
+   * otherwise `userBytesMax`). If `workedMs` is given, the file skips processing.
    */
   async insert(
     row: Omit<MediaRow, 'renditions'>,
@@ -287,7 +290,7 @@ export class MediaTables {
     return this.#queryOne(SQL.findRequest, [toUuid('usr', uploaderId), requestId]);
   }
 
-  /** The announced hashes by part number. */
+  /** Returns the hashes that the uploader declared, keyed by part number. */
   async getPartHashes(mediaId: string): Promise<ReadonlyMap<number, Uint8Array>> {
     const rows = await this.#database.query(SQL.partHashes, [toUuid('med', mediaId)]);
     return new Map(
@@ -335,10 +338,11 @@ export class MediaTables {
     return row === undefined ? 0 : readNumber(row, 'interruptions');
   }
 
-  /** Makes the file ready and queues it for its renditions. */
+  /** Marks the file as ready and queues it for rendition generation. */
   async released(mediaId: string, renditions: readonly StoredRendition[]): Promise<void> {
     const uuid = toUuid('med', mediaId);
-    // A single statement would record the event `media_processed`, which must come after the renditions.
+    // Use two statements. A single one would record the `media_processed` event, which must not happen until the
+    // renditions have been created.
     await this.#database.query(SQL.keepRenditions, [uuid, JSON.stringify(renditions)]);
     await this.#database.query(SQL.release, [uuid]);
   }
@@ -372,7 +376,7 @@ export class MediaTables {
     }));
   }
 
-  /** Retains the files for a message. Only ready files are retained. */
+  /** Records that a message references these files, so that they are retained. Only applies to files that are ready. */
   async addReferences(
     mediaIds: readonly string[],
     use: Omit<ReferenceRow, 'mediaId'>,
@@ -393,7 +397,10 @@ export class MediaTables {
     return (await this.#database.query(SQL.places, [toUuid('med', mediaId)])).map(toReferenceRow);
   }
 
-  /** Records the message and its next check. A check that is due before `keepBeforeMs` is never postponed. */
+  /**
+   * Records which message holds the reference and when to check it next. A check that is already due before
+   * `keepBeforeMs` is never postponed.
+   */
   async resolveReference(
     use: ReferenceRow,
     at: { readonly sequence: number; readonly messageId: string; readonly checkTimeMs: number },
@@ -413,7 +420,7 @@ export class MediaTables {
     await this.#database.query(SQL.changed, values);
   }
 
-  /** Returns the uses that are due for a check. They are not returned to any other caller before `againTimeMs`. */
+  /** Returns the references that are due to be checked. They are not returned to any other caller before `againTimeMs`. */
   async claimDue(nowMs: number, againTimeMs: number): Promise<readonly ReferenceRow[]> {
     const values = [new Date(nowMs), new Date(againTimeMs)];
     return (await this.#database.query(SQL.due, values)).map(toReferenceRow);
@@ -424,8 +431,8 @@ export class MediaTables {
   }
 
   /**
-   * Marks unreferenced or expired files as gone. A file that gets referenced in the meantime is kept. The caller must
-   * remove each row after removing the file's bytes.
+   * Marks unreferenced or expired files as `gone`. A file that gains a reference in the meantime is kept. The caller
+   * must delete each file's contents and then its row.
    */
   async abandon(beforeMs: number, evenIfNamed: boolean): Promise<readonly MediaRow[]> {
     const candidates = evenIfNamed ? SQL.old : SQL.unnamed;
@@ -439,7 +446,7 @@ export class MediaTables {
     return gone;
   }
 
-  /** Returns false if no hold applies to the file. */
+  /** Returns false if the file is not under a hold. */
   async hideHeld(mediaId: string): Promise<boolean> {
     return (await this.#database.query(SQL.hide, [toUuid('med', mediaId)])).length > 0;
   }
@@ -475,7 +482,7 @@ function toMediaRow(row: Row, name: string): MediaRow {
     sizeBytes: readNumber(row, 'size_bytes'),
     sha256: sha256 instanceof Uint8Array ? sha256 : undefined,
     encrypted: row['encrypted'] === true,
-    // Only this service writes states and renditions.
+    // The casts are safe because only this service writes states and renditions.
     state: readText(row, 'state') as MediaState,
     uploadId: readText(row, 'upload_id'),
     renditions: JSON.parse(readText(row, 'renditions')) as readonly StoredRendition[],

@@ -1,7 +1,8 @@
 /**
- * The push notification ledger, which also serves as the queue. For each message and device, it records the decisions,
- * the attempts and the next due time. The tables also hold unread counts for users with push-enabled devices, so a
- * badge is a single sum. All of this is stored in the accounts' PostgreSQL database, but message content is not.
+ * The push notification ledger, which also serves as the queue. For each message and device, it records the decisions
+ * made, the delivery attempts and when the next attempt is due. The tables also hold unread counts for users with
+ * push-enabled devices, so that a badge count can be computed with a single sum. All of this is stored in the
+ * PostgreSQL accounts database. Message content is not stored there.
  */
 import type { Database, DatabaseSession, Row, Value } from '../database/database.ts';
 import { migrate } from '../database/migrate.ts';
@@ -21,7 +22,7 @@ import { RETRACT_DELETED, type Deletion } from './deletions.ts';
 import { MIGRATIONS, SCHEMA } from './push-schema.ts';
 import { MARK_READ_QUERY } from './mark-read-query.ts';
 
-/** `joined`: superseded by a later message in the conversation. */
+/** `joined` means that the delivery was superseded by a later message in the same conversation. */
 export type DeliveryState = 'waiting' | 'sending' | 'taken' | 'dropped' | 'joined';
 
 /** A log line in the ledger. */
@@ -30,7 +31,7 @@ export interface LedgerLine {
   readonly what: string;
 }
 
-/** One message for one device. Ids are UUIDs. */
+/** The delivery of one message to one device. Ids are UUIDs. */
 export interface Delivery {
   readonly device: string;
   readonly conversation: string;
@@ -228,8 +229,8 @@ export class PushTables {
   }
 
   /**
-   * Inserts the new deliveries and returns their keys. A delivery that another worker already inserted belongs to that
-   * worker.
+   * Inserts the new deliveries and returns their keys. If another worker has already inserted a delivery, that worker
+   * is responsible for it.
    */
   async add(writes: readonly DeliveryWrite[]): Promise<ReadonlySet<string>> {
     if (writes.length === 0) return new Set();
@@ -271,8 +272,8 @@ export class PushTables {
   }
 
   /**
-   * Claims due deliveries for `claimMs`, after which another worker takes over if this one has died. Also claims other
-   * waiting deliveries for the same device and conversation, because the newest one should be pushed.
+   * Claims due deliveries for `claimMs`, after which another worker can take over if this one has died. Also claims any
+   * other waiting deliveries for the same device and conversation, because we want to push the newest one.
    */
   async claim(limit: number, claimMs: number): Promise<readonly ClaimedDelivery[]> {
     const rows = await this.#write(
@@ -294,7 +295,10 @@ export class PushTables {
     }));
   }
 
-  /** Returns the devices showing a notification for messages that the user has read elsewhere. Each is returned only once. */
+  /**
+   * Returns the devices that are showing a notification for messages that the user has since read elsewhere. Each is
+   * only returned once.
+   */
   async findAlreadyRead(read: readonly ReadPosition[]): Promise<readonly ReadDelivery[]> {
     if (read.length === 0) return [];
     const rows = await this.#write('read_elsewhere', MARK_READ_QUERY, [JSON.stringify(read)]);
@@ -307,7 +311,7 @@ export class PushTables {
     return rows.map(readDelivery);
   }
 
-  /** Clears a token that no longer reaches the device. */
+  /** Clears a push token that is no longer valid. */
   async forget(target: PushTarget): Promise<void> {
     await this.#write(
       'forget',
@@ -370,8 +374,8 @@ export class PushTables {
   }
 
   /**
-   * Queues a service's notification for all of a user's devices and returns the device count. If the ID already exists,
-   * returns the stored content without adding anything.
+   * Queues a notification from a service for all of a user's devices, and returns the number of devices. If the ID
+   * already exists, returns the stored content without adding anything.
    */
   async addNotice(notice: {
     readonly id: string;
@@ -413,7 +417,7 @@ export class PushTables {
     );
   }
 
-  /** Marks these users, or all users, for a full recount, because changes that affect them were not counted. */
+  /** Marks these users (or all users) for a full recount, because we missed changes that affect their counts. */
   async uncount(users?: readonly string[]): Promise<void> {
     await this.#write(
       'uncount',

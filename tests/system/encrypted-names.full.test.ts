@@ -1,4 +1,4 @@
-/** Names, contacts and device names are encrypted at rest in PostgreSQL but remain searchable (R115). */
+/** Tests that names, contacts and device names are encrypted at rest in PostgreSQL but are still searchable (R115). */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -62,7 +62,7 @@ describe('names in PostgreSQL', () => {
     return { ann, bob };
   }
 
-  /** Checks that must pass whether or not the names are encrypted. */
+  /** Runs the checks that must pass whether or not the names are encrypted. */
   async function isWhole({ identity }: House, ann: Caller, bob: Caller): Promise<void> {
     const find = async (query: string): Promise<string[]> =>
       (await identity.searchUsers(bob, { query })).map(({ username }) => username);
@@ -150,7 +150,7 @@ describe('names in PostgreSQL', () => {
     await signUp('early', 'Eva Müller');
     await stores.beginNameEncryption();
     await signUp('ann.m', 'Ann Müller');
-    // Decrypting any of these rows would fail.
+    // Insert rows that would cause an error if the search tried to decrypt them.
     await sql(`insert into users (user_id, password_hash, kind, display_name, search_text, profile_pic_url, status,
         status_text, reads_privacy, last_seen_privacy, created_at, updated_at, version, sealed, beginnings)
       select gen_random_uuid(), '', 'person', '', '', '', '', '', '', '', now(), now(), 1, 'damaged', '{}'

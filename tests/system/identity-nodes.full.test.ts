@@ -103,7 +103,7 @@ describe('identity nodes on PostgreSQL', () => {
       assert.ok(holder !== undefined && starting !== undefined);
       try {
         const held = await holder.session(async (session) => {
-          // Simulates a lock that an earlier version left behind through a connection pooler.
+          // Simulate a lock that an earlier version left behind when it was connected through a connection pooler.
           await session.run('select pg_advisory_lock($1)', [MIGRATION_LOCK]);
           return captureRejection(migrate(starting, MIGRATIONS, 100));
         });
@@ -125,7 +125,7 @@ describe('identity nodes on PostgreSQL', () => {
       try {
         const slow = 'create table slow (n integer); select pg_sleep(0.4)';
         assert.deepEqual(await migrate(database, [{ number: 1, name: 'slow', sql: slow }]), [1]);
-        // Sleep long enough that a stalled process cannot see the result before its timer fires.
+        // Use a long sleep, so that the timeout fires before the result arrives even if this process stalls.
         await assertRejected(
           database.query({ name: 'sleep', text: 'select pg_sleep(8)' }, []),
           'BACKEND_UNAVAILABLE',

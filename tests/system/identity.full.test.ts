@@ -90,7 +90,7 @@ describe('identity on PostgreSQL', () => {
       const limited = await captureRejection(guess());
       assert.equal(limited.reason, 'RATE_LIMITED');
       assert.ok((limited.retryAfterMs ?? 0) > 0 && (limited.retryAfterMs ?? 0) <= 60_000);
-      // Signing up again does not bypass the limit.
+      // Signing up again does not get around the rate limit.
       await assertRejected(signUp(), 'RATE_LIMITED');
       const owner = { username: 'ann', password: PASSWORD };
       await node.identity.logIn(owner, { address: '198.51.100.1' });
@@ -155,7 +155,7 @@ describe('identity on PostgreSQL', () => {
       const invite = await fixture.bench.createNodeOnPool(fixture.stores, { signup: 'invite' });
       const inviteCode = await invite.identity.createSignupCode(1);
       const request = { username: 'ann', password: PASSWORD, inviteCode };
-      // Simulate a kill right after the code is used, so that the account's row is never created.
+      // Simulate a crash right after the code is consumed, so that the account row is never created.
       await fixture.bench.query(
         fixture.target,
         'alter table users add constraint nobody check (false)',

@@ -48,7 +48,7 @@ export class Inbox {
     return new Promise((done) => this.#server.close(done));
   }
 
-  /** Returns the content of the next unconsumed email to this address. */
+  /** Returns the content of the next unread email sent to this address. */
   async waitForMail(to: string, wanted: RegExp): Promise<string> {
     const mail = await waitFor(
       () => this.#mails.find((one) => one.to === to && wanted.test(one.text)),

@@ -1,4 +1,4 @@
-/** Two users' keys and vaults, over a live connection and REST, on a server with encryption enabled. */
+/** Tests two users' keys and vaults over both a live connection and REST, on a server with encryption enabled. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { ClientTransport } from '../../conformance/transports/transport.ts';

@@ -1,4 +1,4 @@
-/** Shared helpers for server lifecycle tests, including starts that are expected to fail. */
+/** Shared helpers for server lifecycle tests, including tests in which startup is expected to fail. */
 import { readProcessState } from '../../server/storage/process-state.ts';
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -39,7 +39,7 @@ export function runUntilExit(
   });
 }
 
-/** Starts a server on the data of the stopped `server`, and asserts that it fails with these messages. */
+/** Starts a server on the data directory of the stopped `server`, and asserts that it fails with these messages. */
 export async function assertStartFails(
   server: ServerUnderTest,
   words: readonly RegExp[],
@@ -58,7 +58,7 @@ export async function assertStartFails(
   return ended;
 }
 
-/** Occupies a port with an unrelated program. */
+/** Binds a port, as if an unrelated program were using it. */
 export async function occupyPort(): Promise<{ readonly port: number; close(): void }> {
   const server: Server = createServer();
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));

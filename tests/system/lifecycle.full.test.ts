@@ -1,4 +1,4 @@
-/** The server lifecycle as an operator sees it, from the first ready line to the exit code. */
+/** Tests the server lifecycle from an operator's point of view, from the first ready line to the exit code. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -204,7 +204,7 @@ describe('a server that is shutting down (R144, R224; case 31)', () => {
   it('also stops during startup, and the next start opens the data', async () => {
     await server.stop();
     for (const ms of [0, 250, 500]) {
-      // Shutdown waits for startup, which can exceed the default deadline on a busy machine.
+      // Shutdown waits for startup to finish, which can take longer than the default deadline on a busy machine.
       const child = server.spawn({ PARLEY_DRAIN_DEADLINE_MS: '60000' });
       await waitFor(() => existsSync(join(server.dataDir, 'lock')), 'the lock');
       await deliberatePause(ms, 'the moment of the signal');
@@ -214,7 +214,7 @@ describe('a server that is shutting down (R144, R224; case 31)', () => {
     await server.start();
   });
 
-  /** Connects a device on the HTTP port that reads all frames and never disconnects on its own. */
+  /** Connects a device to the HTTP port. The device reads all frames and never disconnects on its own. */
   async function edge(account: Account): Promise<TestClient> {
     const url = `${server.url.replace('http', 'ws')}/v1/ws`;
     const client = new TestClient({ url, format: 'proto' });
@@ -246,7 +246,7 @@ describe('a server that is shutting down (R144, R224; case 31)', () => {
   async function pipelined(from: ApiClient, to: string, clientSeq: number): Promise<boolean> {
     // At most 32 sends may be in flight per conversation, and the sender must enforce that window.
     await deliberatePause(Math.floor(clientSeq / 16) * 25, 'paces the sends');
-    // If the connection closes before a response arrives, the send is not known to be committed.
+    // If the connection closes before a response arrives, we cannot tell whether the send was committed.
     const reply = await Promise.race([
       from.socket?.request({ send: frame(to, clientSeq) }),
       from.socket?.ended.then(() => undefined),
@@ -259,7 +259,7 @@ describe('a server that is shutting down (R144, R224; case 31)', () => {
     const sequences: number[] = [];
     for (let clientSeq = 1; clientSeq <= SENDS; clientSeq++) {
       const { commit, error } = await speaker.socket.request({ send: frame(to, clientSeq) });
-      // Only the newest 32 commits are remembered. Anything older is in the log.
+      // The server only remembers the 32 most recent commits. Older ones are only in the log.
       if (error?.reason === 'TOO_OLD' && known[clientSeq - 1]) continue;
       assert.ok(commit !== undefined, `${clientSeq}: ${JSON.stringify(error)}`);
       if (known[clientSeq - 1]) assert.equal(commit.replayed, true, `${clientSeq} was committed`);
@@ -391,7 +391,8 @@ describe('accounts on an external PostgreSQL', () => {
       [`postgresql://${user}:top-secret@/${database}?${socket}`, /28P01/],
     ] as const) {
       const env = { PARLEY_POSTGRES_URL: url };
-      // After a power cut, PostgreSQL may still be starting, and the systemd unit gives up on exit code 1.
+      // Expect exit code 75, because PostgreSQL may still be starting after a power outage and the systemd unit does
+      // not restart on exit code 1.
       const { stderr } = await assertStartFails(server, [what, /PARLEY_POSTGRES_URL/], env, 75);
       assert.ok(!stderr.includes('top-secret'), stderr);
     }

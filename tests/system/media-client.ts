@@ -4,7 +4,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { call } from '../../bench/accounts.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 
-/** A server or one node of a cluster. */
+/** A standalone server or a single cluster node. */
 interface Reached {
   readonly url: string;
 }
@@ -98,7 +98,7 @@ export class MediaClient {
     return answer.status;
   }
 
-  /** Uploads a file as a client does, and returns its ID. */
+  /** Uploads a file the way a client would, and returns its ID. */
   async upload(bytes: Uint8Array, more: Json = {}): Promise<string> {
     const { mediaId, partBytes, parts } = await this.create(bytes, more);
     for (const part of parts) assert.ok((await this.putPart(part, bytes, partBytes)) < 300);
@@ -106,7 +106,7 @@ export class MediaClient {
     return mediaId;
   }
 
-  /** Uploads a file as `curl -F` does, and returns its id. */
+  /** Uploads a file the way `curl -F` would, and returns its ID. */
   async uploadForm(file: File): Promise<string> {
     const body = new FormData();
     body.set('file', file);
@@ -117,7 +117,7 @@ export class MediaClient {
     return String(json['media_id']);
   }
 
-  /** Returns the file once it has been processed, which is slow on a busy machine. */
+  /** Waits for the file to be processed and returns it. This can be slow on a busy machine. */
   async waitForProcessed(mediaId: string): Promise<Json> {
     return waitFor(
       async () => {

@@ -1,4 +1,4 @@
-/** File garbage collection, tested with a real PostgreSQL and a real directory, but with a fake clock and fake messages. */
+/** Tests file garbage collection with a real PostgreSQL and a real directory, but a fake clock and fake messages. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -115,7 +115,7 @@ describe('unreferenced files (R033)', () => {
     return id;
   }
 
-  /** Announces that a message will reference the file, and sends that message. */
+  /** Registers that a message is going to reference the file, and then sends that message. */
   async function name(mediaId: string, isSent = true): Promise<void> {
     const clientMessageId = newRawId(nowMs);
     const naming = { mediaIds: [mediaId], conversation: TALK, clientMessageId, sequence: 0 };

@@ -1,4 +1,4 @@
-/** Tests the real file processing subprocess after a crash and on its last attempt. */
+/** Tests how the real file processing subprocess behaves after a crash and on its last attempt. */
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';

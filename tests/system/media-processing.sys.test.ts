@@ -1,4 +1,4 @@
-/** Unencrypted files are processed before anyone can download them. */
+/** Tests that unencrypted files are processed before anyone can download them. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import sharp from 'sharp';

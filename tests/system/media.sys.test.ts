@@ -1,4 +1,4 @@
-/** Files on a real server with local directory storage: upload, access control and removal. */
+/** Tests file upload, access control and removal on a real server that stores files in a local directory. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** The operator's view of service quality (R220–R225): `/metrics`, and `parley trace` for a delayed message. */
+/** Tests how operators monitor service quality (R220–R225), using `/metrics` and running `parley trace` on a delayed message. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { ServerUnderTest } from './server-under-test.ts';
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const PASSWORD = 'correct horse battery';
 const OFFLINE_MS = 6000;
-/** A client that could not reach a server for a few seconds may wait up to half a minute before retrying. */
+/** After failing to reach a server for a few seconds, a client may wait up to 30 seconds before retrying. */
 const BACK_MS = 60_000;
 const run = promisify(execFile);
 

@@ -1,6 +1,6 @@
 /**
- * Runs a load against a real server that is repeatedly killed or loses power. The chat checker then verifies everything
- * that the devices did and saw against two complete reads of the logs.
+ * Runs a workload against a real server that is repeatedly killed or loses power. The chat checker then verifies
+ * everything that the devices did and saw against two complete reads of the logs.
  */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
@@ -22,14 +22,14 @@ export interface NemesisOptions {
   /** A restarted server may have a different URL. */
   readonly server: { readonly url: string };
   readonly faults: number;
-  /** Injects the fault and leaves the server running again. `served` waits until a send is committed. */
+  /** Injects a fault and then brings the server back up. `served` waits until a send has been committed. */
   readonly injectFault: (served: () => Promise<void>) => Promise<void>;
   readonly random: () => number;
   readonly users?: number;
   /** The interval between a device's sends. */
   readonly everyMs?: number;
   readonly log?: (line: string) => void;
-  /** See History. */
+  /** See the field of the same name in History. */
   readonly mayLosePushes?: boolean;
 }
 
@@ -37,7 +37,7 @@ export interface NemesisReport extends Verdict {
   readonly faults: number;
   readonly reconnects: number;
   readonly unanswered: number;
-  /** Behavior seen by the devices that is not allowed by any rule. */
+  /** Unexpected behavior that the devices observed and that none of the rules allow. */
   readonly broken: readonly string[];
 }
 
@@ -45,16 +45,19 @@ export interface NemesisReport extends Verdict {
 const EVERY_MS = IS_SOAK ? 3 : 15;
 const IN_FLIGHT = 4;
 const SETTLE_MS = 20_000;
-/** The timeout while a node is down. All devices may have been connected to that node, and must first notice the failure. */
+/**
+ * The timeout to use while a node is down. All of the devices may have been connected to that node, and they need time
+ * to notice the failure.
+ */
 const SERVED_MS = 90_000;
-/** The intervals are short so that faults also occur during flushes. */
+/** Use short intervals so that some faults happen in the middle of a flush. */
 export const NEMESIS_ENV: Readonly<Record<string, string>> = {
   PARLEY_FLUSH_INTERVAL_MS: '300',
   PARLEY_ELECTION_TIMEOUT_MS: '250',
 };
 const PAGE = 200;
 
-/** Users who keep messaging each other, directly and in a group, until stopped. */
+/** A workload in which users keep messaging each other, directly and in a group, until it is stopped. */
 export interface Load {
   readonly events: readonly HistoryEvent[];
   readonly broken: readonly string[];
@@ -64,7 +67,7 @@ export interface Load {
    */
   stop(how?: { readonly mustCatchUp?: boolean }): Promise<number>;
   countReconnects(): number;
-  /** Reads each conversation in full as each of its members. */
+  /** Reads the full history of each conversation once for each of its members. */
   readAll(): Promise<FinalLog[]>;
 }
 
@@ -106,7 +109,7 @@ export async function startLoad(
     broken,
     stop: async ({ mustCatchUp = false } = {}) => {
       clearInterval(load);
-      // After a timeout, the report counts the unanswered sends.
+      // Ignore a timeout here, because unanswered sends are counted in the report.
       await waitFor(() => devices.every((device) => device.unanswered === 0)).catch(
         () => undefined,
       );
@@ -144,7 +147,7 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisReport
   };
 }
 
-/** Returns the last acknowledged sequence of each conversation. */
+/** Returns the last acknowledged sequence number in each conversation. */
 function committedHeads(events: readonly HistoryEvent[]): ReadonlyMap<string, number> {
   const sentTo = new Map<string, string>();
   const heads = new Map<string, number>();
@@ -171,7 +174,7 @@ async function lackingInTheEnd(
         return cursor < head ? [`${device.name} has ${id} through ${cursor} of ${head}`] : [];
       }),
     );
-  // After a timeout, the report lists what is missing.
+  // Ignore a timeout here, because the report lists anything that is still missing.
   await waitFor(() => lacking().length === 0).catch(() => undefined);
   return lacking();
 }
@@ -221,7 +224,7 @@ export function assertGuarantees(report: NemesisReport): void {
   assert.ok(report.reconnects > 0);
 }
 
-/** Reads each conversation in full as each of its members. */
+/** Reads the full history of each conversation once for each of its members. */
 async function readAll(
   url: string,
   users: readonly Account[],
@@ -269,7 +272,7 @@ function finalRow(row: Readonly<Record<string, unknown>>): FinalRow {
   return { ...seen, sender: asString(row['senderUserId']), server: seen.clientMessageId === '' };
 }
 
-/** mulberry32. A seed replays the same choices, but not the same timing. */
+/** The mulberry32 PRNG. Reusing a seed reproduces the same choices, but not the same timing. */
 export function createRandom(seed: number): () => number {
   let state = seed >>> 0;
   return () => {

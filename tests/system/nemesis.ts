@@ -1,8 +1,9 @@
 /**
- * `npm run nemesis` runs the full test: 50 kills of real processes and 20 power cuts under load. `--kills`, `--cuts`
- * and `--seed` override the defaults. The last line is JSON, and the exit code gives the result. With `--nodes 3`, it
- * injects `--faults` cluster faults instead, in which a node is killed, paused or has its disk wiped. Where networks
- * can be created, machines are also partitioned, and one, two or all of them lose power.
+ * `npm run nemesis` runs the full test, which kills real processes 50 times and simulates 20 power cuts under load. Use
+ * `--kills`, `--cuts` and `--seed` to override the defaults. The last line of output is JSON, and the exit code
+ * indicates the result. With `--nodes 3`, it injects `--faults` cluster faults instead, each of which kills a node,
+ * pauses it or wipes its disk. If virtual networks can be created, it also partitions the machines and cuts power to
+ * one, two or all of them.
  */
 import { spawnSync } from 'node:child_process';
 import { Command } from 'commander';
@@ -64,7 +65,10 @@ function report(name: string, result: NemesisReport): boolean {
   return result.violations.length + result.broken.length + result.unanswered === 0;
 }
 
-/** Every message adds to the data that a wiped node must fetch, so at full speed the last faults would take minutes each. */
+/**
+ * Every message adds to the data that a wiped node has to fetch, so at full speed it would take minutes to recover from
+ * each of the later faults.
+ */
 const CLUSTER_EVERY_MS = 30;
 
 async function clusterFaults(count: number, seed: number): Promise<NemesisReport> {
@@ -125,7 +129,7 @@ async function main(options: Options): Promise<void> {
 async function ofCluster({ faults, seed }: Options): Promise<void> {
   const hasMachines = findCompiler() !== undefined && canCreateNetworks();
   if (hasMachines && !hasEmptyNetwork()) {
-    // Node cannot leave its network namespace, so restart the run in a new one.
+    // A Node process cannot switch network namespaces, so restart the run in a new namespace.
     const again = spawnSync('unshare', ['--net', ...process.argv], { stdio: 'inherit' });
     process.exitCode = again.status ?? 1;
     return;

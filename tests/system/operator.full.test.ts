@@ -1,4 +1,4 @@
-/** Runs the operator commands as an operator would, with and without a running server. */
+/** Runs the admin commands the way an operator would, with and without a running server. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -11,10 +11,13 @@ import { MediaClient } from './media-client.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
-/** Node 22 warns about running TypeScript. The commands in a clone and in a package suppress that warning. */
+/**
+ * Node 22 prints a warning when it runs TypeScript. The real commands suppress it, both in a source checkout and in the
+ * installed package.
+ */
 const QUIET = '--disable-warning=ExperimentalWarning';
 const PASSWORD = 'correct horse';
-/** Characters that the server accepts in a name: C1 controls, a line break and a direction override. */
+/** A name with awkward characters that the server accepts: C1 controls, a line break and a direction override. */
 const HOSTILE = 'Eve\u009b2J\u0085\u202e\u2028漢';
 
 interface Ran {
@@ -39,7 +42,7 @@ describe('operator commands', () => {
     return { status: child.exitCode, out, said };
   }
 
-  /** Returns the response status, and either its reason or the access token. */
+  /** Returns the response status, along with either the error reason or the access token. */
   async function post(path: string, body: object): Promise<readonly [number, string]> {
     const response = await fetch(`${server.url}/v1/auth/${path}`, {
       method: 'POST',

@@ -1,5 +1,5 @@
 // @no-rerun
-/** Three users have a long chat session over the plain API, with a kill -9 in the middle. */
+/** Three users have a long chat session over the plain API, and the server is killed with kill -9 partway through. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { call } from '../../bench/accounts.ts';

@@ -1,6 +1,7 @@
 /**
- * Simulates power cuts. Builds the interposer (power-cut.c) and, once the processes are dead, undoes the writes that
- * were not synced. The seed determines whether each such write is lost, kept, or torn at a sector boundary.
+ * Simulates power cuts. Builds the interposer (power-cut.c) and, after the processes have been killed, rolls back any
+ * writes that were not synced. The seed determines whether each of those writes is lost, kept, or torn at a sector
+ * boundary.
  */
 import { execFileSync } from 'node:child_process';
 import {
@@ -31,9 +32,9 @@ export function findCompiler(): string | undefined {
 }
 
 export interface Interposer {
-  /** The environment for the server. Its child processes are tracked too. */
+  /** The environment variables to start the server with. Its child processes are also tracked. */
   readonly env: Readonly<Record<string, string>>;
-  /** Blocks every sync until the cut, so that writes in the meantime stay unsynced. */
+  /** Blocks all syncs until the power is cut, so that any writes made in the meantime remain unsynced. */
   holdSyncs(): void;
   /** Call this once all tracked processes have exited. Clears the journal. */
   cut(random: () => number): CutReport;
@@ -90,8 +91,8 @@ function cut(root: string, journal: string, random: () => number): CutReport {
   for (const write of unsynced.toReversed()) undo(files.get(write.file) ?? '', write);
   for (const [i, write] of unsynced.entries()) {
     const fate = random();
-    // A power cut that does not lose any writes is equivalent to a kill, so drop the newest write if no other write was
-    // lost.
+    // A power cut that does not lose any writes is no different from a kill, so drop the newest write if nothing else
+    // was lost.
     const mustBeLost = i === unsynced.length - 1 && report.lost === 0;
     if (fate < 0.4 || mustBeLost) report.lost++;
     else if (fate < 0.6) {
@@ -129,7 +130,7 @@ function put(path: string, offset: number, bytes: Buffer): void {
   }
 }
 
-/** Identifies files by inode and birth time, because an inode number alone may have belonged to a deleted file. */
+/** Identifies files by inode and birth time, because inode numbers can be reused after a file is deleted. */
 function filesByIdentity(root: string): Map<string, string> {
   const files = new Map<string, string>();
   const walk = (folder: string): void => {

@@ -181,7 +181,7 @@ describe('privacy', () => {
     assert.deepEqual(await textsIn(bob, direct), ['deleted', 'hi ana', ...taken]);
     const members = async (): Promise<Json[]> =>
       (await call(`GET /v1/conversations/${crew}/members`, bob))['members'] as Json[];
-    // The user leaves a group only after the messages are deleted, and the group may be processed last.
+    // The user only leaves a group after their messages have been deleted, and this group may be processed last.
     await waitFor(async () => (await members()).length < 3, 'the group is left');
     const roles = (await members()).map(({ userId, role }) => [userId, role]);
     assert.deepEqual(new Map(roles as [string, string][]).get(bob.userId), 'owner');

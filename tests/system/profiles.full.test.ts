@@ -10,7 +10,7 @@ import { toCaller } from './identity-fixture.ts';
 import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
 import { assertRejected } from './rejection.ts';
 
-/** Runs `text` and holds its locks until the returned function is called to commit. */
+/** Runs `text` in a transaction and holds its locks until the returned function is called, which commits it. */
 async function held(target: DatabaseTarget, text: string): Promise<() => Promise<void>> {
   const client = new pg.Client('url' in target ? target.url : target);
   client.on('error', () => undefined);
@@ -260,7 +260,7 @@ describe('profiles on PostgreSQL', () => {
       Array.isArray(value) ? `array['${value.join("','")}']` : `'${String(value)}'`,
     );
     const text = values.reduce((sql, value, i) => sql.replaceAll(`$${i + 1}`, value), SEARCH.text);
-    // With so few users, the planner prefers a sequential scan, so disable that. A query that has no usable index would
+    // With so few users, the planner prefers a sequential scan, so disable those. A query without a usable index would
     // still fall back to a sequential scan.
     await fixture.bench.query(many, `alter database ${many.database} set enable_seqscan = off`);
     const plan = JSON.stringify(await fixture.bench.query(many, `explain ${text}`));
@@ -313,7 +313,7 @@ describe('profiles on PostgreSQL', () => {
     const killed = new AbortController();
     const position = async (): Promise<Record<string, unknown> | undefined> =>
       (await fixture.bench.query(old, 'select position, finished_at from backfills'))[0];
-    // The last batch blocks on this row, so the kill cannot come too late.
+    // The last batch blocks on this row, so the backfill cannot finish before it is killed.
     const release = await held(old, 'select from users order by user_id desc limit 1 for update');
     const first = stores.runBackfills(killed.signal);
     while ((await position()) === undefined);
@@ -321,7 +321,7 @@ describe('profiles on PostgreSQL', () => {
     await first;
     await release();
     assert.equal((await position())?.['finished_at'], null);
-    // The database may briefly keep holding the killed process's lock.
+    // The database may hold on to the killed process's lock for a short time.
     while ((await position())?.['finished_at'] === null)
       await Promise.all([1, 2].map(() => stores.runBackfills(new AbortController().signal)));
     assert.deepEqual(await words(), kept);

@@ -26,14 +26,14 @@ const answers = {
   standing: getCodec(StandingAnswerSchema),
 };
 
-/** A single shard with one message per conversation. */
+/** A journal with a single shard and one message per conversation. */
 class WrittenJournal implements BrokerJournal {
   epoch = 1;
   index = 1;
   isTrimmed = false;
   /** The first retained sequence number of every conversation. */
   first = 1;
-  /** The shard that has no leader. */
+  /** The shard to treat as leaderless. */
   away: number | undefined;
   readonly texts: Map<number, string> = new Map();
   readonly #changedAt = new Map<number, number>();
@@ -181,7 +181,7 @@ describe('populating tables', () => {
     journal.write(2, 'lost');
     const tables = fill();
     await shows('kept,lost');
-    // Take the first reading before the change, because the rebuild may finish before a later query returns.
+    // Read the contents once before making the change, because the rebuild may finish before a later query returns.
     const seen = new Set([await contents()]);
     journal.texts.delete(2);
     journal.epoch = 2;

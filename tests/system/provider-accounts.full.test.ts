@@ -1,4 +1,4 @@
-/** Tests the accounts of single sign-on users on a real PostgreSQL. */
+/** Tests account handling for single sign-on users against a real PostgreSQL. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ParleyError } from '../../core/errors.ts';

@@ -1,7 +1,7 @@
 // @no-rerun
 /**
- * A service that follows docs/build/grpc-services.md publishes each message exactly once, no matter how often its
- * stream is interrupted.
+ * Tests that a service that follows docs/build/grpc-services.md publishes each message exactly once, no matter how
+ * often its stream is interrupted.
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -29,7 +29,7 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const MESSAGES = 10_000;
 const CUTS = 50;
 const ANSWERS_PER_STREAM = 150;
-/** The interruption with this number is a kill -9 of the server. All others cancel the stream. */
+/** On this interruption, the server is killed with kill -9. All the other interruptions just cancel the stream. */
 const KILL_AT_CUT = 25;
 
 interface Request {

@@ -61,8 +61,8 @@ describe('a message to a group of 50 with 30 members online', () => {
     await ana.sendText(String(conversationId), 'land in sight');
     await waitFor(() => got.size >= ONLINE - 1, 'the message at all who are there');
     await waitFor(() => service.taken.length >= MEMBERS - ONLINE, 'the notifications');
-    // A connected device that does not acknowledge a message is notified after a grace period. Once that has happened
-    // for a later message, the grace period for the group message has also expired.
+    // If a connected device does not acknowledge a message, it receives a push notification after a grace period. Once
+    // that has happened for a later message, we know that the grace period for the group message has also expired.
     const sleeper = await new RestUser(server.url, 'sleeper').signUp();
     const sentinel = service.subscribe();
     await sleeper.registerPush(sentinel);

@@ -1,8 +1,8 @@
 // @no-rerun
 /**
- * The server is killed repeatedly while users send messages. Afterwards, every offline user must have a notification
- * for the newest message, and a restarted server must never have sent a notification for a message that was read before
- * the kill.
+ * Kills the server repeatedly while users are sending messages. Afterward, every offline user must have been notified
+ * of the newest message, and the restarted server must not have sent any notifications for messages that were read
+ * before the kill.
  */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
@@ -28,7 +28,7 @@ interface Pair {
   readonly isReading: boolean;
   conversationId: string;
   last: number;
-  /** The highest sequence whose read marker the server has acknowledged. */
+  /** The highest sequence number for which the server has acknowledged a read marker. */
   readThrough: number;
 }
 
@@ -120,7 +120,7 @@ describe('notifications from a server that is killed under load', () => {
         { timeoutMs: SETTLED_MS },
       );
     await newestNotified();
-    // Send one more round, whose notifications arrive after any that are still in flight.
+    // Send one more round of messages. Their notifications arrive after any that are still in flight.
     for (const pair of away) {
       const sent = await answered(() => pair.writer.sendText(pair.conversationId, 'last'));
       pair.last = Number(sent['sequence']);

@@ -1,4 +1,4 @@
-/** R082: APNs and FCM, each simulated by a server that rejects any invalid request. */
+/** R082: tests APNs and FCM, each simulated by a fake server that rejects any invalid request. */
 import 'reflect-metadata';
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, webcrypto } from 'node:crypto';
@@ -40,7 +40,7 @@ describe('notifications for iOS', () => {
 
   before(async () => {
     pair = await ownCertificate();
-    // The library has no option for CA certificates.
+    // The library does not have an option for setting CA certificates.
     setDefaultCACertificates([...trusted, pair.cert]);
     const publicKey = signing.publicKey.export({ type: 'spki', format: 'pem' }).toString();
     const keys = { publicKey, keyId, teamId };

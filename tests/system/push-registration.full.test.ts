@@ -1,4 +1,4 @@
-/** Push tokens: authorization, lifetime and storage in PostgreSQL. */
+/** Tests the authorization, lifetime and PostgreSQL storage of push tokens. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

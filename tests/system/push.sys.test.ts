@@ -1,4 +1,4 @@
-/** R080–R084: offline users are notified of messages through a push service that validates every request. */
+/** R080–R084: tests that offline users are notified of messages, using a push service that validates every request. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -27,7 +27,7 @@ describe('push notifications', () => {
     await server.start();
     const [from, to] = [await somebody(), await somebody()];
     await to.registerPush(sentinelService.subscribe());
-    // Even a message that is sent before the worker has started is pushed.
+    // A message should be pushed even if it is sent before the worker has started.
     await from.sendText(`direct:${to.userId}`, 'are notifications on?');
     sentinel = { from, to, token: await tokenWith('notify', 'sentinel') };
     await waitFor(() => sentinelService.taken.length > 0, 'the first notification', {
@@ -54,9 +54,9 @@ describe('push notifications', () => {
   }
 
   /**
-   * Returns when the worker has handled everything that happened before the call. It waits for two later messages,
+   * Waits until the worker has handled everything that happened before this call. It waits for two later messages,
    * because the first may be processed in the same round as earlier messages. It then waits for a service notification,
-   * which goes through the ledger the same way as retries.
+   * which goes through the ledger in the same way that retries do.
    */
   async function workerCaughtUp(): Promise<void> {
     const { from, to, token } = sentinel;
@@ -203,7 +203,7 @@ describe('push notifications', () => {
       const { conversationId } = await ana.sendText(`direct:${ben.userId}`, 'oops');
       await pushed();
       await writeBody(ana, conversationId, { delete: { target: { sequence: 1 } } });
-      // This message's notification shows that the worker has caught up.
+      // Once the notification for this message arrives, we know that the worker has caught up.
       await cem.sendText(`direct:${ben.userId}`, 'later');
       await pushed(2);
     } finally {

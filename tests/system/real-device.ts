@@ -1,4 +1,4 @@
-/** The simulator's scripted device on a real WebSocket and the real clock. */
+/** Runs the simulator's scripted device with a real WebSocket and the real clock. */
 import WebSocket from 'ws';
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import type { DeviceOptions, DeviceSocket, DeviceEnvironment } from '../sim/device-environment.ts';

@@ -76,7 +76,7 @@ describe('a restored backup', () => {
     await say(cy, ana, 'lost first');
     await waitFor(() => seen(bo, ana).length === 8 && seen(ana, cy).length === 1, 'what is lost');
     assert.match(parley('recover').said, /in use by process/);
-    // One device stays open. The others are closed and later return with their stored state.
+    // One device stays connected. The others shut down and come back later with their stored state.
     await bo.client.stop();
     await server.stop();
     rmSync(server.dataDir, { recursive: true });
@@ -86,7 +86,7 @@ describe('a restored backup', () => {
     await server.start();
 
     await waitFor(() => ana.client.connection.get().phase === 'live', 'ana again');
-    // This device's numbering continues from a point that the restored server never reached.
+    // This device resumes from a sequence number that the restored server never reached.
     await say(ana, bo, 'new 4');
     await say(cy, ana, 'new first');
     await say(ana, bo, 'new 5');

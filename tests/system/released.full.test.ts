@@ -1,5 +1,5 @@
 // @no-rerun
-/** Data and SDKs from released versions keep working with the current server. */
+/** Tests that data and SDKs from released versions still work with the current server. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
@@ -41,7 +41,7 @@ async function hasRows(dataDir: string, query: string): Promise<boolean> {
   }
 }
 
-/** The fixtures have 90 messages with the word `group`. The legacy index is emptied only after its conversion. */
+/** The fixtures contain 90 messages with the word `group`. The legacy index is only emptied after it has been converted. */
 async function waitForSearchIndex({ url, dataDir }: ServerUnderTest): Promise<void> {
   await waitFor(
     async () => !(await hasRows(dataDir, LEGACY_INDEX)),
@@ -63,7 +63,7 @@ describe('data from a released version', () => {
         const server = new ServerUnderTest();
         try {
           await unpack(join(COMPAT, commit, `${end}.tar.br`), server.root);
-          // Only the first disk format needs a conversion, and only at the first start.
+          // Only the original disk format needs to be converted, and only on the first start.
           for (const conversions of [commit === 'd9f5a09' ? 1 : 0, 0]) {
             await server.start();
             assert.equal(server.log.match(TAKEN_OVER)?.length ?? 0, conversions, server.log);

@@ -1,4 +1,4 @@
-/** Helper for push notification tests: users who access the server only through REST. */
+/** Test users for the push notification tests. They only access the server through REST. */
 import { randomUUID } from 'node:crypto';
 
 export type Json = Record<string, unknown>;

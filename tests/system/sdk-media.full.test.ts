@@ -1,6 +1,6 @@
 /**
- * Tests sending files with the SDK through a real server: text messages overtake uploads, and an interrupted upload
- * resumes on the next run.
+ * Tests sending files with the SDK through a real server. Text messages should not wait for uploads, and an interrupted
+ * upload should resume on the next run.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

@@ -1,4 +1,7 @@
-/** Tests the SDK as users install it: the `npm pack` output is complete, and released versions keep working. */
+/**
+ * Tests the SDK in the form that users install. The `npm pack` output must be complete, and released versions must keep
+ * working.
+ */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';

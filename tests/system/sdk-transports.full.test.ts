@@ -1,5 +1,5 @@
 // @no-rerun
-/** Tests the SDK while the network changes which transports it allows (S15, case 26). */
+/** Tests the SDK on a network that keeps changing which transports it allows (S15, case 26). */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { type Client, createClient } from '@parley/sdk';
@@ -8,7 +8,7 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { type RequestTransport, FaultyProxy } from './faulty-proxy.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
-/** A timeline has at most 200 rows. */
+/** Keep rounds small, because a timeline holds at most 200 rows. */
 const ROUND = 24;
 
 describe('SDK on a changing network', () => {

@@ -1,5 +1,5 @@
 // @no-rerun
-/** Tests the SDK against a real server: the guarantees in docs/build/sdk.md hold across kills and restarts. */
+/** Tests that the guarantees in docs/build/sdk.md hold against a real server, across kills and restarts. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { type Client, createClient, memoryStore, type StorePort, type Timeline } from '@parley/sdk';
@@ -124,7 +124,7 @@ describe('SDK', () => {
     const paged = fresh.direct(ana.id).timeline();
     await waitFor(() => texts(paged).length >= 50, 'a page');
     const seen = new Set<string>();
-    // A call returns immediately while the timeline is already loading, so more than eight calls may be needed.
+    // The call returns immediately if the timeline is already loading, so this may take more than eight calls.
     for (let i = 0; i < 200 && seen.size < 300; i++) {
       for (const text of texts(paged)) seen.add(text);
       await paged.more('older');
@@ -256,4 +256,4 @@ async function copyOf(store: StorePort): Promise<StorePort> {
   return copy;
 }
 
-/** A system test waits for conditions, not for fixed delays. Waiting 30 s for a condition is a failure. */
+/** System tests wait for conditions rather than for fixed delays. A test fails if a condition is not met within 30 s. */

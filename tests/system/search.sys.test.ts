@@ -160,7 +160,7 @@ describe('the upgrade of the legacy index', () => {
   const hashes = new TokenHashes(new Uint8Array(32));
   const bench = new IdentityFixture();
   const time = new VirtualTime();
-  /** The legacy index has the first 400 of them. */
+  /** The first 400 of these messages are in the legacy index. */
   const messages = Array.from({ length: 401 }, (_, i) => {
     const text = { body: 'Spülmaschine' };
     const content = { message: { text, attachments: [], fallback: '' } };
@@ -221,7 +221,10 @@ describe('the upgrade of the legacy index', () => {
     await bench.stop();
   });
 
-  /** The number of rows in the parts that the index returns, page by page. A row in two parts counts twice. */
+  /**
+   * Pages through the index and counts the rows in the parts that it returns. A row that appears in two parts is
+   * counted twice.
+   */
   async function rowsFound(query: string): Promise<number> {
     const scope = { conversations: conversation, fromTimeMs: 0, untilTimeMs: 0, limit: 3 };
     let [rows, page] = [0, await upgrade.find(query, [], { ...scope, after: undefined })];
@@ -251,7 +254,7 @@ describe('the upgrade of the legacy index', () => {
     assert.deepEqual(await counts(), [400, 0]);
     assert.equal(await rowsFound('Spülmittel'), 0);
 
-    // A new message arrives, and an edit rebuilds block 4, before the backfill starts.
+    // Before the backfill starts, a new message arrives and an edit causes block 4 to be rebuilt.
     const edited = { conversation, block: 4 };
     const parts = [
       ...builder.build(

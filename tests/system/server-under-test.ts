@@ -13,7 +13,7 @@ import { readProcessState } from '../../server/storage/process-state.ts';
 const MAIN = fileURLToPath(new URL('../../server/main.ts', import.meta.url));
 
 export interface ServerUnderTestOptions {
-  /** Settings in addition to the defaults for all tests. */
+  /** Extra settings to apply on top of the test defaults. */
   readonly env?: Readonly<Record<string, string>>;
   /** An alternative start command: a program and its arguments. */
   readonly program?: readonly string[];
@@ -26,7 +26,7 @@ export class ServerUnderTest {
   readonly root: string = mkdtempSync(join(tmpdir(), 'parley-sys-'));
   readonly dataDir: string = join(this.root, 'data');
   readonly #env: Readonly<Record<string, string>>;
-  /** The command for the next start. Upgrade tests set this to another version. */
+  /** The command to use the next time the server starts. Upgrade tests point this at another version. */
   command: readonly string[];
   #child: ChildProcess | undefined;
   #firstPort = '0';
@@ -43,7 +43,7 @@ export class ServerUnderTest {
     return this.#child?.pid ?? 0;
   }
 
-  /** The line that the server wrote to standard output. */
+  /** The ready line that the server wrote to standard output. */
   get readyLine(): string {
     return this.#readyLine;
   }
@@ -53,7 +53,10 @@ export class ServerUnderTest {
     return this.#log;
   }
 
-  /** The PARLEY_ variables for a start. Free ports are used, except that a restart keeps the first port. */
+  /**
+   * The PARLEY_ variables to start the server with. It uses free ports, except that the HTTP port stays the same across
+   * restarts.
+   */
   get settings(): Readonly<Record<string, string>> {
     return {
       PARLEY_HTTP_PORT: this.url === '' ? this.#firstPort : new URL(this.url).port,

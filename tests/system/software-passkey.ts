@@ -5,7 +5,7 @@ import { createHash, generateKeyPairSync, randomBytes, sign } from 'node:crypto'
 import '@simplewebauthn/server';
 import type { PasskeySecret } from '../../services/identity/sign-in/factor-store.ts';
 
-/** The prefix of the COSE key {kty: OKP, alg: EdDSA, crv: Ed25519, x: 32 bytes}, up to the bytes of x (RFC 9053 §7.2). */
+/** The bytes that precede x in the COSE key {kty: OKP, alg: EdDSA, crv: Ed25519, x: 32 bytes} (RFC 9053 §7.2). */
 const COSE_PREFIX = Buffer.from('a4010103272006215820', 'hex');
 /** The flags "user present" and "user verified", and a signature count of 0. */
 const FLAGS_AND_COUNT = Buffer.from('0500000000', 'hex');

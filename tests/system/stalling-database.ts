@@ -1,4 +1,4 @@
-/** A database wrapper for a node that can stall in the middle of a transaction while holding its locks. */
+/** A database wrapper that lets a test stall a node in the middle of a transaction, while it is still holding its locks. */
 import { Database, type DatabaseSession } from '../../services/database/database.ts';
 
 export class StallingDatabase extends Database {

@@ -1,7 +1,7 @@
 // @no-rerun
 /**
- * A failed start reports an actionable error, and does not serve requests, leave processes running or change any data.
- * Once the problem is fixed, the server starts on the same data.
+ * When startup fails, the server must report an actionable error, and must not serve requests, leave processes running
+ * or change any data. Once the problem is fixed, it must start normally on the same data.
  */
 import assert from 'node:assert/strict';
 import {
@@ -175,7 +175,7 @@ describe('startup safety checks (R224)', () => {
   it("prevent damage from a second start in another container that cannot see the first server's processes", async () => {
     await server.start();
     const postmaster = server.readPostmasterPid();
-    // When seen from another container, the owner's pid does not match any process.
+    // From inside another container, the lock owner's PID does not match any process.
     const lock = join(server.dataDir, 'lock');
     const owner = '{"pid":1,"startedAt":"1","pidNamespace":"pid:[1]"}';
     writeFileSync(lock, owner);
@@ -332,7 +332,7 @@ describe('startup safety checks (R224)', () => {
   }
 });
 
-/** Copies as an operator would, preserving owners, modes and times. */
+/** Copies files the way an operator would, preserving ownership, permissions and timestamps. */
 function copy(from: string, to: string): void {
   execFileSync('cp', ['-aT', from, to]);
 }

@@ -1,4 +1,7 @@
-/** Spans are exported over OTLP if the operator configures a receiver through the standard OpenTelemetry variables. */
+/**
+ * Tests that spans are exported over OTLP when the operator configures a receiver through the standard OpenTelemetry
+ * variables.
+ */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { FakeOtlpReceiver } from './fake-otlp-receiver.ts';

@@ -85,7 +85,7 @@ describe('two-factor authentication', () => {
     const newPassword = 'something else';
     await identity.changePassword(toCaller(tokens), { oldPassword: PASSWORD, newPassword });
     for (let i = 0; i < 2; i++) await assertRejected(alone(), 'STEP_UP_REQUIRED');
-    // Both kinds of reset replace the hash through this call.
+    // Both kinds of password reset use this call to replace the hash.
     const replaced = (await stores.accounts.findByUsername('ann'))?.passwordHash ?? '';
     const passwordHash = await fresh.bench.passwords.hash(PASSWORD);
     await stores.accounts.setPasswordHash(tokens.userId, { replaced, passwordHash });

@@ -10,7 +10,7 @@ import { RestUser } from './rest-user.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-/** Generous enough for a shared machine. */
+/** A generous timeout, since the machine may be shared. */
 const START_MS_MAX = 180_000;
 
 interface Ran {

@@ -213,8 +213,8 @@ export class Engine implements ViewContext {
   }
 
   #onRunning(): void {
-    // This must run after the outbox is loaded, because holding a group's sends creates lanes, which need the outbox
-    // ID.
+    // This must run after the outbox is loaded, because pausing sends to a group creates outbox lanes, which need the
+    // outbox ID.
     this.groups.adoptAll();
     this.#directs.adoptAll();
     this.sealed?.start();
@@ -267,7 +267,8 @@ export class Engine implements ViewContext {
     await this.outbox.stop();
     await this.sealed?.stop();
     await this.#sync.stop();
-    // Stop the markers after stopping the sync, because the sync reports its last batch to them.
+    // Stop marker reporting only after stopping the sync, because the sync passes its last batch to the marker
+    // reporter.
     this.#markers.stop();
     await this.#cache.flush();
     await this.#own.waitForWrites();

@@ -77,20 +77,20 @@ export interface SyncOutcome {
   readonly arrived: { readonly conversationId: ConversationId; readonly message: Message }[];
   readonly own: { readonly conversationId: ConversationId; readonly row: LogRow }[];
   /**
-   * The server was restored from a backup, so the cached data for these conversations is invalid. Once the batch is
-   * stored, `own` contains this user's newest messages from that data.
+   * Conversations whose cached data is invalid because the server was restored from a backup. Once the batch has been
+   * stored, `own` contains this user's newest messages from the old data.
    */
   readonly begunAnew: { readonly conversationId: ConversationId; own: readonly Message[] }[];
   readonly trimmed: { readonly conversationId: ConversationId; readonly span: Span }[];
   readonly removed: ConversationId[];
   /** Conversations that must be synced now. */
   readonly syncs: Set<ConversationId>;
-  /** Large groups that need a sync but are not being viewed. The server pushes only the head for these groups. */
+  /** Large groups that need a sync but are not being viewed. For these groups, the server only pushes the head. */
   readonly lateSyncs: Set<ConversationId>;
   readonly resources: Set<ConversationId>;
   /**
-   * Conversations that were missing from the full list. This user has either left them or joined too recently to be
-   * listed, so the server must be queried.
+   * Conversations that were missing from the full list. This user has either left them or joined too recently for them
+   * to be listed, so we have to check with the server.
    */
   readonly absent: Set<ConversationId>;
   readonly typing: {
@@ -102,7 +102,7 @@ export interface SyncOutcome {
   /** True if the full conversation list must be fetched. */
   needsList: boolean;
   isCaughtUp: boolean;
-  /** Called when the batch is durable. */
+  /** Callbacks to run once the batch has been durably stored. */
   readonly afterwards: (() => void)[];
 }
 
@@ -140,7 +140,7 @@ export class SyncMachine {
   readonly logs: Map<ConversationId, ConversationLog> = new Map();
   readonly #ports: SyncPorts;
   #syncToken = '';
-  /** The conversations seen in list pages or pushes since a full list became necessary. Undefined if no list is needed. */
+  /** The conversations seen in list pages or pushes since we started needing a full list. Undefined if we do not need one. */
   #listed: Set<ConversationId> | undefined;
   #needsList = false;
   /** Incremented each time a full list becomes necessary, so that a fetch that started earlier is ignored. */
@@ -150,7 +150,7 @@ export class SyncMachine {
     this.#ports = ports;
   }
 
-  /** Loads the cached conversations. Each replaces any local-only conversation created in the meantime. */
+  /** Loads the cached conversations, replacing any local-only versions that were created in the meantime. */
   load(logs: readonly ConversationLog[]): void {
     for (const log of logs)
       if (this.logs.get(log.id)?.isOnServer !== true) this.logs.set(log.id, log);
@@ -161,7 +161,7 @@ export class SyncMachine {
     if (!this.logs.has(log.id)) this.logs.set(log.id, log);
   }
 
-  /** Call this once every conversation that the token covers is loaded. */
+  /** Call this once all the conversations covered by the token have been loaded. */
   resumeFrom(syncToken: string): void {
     this.#syncToken = syncToken;
   }
@@ -272,7 +272,7 @@ export class SyncMachine {
     const log = this.logs.get(conversationId);
     if (log === undefined) return [];
     const own = (key: string): LogRow['body'] => this.#ports.getOwnBody(key);
-    // A row may already be cached, either from the send response if this user sent it or from a page.
+    // A row may already be cached, either from a fetched page or, if this user sent it, from the send response.
     const mayBeHeld = rows.filter(
       ({ body, sequence }) =>
         body === undefined || sequence <= log.head || findSpan(log.ranges, sequence) !== undefined,
@@ -292,8 +292,8 @@ export class SyncMachine {
   #requestList(outcome: SyncOutcome): void {
     this.#listRound += 1;
     this.#needsList = true;
-    // A conversation that is pushed after this point may be newer than the list, so it must not be removed for being
-    // absent from the list.
+    // A conversation that is pushed from now on may be newer than the list, so we must not remove it just because the
+    // list does not include it.
     this.#listed = new Set();
     outcome.needsList = true;
   }
@@ -349,7 +349,8 @@ export class SyncMachine {
   }
 
   #setToken(syncToken: string, outcome: SyncOutcome): void {
-    // While a list is pending, the token would cover conversations that are not cached yet.
+    // Do not save the token while a list fetch is pending, because it would cover conversations that are not cached
+    // yet.
     if (syncToken === '' || this.#needsList) return;
     this.#syncToken = syncToken;
     outcome.syncToken = syncToken;
@@ -377,7 +378,10 @@ export class SyncMachine {
     if (log.owesSync) outcome.syncs.add(log.id);
   }
 
-  /** Processes one page of the full list. The last page contains the token and reveals which conversations were missing. */
+  /**
+   * Processes one page of the full list. The last page contains the token, and at that point we know which
+   * conversations are missing.
+   */
   #onListPage(
     event: Extract<SyncEvent, { is: 'listed' }>,
     messages: MessageBatch,
@@ -387,7 +391,8 @@ export class SyncMachine {
     for (const resource of answer.conversations ?? [])
       this.#onResource(resource, messages, outcome);
     for (const id of answer.removed ?? []) this.#onGone(id, outcome);
-    // A list fetch that started before the current round does not include changes missed in a later gap.
+    // Ignore a fetch that started before the current round, because it does not include changes that we missed after it
+    // started.
     if ((answer.nextPageToken ?? '') !== '' || event.round !== this.#listRound) return;
     for (const log of this.logs.values()) {
       const isNamed = this.#listed?.has(log.id) === true;

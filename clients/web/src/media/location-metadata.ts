@@ -57,7 +57,7 @@ const MATROSKA_LOCATION = /E£.[\w.]{0,40}location.{0,64}?D[\u0087‡](.)/gis;
 const MATROSKA_TAGS_SEEK = /\x18S.g.{0,999}?S«.\x12TÃgS¬/s;
 
 /**
- * Handles Exif and XMP wherever they are embedded: JPEG, HEIC, AVIF, WebP, PNG, TIFF and TIFF-based raw formats. LIMIT:
+ * Handles Exif and XMP wherever they are embedded: JPEG, HEIC, AVIF, WebP, PNG, TIFF and TIFF-based raw formats. Limitation:
  * Exif directories and PNG chunks beyond `STEPS_MAX` are left unchanged.
  */
 export async function findImageLocation(source: ByteSource): Promise<readonly Patch[]> {
