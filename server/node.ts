@@ -488,14 +488,12 @@ export class ParleyNode {
 
   async #buildStoresOptions(cluster: Cluster): Promise<MainStoresOptions> {
     const { config, log } = this.#options;
-    const connectStore = (port: MessagePort, node: number): Promise<void> =>
-      this.#connectStore(port, node);
     return {
       log,
       cluster,
       port: await this.#createLink(),
       nodes: getStoreNodes(config),
-      connectStore,
+      connectStore: (port, node) => this.#connectStore(port, node),
     };
   }
 

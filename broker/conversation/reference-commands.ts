@@ -77,3 +77,10 @@ export function checkEncryption(
   const isFresh = keys.mlsCommit === keys.mlsEpoch && order.target === keys.mlsCommit;
   return isFresh ? undefined : 'STALE_MLS_EPOCH';
 }
+
+export const DEFAULT_SETTINGS: Settings = {
+  historyAll: false,
+  sendAdminsOnly: false,
+  addMembersToo: false,
+  slowModeMs: 0,
+};

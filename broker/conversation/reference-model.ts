@@ -7,6 +7,7 @@ import { ROLE } from '../../core/facts.ts';
 import type { ModelIds } from './reference-ids.ts';
 import type { Change, KeyState, ModelMember, ModelRow, Window } from './reference-state.ts';
 import {
+  DEFAULT_SETTINGS,
   getSendContent,
   getSendKey,
   checkEncryption,
@@ -30,12 +31,7 @@ export class ModelConversation {
   readonly blockedBy: Set<string> = new Set();
   /** The frozen markers that the other user sees while a block is in effect. */
   #frozen: ReadonlyMap<string, { readonly read: number; readonly delivered: number }> = new Map();
-  settings: Settings = {
-    historyAll: false,
-    sendAdminsOnly: false,
-    addMembersToo: false,
-    slowModeMs: 0,
-  };
+  settings: Settings = { ...DEFAULT_SETTINGS };
   /** Rows before this sequence number have been removed. */
   firstKept = 0;
   name = 'a group';
@@ -116,29 +112,24 @@ export class ModelConversation {
 
   /** Counts by scanning every row. */
   countUnread(user: string): number {
+    return this.#getUnreadRows(user).length;
+  }
+
+  countMentions(user: string): number {
+    const isMention = (row: ModelRow): boolean => row.mentionAll || row.mentions.includes(user);
+    return Math.min(this.#getUnreadRows(user).filter(isMention).length, 256);
+  }
+
+  #getUnreadRows(user: string): ModelRow[] {
     const member = this.members.get(user);
-    if (member === undefined) return 0;
+    if (member === undefined) return [];
     return this.rows.filter(
       (row, i) =>
         i + 1 > member.read &&
         row.counts &&
         row.by !== user &&
         !this.#isHiddenOrDeleted(i + 1, member),
-    ).length;
-  }
-
-  countMentions(user: string): number {
-    const member = this.members.get(user);
-    if (member === undefined) return 0;
-    const naming = this.rows.filter(
-      (row, i) =>
-        i + 1 > member.read &&
-        row.counts &&
-        row.by !== user &&
-        !this.#isHiddenOrDeleted(i + 1, member) &&
-        (row.mentionAll || row.mentions.includes(user)),
     );
-    return Math.min(naming.length, 256);
   }
 
   #isHiddenOrDeleted(sequence: number, { hidden }: ModelMember): boolean {

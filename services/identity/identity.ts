@@ -145,22 +145,13 @@ export class Identity implements IdentityService {
   }
 
   constructor(options: IdentityOptions, made: IdentitySecrets) {
-    const { issuer, refreshTokens, nobodysHash } = made;
+    const { nobodysHash } = made;
     const { stores, clock, settings, passwords } = options;
-    const onRevoked = options.onRevoked ?? ((): void => undefined);
     const throttle = new LoginThrottle(clock, settings);
     this.#options = options;
     this.#throttle = throttle;
     this.#actions = new AccountAudit({ audit: options.audit, accounts: stores.accounts, clock });
-    this.#sessions = new Sessions({
-      store: stores.sessions,
-      clock,
-      issuer,
-      refreshTokens,
-      onRevoked,
-      onTokenReuse: (session) => this.#actions.recordTokenReuse(session),
-      limits: settings,
-    });
+    this.#sessions = this.#createSessions(made);
     this.#devices = new Devices(stores.devices, this.#sessions, clock);
     // 2FA failures are counted separately, and a password reset does not clear them.
     const factorThrottle = new LoginThrottle(clock, settings);
@@ -218,6 +209,20 @@ export class Identity implements IdentityService {
       clock,
       revoke: (match) => this.#sessions.revoke(match),
       erasedMs: settings.erasedMs,
+    });
+  }
+
+  #createSessions({ issuer, refreshTokens }: IdentitySecrets): Sessions {
+    const { stores, clock, settings } = this.#options;
+    const onRevoked = this.#options.onRevoked ?? ((): void => undefined);
+    return new Sessions({
+      store: stores.sessions,
+      clock,
+      issuer,
+      refreshTokens,
+      onRevoked,
+      onTokenReuse: (session) => this.#actions.recordTokenReuse(session),
+      limits: settings,
     });
   }
 

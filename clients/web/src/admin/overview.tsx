@@ -36,40 +36,11 @@ export function Overview(): ReactNode {
     (found.answer ?? found.trouble) === undefined
   )
     return <p className="muted">{adminStrings.loading}</p>;
-  const { users = {}, startTimeMs } = status;
+  const { users = {} } = status;
   const { nodes = [] } = cluster;
   const states = nodes.flatMap(({ state }) => state ?? []);
   const connections = states.reduce((sum, state) => sum + (state.connections ?? 0), 0);
-  const serving = nodes.filter((node) => getNodeStatus(node) === 'serves').length;
-  const freeBytes = Math.min(...states.map(({ diskFreeBytes = 0 }) => diskFreeBytes));
-  // The response could have come from any node, so node-specific values are not shown for a multi-node cluster.
-  const machines: readonly (readonly [string, ReactNode])[] =
-    nodes.length > 1
-      ? [
-          [
-            adminStrings.nodes,
-            <a key="nodes" href={buildLink('server')}>
-              {adminStrings.nodesServing(serving, nodes.length)}
-            </a>,
-          ],
-          [
-            adminStrings.disk,
-            states.length === 0 ? '' : adminStrings.leastFree(formatBytes(freeBytes)),
-          ],
-        ]
-      : [
-          [
-            adminStrings.disk,
-            adminStrings.diskFacts(
-              formatBytes(status.diskUsedBytes),
-              formatBytes(status.diskFreeBytes),
-            ),
-          ],
-          [
-            adminStrings.runsSince,
-            startTimeMs === undefined ? '' : times.formatDateTime(startTimeMs),
-          ],
-        ];
+  const machines = getMachineDetails(status, cluster, times);
   return (
     <>
       <HealthSummary
@@ -103,6 +74,44 @@ export function Overview(): ReactNode {
       />
     </>
   );
+}
+
+function getMachineDetails(
+  status: ServerStatus,
+  { nodes = [] }: Cluster,
+  times: ReturnType<typeof useTimes>,
+): readonly (readonly [string, ReactNode])[] {
+  const { startTimeMs } = status;
+  const states = nodes.flatMap(({ state }) => state ?? []);
+  const serving = nodes.filter((node) => getNodeStatus(node) === 'serves').length;
+  const freeBytes = Math.min(...states.map(({ diskFreeBytes = 0 }) => diskFreeBytes));
+  // The response could have come from any node, so node-specific values are not shown for a multi-node cluster.
+  return nodes.length > 1
+    ? [
+        [
+          adminStrings.nodes,
+          <a key="nodes" href={buildLink('server')}>
+            {adminStrings.nodesServing(serving, nodes.length)}
+          </a>,
+        ],
+        [
+          adminStrings.disk,
+          states.length === 0 ? '' : adminStrings.leastFree(formatBytes(freeBytes)),
+        ],
+      ]
+    : [
+        [
+          adminStrings.disk,
+          adminStrings.diskFacts(
+            formatBytes(status.diskUsedBytes),
+            formatBytes(status.diskFreeBytes),
+          ),
+        ],
+        [
+          adminStrings.runsSince,
+          startTimeMs === undefined ? '' : times.formatDateTime(startTimeMs),
+        ],
+      ];
 }
 
 function getBackupErrors({ fault, backups = [] }: BackupStatus = {}): readonly string[] {

@@ -39,11 +39,7 @@ export function Viewer({ row, index, close }: ViewerProps): ReactNode {
   const place = pictures.findIndex(
     (one) => one.row.key === shown.row.key && one.index === shown.index,
   );
-  useLayoutEffect(() => {
-    const node = dialog.current;
-    node?.showModal();
-    return () => node?.close();
-  }, []);
+  useModal(dialog);
   const neighbour = (by: number): (() => void) | undefined => {
     const next = place < 0 ? undefined : pictures[place + by];
     if (next === undefined) return undefined;
@@ -52,20 +48,7 @@ export function Viewer({ row, index, close }: ViewerProps): ReactNode {
       setShown(next);
     };
   };
-  const onKey = (e: KeyboardEvent): void => {
-    const acts: Readonly<Record<string, (() => void) | undefined>> = {
-      ArrowLeft: neighbour(-1),
-      ArrowRight: neighbour(1),
-      '+': () => zoom(1.5),
-      '=': () => zoom(1.5),
-      '-': () => zoom(1 / 1.5),
-      '0': reset,
-    };
-    const act = acts[e.key];
-    if (act === undefined) return;
-    e.preventDefault();
-    act();
-  };
+  const onKey = createKeyHandler({ zoom, reset }, neighbour);
   return (
     <dialog
       ref={dialog}
@@ -111,6 +94,35 @@ export function Viewer({ row, index, close }: ViewerProps): ReactNode {
       />
     </dialog>
   );
+}
+
+/** Shows the dialog as a modal while the component is mounted. */
+function useModal(dialog: RefObject<HTMLDialogElement | null>): void {
+  useLayoutEffect(() => {
+    const node = dialog.current;
+    node?.showModal();
+    return () => node?.close();
+  }, [dialog]);
+}
+
+function createKeyHandler(
+  { zoom, reset }: Pick<PanZoom, 'zoom' | 'reset'>,
+  neighbour: (by: number) => (() => void) | undefined,
+): (e: KeyboardEvent) => void {
+  return (e) => {
+    const actions: Readonly<Record<string, (() => void) | undefined>> = {
+      ArrowLeft: neighbour(-1),
+      ArrowRight: neighbour(1),
+      '+': () => zoom(1.5),
+      '=': () => zoom(1.5),
+      '-': () => zoom(1 / 1.5),
+      '0': reset,
+    };
+    const action = actions[e.key];
+    if (action === undefined) return;
+    e.preventDefault();
+    action();
+  };
 }
 
 interface PanZoom {

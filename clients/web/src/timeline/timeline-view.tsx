@@ -59,10 +59,7 @@ export function TimelineView(props: TimelineViewProps): ReactNode {
   const box = useRef<HTMLDivElement>(null);
   const menu = useRef<RowMenuHandle>(null);
   const reading = useViewport(timeline, state, box);
-  const shown = useMemo(
-    () => state.rows.slice(reading.from, reading.to),
-    [state.rows, reading.from, reading.to],
-  );
+  const shown = useShownRows(state.rows, reading);
   const items = useItems(shown, state, props.sends);
   const newCount = useUnreadCount(conversation, state.newFrom);
   useReadMarkers(conversation, box, shown);
@@ -122,6 +119,10 @@ export function TimelineView(props: TimelineViewProps): ReactNode {
       />
     </div>
   );
+}
+
+function useShownRows(rows: readonly Row[], { from, to }: Viewport): readonly Row[] {
+  return useMemo(() => rows.slice(from, to), [rows, from, to]);
 }
 
 function useTimelineState(timeline: Timeline): TimelineState {

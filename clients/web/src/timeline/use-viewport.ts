@@ -55,20 +55,7 @@ export function useViewport(
   now.current.state = state;
   now.current.shown = shown;
 
-  const grow = useCallback(
-    (edge: 'older' | 'newer') => {
-      const { state, shown } = now.current;
-      const { from, to } = toSlice(state.rows, shown);
-      // Rows that are already loaded are rendered immediately. After a failed load, wait for the user to click Retry.
-      const mayLoad = state.failed === undefined && state.loading === undefined;
-      if (edge === 'older') {
-        if (from > 0) setShown(growOlder(state.rows, shown));
-        else if (mayLoad && hasOlder(state)) void timeline.more('older');
-      } else if (to < state.rows.length) setShown(growNewer(state.rows, shown));
-      else if (mayLoad && !state.atEnd) void timeline.more('newer');
-    },
-    [timeline],
-  );
+  const grow = useGrow(timeline, now, setShown);
 
   const moved = useCallback(() => {
     const pane = scroller.current;
@@ -120,6 +107,28 @@ export function useViewport(
 
   const isFollowing = shown.to === undefined && state.atEnd;
   return { from, to, isFollowing, scrollToEnd, scrollToRow, jumpToSequence, grow };
+}
+
+/** Returns a callback that renders more rows at one edge, loading them first if necessary. */
+function useGrow(
+  timeline: Timeline,
+  now: RefObject<ViewportState>,
+  setShown: (shown: RenderRange) => void,
+): (edge: 'older' | 'newer') => void {
+  return useCallback(
+    (edge: 'older' | 'newer') => {
+      const { state, shown } = now.current;
+      const { from, to } = toSlice(state.rows, shown);
+      // Rows that are already loaded are rendered immediately. After a failed load, wait for the user to click Retry.
+      const mayLoad = state.failed === undefined && state.loading === undefined;
+      if (edge === 'older') {
+        if (from > 0) setShown(growOlder(state.rows, shown));
+        else if (mayLoad && hasOlder(state)) void timeline.more('older');
+      } else if (to < state.rows.length) setShown(growNewer(state.rows, shown));
+      else if (mayLoad && !state.atEnd) void timeline.more('newer');
+    },
+    [timeline, now, setShown],
+  );
 }
 
 function useJumpToSequence(
