@@ -110,9 +110,9 @@ class SendRun implements Run {
   }
 
   async prepare(): Promise<void> {
-    const { users, marks, focus, carrier: transport } = this.#load;
+    const { users, marks, focus, transport } = this.#load;
     await connectAll(this.#clients, async (client, i) => {
-      await client.connect(this.#load, users[i] as Account, { marks, turn: i, carrier: transport });
+      await client.connect(this.#load, users[i] as Account, { marks, turn: i, transport });
       if (focus.length > 0) client.sendRaw(encodeFocus(focus));
     });
   }

@@ -86,7 +86,7 @@ export class LoadClient {
     options: {
       readonly marks: boolean;
       readonly turn?: number;
-      readonly carrier?: Transport;
+      readonly transport?: Transport;
       readonly syncToken?: string;
     },
   ): Promise<void> {
@@ -103,8 +103,8 @@ export class LoadClient {
       closed: (code) => this.#onClose(code),
     };
     this.#socket =
-      options.carrier === 'poll' || options.carrier === 'connect'
-        ? openPoll(new URL(url), account.accessToken, { events, carrier: options.carrier })
+      options.transport === 'poll' || options.transport === 'connect'
+        ? openPoll(new URL(url), account.accessToken, { events, transport: options.transport })
         : await openSocket(new URL(webSocketUrl), 'parley.v1.proto', events);
     this.#socket.send(encodeHello(account.accessToken, options.syncToken));
     await ready;

@@ -20,7 +20,7 @@ export interface SendLoad {
   readonly bodyBytes: number;
   /** Whether to send delivery receipts. */
   readonly marks: boolean;
-  readonly carrier: Transport;
+  readonly transport: Transport;
   /** Every user has these conversations in focus. */
   readonly focus: readonly string[];
   /** The maximum number of sends per sender. 0 means keep sending until the run ends. */

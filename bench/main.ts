@@ -53,7 +53,8 @@ async function run(name: string, options: RunOptions): Promise<void> {
 async function runOnce(name: string, options: RunOptions): Promise<Report> {
   // This scenario starts several clusters in sequence.
   if (name === 'capacity') return runCapacity(options, options.costs);
-  const scenario = SCENARIOS[name];
+  // `carriers` is the former name of `transports`.
+  const scenario = SCENARIOS[name === 'carriers' ? 'transports' : name];
   if (scenario === undefined) throw new TypeError(`unknown scenario ${name}`);
   // When logs are stored in an external engine, their snapshots are written to media storage, which all nodes share.
   const mediaDir = mkdtempSync(join(tmpdir(), 'parley-bench-media-'));
@@ -102,7 +103,7 @@ function parseNodeCount(given: string): number {
   return Number(given);
 }
 
-const program = new Command('bench')
+const program: Command = new Command('bench')
   .description('Benchmarks a Parley server and prints the result as one JSON line.')
   .argument('<scenario>', [...Object.keys(SCENARIOS), 'capacity', 'k6'].join(', '))
   .argument('[script]', `with k6: ${K6_SCRIPTS.join(', ')}`, 'pairs')
@@ -186,10 +187,15 @@ const program = new Command('bench')
   )
   .option('--no-marks', 'do not send delivery receipts')
   .addOption(
-    new Option('--carrier <name>', 'transport to use (pairs, rate, single, group)')
+    new Option('--transport <name>', 'transport to use (pairs, rate, single, group)')
       .choices(['websocket', 'poll', 'connect'])
       .default('websocket'),
   )
+  .addOption(new Option('--carrier <name>').choices(['websocket', 'poll', 'connect']).hideHelp())
+  // `--carrier` is the former name of `--transport`.
+  .on('option:carrier', (value: string) => {
+    program.setOptionValueWithSource('transport', value, 'cli');
+  })
   .action(async (name: string, script: string, options: RunOptions, command: Command) => {
     const isGiven = (option: string): boolean => command.getOptionValueSource(option) === 'cli';
     if (name === 'k6') process.exitCode = await runK6(script, options, isGiven);

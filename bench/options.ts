@@ -46,7 +46,7 @@ export interface BenchOptions {
   readonly processes: number;
   readonly bytes: number;
   readonly marks: boolean;
-  readonly carrier: Transport;
+  readonly transport: Transport;
 }
 
 export type Report = Readonly<Record<string, unknown>>;

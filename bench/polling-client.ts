@@ -34,7 +34,7 @@ const PATHS: Readonly<Record<'poll' | 'connect', Paths>> = {
 
 interface PollOptions {
   readonly events: RawSocketEvents;
-  readonly carrier: 'poll' | 'connect';
+  readonly transport: 'poll' | 'connect';
 }
 
 /** Returns immediately. The session does not start until the first frame is sent, which is the hello containing this token. */
@@ -52,7 +52,7 @@ class PollingClient implements RawSocket {
   #isSending = false;
   #isClosed = false;
 
-  constructor(url: URL, token: string, { events, carrier: transport }: PollOptions) {
+  constructor(url: URL, token: string, { events, transport }: PollOptions) {
     this.#events = events;
     this.#paths = PATHS[transport];
     this.#up = new HttpConnection(url, token, this.#paths.type);

@@ -70,7 +70,7 @@ async function seedConversations(
 ): Promise<void> {
   const load: SendLoad = {
     ...buildSendLoad(options, server),
-    carrier: 'websocket',
+    transport: 'websocket',
     users,
     senders: users.map((_, user) => ({
       user,

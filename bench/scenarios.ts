@@ -323,7 +323,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   pairs: runPairs,
   backup: runBackup,
   empty: runEmpty,
-  carriers: runTransports,
+  transports: runTransports,
   rate: runRate,
   overload: runOverload,
   single: runSingle,

@@ -30,7 +30,7 @@ export function buildSendLoad(
     ratePerSecond: 0,
     bodyBytes: options.bytes,
     marks: options.marks,
-    carrier: options.carrier,
+    transport: options.transport,
     focus: [],
     sendsMax: 0,
     deliveriesPerSend: 0,

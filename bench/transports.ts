@@ -36,11 +36,11 @@ export async function runTransports(
     const turns: Report[] = [];
     for (let turn = 0; turn < options.turns; turn++) {
       const sends = (transport: Transport): Promise<number> =>
-        measureSendRate(server, users, { ...options, carrier: transport });
+        measureSendRate(server, users, { ...options, transport });
       const websocket = await sends('websocket');
       const tls = await measureSendRate(secured, securedUsers, {
         ...options,
-        carrier: 'websocket',
+        transport: 'websocket',
       });
       const poll = await sends('poll');
       const connect = await sends('connect');
@@ -71,7 +71,7 @@ async function measureSendRate(
   const timing = { warmSeconds: WARM_SECONDS, seconds: options.seconds };
   const figures = await runLoads(server, [load], timing);
   if (figures.lost + figures.duplicates + figures.disorder > 0)
-    throw new TypeError(`${options.carrier} lost, duplicated or reordered rows`);
+    throw new TypeError(`${options.transport} lost, duplicated or reordered rows`);
   return figures.sendsPerSecond;
 }
 

@@ -31,8 +31,8 @@ function generateReasonsModule(rules: readonly ReasonRule[]): string {
 export type Code =
 ${codes.map((code) => `  | '${code}'`).join('\n')};
 
-/** never: do not repeat; fix: correct it first; sign_in: sign in anew; wait: after retryAfterMs;
- * backoff: the same again, later; reread: read the state again, then redo. */
+/** never: do not repeat; fix: correct it first; sign_in: sign in again; wait: after retryAfterMs;
+ * backoff: retry later; reread: reload the state, then retry. */
 export type Retry = 'never' | 'fix' | 'sign_in' | 'wait' | 'backoff' | 'reread';
 
 export interface ReasonRule {

@@ -59,16 +59,16 @@ export function warnOfLostRegistry(env, cwd) {
     const said = String(error.stderr ?? '');
     const code = /code ([A-Z_]+)/.exec(said)?.[1] ?? '';
     const [registry = 'the package registry'] = /https?:\/\/[^/\s]+/.exec(said) ?? [];
-    const mend = mendOf(code);
-    if (mend === undefined) return;
+    const fix = getSuggestedFix(code);
+    if (fix === undefined) return;
     process.stderr.write(
-      `${registry} ${mend.what} (${code}). npm keeps retrying, which may take several minutes; press ` +
-        `Ctrl-C to stop.\nThe first start needs access to the registry: ${mend.how}.\n`,
+      `${registry} ${fix.what} (${code}). npm keeps retrying, which may take several minutes; press ` +
+        `Ctrl-C to stop.\nThe first start needs access to the registry: ${fix.how}.\n`,
     );
   }
 }
 
-function mendOf(code) {
+function getSuggestedFix(code) {
   if (NO_ANSWER.has(code))
     return {
       what: 'is not responding',

@@ -17,7 +17,7 @@ export function webSocketUrl(): string {
 }
 
 /** Creates `count` users with one device each. The usernames are unique to this run. */
-export function makeUsers(count: number): Account[] {
+export function createUsers(count: number): Account[] {
   const run = Date.now().toString(36);
   const made: Account[] = [];
   while (made.length < count) {
@@ -49,7 +49,7 @@ function signUp(username: string): {
 }
 
 /** Creates a group of all `members`, owned by the first, and returns its conversation ID. */
-export function makeGroup(members: readonly Account[]): string {
+export function createGroup(members: readonly Account[]): string {
   const [owner, ...others] = members;
   const body = {
     requestId: crypto.randomUUID(),

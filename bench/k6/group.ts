@@ -7,9 +7,9 @@
 import exec from 'k6/execution';
 import type { Options } from 'k6/options';
 import { clearInterval, setInterval, setTimeout } from 'k6/timers';
-import { makeGroup, makeUsers, webSocketUrl, type Account } from './accounts.ts';
+import { createGroup, createUsers, webSocketUrl, type Account } from './accounts.ts';
 import { Device } from './device.ts';
-import { lineOf, TREND_STATS, type Summary } from './metrics.ts';
+import { formatSummary, TREND_STATS, type Summary } from './metrics.ts';
 import { count, SECONDS } from './environment.ts';
 import { webSocketLine } from './websocket-transport.ts';
 
@@ -40,8 +40,8 @@ export interface Prepared {
 }
 
 export function setup(): Prepared {
-  const users = makeUsers(MEMBERS);
-  return { url: webSocketUrl(), users, conversation: makeGroup(users) };
+  const users = createUsers(MEMBERS);
+  return { url: webSocketUrl(), users, conversation: createGroup(users) };
 }
 
 export default function members({ url, users, conversation }: Prepared): void {
@@ -73,5 +73,5 @@ function writeFor(writer: Device, conversation: string): void {
 }
 
 export function handleSummary(summary: Summary): { stdout: string } {
-  return lineOf('group', summary);
+  return formatSummary('group', summary);
 }

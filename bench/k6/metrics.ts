@@ -27,7 +27,7 @@ export interface Summary {
   readonly metrics: Readonly<Record<string, { readonly values: Readonly<Record<string, number>> }>>;
 }
 
-export function lineOf(scenario: string, summary: Summary): { stdout: string } {
+export function formatSummary(scenario: string, summary: Summary): { stdout: string } {
   const value = (metric: string, field: string): number =>
     summary.metrics[metric]?.values[field] ?? 0;
   const trend = (metric: string): object => ({

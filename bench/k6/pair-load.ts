@@ -5,7 +5,7 @@
 import exec from 'k6/execution';
 import type { Options } from 'k6/options';
 import { setTimeout } from 'k6/timers';
-import { makeUsers, webSocketUrl, type Account } from './accounts.ts';
+import { createUsers, webSocketUrl, type Account } from './accounts.ts';
 import { Device } from './device.ts';
 import { TREND_STATS } from './metrics.ts';
 import type { OpenLine } from './transport.ts';
@@ -34,10 +34,10 @@ export interface Prepared {
 }
 
 export function preparePairs(): Prepared {
-  return { url: webSocketUrl(), users: makeUsers(PAIRS * 2) };
+  return { url: webSocketUrl(), users: createUsers(PAIRS * 2) };
 }
 
-export function talkInPairs(open: OpenLine, { users }: Prepared): void {
+export function runPairLoad(open: OpenLine, { users }: Prepared): void {
   const first = (exec.vu.idInTest - 1) * 2;
   const [from, to] = [users[first], users[first + 1]];
   if (from === undefined || to === undefined) throw new TypeError('more virtual users than pairs');

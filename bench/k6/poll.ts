@@ -4,8 +4,8 @@
  *   k6 run -e URL=http://127.0.0.1:8080 -e PAIRS=20 -e WINDOW=8 -e SECONDS=10 bench/k6/poll.ts
  */
 import type { Options } from 'k6/options';
-import { lineOf, type Summary } from './metrics.ts';
-import { PAIR_OPTIONS, preparePairs, talkInPairs, type Prepared } from './pair-load.ts';
+import { formatSummary, type Summary } from './metrics.ts';
+import { PAIR_OPTIONS, preparePairs, runPairLoad, type Prepared } from './pair-load.ts';
 import { pollLine } from './poll-transport.ts';
 
 export const options: Options = PAIR_OPTIONS;
@@ -15,9 +15,9 @@ export function setup(): Prepared {
 }
 
 export default function pair(prepared: Prepared): void {
-  talkInPairs(pollLine, prepared);
+  runPairLoad(pollLine, prepared);
 }
 
 export function handleSummary(summary: Summary): { stdout: string } {
-  return lineOf('poll', summary);
+  return formatSummary('poll', summary);
 }

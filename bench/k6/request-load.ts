@@ -5,7 +5,7 @@
 import exec from 'k6/execution';
 import http from 'k6/http';
 import type { Options } from 'k6/options';
-import { makeUsers, type Account } from './accounts.ts';
+import { createUsers, type Account } from './accounts.ts';
 import { ackMs, deliveries, duplicates, refused, sends, TREND_STATS } from './metrics.ts';
 import { count, FILLING, SECONDS, URL_BASE } from './environment.ts';
 
@@ -32,10 +32,10 @@ export interface Prepared {
 export type SendRequest = (to: string, body: object) => readonly [path: string, request: object];
 
 export function prepareUsers(): Prepared {
-  return { users: makeUsers(STREAMS * 2) };
+  return { users: createUsers(STREAMS * 2) };
 }
 
-export function sendByRequests(requestOf: SendRequest, { users }: Prepared): void {
+export function runRequestLoad(requestOf: SendRequest, { users }: Prepared): void {
   const first = (exec.vu.idInTest - 1) * 2;
   const [from, to] = [users[first], users[first + 1]];
   if (from === undefined || to === undefined) throw new TypeError('more streams than users');

@@ -4,8 +4,8 @@
  *   k6 run -e URL=http://127.0.0.1:8080 -e STREAMS=10 -e SECONDS=10 bench/k6/rest.ts
  */
 import type { Options } from 'k6/options';
-import { lineOf, type Summary } from './metrics.ts';
-import { prepareUsers, REQUEST_OPTIONS, sendByRequests, type Prepared } from './request-load.ts';
+import { formatSummary, type Summary } from './metrics.ts';
+import { prepareUsers, REQUEST_OPTIONS, runRequestLoad, type Prepared } from './request-load.ts';
 
 export const options: Options = REQUEST_OPTIONS;
 
@@ -14,9 +14,9 @@ export function setup(): Prepared {
 }
 
 export default function send(prepared: Prepared): void {
-  sendByRequests((to, body) => [`/v1/conversations/${to}/messages`, { body }], prepared);
+  runRequestLoad((to, body) => [`/v1/conversations/${to}/messages`, { body }], prepared);
 }
 
 export function handleSummary(summary: Summary): { stdout: string } {
-  return lineOf('rest', summary);
+  return formatSummary('rest', summary);
 }

@@ -70,7 +70,7 @@ describe('a reader that keeps a copy outside the broker', () => {
     assert.deepEqual(
       unflushed?.conversations.map(({ conversation }) => hex(conversation)),
       [hex(DIRECT)],
-      'while a flush is under way',
+      'while a flush is in progress',
     );
     release();
     await node.waitForFlush();

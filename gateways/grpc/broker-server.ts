@@ -203,7 +203,7 @@ export class BrokerServer implements Metered {
     const scopes = await this.#options.getScopes(token);
     const missing = needed.find((scope) => !scopes.includes(scope));
     if (missing === undefined) return scopes;
-    throw new ParleyError('SCOPE_REQUIRED', `the token lacks the scope ${missing}`, {
+    throw new ParleyError('SCOPE_REQUIRED', `the token is missing the required scope ${missing}`, {
       scope: missing,
     });
   }

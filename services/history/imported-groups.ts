@@ -107,7 +107,7 @@ const WITH_MEMBERS = { through: 0, changesThrough: 0 };
 
 export function checkGroupSettings(group: Pick<GroupRequest, 'slowModeMs' | 'keepMs'>): void {
   if (group.slowModeMs < 0 || group.slowModeMs > SLOW_MODE_MS_MAX)
-    throw badField('slowModeMs', 'is not between 0 and a day');
+    throw badField('slowModeMs', 'must be between 0 and 24 hours');
   if (group.keepMs < 0 || group.keepMs > RETENTION_MS_MAX)
     throw badField('keepMs', 'is not between 0 and 100 years');
 }

@@ -307,8 +307,8 @@ describe('encrypted conversations in browsers', () => {
     const sure = again.getByRole('group', { name: 'Reset encryption?' });
     await sure.getByRole('button', { name: 'Reset encryption' }).click();
     await again.getByText('You can now read your encrypted messages on this device.').waitFor();
-    await send(again, 'it is me, anew');
-    await waitForRows(bob, (rows) => rows.at(-1)?.text === 'it is me, anew');
+    await send(again, 'it is me again');
+    await waitForRows(bob, (rows) => rows.at(-1)?.text === 'it is me again');
     await bob.getByText('Alice Ray’s safety number changed').waitFor();
     await waitFor(async () => (await number()) !== former);
     await checkAccessibility(bob, 'a changed safety number');

@@ -59,7 +59,7 @@ describe('latency under a load of 1,000 messages per second', function () {
           ratePerSecond: SENDS_A_SECOND,
           bodyBytes: 1024,
           marks: true,
-          carrier: 'websocket',
+          transport: 'websocket',
           focus: [],
           sendsMax: 0,
           deliveriesPerSend: 0,

@@ -390,7 +390,6 @@ class Checker {
 
 const orders = new WeakMap<readonly HistoryEvent[], readonly HistoryEvent[]>();
 
-/** Sorted by time. Events with the same time keep their order. */
 /** A reader's name is the device name followed by its connection number. */
 function seenBy({ reader, conversation }: SeenEvent, sequence: number): string {
   return `${reader.replace(/#.*$/, '')} ${conversation}/${sequence}`;

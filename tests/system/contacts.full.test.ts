@@ -32,7 +32,7 @@ describe('contacts', () => {
     await assertRejected(identity.setContact(ann, bob.userId, 'blocked'), 'SHARD_UNAVAILABLE');
     isAway = false;
     await identity.reconcileContacts();
-    assert.deepEqual(told, ['blocked'], 'a call may still be under way');
+    assert.deepEqual(told, ['blocked'], 'a call may still be in progress');
     await clock.advance(61_000);
     await identity.reconcileContacts();
     await identity.reconcileContacts();

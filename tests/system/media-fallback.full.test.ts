@@ -56,7 +56,7 @@ describe('the process that prepares an image', () => {
       [
         'interrupted: the process crashed or was killed',
         'unscanned: the virus scanner failed with exit code 2',
-        'postponed: there is no such file',
+        'postponed: file not found',
       ],
     );
   });

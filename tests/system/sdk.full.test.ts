@@ -255,5 +255,3 @@ async function copyOf(store: StorePort): Promise<StorePort> {
     );
   return copy;
 }
-
-/** System tests wait for conditions rather than for fixed delays. A test fails if a condition is not met within 30 s. */

@@ -145,7 +145,7 @@ export class DirectoryStore implements FileStore {
       const start = (number - 1) * PART_BYTES;
       const end = Math.min(until, start + PART_BYTES);
       const file = await openIfExists(this.#getPath(key, number));
-      if (file === undefined) throw new ParleyError('MEDIA_UNKNOWN', 'there is no such file');
+      if (file === undefined) throw new ParleyError('MEDIA_UNKNOWN', 'file not found');
       try {
         yield* readPart(file, this.#secret, { from: at - start, until: end - start });
       } finally {
@@ -170,7 +170,7 @@ export class DirectoryStore implements FileStore {
   }
 
   #getPath(key: string, number: number): string {
-    if (!KEY.test(key)) throw new ParleyError('MEDIA_UNKNOWN', 'there is no such file');
+    if (!KEY.test(key)) throw new ParleyError('MEDIA_UNKNOWN', 'file not found');
     return join(this.#directory, key.slice(-2), `${key}.${number}`);
   }
 

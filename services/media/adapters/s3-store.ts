@@ -295,7 +295,7 @@ function toStoreError(cause: unknown): ParleyError {
   if (name === 'BadDigest')
     return new ParleyError('CHECKSUM_MISMATCH', 'the part was corrupted in transit', {}, { cause });
   if (/^(NoSuchUpload|NoSuchKey|NotFound)$/.test(name))
-    return new ParleyError('MEDIA_UNKNOWN', 'there is no such file', {}, { cause });
+    return new ParleyError('MEDIA_UNKNOWN', 'file not found', {}, { cause });
   // Network and TLS errors are plain errors with a code.
   const code = name === 'Error' && cause instanceof Error && 'code' in cause ? cause.code : name;
   return new ParleyError(

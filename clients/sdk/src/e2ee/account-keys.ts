@@ -271,7 +271,7 @@ export class AccountKeys {
       const secrets = await this.#createSecrets(Math.max(0, ...numbers) + 1);
       const account = toAccount(this.#options.client.me(), secrets);
       await this.#save({ secrets, code: undefined, recipients: [] });
-      await this.#packages.generate(account, secrets.vaultKeys, 'anew');
+      await this.#packages.generate(account, secrets.vaultKeys, 'reset');
       await this.#finishRotation();
       await this.#check();
     });

@@ -79,11 +79,11 @@ export class OwnPackages {
     }));
   }
 
-  /** `all` creates enough packages to displace all existing ones. `anew` creates packages for a new account key. */
+  /** `all` creates enough packages to displace all existing ones. `reset` creates packages for a new account key. */
   async generate(
     account: Account,
     keys: readonly VaultKey[],
-    which: 'more' | 'all' | 'anew',
+    which: 'more' | 'all' | 'reset',
   ): Promise<void> {
     const { groups, host, call, packagesMax } = this.#options;
     const count = which === 'all' ? packagesMax : Math.ceil(packagesMax / 3);
@@ -99,7 +99,7 @@ export class OwnPackages {
       accountKey: toBase64(account.publicKey),
       packages,
       lastPackage: last,
-      ...(which === 'anew' ? { replace: true } : {}),
+      ...(which === 'reset' ? { replace: true } : {}),
     });
   }
 

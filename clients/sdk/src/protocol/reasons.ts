@@ -18,8 +18,8 @@ export type Code =
   | 'internal'
   | 'data_loss';
 
-/** never: do not repeat; fix: correct it first; sign_in: sign in anew; wait: after retryAfterMs;
- * backoff: the same again, later; reread: read the state again, then redo. */
+/** never: do not repeat; fix: correct it first; sign_in: sign in again; wait: after retryAfterMs;
+ * backoff: retry later; reread: reload the state, then retry. */
 export type Retry = 'never' | 'fix' | 'sign_in' | 'wait' | 'backoff' | 'reread';
 
 export interface ReasonRule {

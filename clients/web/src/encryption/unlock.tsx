@@ -61,7 +61,7 @@ function LinkWithScanned({ code, onCancel }: { code: string; onCancel: () => voi
 export function Unlock(): ReactNode {
   const endToEnd = useEndToEnd();
   const { hasRecovery } = useEncryption();
-  const [way, setWay] = useState<'recovery' | 'anew' | undefined>(undefined);
+  const [way, setWay] = useState<'recovery' | 'reset' | undefined>(undefined);
   const isOnlyDevice = useHasOtherLinkedDevice(true) === false;
   return (
     <>
@@ -80,7 +80,7 @@ export function Unlock(): ReactNode {
           isFirst
         />
       )}
-      {way === 'anew' ? (
+      {way === 'reset' ? (
         <ResetKeys onCancel={() => setWay(undefined)} />
       ) : (
         <div className="card-list">
@@ -94,7 +94,7 @@ export function Unlock(): ReactNode {
           <ActionRow
             icon="trash"
             label={strings.beginAnew}
-            onClick={() => setWay('anew')}
+            onClick={() => setWay('reset')}
             isGrave
           />
         </div>

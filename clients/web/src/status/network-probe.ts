@@ -51,7 +51,9 @@ async function probeHttp(): Promise<NetworkState> {
     const init = { cache: 'no-store', signal: AbortSignal.timeout(ANSWER_MS_MAX) } as const;
     const body: unknown = await (await fetch(PATH, init)).json();
     // If the response does not include an error reason, it came from a proxy whose upstream server is unavailable.
-    return getReason(body) === undefined ? OPEN : { isBlocked: true, mend: getSuggestedFix(body) };
+    return getReason(body) === undefined
+      ? OPEN
+      : { isBlocked: true, suggestedFix: getSuggestedFix(body) };
   } catch {
     return OPEN;
   }

@@ -44,7 +44,7 @@ describe('status', () => {
 
   it('explains the cause and the fix instead of staying "Offline" behind a proxy that drops WebSockets', () => {
     const offline = { ...LIVE, phase: 'offline' } as const;
-    const blocked = { isBlocked: true, mend: 'pass on Upgrade' };
+    const blocked = { isBlocked: true, suggestedFix: 'pass on Upgrade' };
     assert.equal(computeStatus(offline, seen(0, false, blocked)), undefined);
     assert.equal(computeStatus(LIVE, seen(0, true, blocked)), undefined);
     const textOf = (line: NetworkState): string => {

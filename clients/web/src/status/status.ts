@@ -11,7 +11,7 @@ export type Status =
   | { readonly is: 'not-saved' }
   | { readonly is: 'offline'; readonly waiting: number }
   /** HTTP requests reach the server, but WebSocket connections do not. */
-  | { readonly is: 'blocked'; readonly mend: string | undefined }
+  | { readonly is: 'blocked'; readonly suggestedFix: string | undefined }
   /** The client will not retry automatically. */
   | { readonly is: 'refused'; readonly reason: Reason }
   | { readonly is: 'catching-up' }
@@ -24,7 +24,7 @@ export interface NetworkState {
   /** True if HTTP requests get through but WebSocket connections do not. */
   readonly isBlocked: boolean;
   /** The fix that the server suggests. */
-  readonly mend?: string | undefined;
+  readonly suggestedFix?: string | undefined;
 }
 
 export interface StatusInputs {
@@ -41,7 +41,9 @@ export function computeStatus(connection: ConnectionState, seen: StatusInputs): 
   if (isLate && connection.phase === 'stopped' && connection.reason !== undefined)
     return { is: 'refused', reason: connection.reason };
   if (isLate && isOffline(connection))
-    return line.isBlocked ? { is: 'blocked', mend: line.mend } : { is: 'offline', waiting };
+    return line.isBlocked
+      ? { is: 'blocked', suggestedFix: line.suggestedFix }
+      : { is: 'offline', waiting };
   if (isLate && connection.phase === 'catching-up') return { is: 'catching-up' };
   if (!connection.saved) return { is: 'not-saved' };
   if (connection.readOnly) return { is: 'read-only' };
@@ -55,7 +57,9 @@ export function isOffline({ phase }: ConnectionState): boolean {
 /** Returns multi-line advice for the status, if there is any. */
 export function getStatusAdvice(status: Status): string | undefined {
   if (status.is !== 'blocked') return undefined;
-  return status.mend === undefined ? strings.webSocketsStopped : formatOperatorHint(status.mend);
+  return status.suggestedFix === undefined
+    ? strings.webSocketsStopped
+    : formatOperatorHint(status.suggestedFix);
 }
 
 export function statusText(status: Status): string {
