@@ -173,6 +173,6 @@ function selectRecipients(
 }
 
 function toUuid(userId: string): string {
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- ids that the log itself told
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the IDs come from the log
   return encodeUuid(parseId('usr', userId as UserId, 'userId'));
 }

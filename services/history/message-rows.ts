@@ -159,7 +159,7 @@ function toTextShape({ body, entities }: SourceText, users: ReadonlyMap<string, 
  * Control characters that are not allowed in messages. They are replaced with spaces to preserve the offsets of the
  * text that follows.
  */
-// oxlint-disable-next-line no-control-regex -- they are what is looked for
+// oxlint-disable-next-line no-control-regex -- the pattern matches these characters on purpose
 const CONTROLS = /[\u0000-\u0008\u000e-\u001f]/g;
 
 function toAttachmentShape({ file, mediaId }: Attachment): Fields<AttachmentShape> {

@@ -11,7 +11,7 @@ export const PASSWORD_MIN = 8;
 export const PASSWORD_MAX = 128;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 /** U+0000 and the other C0 controls except tab and newline. DEL and C1 are treated as ordinary text. */
-// oxlint-disable-next-line no-control-regex -- they are what is looked for
+// oxlint-disable-next-line no-control-regex -- the pattern matches these characters on purpose
 const CONTROL = /[\u0000-\u0008\u000b-\u001f]/;
 
 export function checkUsername(username: unknown): string {

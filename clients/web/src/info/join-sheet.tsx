@@ -100,6 +100,6 @@ function useOpenIfMember(code: string, enter: (id: string) => void): void {
   const isIn = info?.kind === 'group' && info.role !== undefined;
   useEffect(() => {
     if (group !== undefined && isIn) enter(group.id);
-    // oxlint-disable-next-line react-hooks/exhaustive-deps -- `enter` is another one with each rendering
+    // oxlint-disable-next-line react-hooks/exhaustive-deps -- `enter` changes on every render
   }, [group, isIn]);
 }

@@ -147,7 +147,7 @@ function VideoAttachment(props: MediaProps): ReactNode {
           <span className="length">{length}</span>
         </button>
       ) : (
-        // oxlint-disable-next-line jsx-a11y/media-has-caption -- people's own films have none
+        // oxlint-disable-next-line jsx-a11y/media-has-caption -- user-uploaded videos have no captions
         <video
           src={url}
           controls

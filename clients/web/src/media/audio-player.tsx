@@ -54,7 +54,7 @@ export function AudioPlayer(props: AudioPlayerProps): ReactNode {
       <span className="length">
         {formatDuration(progress > 0 ? progress * lengthMs : lengthMs)}
       </span>
-      {/* oxlint-disable-next-line jsx-a11y/media-has-caption -- what people say has none */}
+      {/* oxlint-disable-next-line jsx-a11y/media-has-caption -- voice messages have no captions */}
       <audio
         ref={player}
         src={url}

@@ -41,7 +41,7 @@ export function usePoster(
       clearTimeout(timer);
       if (made !== '') URL.revokeObjectURL(made);
     };
-    // oxlint-disable-next-line react-hooks/exhaustive-deps -- of a film that is there nothing else changes
+    // oxlint-disable-next-line react-hooks/exhaustive-deps -- the other fields of an existing video never change
   }, [files, conversationId, mediaId, isWanted, sequence]);
   return url;
 }

@@ -2,7 +2,7 @@
 import { isBlank, normalizeLineEnds } from './text-cleanup.ts';
 
 /** Invisible characters that the server rejects. They can come from terminal output or corrupted text that was pasted in. */
-// oxlint-disable-next-line no-control-regex -- they are what is looked for
+// oxlint-disable-next-line no-control-regex -- the pattern matches these characters on purpose
 const NO_TEXT = /[\0-\u0008\u000e-\u001f]|\p{Surrogate}/gu;
 
 /** Converts line endings from other systems and word processors to line feeds, and removes non-text characters. */

@@ -133,7 +133,7 @@ function useTimelineState(timeline: Timeline): TimelineState {
 
 /** Returns the unread count as of when the unread divider was placed. */
 function useUnreadCount({ info }: Conversation, newFrom: number | undefined): number {
-  // oxlint-disable-next-line react-hooks/exhaustive-deps -- read again only with another line
+  // oxlint-disable-next-line react-hooks/exhaustive-deps -- recompute only when the divider moves
   return useMemo(() => info.get().unread, [info, newFrom]);
 }
 
