@@ -45,7 +45,7 @@ interface Comparison {
 }
 
 const PARLEY = fileURLToPath(new URL('../tools/parley.ts', import.meta.url));
-const PEOPLE = 300;
+const USERS = 300;
 const DIRECTS_EACH = 8;
 const GROUPS = 60;
 const ERROR_MAX = 0.2;
@@ -111,11 +111,11 @@ async function measureCases(
 ): Promise<readonly (readonly [Case, Measurements])[]> {
   const server = await startCluster(hasSearch ? {} : { PARLEY_FEATURES_OFF: 'search' }, nodes);
   try {
-    const users = await createUsers(server.url, 'model', PEOPLE);
+    const users = await createUsers(server.url, 'model', USERS);
     const senders = users.map((_, user) => ({
       user,
       targets: Array.from({ length: DIRECTS_EACH }, (_, k) =>
-        toDirectTarget(users[(user + k + 1) % PEOPLE]),
+        toDirectTarget(users[(user + k + 1) % USERS]),
       ),
     }));
     const load = { ...buildSendLoad(options, server), users, senders, readsBack: true };
@@ -146,7 +146,7 @@ async function createGroupSenders(
   members: number,
 ): Promise<SendLoad['senders']> {
   const senders = [];
-  for (let user = 0; user < PEOPLE; user += PEOPLE / GROUPS) {
+  for (let user = 0; user < USERS; user += USERS / GROUPS) {
     const all = [...users, ...users].slice(user, user + members);
     senders.push({ user, targets: [await createGroup(server.url, all)] });
   }
@@ -164,7 +164,7 @@ async function compareToModel(run: {
   const cores = (availableParallelism() - figures.generatorCores) / cluster.nodes;
   const inputs = {
     costs,
-    users: PEOPLE,
+    users: USERS,
     online: '100%',
     peak: 1,
     'messages-per-day': Math.max(1, figures.sendsPerSecond) * 86_400,

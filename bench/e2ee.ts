@@ -30,11 +30,11 @@ async function measureGroup(size: number, url: string, bytes: number): Promise<R
   const members = [bob, ...others].map(({ account }) => account.userId);
   const group = { requestId: crypto.randomUUID(), encryption: 'mls', members };
   const made = await ana.request<{ conversationId: string }>('Conversations.Create', group);
-  const talk = new ConversationBench(made.conversationId, [ana, bob], guest.account.userId);
+  const bench = new ConversationBench(made.conversationId, [ana, bob], guest.account.userId);
   const text = 'x'.repeat(bytes);
-  const change = await talk.measureChanges(text);
-  const message = await talk.measureMessages(text);
-  const late = await talk.measureNewDevice(url, `sealed${size}x0`);
+  const change = await bench.measureChanges(text);
+  const message = await bench.measureMessages(text);
+  const late = await bench.measureNewDevice(url, `sealed${size}x0`);
   for (const device of [ana, bob, guest]) await device.stop();
   return { ...change, ...message, ...late };
 }

@@ -17,18 +17,18 @@ const POLL_MS = 250;
 export async function measureEmptyNode(
   server: ServerUnderLoad,
   options: BenchOptions,
-  people: { readonly users: readonly Account[]; write(seconds: number): Promise<unknown> },
+  users: { readonly users: readonly Account[]; write(seconds: number): Promise<unknown> },
 ): Promise<Report> {
   const logged = (): Promise<number> => sumMetric(server, 'parley_store_engine_bytes_total');
   if (server.wipeDisk === undefined || (await logged()) === 0)
     throw new TypeError('the empty scenario requires --log-url and a single node');
-  while ((await logged()) < options.megabytes * MB) await people.write(WRITE_SECONDS);
+  while ((await logged()) < options.megabytes * MB) await users.write(WRITE_SECONDS);
   const megabytes = Math.round((await logged()) / MB);
-  const heads = await fetchHeads(server.url, people.users);
+  const heads = await fetchHeads(server.url, users.users);
   if (heads === undefined) throw new TypeError('the conversations cannot be listed');
   const { url, beganMs } = await server.wipeDisk();
   for (;;) {
-    const found = await fetchHeads(url, people.users);
+    const found = await fetchHeads(url, users.users);
     if (found?.join() === heads.join()) break;
     if (found !== undefined)
       throw new TypeError('the node is ready, but its data differs from before');

@@ -10,7 +10,7 @@ import { readCpuSeconds, getProcessTree, readResidentBytes } from './machine.ts'
 import type { BenchOptions, Report } from './options.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
-const PEOPLE = 50;
+const USERS = 50;
 const CONVERSATIONS = 20;
 const FIRST_MS = 1_500_000_000_000;
 const MINUTE_MS = 60_000;
@@ -59,19 +59,19 @@ export async function runImport(server: ServerUnderLoad, options: BenchOptions):
 function writeMessages(path: string, messages: number): void {
   const file = openSync(path, 'w');
   const write = (line: object): number => writeSync(file, `${JSON.stringify(line)}\n`);
-  const people = Array.from({ length: PEOPLE }, (_, i) => `person${i}`);
-  for (const id of people) write({ type: 'person', id, name: id });
+  const users = Array.from({ length: USERS }, (_, i) => `person${i}`);
+  for (const id of users) write({ type: 'person', id, name: id });
   for (let i = 0; i < CONVERSATIONS; i++)
-    write({ type: 'conversation', id: `c${i}`, name: `Channel ${i}`, members: people });
+    write({ type: 'conversation', id: `c${i}`, name: `Channel ${i}`, members: users });
   for (let i = 0; i < messages; i++)
     write({
       type: 'message',
       conversation: `c${i % CONVERSATIONS}`,
       id: String(i),
-      sender: people[(i * 7) % PEOPLE],
+      sender: users[(i * 7) % USERS],
       timeMs: FIRST_MS + i * MINUTE_MS,
       text: `${i}: ${WORDS}`,
-      ...(i % 10 === 0 && { reactions: [{ emoji: '👍', people: [people[i % PEOPLE]] }] }),
+      ...(i % 10 === 0 && { reactions: [{ emoji: '👍', people: [users[i % USERS]] }] }),
     });
   closeSync(file);
 }

@@ -27,10 +27,10 @@ interface Change {
 
 export async function runPresence(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const groups = Math.max(1, Math.round(options.connections / GROUP));
-  const people = await createUsers(server.url, 'there', groups * GROUP);
+  const users = await createUsers(server.url, 'there', groups * GROUP);
   const delays = new Histogram();
   const changes = new Map<string, Change>();
-  const clients = people.map(
+  const clients = users.map(
     () =>
       new LoadClient({
         onRow: () => undefined,
@@ -42,19 +42,19 @@ export async function runPresence(server: ServerUnderLoad, options: BenchOptions
         },
       }),
   );
-  await watchEachOther(server, people, clients);
+  await watchEachOther(server, users, clients);
   await sleep(options.warm * 1000);
   const quietCores = await measureCores(server, options.seconds);
-  const everyMs = 60_000 / (people.length * CHANGES_A_MINUTE);
+  const everyMs = 60_000 / (users.length * CHANGES_A_MINUTE);
   const beganMs = performance.now();
   const changing = measureCores(server, options.seconds);
   let changed = 0;
   for (; changed * everyMs < options.seconds * 1000; changed++) {
     await sleep(Math.max(0, beganMs + changed * everyMs - performance.now()));
     // Pick a user from a different group each time.
-    const at = (changed * GROUP + Math.floor(changed / groups)) % people.length;
-    const status = changes.get(people[at]?.userId ?? '')?.status === 'busy' ? 'online' : 'busy';
-    changes.set(people[at]?.userId ?? '', { status, atMs: performance.now(), left: GROUP - 1 });
+    const at = (changed * GROUP + Math.floor(changed / groups)) % users.length;
+    const status = changes.get(users[at]?.userId ?? '')?.status === 'busy' ? 'online' : 'busy';
+    changes.set(users[at]?.userId ?? '', { status, atMs: performance.now(), left: GROUP - 1 });
     await clients[at]?.call('Presence.Set', encodeSetPresence(status), () => undefined);
   }
   const cores = await changing;
@@ -62,7 +62,7 @@ export async function runPresence(server: ServerUnderLoad, options: BenchOptions
   for (const client of clients) client.close();
   const { p50, p99 } = delays.summary();
   return {
-    people: people.length,
+    people: users.length,
     watchedEach: GROUP - 1,
     changes: changed,
     quietServerCores: round(quietCores),
@@ -75,18 +75,18 @@ export async function runPresence(server: ServerUnderLoad, options: BenchOptions
 
 async function watchEachOther(
   server: ServerUnderLoad,
-  people: readonly Account[],
+  users: readonly Account[],
   clients: readonly LoadClient[],
 ): Promise<void> {
   const groups: string[] = [];
-  for (let at = 0; at < people.length; at += GROUP)
-    groups.push(await createGroup(server.url, people.slice(at, at + GROUP)));
+  for (let at = 0; at < users.length; at += GROUP)
+    groups.push(await createGroup(server.url, users.slice(at, at + GROUP)));
   let next = 0;
   const connect = async (): Promise<void> => {
-    for (let i = next++; i < people.length; i = next++) {
+    for (let i = next++; i < users.length; i = next++) {
       const first = i - (i % GROUP);
-      const others = people.slice(first, first + GROUP).filter((one) => one !== people[i]);
-      await clients[i]?.connect(server, people[i] as Account, { marks: false, turn: i });
+      const others = users.slice(first, first + GROUP).filter((one) => one !== users[i]);
+      await clients[i]?.connect(server, users[i] as Account, { marks: false, turn: i });
       clients[i]?.sendRaw(
         encodeFocus(
           // The server reports presence only for members of a focused conversation.

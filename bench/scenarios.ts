@@ -33,7 +33,7 @@ function buildPairLoads(
   options: BenchOptions,
 ): SendLoad[] {
   const each = Math.max(1, Math.round(options.conversations / options.pairs));
-  const targetsOf = (sender: number): string[] =>
+  const getTargets = (sender: number): string[] =>
     Array.from({ length: each }, (_, k) =>
       toDirectTarget(users[(sender + 2 * k + 1) % users.length]),
     );
@@ -48,7 +48,7 @@ function buildPairLoads(
       users[pair * 2] as Account,
       users[pair * 2 + 1] as Account,
     ]);
-    const senders = mine.map((pair, i) => ({ user: i * 2, targets: targetsOf(pair * 2) }));
+    const senders = mine.map((pair, i) => ({ user: i * 2, targets: getTargets(pair * 2) }));
     return {
       ...buildSendLoad(options, server),
       users: online,

@@ -12,7 +12,7 @@ import { loadCorpus, createTextGenerator, type SearchText } from './search-text.
 import { toDirectTarget } from './send-load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
-const PEOPLE = 200;
+const USERS = 200;
 /** The number of other users that each user messages. */
 const PEERS = 20;
 const WINDOW = 8;
@@ -24,12 +24,12 @@ const POLL_MS = 500;
 const INDEXED_MS_MAX = 3_600_000;
 
 export async function runSearch(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const people = await createUsers(server.url, 'word', PEOPLE);
+  const users = await createUsers(server.url, 'word', USERS);
   const { corpus, messages } = options;
   const text =
     corpus === undefined ? createTextGenerator(options.bytes) : loadCorpus(corpus, options.bytes);
   const beganMs = performance.now();
-  const textBytes = await sendMessages(server, people, messages, text);
+  const textBytes = await sendMessages(server, users, messages, text);
   const writtenMs = performance.now();
   const lagSeconds = round(await sumMetric(server, LAG));
   await waitForIndex(server, writtenMs);
@@ -39,7 +39,7 @@ export async function runSearch(server: ServerUnderLoad, options: BenchOptions):
     'status',
   ]);
   const indexBytes = Number(bytes) / options.messages;
-  const alone = await measureSearches(server, people, text, 1);
+  const alone = await measureSearches(server, users, text, 1);
   return {
     messages: options.messages,
     sendsPerSecond: Math.round((options.messages * 1000) / (writtenMs - beganMs)),
@@ -49,27 +49,27 @@ export async function runSearch(server: ServerUnderLoad, options: BenchOptions):
     textBytesPerMessage: Math.round(textBytes / messages),
     indexShareOfText: round(Number(bytes) / textBytes),
     alone,
-    together: await measureSearches(server, people, text, AT_ONCE),
+    together: await measureSearches(server, users, text, AT_ONCE),
   };
 }
 
 /** Returns the number of text bytes sent. */
 async function sendMessages(
   server: ServerUnderLoad,
-  people: readonly Account[],
+  users: readonly Account[],
   messages: number,
   source: SearchText,
 ): Promise<number> {
   let left = messages;
   let bytes = 0;
-  const lanes = people.map(async (account, i) => {
+  const lanes = users.map(async (account, i) => {
     const client = new LoadClient({ onRow: () => undefined, closed: () => undefined });
     await client.connect(server, account, { marks: false, turn: i });
     let turn = 0;
     const one = async (): Promise<void> => {
       while (left > 0) {
         left--;
-        const peer = people[(i + 1 + (turn++ % PEERS)) % people.length];
+        const peer = users[(i + 1 + (turn++ % PEERS)) % users.length];
         const text = Buffer.from(source.nextMessage());
         bytes += text.length;
         while ((await sendAndWait(client, toDirectTarget(peer), text)) !== 'commit')
@@ -99,7 +99,7 @@ export async function waitForIndex(server: ServerUnderLoad, writtenMs: number): 
 
 async function measureSearches(
   { url }: ServerUnderLoad,
-  people: readonly Account[],
+  users: readonly Account[],
   source: SearchText,
   atOnce: number,
 ): Promise<Report> {
@@ -108,7 +108,7 @@ async function measureSearches(
   let next = 0;
   const one = async (): Promise<void> => {
     for (let i = next++; i < SEARCHES; i = next++) {
-      const token = people[i % people.length]?.accessToken ?? '';
+      const token = users[i % users.length]?.accessToken ?? '';
       const beganMs = performance.now();
       const path = `/v1/search/messages?query=${encodeURIComponent(source.nextQuery())}`;
       const { status, body } = await call(url, 'GET', path, { token });

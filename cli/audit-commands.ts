@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { Command, Option } from 'commander';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
 import {
-  ask,
+  callServer,
   listAll,
   withPagination,
   printResult,
@@ -62,7 +62,7 @@ function listCommand(): Command {
   );
   return withPagination(command, 'entry').action(async (options: ListOptions & Filters) => {
     const query = toQuery(options);
-    const entries = await ask(command, (admin) =>
+    const entries = await callServer(command, (admin) =>
       listAll(
         options,
         async (page) => {
@@ -108,7 +108,7 @@ function exportCommand(): Command {
     const lineOf =
       format === 'csv' ? toCsvRow : (entry: Entry): string => `${formatJson(toJsonEntry(entry))}\n`;
     if (format === 'csv') await write(CSV_BOM + formatCsvLine(COLUMNS.map(([title]) => title)));
-    const count = await ask(command, async (admin) => {
+    const count = await callServer(command, async (admin) => {
       for (let after = '', written = 0; ; ) {
         const { entries, hasMore } = await admin.listAudit({ ...query, after });
         await write(entries.map(lineOf).join(''));
@@ -127,7 +127,7 @@ function verifyCommand(): Command {
     .option('--holds <hash>', 'also verify that the log still contains the entry with this hash');
   return withJson(command).action(
     async ({ holds, ...options }: JsonOption & { holds?: string }) => {
-      const proof = await ask(command, async (admin) => {
+      const proof = await callServer(command, async (admin) => {
         const kept = holds === undefined ? { fault: '' } : await admin.verifyAudit({ holds });
         for (let after = '', entries = 0; ; ) {
           const part = await admin.verifyAudit({ after });

@@ -12,7 +12,13 @@ import type { Backup, BackupTest } from '../services/backup/contract.ts';
 import { embedCredentials } from '../services/backup/backup-location.ts';
 import type { Config } from '../server/config/config.ts';
 import { createLogger } from '../server/monitoring/log.ts';
-import { ask, loadSettings, printResult, withJson, type JsonOption } from './command-support.ts';
+import {
+  callServer,
+  loadSettings,
+  printResult,
+  withJson,
+  type JsonOption,
+} from './command-support.ts';
 import {
   pluralize,
   formatUtcTime,
@@ -84,7 +90,7 @@ function runOperation(
   given: string,
   act: 'make' | 'test',
 ): Promise<BackupResult> {
-  return ask(command, async (admin) => {
+  return callServer(command, async (admin) => {
     const { running } = await admin.getStatus({});
     const isTest = act === 'test';
     if (!running) return runLocally(command, given, act);
@@ -168,7 +174,7 @@ async function fetchBackups(
   given: string,
 ): Promise<{ readonly place: string; readonly backups: readonly Plain<pb.Backup>[] }> {
   if (given === '') {
-    const fromServer = await ask(command, async (admin) => {
+    const fromServer = await callServer(command, async (admin) => {
       const { running } = await admin.getStatus({});
       return running ? admin.listBackups({}) : undefined;
     });

@@ -1,6 +1,6 @@
 /** `parley bot …`: manages bot accounts. */
 import { Command } from 'commander';
-import { ask, listAll, withPagination, printResult, withJson } from './command-support.ts';
+import { callServer, listAll, withPagination, printResult, withJson } from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
 import { pluralize, formatDate, printOutput, printMessage, formatTable } from './output.ts';
 
@@ -24,7 +24,7 @@ function addCommand(): Command {
   return withJson(command).action(
     async (userName: string, options: JsonOption & { name?: string }) => {
       const displayName = options.name ?? '';
-      const answer = await ask(command, (admin) => admin.addBot({ userName, displayName }));
+      const answer = await callServer(command, (admin) => admin.addBot({ userName, displayName }));
       printResult(options, answer, () =>
         printMessage(
           answer.changed
@@ -39,7 +39,7 @@ function addCommand(): Command {
 function listCommand(): Command {
   const command = new Command('list').description('list bots, excluding removed bots');
   return withPagination(command, 'user-id').action(async (options: ListOptions) => {
-    const bots = await ask(command, (admin) =>
+    const bots = await callServer(command, (admin) =>
       listAll(
         options,
         async (page) => {
@@ -68,7 +68,7 @@ function removeCommand(): Command {
     .description('revoke all tokens of a bot and hide it; its messages are kept')
     .argument('<bot>', BOT);
   return withJson(command).action(async (named: string, options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.removeBot({ bot: named }));
+    const answer = await callServer(command, (admin) => admin.removeBot({ bot: named }));
     const name = answer.bot?.username ?? named;
     printResult(options, answer, () =>
       printMessage(
@@ -93,7 +93,9 @@ function tokenCommand(): Command {
   return withJson(command).action(
     async (bot: string, options: JsonOption & { name: string; scope: string }) => {
       const { name, scope } = options;
-      const answer = await ask(command, (admin) => admin.createBotToken({ bot, name, scope }));
+      const answer = await callServer(command, (admin) =>
+        admin.createBotToken({ bot, name, scope }),
+      );
       printResult(options, answer, () => {
         printOutput(answer.text);
         printMessage(
@@ -111,7 +113,7 @@ function urlCommand(): Command {
     .argument('[url]', 'URL that receives the events; omit it to stop delivery');
   return withJson(command).action(
     async (bot: string, to: string | undefined, options: JsonOption) => {
-      const answer = await ask(command, (admin) => admin.setBotUrl({ bot, url: to ?? '' }));
+      const answer = await callServer(command, (admin) => admin.setBotUrl({ bot, url: to ?? '' }));
       const name = answer.bot?.username ?? bot;
       printResult(options, answer, () => {
         if (to === undefined)

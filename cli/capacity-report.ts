@@ -31,14 +31,14 @@ export function formatTrial(tried: StepResult): string {
 }
 
 export function formatCapacity(fitting: MachineCapacity, habits: UsageProfile): string {
-  const { users, limit, limits, carried, machine } = fitting;
+  const { users, limit, limits, carried: sustained, machine } = fitting;
   return [
     users > 0
       ? `About ${formatApproximate(users)} users fit on this machine. The limit is ${LIMITS[limit]}.`
       : `Cannot estimate how many users fit on this machine. The cause is ${LIMITS[limit]}.`,
-    carried === null
+    sustained === null
       ? 'It did not sustain any tested rate with enough headroom.'
-      : `It sustained ${formatExact(carried.messagesPerSecond)} messages per second with a P99 delivery latency of ${formatApproximate(carried.p99Ms)} ms.`,
+      : `It sustained ${formatExact(sustained.messagesPerSecond)} messages per second with a P99 delivery latency of ${formatApproximate(sustained.p99Ms)} ms.`,
     '',
     formatTable(
       ['USERS', 'LIMITED BY'],

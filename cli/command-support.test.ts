@@ -3,9 +3,9 @@ import { describe, it } from 'mocha';
 import { listAll, type ListRequest } from './command-support.ts';
 
 /** A fake server that returns at most three items per page. */
-function letters(asked: ListRequest[]) {
+function createFakeLister(requests: ListRequest[]) {
   return (request: ListRequest): Promise<{ items: string[]; hasMore: boolean }> => {
-    asked.push(request);
+    requests.push(request);
     const rest = 'abcdefgh'.split('').filter((letter) => letter > request.after);
     const count = Math.min(3, request.limit || 3);
     return Promise.resolve({ items: rest.slice(0, count), hasMore: rest.length > count });
@@ -14,7 +14,7 @@ function letters(asked: ListRequest[]) {
 
 describe('lists in operator commands', () => {
   const list = async (options: object): Promise<string> =>
-    (await listAll(options, letters([]), (letter) => letter)).join('');
+    (await listAll(options, createFakeLister([]), (letter) => letter)).join('');
 
   it('read all pages if there is no limit', async () => {
     assert.equal(await list({}), 'abcdefgh');
@@ -22,10 +22,14 @@ describe('lists in operator commands', () => {
   });
 
   it('request only as many items as the limit shows', async () => {
-    const asked: ListRequest[] = [];
-    const found = await listAll({ limit: 4, after: 'b' }, letters(asked), (letter) => letter);
+    const requests: ListRequest[] = [];
+    const found = await listAll(
+      { limit: 4, after: 'b' },
+      createFakeLister(requests),
+      (letter) => letter,
+    );
     assert.equal(found.join(''), 'cdef');
-    assert.deepEqual(asked, [
+    assert.deepEqual(requests, [
       { after: 'b', limit: 4 },
       { after: 'e', limit: 1 },
     ]);

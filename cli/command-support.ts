@@ -26,7 +26,10 @@ const LIMIT = 100;
 const LIMIT_MAX = 1_000_000;
 
 /** Calls the server that is running on the data directory. If there is no such server, does the work in this process. */
-export function ask<T>(command: Command, work: (admin: AdminCalls) => Promise<T>): Promise<T> {
+export function callServer<T>(
+  command: Command,
+  work: (admin: AdminCalls) => Promise<T>,
+): Promise<T> {
   return withAdmin(loadSettings(command), work);
 }
 

@@ -4,7 +4,7 @@ import { toParleyError } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { ServerStatus } from '../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
-import { ask, printResult, withJson } from './command-support.ts';
+import { callServer, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
 import { diagnoseCluster, diagnoseNotRunning, diagnoseBackups, type Finding } from './findings.ts';
 import { pluralize, printOutput, printMessage, escapeControls } from './output.ts';
@@ -47,7 +47,7 @@ export function doctorCommand(): Command {
     `check all nodes for common problems and suggest fixes (exit code ${EXIT_FOUND} if any are found)`,
   );
   return withJson(command).action(async (options: JsonOption) => {
-    const [status, cluster, own] = await ask(command, async (admin) => {
+    const [status, cluster, own] = await callServer(command, async (admin) => {
       const serverStatus = await admin.getStatus({});
       if (!serverStatus.running) return [serverStatus, { nodes: [], shards: [] }, []];
       const [seen, reported, backups] = await Promise.all([

@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
-import { ask } from './command-support.ts';
+import { callServer } from './command-support.ts';
 import { checkWritable } from './output-file.ts';
 import { printMessage, formatSize } from './output.ts';
 
@@ -43,7 +43,7 @@ export function exportCommand(): Command {
         'specify exactly one of --everything, --conversation, --user',
       );
     await checkWritable('--output', output);
-    const bytes = await ask(command, async (admin) => {
+    const bytes = await callServer(command, async (admin) => {
       // An erased account no longer has a name.
       const isId = held && user.startsWith('usr_');
       const userId = user === '' || isId ? user : ((await admin.getUser({ user })).userId ?? '');

@@ -34,7 +34,7 @@ const STATE: Plain<NodeState> = {
 };
 const SHARD: Plain<ClusterShard> = { shard: 7, leader: 1, stoppedNodes: [], followers: [] };
 
-function node(number: number, more: Partial<Plain<ClusterNode>> = {}): Plain<ClusterNode> {
+function createNode(number: number, more: Partial<Plain<ClusterNode>> = {}): Plain<ClusterNode> {
   return {
     node: number,
     address: `host-${number}:1`,
@@ -49,8 +49,11 @@ function node(number: number, more: Partial<Plain<ClusterNode>> = {}): Plain<Clu
 }
 
 /** Returns the findings for a three-node cluster whose second node is unhealthy. */
-function found(second: Partial<Plain<ClusterNode>>, shard = SHARD, users = true): string[] {
-  const cluster: Plain<Cluster> = { nodes: [node(1), node(2, second), node(3)], shards: [shard] };
+function getFindings(second: Partial<Plain<ClusterNode>>, shard = SHARD, users = true): string[] {
+  const cluster: Plain<Cluster> = {
+    nodes: [createNode(1), createNode(2, second), createNode(3)],
+    shards: [shard],
+  };
   // The other fields do not affect the cluster checks.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const status = { processId: 5, roles: [], users: users ? { total: 0, disabled: 0 } : undefined };
@@ -65,7 +68,7 @@ const withState = (more: Partial<Plain<NodeState>>): Partial<Plain<ClusterNode>>
 
 describe('`parley doctor` findings', () => {
   it('are empty when everything is healthy', () => {
-    assert.deepEqual(found({ clockAheadMs: 500 }), []);
+    assert.deepEqual(getFindings({ clockAheadMs: 500 }), []);
   });
 
   const cases: readonly [string, Partial<Plain<ClusterNode>>, RegExp][] = [
@@ -116,23 +119,26 @@ describe('`parley doctor` findings', () => {
   ];
   for (const [title, second, line] of cases)
     it(title, () => {
-      const lines = found(second);
+      const lines = getFindings(second);
       assert.equal(lines.length, 1, lines.join('\n'));
       assert.match(lines[0] ?? '', line);
     });
 
   it('include leaderless shards, faults and an unresponsive accounts service', () => {
-    assert.match(found({}, { ...SHARD, leader: 0 }).join(), /^0: no leader for shard 7:/);
+    assert.match(getFindings({}, { ...SHARD, leader: 0 }).join(), /^0: no leader for shard 7:/);
     assert.match(
-      found({}, { ...SHARD, stoppedNodes: [3] }).join(),
+      getFindings({}, { ...SHARD, stoppedNodes: [3] }).join(),
       /^3: stopped shard 7 after a fault/,
     );
-    assert.match(found({}, SHARD, false).join(), /^0: the accounts database is not responding/);
+    assert.match(
+      getFindings({}, SHARD, false).join(),
+      /^0: the accounts database is not responding/,
+    );
   });
 
   it('ignore the order of the node list, and do not treat an unknown database as a different one', () => {
     const clusterNodes = STATE.clusterNodes.toReversed();
-    assert.deepEqual(found(withState({ clusterNodes, accounts: '' })), []);
+    assert.deepEqual(getFindings(withState({ clusterNodes, accounts: '' })), []);
   });
 });
 
@@ -147,17 +153,17 @@ describe('backup problems', () => {
     ...{ place: '/b', periodMs: HOUR, making: false, fault: '', faultTimeMs: 0 },
     backups: [{ ...newest, files: 0, users: 0 }],
   };
-  const saidOf = (more: Partial<typeof list>, hours = 11): string =>
+  const diagnose = (more: Partial<typeof list>, hours = 11): string =>
     diagnoseBackups({ ...list, ...more }, hours * HOUR)
       .map(({ what }) => what)
       .join();
 
   it('include an old backup, a failed backup and a failed test', () => {
-    assert.equal(saidOf({}), '');
-    assert.match(saidOf({}, 13), /^the latest backup is from 1970-01-01 10:00 UTC$/);
-    assert.equal(saidOf({ place: '' }, 13), '', 'none are wanted');
-    assert.match(saidOf({ fault: 'no space' }, 13), /^the last backup, on .*, failed: no space$/);
+    assert.equal(diagnose({}), '');
+    assert.match(diagnose({}, 13), /^the latest backup is from 1970-01-01 10:00 UTC$/);
+    assert.equal(diagnose({ place: '' }, 13), '', 'none are wanted');
+    assert.match(diagnose({ fault: 'no space' }, 13), /^the last backup, on .*, failed: no space$/);
     const failed = { ...newest, files: 0, users: 0, test: { ...test, fault: 'it lacks x' } };
-    assert.match(saidOf({ backups: [failed] }), /^a backup failed its test on .*: it lacks x$/);
+    assert.match(diagnose({ backups: [failed] }), /^a backup failed its test on .*: it lacks x$/);
   });
 });

@@ -1,7 +1,7 @@
 /** `parley group …`: lists groups and their members. */
 import { Command } from 'commander';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
-import { ask, printResult, withJson, type JsonOption } from './command-support.ts';
+import { callServer, printResult, withJson, type JsonOption } from './command-support.ts';
 import {
   formatDate,
   formatMinute,
@@ -25,7 +25,7 @@ function listCommand(): Command {
     .description('list groups, most recently updated first')
     .argument('[search]', 'filter by part of the name', '');
   return withJson(command).action(async (search: string, options: JsonOption) => {
-    const groups = await ask(command, (admin) => fetchAllGroups(admin, search));
+    const groups = await callServer(command, (admin) => fetchAllGroups(admin, search));
     printResult(options, groups, () => {
       if (groups.length === 0)
         return printMessage(search === '' ? 'No groups found.' : 'No groups match that name.');
@@ -58,7 +58,7 @@ function showCommand(): Command {
     .description('show a group and its members')
     .argument('<group>', 'group ID from "group list"');
   return withJson(command).action(async (conversationId: string, options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.getGroup({ conversationId }));
+    const answer = await callServer(command, (admin) => admin.getGroup({ conversationId }));
     printResult(options, answer, () => {
       const { group, members } = answer;
       printOutput(`name      ${escapeControls(group?.name ?? '')}`);

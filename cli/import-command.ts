@@ -15,7 +15,13 @@ import {
   type HistoryKind,
   type ParsedHistory,
 } from '../services/history/read-history.ts';
-import { ask, loadSettings, printResult, withJson, type JsonOption } from './command-support.ts';
+import {
+  callServer,
+  loadSettings,
+  printResult,
+  withJson,
+  type JsonOption,
+} from './command-support.ts';
 import { printSummary, buildSummary } from './import-summary.ts';
 import { checkWritable } from './output-file.ts';
 import { pluralize, printMessage } from './output.ts';
@@ -77,7 +83,7 @@ export function importCommand(): Command {
       const source = options.source === undefined ? kind : `${kind} ${options.source}`;
       const { enableGuests = false, addAuthors = false } = options;
       const input = { archive, history, source, enableGuests, addAuthors };
-      const users = await ask(command, (admin) =>
+      const users = await callServer(command, (admin) =>
         options.dryRun === true
           ? dryRun(admin, input, { ...options, configured: loadSettings(command) })
           : runImport(admin, input, options),
@@ -166,14 +172,14 @@ function importWithPort(
 
 async function fetchLimits(admin: AdminCalls): Promise<ImportLimits> {
   const { settings } = await admin.listSettings({});
-  const valueOf = (wanted: string): string =>
+  const getSetting = (wanted: string): string =>
     settings.find(({ name }) => name === wanted)?.value ?? '';
   return {
-    groupMembersMax: Number(valueOf('PARLEY_GROUP_MEMBERS_MAX')),
-    mediaFileBytesMax: Number(valueOf('PARLEY_MEDIA_FILE_BYTES_MAX')),
-    mediaUserBytesMax: Number(valueOf('PARLEY_MEDIA_USER_BYTES_MAX')),
-    mediaTypes: valueOf('PARLEY_MEDIA_TYPES').split(','),
-    historyMs: Number(valueOf('PARLEY_HISTORY_MS')),
+    groupMembersMax: Number(getSetting('PARLEY_GROUP_MEMBERS_MAX')),
+    mediaFileBytesMax: Number(getSetting('PARLEY_MEDIA_FILE_BYTES_MAX')),
+    mediaUserBytesMax: Number(getSetting('PARLEY_MEDIA_USER_BYTES_MAX')),
+    mediaTypes: getSetting('PARLEY_MEDIA_TYPES').split(','),
+    historyMs: Number(getSetting('PARLEY_HISTORY_MS')),
   };
 }
 

@@ -32,7 +32,7 @@ export function buildSummary(
 }
 
 export function printSummary(
-  { people, newAccounts, conversations, messages, counts, leftOut, complete }: ImportSummary,
+  { people: users, newAccounts, conversations, messages, counts, leftOut, complete }: ImportSummary,
   { dryRun = false, links }: { readonly dryRun?: boolean; readonly links?: string },
 ): void {
   const rows = ITEM_KINDS.map((kind) => {
@@ -53,7 +53,7 @@ export function printSummary(
     'ERROR: these items are not imported',
     leftOut.filter(({ expected }) => !expected),
   );
-  const all = `${pluralize(messages, 'message')} in ${pluralize(conversations, 'conversation')} from ${people} users`;
+  const all = `${pluralize(messages, 'message')} in ${pluralize(conversations, 'conversation')} from ${users} users`;
   printOutput(dryRun ? `Would import ${all}. Nothing was changed.` : `Imported ${all}.`);
   if (newAccounts > 0 && links === undefined)
     printMessage(

@@ -1,7 +1,7 @@
 /** `parley invite …`: manages the invite codes used with PARLEY_SIGNUP=invite. */
 import { Command } from 'commander';
 import { buildSignupLink } from '../services/identity/sign-in/redirects.ts';
-import { ask, listAll, withPagination, printResult, withJson } from './command-support.ts';
+import { callServer, listAll, withPagination, printResult, withJson } from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
 import { pluralize, formatDate, printOutput, printMessage, formatTable } from './output.ts';
 
@@ -25,7 +25,7 @@ function createCommand(): Command {
     // Send 0 if the value does not fit in the API field. Since 0 is also invalid, the server responds with the valid
     // range.
     const sent = Number.isInteger(uses) && Math.abs(uses) <= INT32_MAX ? uses : 0;
-    await ask(command, async (admin) => {
+    await callServer(command, async (admin) => {
       const answer = await admin.createInvite({ uses: sent });
       // Print only the code to stdout, so that scripts can capture it.
       printResult(options, answer, () => printOutput(answer.code));
@@ -50,7 +50,9 @@ function mailCommand(): Command {
   return withJson(command).action(
     async (emails: string[], options: JsonOption & { language: string }) => {
       const { language } = options;
-      const { invites } = await ask(command, (admin) => admin.mailInvites({ emails, language }));
+      const { invites } = await callServer(command, (admin) =>
+        admin.mailInvites({ emails, language }),
+      );
       printResult(options, invites, () => {
         for (const { email, trouble: problem } of invites)
           printMessage(problem === '' ? `Sent to ${email}.` : `Not sent to ${email}: ${problem}.`);
@@ -65,7 +67,7 @@ function listCommand(): Command {
     'list invites, newest first, without their codes',
   );
   return withPagination(command, 'invite').action(async (options: ListOptions) => {
-    const invites = await ask(command, (admin) =>
+    const invites = await callServer(command, (admin) =>
       listAll(
         options,
         async (page) => {
@@ -93,7 +95,7 @@ function revokeCommand(): Command {
     .description('revoke an invite; accounts created with it are kept')
     .argument('<invite>', 'invite ID from "invite list", or the code itself');
   return withJson(command).action(async (named: string, options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.revokeInvite({ invite: named }));
+    const answer = await callServer(command, (admin) => admin.revokeInvite({ invite: named }));
     const { inviteId = named, revokeTimeMs = 0 } = answer.invite ?? {};
     printResult(options, answer, () =>
       printMessage(

@@ -6,7 +6,13 @@ import type { Plain } from '../proto/codec.ts';
 import type { Logs, NodeLogs } from '../proto/gen/parley/admin/v1/logs_pb.ts';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
 import { getCleartextWarning } from '../server/config/cleartext-warnings.ts';
-import { ask, loadSettings, printResult, withJson, type JsonOption } from './command-support.ts';
+import {
+  callServer,
+  loadSettings,
+  printResult,
+  withJson,
+  type JsonOption,
+} from './command-support.ts';
 import { printOutput, printMessage, formatTable } from './output.ts';
 
 const OWN = 'own';
@@ -26,7 +32,7 @@ export function logCommand(): Command {
 function statusCommand(): Command {
   const command = new Command('status').description('show where each node stores its logs');
   return withJson(command).action(async (options: JsonOption) => {
-    const logs = await ask(command, (admin) => admin.getLogs({}));
+    const logs = await callServer(command, (admin) => admin.getLogs({}));
     printResult(options, logs, () => {
       const rows = logs.nodes.map((one) => [
         `${one.node}`,
@@ -56,7 +62,7 @@ function moveCommand(): Command {
     const url = to.toLowerCase() === OWN ? '' : to;
     const warning = await getCleartextWarning(url, 'the --to address');
     if (warning !== undefined) printMessage(`Warning: ${warning}`);
-    const logs = await ask(command, async (admin) =>
+    const logs = await callServer(command, async (admin) =>
       waitForSnapshots(admin, await admin.moveLogs({ url })),
     );
     printResult(options, logs, () => printMoveResult(logs, url === ''));

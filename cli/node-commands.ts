@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import type { Plain } from '../proto/codec.ts';
 import type { ClusterNode, ListSetting } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import { ask, parseSmallNumber, printResult, withJson } from './command-support.ts';
+import { callServer, parseSmallNumber, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
 import { formatUtcTime, printOutput, printMessage, formatTable } from './output.ts';
 
@@ -24,7 +24,7 @@ function listCommand(): Command {
     .description('list nodes with their shards and replication lag')
     .option('--json', 'print the result as a JSON array');
   return command.action(async (options: JsonOption) => {
-    const { nodes } = await ask(command, (admin) => admin.getCluster({}));
+    const { nodes } = await callServer(command, (admin) => admin.getCluster({}));
     printResult(options, nodes, () => printOutput(formatNodeTable(nodes)));
   });
 }
@@ -34,7 +34,7 @@ function drainCommand(): Command {
     .description('move shard leadership and clients off a node until it is undrained or restarted')
     .argument('<node>', 'node ID', parseSmallNumber);
   return withJson(command).action(async (node: number, options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.drainNode({ node }));
+    const answer = await callServer(command, (admin) => admin.drainNode({ node }));
     printResult(options, answer, () =>
       printMessage(
         answer.changed
@@ -50,7 +50,7 @@ function undrainCommand(): Command {
     .description('allow a drained node to serve clients and lead shards again')
     .argument('<node>', 'node ID', parseSmallNumber);
   return withJson(command).action(async (node: number, options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.undrainNode({ node }));
+    const answer = await callServer(command, (admin) => admin.undrainNode({ node }));
     printResult(options, answer, () =>
       printMessage(
         answer.changed
@@ -75,7 +75,7 @@ function addCommand(): Command {
     );
   return withJson(command).action(async (address: string, options: AddOptions) => {
     const { gateway = false } = options;
-    const answer = await ask(command, (admin) => admin.addNode({ address, gateway }));
+    const answer = await callServer(command, (admin) => admin.addNode({ address, gateway }));
     const { node, code, expireTimeMs, list, secrets } = answer;
     printResult(options, answer, () => {
       printMessage(
@@ -99,7 +99,7 @@ function removeCommand(): Command {
     .description('check that a node can be removed safely and print the updated node list')
     .argument('<node>', 'node ID', parseSmallNumber);
   return withJson(command).action(async (node: number, options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.removeNode({ node }));
+    const answer = await callServer(command, (admin) => admin.removeNode({ node }));
     printResult(options, answer, () => {
       printMessage(
         `Node ${node} can be removed. Set this on all other nodes and restart them ${IN_TURN}:`,

@@ -3,7 +3,7 @@ import { Command, InvalidArgumentError } from 'commander';
 import { ParleyError } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { Erasure } from '../proto/gen/parley/admin/v1/privacy_pb.ts';
-import { ask, listAll, withPagination, printResult, withJson } from './command-support.ts';
+import { callServer, listAll, withPagination, printResult, withJson } from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
 import {
   pluralize,
@@ -35,7 +35,7 @@ export function userEraseCommand(): Command {
           'BAD_FIELD',
           `erasure cannot be undone, and nothing has been changed yet: add --yes to erase ${escapeControls(user)}${messages ? ' with all messages' : '; messages are kept and attributed to “Deleted user”'}`,
         );
-      const answer = await ask(command, (admin) => admin.eraseUser({ user, messages }));
+      const answer = await callServer(command, (admin) => admin.eraseUser({ user, messages }));
       const { userId = '', endTimeMs = 0 } = answer.erasure ?? {};
       printResult(options, answer, () => {
         printOutput(userId);
@@ -60,10 +60,10 @@ export function userErasedCommand(): Command {
   return withPagination(command, 'id').action(
     async (user: string | undefined, options: ListOptions) => {
       if (user !== undefined) {
-        const erasure = await ask(command, (admin) => admin.getErasure({ user }));
+        const erasure = await callServer(command, (admin) => admin.getErasure({ user }));
         return printResult(options, erasure, () => printErasure(erasure));
       }
-      const erasures = await ask(command, (admin) =>
+      const erasures = await callServer(command, (admin) =>
         listAll(
           options,
           async (page) => {
@@ -97,10 +97,18 @@ const STATES: Readonly<Record<string, string>> = {
 };
 
 function printErasure(erasure: Plain<Erasure>): void {
-  const { userId, askedBy, askTimeMs, messages, state, parts, endTimeMs } = erasure;
+  const {
+    userId,
+    askedBy: requestedBy,
+    askTimeMs: requestTimeMs,
+    messages,
+    state,
+    parts,
+    endTimeMs,
+  } = erasure;
   printOutput(`id            ${userId}`);
   printOutput(
-    `requested     ${formatUtcTime(askTimeMs)}, by ${askedBy === 'self' ? 'the user' : escapeControls(askedBy)}`,
+    `requested     ${formatUtcTime(requestTimeMs)}, by ${requestedBy === 'self' ? 'the user' : escapeControls(requestedBy)}`,
   );
   printOutput(
     `messages      ${messages ? 'deleted for everyone' : 'kept, attributed to “Deleted user”'}`,
@@ -130,7 +138,7 @@ export function conversationCommand(): Command {
   conversation.addCommand(
     withJson(command).action(
       async (conversationId: string, keepMs: number, options: JsonOption) => {
-        const answer = await ask(command, (admin) =>
+        const answer = await callServer(command, (admin) =>
           admin.keepMessages({ conversationId, keepMs }),
         );
         printResult(options, answer, () => {
@@ -171,7 +179,7 @@ function holdAddCommand(): Command {
     .option('--reason <text>', 'reason for the hold, such as a case number', '');
   return withJson(command).action(async (of: string, options: JsonOption & { reason: string }) => {
     const request = { of, reason: options.reason };
-    const answer = await ask(command, (admin) => admin.addHold(request));
+    const answer = await callServer(command, (admin) => admin.addHold(request));
     printResult(options, answer, () => {
       printOutput(answer.hold?.of ?? of);
       if (!answer.changed) return printMessage('A hold is already in place.');
@@ -187,7 +195,7 @@ function holdAddCommand(): Command {
 function holdListCommand(): Command {
   const command = new Command('list').description('list holds with their start times and reasons');
   return withJson(command).action(async (options: JsonOption) => {
-    const { holds } = await ask(command, (admin) => admin.listHolds({}));
+    const { holds } = await callServer(command, (admin) => admin.listHolds({}));
     printResult(options, holds, () => {
       if (holds.length === 0) return printMessage('No holds found.');
       const rows = holds.map((one) => [
@@ -207,7 +215,7 @@ function holdRemoveCommand(): Command {
     .description('release a hold; content deleted during the hold is erased within a day')
     .argument('<of>', HELD);
   return withJson(command).action(async (of: string, options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.removeHold({ of }));
+    const answer = await callServer(command, (admin) => admin.removeHold({ of }));
     printResult(options, answer, () =>
       printMessage(
         `Released the hold on ${answer.hold?.of ?? of}, which was placed on ${formatUtcTime(answer.hold?.addTimeMs ?? 0)}.`,

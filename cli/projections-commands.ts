@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import type { Plain } from '../proto/codec.ts';
 import type { Projections } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import { ask, printResult, withJson } from './command-support.ts';
+import { callServer, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
 import { formatUtcTime, printOutput, printMessage } from './output.ts';
 
@@ -18,7 +18,7 @@ export function projectionsCommand(): Command {
 function statusCommand(): Command {
   const command = new Command('status').description('show how up to date the tables are');
   return withJson(command).action(async (options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.getProjections({}));
+    const answer = await callServer(command, (admin) => admin.getProjections({}));
     printResult(options, answer, () => printOutput(formatStatus(answer)));
   });
 }
@@ -28,7 +28,7 @@ function rebuildCommand(): Command {
     'rebuild the tables; the old rows remain readable until the rebuild completes',
   );
   return withJson(command).action(async (options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.rebuildProjections({}));
+    const answer = await callServer(command, (admin) => admin.rebuildProjections({}));
     printResult(options, answer, () =>
       printMessage(
         answer.changed

@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import type { Plain } from '../proto/codec.ts';
 import type { PushDelivery } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import { ask, printResult, withJson } from './command-support.ts';
+import { callServer, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
 import { formatUtcTime, printOutput, printMessage } from './output.ts';
 
@@ -19,7 +19,7 @@ function traceCommand(): Command {
     )
     .argument('<message>', 'message ID (msg_…), or conversation ID and sequence number (cnv_…/12)');
   return withJson(command).action(async (message: string, options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.tracePush({ message }));
+    const answer = await callServer(command, (admin) => admin.tracePush({ message }));
     printResult(options, answer, () => {
       if (answer.deliveries.length === 0)
         printMessage(

@@ -8,12 +8,12 @@ describe('a password on standard input', () => {
     const echoes: boolean[] = [];
     const setRawMode = (isRaw: boolean): void => void echoes.push(!isRaw);
     const terminal = Object.assign(new PassThrough(), { isTTY: true, setRawMode });
-    let said = '';
-    const password = readPassword(terminal, (text) => (said += text));
+    let output = '';
+    const password = readPassword(terminal, (text) => (output += text));
     terminal.write('correct horsf\u007fe\r');
     assert.equal(await password, 'correct horse');
     assert.deepEqual(echoes, [false, true]);
-    assert.equal(said, 'New password (input is hidden): \n');
+    assert.equal(output, 'New password (input is hidden): \n');
   });
 
   it('is read from the first line of a pipe without a prompt', async () => {

@@ -1,6 +1,6 @@
 /** `parley report …`: manages user reports. */
 import { Command } from 'commander';
-import { ask, listAll, withPagination, printResult, withJson } from './command-support.ts';
+import { callServer, listAll, withPagination, printResult, withJson } from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
 import {
   formatMinute,
@@ -34,7 +34,7 @@ function listReportsCommand(): Command {
   return withPagination(command, 'report').action(
     async (options: ListOptions & { all?: boolean }) => {
       const includeClosed = options.all === true;
-      const reports = await ask(command, (admin) =>
+      const reports = await callServer(command, (admin) =>
         listAll(
           options,
           async (page) => {
@@ -74,7 +74,7 @@ function showCommand(): Command {
     )
     .argument('<report>', REPORT);
   return withJson(command).action(async (reportId: string, options: JsonOption) => {
-    const report = await ask(command, (admin) => admin.getReport({ reportId }));
+    const report = await callServer(command, (admin) => admin.getReport({ reportId }));
     printResult(options, report, () => {
       const { reporter, user } = report;
       printOutput(
@@ -109,7 +109,7 @@ function closeCommand(): Command {
   return withJson(command).action(
     async (reportId: string, options: JsonOption & { note: string }) => {
       const request = { reportId, note: options.note };
-      const answer = await ask(command, (admin) => admin.closeReport(request));
+      const answer = await callServer(command, (admin) => admin.closeReport(request));
       printResult(options, answer, () =>
         printMessage(
           answer.changed

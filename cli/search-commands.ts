@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import type { Plain } from '../proto/codec.ts';
 import type { SearchIndex } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import { ask, printResult, withJson } from './command-support.ts';
+import { callServer, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
 import { printOutput, printMessage } from './output.ts';
 
@@ -18,7 +18,7 @@ export function searchCommand(): Command {
 function statusCommand(): Command {
   const command = new Command('status').description('show the progress and size of the index');
   return withJson(command).action(async (options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.getSearch({}));
+    const answer = await callServer(command, (admin) => admin.getSearch({}));
     printResult(options, answer, () => printOutput(formatStatus(answer)));
   });
 }
@@ -28,7 +28,7 @@ function rebuildCommand(): Command {
     'rebuild the index; messages are not searchable until they are reindexed',
   );
   return withJson(command).action(async (options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.rebuildSearch({}));
+    const answer = await callServer(command, (admin) => admin.rebuildSearch({}));
     printResult(options, answer, () =>
       printMessage('Rebuilding the index. Run "parley search status" to check progress.'),
     );

@@ -1,6 +1,6 @@
 /** Implements the `parley session …` commands. */
 import { Command } from 'commander';
-import { ask, listAll, withPagination, printResult, withJson } from './command-support.ts';
+import { callServer, listAll, withPagination, printResult, withJson } from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
 import { pluralize, formatMinute, printOutput, printMessage, formatTable } from './output.ts';
 
@@ -17,7 +17,7 @@ function listSessionsCommand(): Command {
     .argument('<user>', 'username or user ID (usr_…)');
   return withPagination(command, 'session-id').action(
     async (user: string, options: ListOptions) => {
-      const sessions = await ask(command, (admin) =>
+      const sessions = await callServer(command, (admin) =>
         listAll(
           options,
           async (page) => {
@@ -51,7 +51,7 @@ function endCommand(): Command {
       if ((sessionId === undefined) === (options.user === undefined))
         command.error('error: specify a session ID or --user');
       const request = sessionId === undefined ? { user: options.user } : { sessionId };
-      const answer = await ask(command, (admin) => admin.endSessions(request));
+      const answer = await callServer(command, (admin) => admin.endSessions(request));
       const name = answer.user?.username ?? '';
       printResult(options, answer, () => {
         if (answer.sessionsEnded > 0)

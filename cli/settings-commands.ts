@@ -1,7 +1,7 @@
 /** `parley settings …`: shows the current settings and changes them without a restart. */
 import { Command } from 'commander';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
-import { ask, printResult, withJson } from './command-support.ts';
+import { callServer, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
 import { formatUtcTime, printOutput, printMessage, formatTable } from './output.ts';
 
@@ -24,7 +24,7 @@ function listSettingsCommand(): Command {
     .option('--all', 'include settings that require a restart');
   return withJson(command).action(
     async (text: string | undefined, options: JsonOption & { all?: boolean }) => {
-      const { settings } = await ask(command, (admin) => admin.listSettings({}));
+      const { settings } = await callServer(command, (admin) => admin.listSettings({}));
       const wanted = (text ?? '').toUpperCase().replaceAll(/[^A-Z0-9]+/g, '_');
       const shown = settings.filter(
         ({ name, live }) => (live || options.all === true) && name.includes(wanted),
@@ -50,7 +50,7 @@ function setCommand(): Command {
     // read the help.
     const isApart = given.length === 2 && !name.includes('=') && !value.includes('=');
     const wanted = isApart ? [`${name}=${value}`] : given;
-    const answer = await ask(command, (admin) => admin.setSettings({ set: wanted }));
+    const answer = await callServer(command, (admin) => admin.setSettings({ set: wanted }));
     printResult(options, answer.settings, () => printChanges(answer.settings));
   });
 }
@@ -60,7 +60,7 @@ function unsetCommand(): Command {
     .description('revert settings to the values that the nodes were started with')
     .argument('<NAME...>', 'settings to revert, such as PARLEY_SIGNUP');
   return withJson(command).action(async (names: string[], options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.setSettings({ unset: names }));
+    const answer = await callServer(command, (admin) => admin.setSettings({ unset: names }));
     printResult(options, answer.settings, () => printChanges(answer.settings));
   });
 }

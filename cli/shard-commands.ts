@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import type { Plain } from '../proto/codec.ts';
 import type { Follower } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import { ask, parseSmallNumber, printResult, withJson } from './command-support.ts';
+import { callServer, parseSmallNumber, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
 import { printOutput, printMessage, formatTable } from './output.ts';
 
@@ -20,7 +20,7 @@ function listShardsCommand(): Command {
     .description('list shards with their leaders, followers and replication lag')
     .option('--json', 'print the result as a JSON array');
   return command.action(async (options: JsonOption) => {
-    const { shards } = await ask(command, (admin) => admin.getCluster({}));
+    const { shards } = await callServer(command, (admin) => admin.getCluster({}));
     printResult(options, shards, () =>
       printOutput(
         formatTable(
@@ -47,7 +47,7 @@ function transferCommand(): Command {
     .argument('<shard>', 'shard number', parseSmallNumber)
     .argument('<node>', 'ID of the new leader node', parseSmallNumber);
   return withJson(command).action(async (shard: number, node: number, options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.transferShard({ shard, node }));
+    const answer = await callServer(command, (admin) => admin.transferShard({ shard, node }));
     printResult(options, answer, () =>
       printMessage(
         answer.from === node

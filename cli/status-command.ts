@@ -1,6 +1,6 @@
 /** Implements the `parley status` command. */
 import { Command } from 'commander';
-import { ask, printResult, withJson } from './command-support.ts';
+import { callServer, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
 import { formatNodeTable } from './node-commands.ts';
 import { formatUtcTime, printOutput, formatSize } from './output.ts';
@@ -15,7 +15,7 @@ export function statusCommand(): Command {
     `show server status, start time, addresses, users and nodes (exit code ${EXIT_NOT_READY} if not ready, ${EXIT_NOT_RUNNING} if not running)`,
   );
   return withJson(command).action(async (options: JsonOption) => {
-    const status = await ask(command, (admin) => admin.getStatus({}));
+    const status = await callServer(command, (admin) => admin.getStatus({}));
     if (!status.running) process.exitCode = EXIT_NOT_RUNNING;
     else if (status.notReady.length > 0) process.exitCode = EXIT_NOT_READY;
     printResult(options, status, () => {
@@ -28,9 +28,9 @@ export function statusCommand(): Command {
         );
         printOutput(`ready         ${notReady.length === 0 ? 'yes' : `no: ${why}`}`);
         if (status.url !== '') {
-          const servesPeople = status.webSocketUrl !== '';
-          printOutput(`${servesPeople ? 'open  ' : 'health'}        ${status.url}`);
-          if (servesPeople) {
+          const servesUsers = status.webSocketUrl !== '';
+          printOutput(`${servesUsers ? 'open  ' : 'health'}        ${status.url}`);
+          if (servesUsers) {
             printOutput(`WebSocket     ${status.webSocketUrl}`);
             printOutput(`gRPC          ${status.grpc}`);
           }

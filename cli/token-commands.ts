@@ -1,6 +1,6 @@
 /** `parley token …`: manages tokens for bots and internal services. */
 import { Command } from 'commander';
-import { ask, listAll, printResult, withJson } from './command-support.ts';
+import { callServer, listAll, printResult, withJson } from './command-support.ts';
 import type { JsonOption, ListOptions } from './command-support.ts';
 import { formatDate, printOutput, printMessage, escapeControls } from './output.ts';
 
@@ -23,7 +23,7 @@ function createCommand(): Command {
   return withJson(command).action(
     async ({ name, scope, ...options }: JsonOption & { name: string; scope: string[] }) => {
       const scopes = scope.flatMap((each) => each.split(','));
-      const answer = await ask(command, (admin) => admin.createToken({ name, scopes }));
+      const answer = await callServer(command, (admin) => admin.createToken({ name, scopes }));
       printResult(options, answer, () => {
         printOutput(answer.text);
         printMessage(
@@ -40,7 +40,7 @@ function listTokensCommand(): Command {
     .description('list tokens, without their secrets')
     .option('--json', 'print the result as a JSON array');
   return command.action(async (options: ListOptions) => {
-    const tokens = await ask(command, (admin) =>
+    const tokens = await callServer(command, (admin) =>
       listAll(
         options,
         async (page) => {
@@ -68,7 +68,7 @@ function revokeCommand(): Command {
     .description('revoke a token permanently')
     .argument('<token-id>', 'token ID from "token list"');
   return withJson(command).action(async (tokenId: string, options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.revokeToken({ tokenId }));
+    const answer = await callServer(command, (admin) => admin.revokeToken({ tokenId }));
     const { name = '', revokeTimeMs = 0 } = answer.token ?? {};
     printResult(options, answer, () =>
       printMessage(

@@ -6,7 +6,7 @@ import type {
   TracedRecipient,
   TraceMessageResponse,
 } from '../proto/gen/parley/admin/v1/trace_pb.ts';
-import { ask, printResult, withJson } from './command-support.ts';
+import { callServer, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
 import { printOutput, printMessage, escapeControls } from './output.ts';
 
@@ -37,7 +37,7 @@ export function traceCommand(): Command {
     .argument('<message>', 'message ID (msg_…), or conversation ID and sequence number (cnv_…/12)')
     .option('--user <user>', 'show only this recipient (username or user ID)');
   return withJson(command).action(async (message: string, options: TraceOptions) => {
-    const answer = await ask(command, (admin) =>
+    const answer = await callServer(command, (admin) =>
       admin.traceMessage({ message, user: options.user ?? '' }),
     );
     printResult(options, answer, () => {

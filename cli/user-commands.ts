@@ -2,7 +2,7 @@
 import { Argument, Command } from 'commander';
 import type { GetSignInResponse } from '../proto/gen/parley/admin/v1/sign_in_pb.ts';
 import {
-  ask,
+  callServer,
   listAll,
   withPagination,
   loadSettings,
@@ -53,7 +53,7 @@ function listUsersCommand(): Command {
     async (text: string | undefined, options: ListOptions & { disabled?: boolean }) => {
       const search = text ?? '';
       const disabledOnly = options.disabled === true;
-      const users = await ask(command, (admin) =>
+      const users = await callServer(command, (admin) =>
         listAll(
           options,
           async (page) => {
@@ -83,7 +83,7 @@ function showCommand(): Command {
     .description('show a user’s account details')
     .argument('<user>', USER);
   return withJson(command).action(async (named: string, options: JsonOption) => {
-    const [user, signIn] = await ask(command, (admin) =>
+    const [user, signIn] = await callServer(command, (admin) =>
       Promise.all([admin.getUser({ user: named }), admin.getSignIn({ user: named })]),
     );
     printResult(options, { ...user, signIn }, () => {
@@ -122,7 +122,7 @@ function createCommand(): Command {
   return withJson(command).action(
     async (username: string, options: JsonOption & { name: string }) => {
       const request = { username, displayName: options.name };
-      const made = await ask(command, (admin) => admin.createUser(request));
+      const made = await callServer(command, (admin) => admin.createUser(request));
       printResult(options, made, () => {
         if (made.password === '')
           return printMessage(
@@ -147,7 +147,7 @@ function quotaCommand(): Command {
     );
   return withJson(command).action(async (user: string, words: string[], options: JsonOption) => {
     const size = words.join(' ');
-    const answer = await ask(command, (admin) =>
+    const answer = await callServer(command, (admin) =>
       words.length === 0 ? admin.getQuota({ user }) : admin.setQuota({ user, size }),
     );
     printResult(options, answer, () => {
@@ -173,7 +173,9 @@ function resetPasswordCommand(): Command {
       const prompt = (text: string): void => void process.stderr.write(text);
       const password =
         options.passwordStdin === true ? await readPassword(process.stdin, prompt) : '';
-      const answer = await ask(command, (admin) => admin.resetPassword({ user: named, password }));
+      const answer = await callServer(command, (admin) =>
+        admin.resetPassword({ user: named, password }),
+      );
       const name = answer.user?.username ?? named;
       printResult(options, answer, () => {
         if (answer.password !== '') printOutput(answer.password);
@@ -190,7 +192,7 @@ function removeFactorsCommand(): Command {
     .description('reset two-factor authentication (2FA) for a user who has lost access')
     .argument('<user>', USER);
   return withJson(command).action(async (named: string, options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.removeFactors({ user: named }));
+    const answer = await callServer(command, (admin) => admin.removeFactors({ user: named }));
     printResult(options, answer, () =>
       printMessage(
         answer.removed === 0
@@ -206,7 +208,7 @@ function unlinkCommand(): Command {
     .description('remove the single sign-on link of an account, so that it can be linked again')
     .argument('<user>', USER);
   return withJson(command).action(async (named: string, options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.unlinkUser({ user: named }));
+    const answer = await callServer(command, (admin) => admin.unlinkUser({ user: named }));
     printResult(options, answer, () =>
       printMessage(
         answer.changed
@@ -224,7 +226,7 @@ function disableCommand(): Command {
     )
     .argument('<user>', USER);
   return withJson(command).action(async (named: string, options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.disableUser({ user: named }));
+    const answer = await callServer(command, (admin) => admin.disableUser({ user: named }));
     const { username = named, disableTimeMs = 0 } = answer.user ?? {};
     printResult(options, answer, () => {
       if (!answer.changed)
@@ -241,7 +243,7 @@ function enableCommand(): Command {
     .description('allow a disabled user to sign in again')
     .argument('<user>', USER);
   return withJson(command).action(async (named: string, options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.enableUser({ user: named }));
+    const answer = await callServer(command, (admin) => admin.enableUser({ user: named }));
     const name = answer.user?.username ?? named;
     printResult(options, answer, () =>
       printMessage(answer.changed ? `${name} can sign in again.` : `${name} was not disabled.`),
@@ -255,7 +257,9 @@ function roleCommand(): Command {
     .argument('<user>', USER)
     .addArgument(new Argument('<role>', 'new role').choices(['admin', 'none']));
   return withJson(command).action(async (named: string, wanted: string, options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.setUserRole({ user: named, role: wanted }));
+    const answer = await callServer(command, (admin) =>
+      admin.setUserRole({ user: named, role: wanted }),
+    );
     const name = answer.user?.username ?? named;
     printResult(options, answer, () => {
       const now = wanted === 'admin' ? 'is an admin' : 'is not an admin';

@@ -3,7 +3,7 @@ import { Command } from 'commander';
 import type { Plain } from '../proto/codec.ts';
 import type { Webhook, WebhookDelivery } from '../proto/gen/parley/admin/v1/admin_pb.ts';
 import {
-  ask,
+  callServer,
   listAll,
   withPagination,
   printResult,
@@ -49,7 +49,7 @@ function addCommand(): Command {
   return withJson(command).action(
     async (url: string, { topic, from = '', ...options }: JsonOption & AddOptions) => {
       const topics = topic.flatMap((each) => each.split(','));
-      const answer = await ask(command, (admin) => admin.addWebhook({ url, topics, from }));
+      const answer = await callServer(command, (admin) => admin.addWebhook({ url, topics, from }));
       printResult(options, answer, () => {
         printOutput(answer.secret);
         printMessage(
@@ -63,7 +63,7 @@ function addCommand(): Command {
 function listWebhooksCommand(): Command {
   const command = new Command('list').description('list webhooks and their status');
   return withJson(command).action(async (options: JsonOption) => {
-    const { webhooks } = await ask(command, (admin) => admin.listWebhooks({}));
+    const { webhooks } = await callServer(command, (admin) => admin.listWebhooks({}));
     printResult(options, webhooks, () => {
       if (webhooks.length === 0) return printMessage('No webhooks found.');
       const rows = webhooks.map((one) => [
@@ -87,7 +87,7 @@ function removeCommand(): Command {
     .description('remove a webhook and its delivery history')
     .argument('<webhook-id>', WEBHOOK);
   return withJson(command).action(async (webhookId: string, options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.removeWebhook({ webhookId }));
+    const answer = await callServer(command, (admin) => admin.removeWebhook({ webhookId }));
     printResult(options, answer, () =>
       printMessage(`Webhook ${webhookId} (${answer.url}) is removed.`),
     );
@@ -99,7 +99,7 @@ function testCommand(): Command {
     .description('send a test event and show the response')
     .argument('<webhook-id>', WEBHOOK);
   return withJson(command).action(async (webhookId: string, options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.testWebhook({ webhookId }));
+    const answer = await callServer(command, (admin) => admin.testWebhook({ webhookId }));
     const { taken, answer: text, tookMs } = answer;
     printResult(options, answer, () =>
       printMessage(`${taken ? 'Accepted' : 'Not accepted'}: ${text}, after ${tookMs} ms.`),
@@ -115,7 +115,7 @@ function rotateCommand(): Command {
     )
     .argument('<webhook-id>', WEBHOOK);
   return withJson(command).action(async (webhookId: string, options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.rotateWebhook({ webhookId }));
+    const answer = await callServer(command, (admin) => admin.rotateWebhook({ webhookId }));
     printResult(options, answer, () => {
       printOutput(answer.secret);
       printMessage(
@@ -130,7 +130,7 @@ function resumeCommand(): Command {
     .description('resume a paused webhook from where it stopped')
     .argument('<webhook-id>', WEBHOOK);
   return withJson(command).action(async (webhookId: string, options: JsonOption) => {
-    const answer = await ask(command, (admin) => admin.resumeWebhook({ webhookId }));
+    const answer = await callServer(command, (admin) => admin.resumeWebhook({ webhookId }));
     printResult(options, answer, () =>
       printMessage(`Webhook ${webhookId} ${answer.changed ? 'has resumed' : 'was not paused'}.`),
     );
@@ -150,7 +150,7 @@ function deliveriesCommand(): Command {
       webhookId: string,
       { untaken: onlyUntaken = false, ...options }: ListOptions & { untaken?: boolean },
     ) => {
-      const found = await ask(command, (admin) =>
+      const found = await callServer(command, (admin) =>
         listAll(
           options,
           async (page) => {
@@ -184,7 +184,7 @@ function replayCommand(): Command {
       { event: eventId = '', since = 0, ...options }: JsonOption & ReplayOptions,
     ) => {
       const request = { webhookId, eventId, sinceTimeMs: since };
-      const answer = await ask(command, (admin) => admin.replayWebhook(request));
+      const answer = await callServer(command, (admin) => admin.replayWebhook(request));
       printResult(options, answer, () =>
         printMessage(`${pluralize(answer.deliveries, 'event')} will be resent.`),
       );

@@ -94,7 +94,7 @@ export class CaseFixture {
   }
 
   close(): void {
-    for (const speaker of this.#clients) speaker.disconnect();
+    for (const client of this.#clients) client.disconnect();
     this.server.people.release(this.#borrowed);
   }
 }

@@ -48,12 +48,16 @@ async function run(options: Options): Promise<boolean> {
     also === undefined
       ? []
       : createTransports(also, String((await fetchMeta(also))['webSocketUrl']));
-  const people = new AccountPool({ url, inviteCode: invite, accounts: account });
+  const users = new AccountPool({ url, inviteCode: invite, accounts: account });
   const wanted = options.cases;
   const cases = ALL_CASES.filter(({ number }) => wanted?.includes(String(number)) ?? true);
   // Report a sign-in failure once instead of in every case.
-  people.release(await people.acquire(1));
-  const results = await runCases({ url, meta, people, transports, elsewhere }, cases, selected);
+  users.release(await users.acquire(1));
+  const results = await runCases(
+    { url, meta, people: users, transports, elsewhere },
+    cases,
+    selected,
+  );
   for (const transport of [...transports, ...elsewhere]) transport.close?.();
   const names = selected.map(({ name }) => name);
   const report = buildReport(url, names, results);

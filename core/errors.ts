@@ -62,7 +62,7 @@ export function toParleyError(thrown: unknown): ParleyError {
 }
 
 /** Returns the message of any thrown value. */
-export function messageOf(thrown: unknown): string {
+export function toErrorMessage(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);
 }
 

@@ -14,7 +14,7 @@ import {
 } from './testing/geotagged.ts';
 
 /** Applies the patches in small chunks, as happens when a file is streamed. */
-async function cleaned(file: Buffer, find: typeof findImageLocation): Promise<Buffer> {
+async function stripLocation(file: Buffer, find: typeof findImageLocation): Promise<Buffer> {
   const patches = await find({
     size: file.length,
     read(from, until) {
@@ -34,7 +34,7 @@ describe('removing the location from an image', () => {
   it('empties the GPS directory in either byte order, and keeps the orientation', async () => {
     for (const exif of [exifWithGps(true), exifWithGps(false)]) {
       const expected = Buffer.from(exif).fill(0, 38);
-      assert.deepEqual(await cleaned(exif, findImageLocation), expected);
+      assert.deepEqual(await stripLocation(exif, findImageLocation), expected);
     }
   });
 
@@ -42,13 +42,13 @@ describe('removing the location from an image', () => {
     const late = Buffer.concat([Buffer.alloc(4 * 1024 * 1024 - 2), exifWithGps()]);
     for (const file of [heicWithGps(), late]) {
       assert.ok(file.includes(EXIF_POSITION));
-      assert.ok(!(await cleaned(file, findImageLocation)).includes(EXIF_POSITION));
+      assert.ok(!(await stripLocation(file, findImageLocation)).includes(EXIF_POSITION));
     }
   });
 
   it('blanks positions in XMP and in the video of a motion photo', async () => {
     const xmp = `<a exif:GPSLatitude="48,51N" drone-dji:GpsLongitude='+2.29'><exif:GPSLongitude>2,17E</x>`;
-    const result = await cleaned(Buffer.from(xmp + ISO_POSITION), findImageLocation);
+    const result = await stripLocation(Buffer.from(xmp + ISO_POSITION), findImageLocation);
     assert.equal(
       String(result).trimEnd(),
       `<a exif:GPSLatitude="      " drone-dji:GpsLongitude='     '><exif:GPSLongitude>     </x>`,
@@ -64,7 +64,7 @@ describe('removing the location from an image', () => {
     const profile = Buffer.concat([Buffer.from('Raw profile type exif\0\0'), deflateSync('GPS')]);
     const comment = Buffer.from('Comment\0'.padEnd(profile.length));
     assert.deepEqual(
-      await cleaned(png(exifWithGps(), pngChunk('zTXt', profile)), findImageLocation),
+      await stripLocation(png(exifWithGps(), pngChunk('zTXt', profile)), findImageLocation),
       png(exifWithGps().fill(0, 38), pngChunk('tEXt', comment)),
     );
   });
@@ -72,7 +72,7 @@ describe('removing the location from an image', () => {
   it('does not change compressed data that happens to contain a TIFF header', async () => {
     const noise = createHash('shake256', { outputLength: 100_000 }).update('noise').digest();
     for (let at = 0; at < 50_000; at += 5_000) noise.write('MM\0*\0\0\0\b\0\u0020', at, 'latin1');
-    assert.ok((await cleaned(noise, findImageLocation)).equals(noise));
+    assert.ok((await stripLocation(noise, findImageLocation)).equals(noise));
   });
 
   it('limits its reads per file, however many TIFF headers the file has', async () => {
@@ -110,7 +110,10 @@ describe('removing the location from a video', () => {
         metadata,
       ]);
     for (const metadata of located)
-      assert.deepEqual(await cleaned(video(metadata), findVideoLocation), video(free(metadata)));
+      assert.deepEqual(
+        await stripLocation(video(metadata), findVideoLocation),
+        video(free(metadata)),
+      );
   });
 
   it('follows the SeekHead of a Matroska file to tags after the video', async () => {
@@ -123,7 +126,7 @@ describe('removing the location from a video', () => {
         ...[hex('4487 92'), position],
       ]);
     for (const size of ['ff', '01ffffffffffffff']) {
-      const result = await cleaned(video(size, Buffer.from(ISO_POSITION)), findVideoLocation);
+      const result = await stripLocation(video(size, Buffer.from(ISO_POSITION)), findVideoLocation);
       assert.ok(result.equals(video(size, Buffer.alloc(ISO_POSITION.length))), size);
     }
   });
@@ -134,6 +137,6 @@ describe('removing the location from a video', () => {
       [heicWithGps(), findImageLocation],
     ] as const)
       for (let size = 0; size < file.length; size++)
-        assert.equal((await cleaned(file.subarray(0, size), find)).length, size);
+        assert.equal((await stripLocation(file.subarray(0, size), find)).length, size);
   });
 });

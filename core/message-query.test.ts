@@ -6,7 +6,7 @@ import { SEARCH_CASES, textMessage } from './testing/search-cases.ts';
 import { seededRandom } from './testing/seeded-random.ts';
 
 /** Returns the highlighted parts of the text, or undefined if the query does not match. */
-function found(query: string, text: string): readonly string[] | undefined {
+function findHighlights(query: string, text: string): readonly string[] | undefined {
   const hit = findSnippet(parseQuery(query), toSearchableTexts(textMessage(text)));
   return hit?.highlights.map(({ offset, length }) => hit.snippet.slice(offset, offset + length));
 }
@@ -15,20 +15,27 @@ describe('a search query', () => {
   for (const [title, cases] of Object.entries(SEARCH_CASES))
     it(title, () => {
       const wrong = cases.flatMap(([query, matches, others = []]) => [
-        ...matches.filter((text) => !found(query, text)).map((text) => `${query} misses ${text}`),
-        ...others.filter((text) => found(query, text)).map((text) => `${query} finds ${text}`),
+        ...matches
+          .filter((text) => !findHighlights(query, text))
+          .map((text) => `${query} misses ${text}`),
+        ...others
+          .filter((text) => findHighlights(query, text))
+          .map((text) => `${query} finds ${text}`),
       ]);
       assert.deepEqual(wrong, []);
     });
 
   it('highlights whole words in the original text, in text order', () => {
     const text = 'Das Straßenfest in Łódź war crème de la cre\u0300me, sagt Zoë.';
-    assert.deepEqual(found('creme', text), ['crème', 'cre\u0300me']);
-    assert.deepEqual(found('zoe fest', text), ['Straßenfest', 'Zoë']);
-    assert.deepEqual(found('"de la"', text), ['de la']);
-    assert.deepEqual(found('schlue liegt', 'Der SCHLÜSSEL liegt da'), ['SCHLÜSSEL', 'liegt']);
-    assert.deepEqual(found('ガイド', '旅行ｶﾞｲﾄﾞを読む'), ['ｶﾞｲﾄﾞ']);
-    assert.deepEqual(found('👍', 'ok 👍🏽!'), ['👍🏽']);
+    assert.deepEqual(findHighlights('creme', text), ['crème', 'cre\u0300me']);
+    assert.deepEqual(findHighlights('zoe fest', text), ['Straßenfest', 'Zoë']);
+    assert.deepEqual(findHighlights('"de la"', text), ['de la']);
+    assert.deepEqual(findHighlights('schlue liegt', 'Der SCHLÜSSEL liegt da'), [
+      'SCHLÜSSEL',
+      'liegt',
+    ]);
+    assert.deepEqual(findHighlights('ガイド', '旅行ｶﾞｲﾄﾞを読む'), ['ｶﾞｲﾄﾞ']);
+    assert.deepEqual(findHighlights('👍', 'ok 👍🏽!'), ['👍🏽']);
   });
 
   it('does not retry at every offset of repetitive text, and still finds a later match', () => {
@@ -48,7 +55,7 @@ describe('a search query', () => {
   });
 
   it('finds a word after thousands of rejected matches in ordinary text', () => {
-    assert.deepEqual(found('a', `${'banana '.repeat(5_000)}a`), ['a']);
+    assert.deepEqual(findHighlights('a', `${'banana '.repeat(5_000)}a`), ['a']);
   });
 
   it('has no terms if it is only sentence punctuation', () => {

@@ -6,7 +6,7 @@ import { NOOP_LOGGER } from './observe.ts';
 import { VirtualTime } from './testing/virtual-time.ts';
 
 /** A peer that accepts everything and never responds. */
-function silentLink(listens: (events: LinkEvents) => void): Link {
+function createSilentLink(listens: (events: LinkEvents) => void): Link {
   return {
     isWritable: true,
     bytesUnderWay: 0,
@@ -26,7 +26,7 @@ describe('a reconnecting link', () => {
       to: 'a store',
       connect: () => {
         if (!isThere) throw new TypeError('nobody is there');
-        return silentLink((events) => (other = events));
+        return createSilentLink((events) => (other = events));
       },
       timers: time,
       log: NOOP_LOGGER,

@@ -14,7 +14,7 @@ const BUTTONS = [
   },
 ];
 
-interface Room {
+interface BotGroup {
   readonly ann: TestUser;
   readonly eve: TestUser;
   readonly bot: TestUser;
@@ -22,7 +22,7 @@ interface Room {
 }
 
 /** Creates a group with Ann and a bot. Eve is not a member. */
-async function room(): Promise<Room> {
+async function createBotGroup(): Promise<BotGroup> {
   const [ann, eve] = (await fixture.createUsers(2)) as [TestUser, TestUser];
   const bot = fixture.running.identity.bot('helper');
   const { json } = await fixture.request('POST /v1/conversations', {
@@ -37,7 +37,12 @@ function sendMessage(at: string, who: TestUser, message: object): Promise<Reply>
   return fixture.request(`POST /v1/conversations/${at}/messages`, { token: who.token, body });
 }
 
-function press(at: Room, who: TestUser, sequence: unknown, buttonId = 'yes'): Promise<Reply> {
+function pressButton(
+  at: BotGroup,
+  who: TestUser,
+  sequence: unknown,
+  buttonId = 'yes',
+): Promise<Reply> {
   const line = `POST /v1/conversations/${at.id}/messages/${String(sequence)}:press`;
   return fixture.request(line, { token: who.token, body: { buttonId } });
 }
@@ -53,13 +58,13 @@ describe('bots', () => {
   afterEach(() => fixture.end());
 
   it('are notified of who pressed which button', async () => {
-    const at = await room();
-    const asked = await sendMessage(at.id, at.bot, {
+    const at = await createBotGroup();
+    const question = await sendMessage(at.id, at.bot, {
       text: { body: 'Ship it?' },
       buttons: BUTTONS,
     });
-    const { sequence } = asked.json;
-    const pressed = await press(at, at.ann, sequence);
+    const { sequence } = question.json;
+    const pressed = await pressButton(at, at.ann, sequence);
     assert.equal(pressed.status, 204, pressed.text);
     const [event, ...more] = await fetchUpdates(at.bot);
     assert.equal(more.length, 0);
@@ -70,21 +75,21 @@ describe('bots', () => {
   });
 
   it('are not notified of presses on unknown buttons, by non-members, or in conversations they have left', async () => {
-    const at = await room();
+    const at = await createBotGroup();
     const { json } = await sendMessage(at.id, at.bot, {
       text: { body: 'Ship it?' },
       buttons: BUTTONS,
     });
     const { sequence } = json;
-    assert.equal((await press(at, at.ann, sequence, 'maybe')).json['reason'], 'BAD_FIELD');
-    assert.equal((await press(at, at.eve, sequence)).json['reason'], 'CONVERSATION_UNKNOWN');
+    assert.equal((await pressButton(at, at.ann, sequence, 'maybe')).json['reason'], 'BAD_FIELD');
+    assert.equal((await pressButton(at, at.eve, sequence)).json['reason'], 'CONVERSATION_UNKNOWN');
     await fixture.request(`DELETE /v1/conversations/${at.id}/members/${at.bot.userId}`, at.ann);
-    assert.equal((await press(at, at.ann, sequence)).json['reason'], 'USER_UNKNOWN');
+    assert.equal((await pressButton(at, at.ann, sequence)).json['reason'], 'USER_UNKNOWN');
     assert.deepEqual(await fetchUpdates(at.bot), []);
   });
 
   it('are the only senders of buttons, and button presses cannot be forged', async () => {
-    const at = await room();
+    const at = await createBotGroup();
     const text = { body: 'Ship it?' };
     const event = { kind: 'press', userId: at.ann.userId };
     assert.equal(
@@ -99,7 +104,7 @@ describe('bots', () => {
   });
 
   it('receive hidden commands from members, which other members do not see', async () => {
-    const at = await room();
+    const at = await createBotGroup();
     const { identity } = fixture.running;
     identity.commands.set(at.bot.userId, [{ name: 'remind', description: '', hidden: true }]);
     const run = async (who: TestUser, text: string): Promise<unknown> => {
@@ -121,7 +126,7 @@ describe('bots', () => {
   });
 
   it('cannot read anything with a write-only token', async () => {
-    const at = await room();
+    const at = await createBotGroup();
     const { user, device } = at.bot;
     const writer = fixture.running.identity.issueToken({ user, device, scopes: ['send', 'bot'] });
     assert.equal((await sendMessage(at.id, writer, { text: { body: 'Done' } })).status, 201);

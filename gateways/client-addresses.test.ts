@@ -6,10 +6,10 @@ const PROXIES = new ClientAddresses(['10.0.0.0/8', '192.0.2.1', 'fd00:1::/32']);
 
 describe('client addresses', () => {
   it('are the peer address for an untrusted peer, regardless of what it claims', () => {
-    const nobody = new ClientAddresses([]);
-    for (const addresses of [nobody, PROXIES])
+    const noProxies = new ClientAddresses([]);
+    for (const addresses of [noProxies, PROXIES])
       assert.equal(addresses.resolve('203.0.113.7', '198.51.100.1'), '203.0.113.7');
-    assert.equal(nobody.resolve('10.0.0.1', '198.51.100.1'), '10.0.0.1');
+    assert.equal(noProxies.resolve('10.0.0.1', '198.51.100.1'), '10.0.0.1');
     assert.equal(PROXIES.resolve('192.0.2.2', '198.51.100.1'), '192.0.2.2');
   });
 
@@ -39,7 +39,7 @@ describe('client addresses', () => {
   });
 
   it('are grouped by /64 for IPv6 and treated as IPv4 when mapped, in any notation', () => {
-    const nobody = new ClientAddresses([]);
+    const noProxies = new ClientAddresses([]);
     for (const [peer, expected] of [
       ['2001:db8:1:2:3:4:5:6', '2001:db8:1:2::/64'],
       ['2001:0DB8:0001:0002:ffff:0000:0000:0001', '2001:db8:1:2::/64'],
@@ -52,7 +52,7 @@ describe('client addresses', () => {
       ['0000:0000:0000:0000:0000:ffff:7f00:0001', '127.0.0.1'],
       ['::ffff:127.0.0.1', '127.0.0.1'],
     ] as const)
-      assert.equal(nobody.resolve(peer, ''), expected, peer);
+      assert.equal(noProxies.resolve(peer, ''), expected, peer);
   });
 
   it('accept single addresses and CIDR blocks as ranges, for IPv4 and IPv6', () => {

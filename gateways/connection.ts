@@ -134,8 +134,8 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
   }
 
   /** Called when users that the client is watching come online, go offline or change their status. */
-  onPresence(people: readonly VisiblePresence[]): void {
-    this.protocol.onPresence(people);
+  onPresence(users: readonly VisiblePresence[]): void {
+    this.protocol.onPresence(users);
     this.perform();
   }
 

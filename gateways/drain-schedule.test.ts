@@ -5,7 +5,7 @@ import { ScriptedProtocol } from './testing/scripted-protocol.ts';
 
 describe('connections on a draining gateway', () => {
   /** Returns, for each second, how many clients have been asked to reconnect so far. */
-  function told(count: number, withinMs: number): readonly number[] {
+  function countNotified(count: number, withinMs: number): readonly number[] {
     const all = Array.from({ length: count }, () => new ScriptedProtocol().connect());
     const lastMs = staggerReconnects(all, withinMs, (one, afterMs) =>
       one.run((protocol) => protocol.drain(afterMs, one.nowMs)),
@@ -18,12 +18,12 @@ describe('connections on a draining gateway', () => {
   }
 
   it('never all reconnect in the same second (case 31)', () => {
-    assert.deepEqual(told(1500, Infinity), [500, 1000, 1499, 1500]);
+    assert.deepEqual(countNotified(1500, Infinity), [500, 1000, 1499, 1500]);
   });
 
   it('are notified sooner when the server has to stop', () => {
-    assert.deepEqual(told(1500, 900), [1500, 1500, 1500, 1500]);
-    assert.deepEqual(told(1500, 1950), [770, 1500, 1500, 1500]);
+    assert.deepEqual(countNotified(1500, 900), [1500, 1500, 1500, 1500]);
+    assert.deepEqual(countNotified(1500, 1950), [770, 1500, 1500, 1500]);
   });
 
   it('move immediately when there are few of them', () => {

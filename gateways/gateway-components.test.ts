@@ -92,24 +92,28 @@ describe('wheel', () => {
 describe('known users', () => {
   const [ann, bob, eve] = [newRawId(1), newRawId(2), newRawId(3)];
   it('are fetched once in a batch, and nonexistent users are fetched again', async () => {
-    const asked: number[] = [];
+    const queries: number[] = [];
     const users = new KnownUsers(
       {
         findUnknownUsers: (wanted) => {
-          asked.push(wanted.length);
+          queries.push(wanted.length);
           return Promise.resolve(wanted.filter((user) => user === eve));
         },
       },
       REAL_TIMERS,
     );
-    const look = (wanted: Uint8Array[]): Promise<readonly Uint8Array[] | ParleyError> =>
+    const findUnknown = (wanted: Uint8Array[]): Promise<readonly Uint8Array[] | ParleyError> =>
       new Promise((resolve) => users.unknown(wanted, resolve));
-    const answers = await Promise.all([look([ann, bob]), look([bob, eve]), look([ann])]);
+    const answers = await Promise.all([
+      findUnknown([ann, bob]),
+      findUnknown([bob, eve]),
+      findUnknown([ann]),
+    ]);
     assert.deepEqual(answers, [[], [eve], []]);
-    assert.deepEqual(asked, [3]);
-    assert.deepEqual(await look([ann, bob]), []);
-    assert.deepEqual(await look([eve]), [eve]);
-    assert.deepEqual(asked, [3, 1]);
+    assert.deepEqual(queries, [3]);
+    assert.deepEqual(await findUnknown([ann, bob]), []);
+    assert.deepEqual(await findUnknown([eve]), [eve]);
+    assert.deepEqual(queries, [3, 1]);
   });
   it('report an outage to all waiting callers, and the next lookup is retried', async () => {
     let isDown = true;
@@ -122,13 +126,13 @@ describe('known users', () => {
       },
       REAL_TIMERS,
     );
-    const look = (): Promise<readonly Uint8Array[] | ParleyError> =>
+    const findUnknown = (): Promise<readonly Uint8Array[] | ParleyError> =>
       new Promise((resolve) => users.unknown([ann], resolve));
-    const refused = await Promise.all([look(), look()]);
+    const refused = await Promise.all([findUnknown(), findUnknown()]);
     for (const outcome of refused)
       assert.ok(outcome instanceof ParleyError && outcome.reason === 'BACKEND_UNAVAILABLE');
     isDown = false;
-    assert.deepEqual(await look(), []);
+    assert.deepEqual(await findUnknown(), []);
   });
 });
 

@@ -54,7 +54,7 @@ class MemorySocket implements Socket {
 
 let running: RunningGateway;
 
-function turn(): Promise<void> {
+function nextTick(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
@@ -67,23 +67,23 @@ async function connect(user: TestUser, format: Format = 'json'): Promise<MemoryS
 }
 
 /** Builds a call for a page of messages that exceeds the socket buffer limit in these tests. */
-async function history(user: TestUser): Promise<object> {
+async function buildHistoryCall(user: TestUser): Promise<object> {
   const writer = await connect(user);
   const to = `direct:${running.identity.person('peer').userId}`;
-  for (let i = 0; i < 3; i++) writer.sendFrame(sendTo(to, 'x'.repeat(8000), 5 + i));
+  for (let i = 0; i < 3; i++) writer.sendFrame(createSendFrame(to, 'x'.repeat(8000), 5 + i));
   await waitFor(() => writer.batches.join('').includes('"id":7,"commit"'));
   writer.events.onClose();
   return { call: { method: 'Messages.List', request: { conversationId: to } } };
 }
 
-function sendTo(to: string, body: string, id = 5): object {
+function createSendFrame(to: string, body: string, id = 5): object {
   return { id, send: { to, clientMessageId: randomUUID(), body: { message: { text: { body } } } } };
 }
 
 /** Returns whether the store pushes messages to this user. If it does not, it reports the message as queued. */
 async function isRouted(user: TestUser): Promise<boolean> {
   const writer = await connect(running.identity.person('writer'));
-  writer.sendFrame(sendTo(`direct:${user.userId}`, 'are you there?'));
+  writer.sendFrame(createSendFrame(`direct:${user.userId}`, 'are you there?'));
   await waitFor(() => writer.batches.join('').includes('"commit"'));
   writer.events.onClose();
   return !writer.batches.join('').includes('"queued":1');
@@ -95,7 +95,7 @@ describe('gateway', () => {
   it('rejects an unreadable response and keeps the requesting connection open', async () => {
     running = runGateway();
     const ann = await connect(running.identity.person('ann'));
-    ann.sendFrame(sendTo(`direct:${running.identity.person('bob').userId}`, 'hi'));
+    ann.sendFrame(createSendFrame(`direct:${running.identity.person('bob').userId}`, 'hi'));
     await waitFor(() => ann.batches.join('').includes('"id":5,"commit"'));
     const { stores } = running.gateway;
     const query = stores.query.bind(stores);
@@ -119,16 +119,16 @@ describe('gateway', () => {
 
   it('encodes a row once per format and passes the same bytes to every socket', async () => {
     running = runGateway();
-    const people = Array.from({ length: 20 }, (_, i) => running.identity.person(`u${i}`));
-    const group = await running.broker.addGroup(people.map(({ user }) => user));
+    const users = Array.from({ length: 20 }, (_, i) => running.identity.person(`u${i}`));
+    const group = await running.broker.addGroup(users.map(({ user }) => user));
     const sockets = await Promise.all(
-      people.map((person, i) => connect(person, i % 2 === 0 ? 'json' : 'proto')),
+      users.map((user, i) => connect(user, i % 2 === 0 ? 'json' : 'proto')),
     );
     const before = sockets.map((socket) => socket.batches.length);
     for (let i = 0; i < 5; i++)
-      sockets[0]?.sendFrame(sendTo(encodeId('cnv', group), `m${i}`, 5 + i));
+      sockets[0]?.sendFrame(createSendFrame(encodeId('cnv', group), `m${i}`, 5 + i));
     await waitFor(() => sockets.every((socket, i) => socket.batches.length > (before[i] ?? 0)));
-    await turn();
+    await nextTick();
     const last = sockets.map((socket) => socket.batches.at(-1));
     for (const [i, bytes] of last.entries())
       if (i > 1) assert.equal(bytes, last[i % 2 === 0 ? 2 : 1]);
@@ -169,7 +169,7 @@ describe('gateway', () => {
     socket.sendFrame({ id: 1, hello: { token: ann.token, resume } });
     let rounds = 0;
     for (; rounds < 50 && !String(socket.batches.at(-1)).includes('caughtUp'); rounds++) {
-      for (let turns = 0; turns < 20; turns++) await turn();
+      for (let turns = 0; turns < 20; turns++) await nextTick();
       assert.equal(socket.code, 0, 'closed with 4002, the client would begin anew for ever');
       socket.bufferedBytes = 0;
       socket.events.onDrain();
@@ -192,7 +192,7 @@ describe('gateway', () => {
       id: 1,
       hello: { token: running.identity.addDevice(ann.user).token, resume },
     });
-    for (let turns = 0; turns < 40; turns++) await turn();
+    for (let turns = 0; turns < 40; turns++) await nextTick();
     assert.equal(running.gateway.runner.runningCount, 0, 'the routine takes a place from others');
     assert.equal(running.gateway.connectionCount, 2);
     stalled.events.onClose();
@@ -208,8 +208,8 @@ describe('gateway', () => {
     const [a, b] = [await connect(ann), await connect(other)];
     assert.ok(await isRouted(ann));
     a.events.onClose();
-    await turn();
-    await turn();
+    await nextTick();
+    await nextTick();
     assert.ok(await isRouted(ann));
     b.events.onClose();
     assert.ok(!(await isRouted(ann)));
@@ -228,13 +228,13 @@ describe('gateway', () => {
 
   it('disconnects a slow reader at 4 MiB without blocking other clients (case 30)', async () => {
     running = runGateway();
-    const people = ['ann', 'bob', 'cid'].map((name) => running.identity.person(name)) as [
+    const users = ['ann', 'bob', 'cid'].map((name) => running.identity.person(name)) as [
       TestUser,
       TestUser,
       TestUser,
     ];
-    const group = await running.broker.addGroup(people.map(({ user }) => user));
-    const [a, slow, c] = (await Promise.all(people.map((person) => connect(person)))) as [
+    const group = await running.broker.addGroup(users.map(({ user }) => user));
+    const [a, slow, c] = (await Promise.all(users.map((user) => connect(user)))) as [
       MemorySocket,
       MemorySocket,
       MemorySocket,
@@ -242,15 +242,15 @@ describe('gateway', () => {
     slow.isStalled = true;
     const text = 'x'.repeat(7500);
     for (let i = 0; i < 200; i++) {
-      a.sendFrame(sendTo(encodeId('cnv', group), text, 10 + i));
-      await turn();
+      a.sendFrame(createSendFrame(encodeId('cnv', group), text, 10 + i));
+      await nextTick();
     }
     await waitFor(() => c.batches.join('').split('"sequence":').length > 200);
     assert.ok(slow.bufferedBytes < 1024 * 1024 + 200_000, String(slow.bufferedBytes));
     slow.bufferedBytes = 0;
     slow.events.onDrain();
-    await turn();
-    await turn();
+    await nextTick();
+    await nextTick();
     assert.match(String(slow.batches.at(-1)), /"gap":\{"scope":"conversation"/);
     slow.bufferedBytes = 5 * 1024 * 1024;
     slow.events.onDrain();
@@ -277,7 +277,7 @@ describe('gateway', () => {
       });
     await waitFor(() => phone.code === 4002);
     await waitFor(() => bob.batches.join('').split('"commit"').length === 31);
-    await turn();
+    await nextTick();
     for (const other of others)
       assert.equal(other.batches.join('').split('{"rows":').length - 1, 30);
   });
@@ -321,8 +321,8 @@ describe('gateway', () => {
     const waits: { readonly who: string; readonly go: () => void }[] = [];
     const begun = (who: string): number => waits.filter((one) => one.who === who).length;
     const users = running.gateway.users;
-    users.unknown = (asked, done) =>
-      void waits.push({ who: String(asked[0]?.[0]), go: () => done([]) });
+    users.unknown = (requested, done) =>
+      void waits.push({ who: String(requested[0]?.[0]), go: () => done([]) });
     let ended = 0;
     const run = (who: number): void => {
       function* routine(): Generator<never[], number, never> {
@@ -345,7 +345,7 @@ describe('gateway', () => {
   it('does not let devices that stop reading block the user’s other devices', async () => {
     running = runGateway({ socketBufferSoftBytes: 4000 });
     const ann = running.identity.person('ann');
-    const list = await history(ann);
+    const list = await buildHistoryCall(ann);
     // Each device queues as many pages as it is allowed to. The total exceeds the per-user limit on in-flight calls.
     for (let device = 0; device < 5; device++) {
       const stalled = await connect(running.identity.addDevice(ann.user));
@@ -369,7 +369,7 @@ describe('gateway', () => {
     running = runGateway({ socketBufferSoftBytes: soft, pingTimeoutMs: 600_000 }, clock);
     const { gateway, identity } = running;
     const ann = identity.person('ann');
-    const list = await history(ann);
+    const list = await buildHistoryCall(ann);
     const begun: unknown[] = [];
     const run = gateway.runner.run.bind(gateway.runner);
     gateway.runner.run = (routine, done, context) => {
@@ -417,14 +417,14 @@ describe('gateway', () => {
 
   it('survives 100,000 random frames without growing in memory', async () => {
     running = runGateway({ frameRate: 1e9, frameBurst: 1e9 });
-    const people = Array.from({ length: 8 }, (_, i) => running.identity.person(`u${i}`));
+    const users = Array.from({ length: 8 }, (_, i) => running.identity.person(`u${i}`));
     let seed = 1;
     const random = (n: number): number => {
       seed = (Math.imul(seed, 1_664_525) + 1_013_904_223) >>> 0;
       return Math.floor((seed / 2 ** 32) * n);
     };
     const valid = [
-      sendTo(`direct:${people[0]?.userId ?? ''}`, 'hi'),
+      createSendFrame(`direct:${users[0]?.userId ?? ''}`, 'hi'),
       { id: 6, call: { method: 'Sync.ListConversations', request: { pageSize: 3 } } },
       {
         receipt: {
@@ -451,7 +451,7 @@ describe('gateway', () => {
       if (i % 2500 === 0) {
         for (const socket of sockets) socket.events.onClose();
         sockets = await Promise.all(
-          people.map((person, p) => connect(person, p % 2 === 0 ? 'json' : 'proto')),
+          users.map((user, p) => connect(user, p % 2 === 0 ? 'json' : 'proto')),
         );
       }
       const socket = sockets[random(8)];
@@ -466,18 +466,18 @@ describe('gateway', () => {
         random(8) === 0 ? data.subarray(0, random(data.length)) : data,
         socket.format === 'json',
       );
-      if (i % 500 === 0) await turn();
+      if (i % 500 === 0) await nextTick();
       if (i % 2500 === 2499) for (const one of sockets) one.events.onClose();
     }
-    await turn();
+    await nextTick();
     await waitFor(() => running.gateway.runner.runningCount === 0);
     assert.equal(running.gateway.connectionCount, 0);
     const calm = await connect(running.identity.person('calm'));
     calm.sendFrame({ id: 9, ping: {} });
     await waitFor(() => String(calm.batches.at(-1)).includes('pong'));
-    const valueOf = (wanted: string): number | undefined =>
+    const getMetric = (wanted: string): number | undefined =>
       running.gateway.metrics().find(({ name }) => name === wanted)?.value;
-    assert.equal(valueOf('parley_gateway_connections'), 1);
-    await waitFor(() => valueOf('parley_gateway_pending_requests') === 0);
+    assert.equal(getMetric('parley_gateway_connections'), 1);
+    await waitFor(() => getMetric('parley_gateway_pending_requests') === 0);
   });
 });

@@ -417,13 +417,13 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
 
   #createContext(): GatewayContext {
     const { clock, random, epoch, hashKey, limits } = this.#options;
-    const { featureLevel, features, shardCount, judge } = this.#options;
+    const { featureLevel, features, shardCount, judge: moderator } = this.#options;
     return {
       limits,
       featureLevel,
       features,
       shardCount,
-      judgesMessages: judge !== undefined,
+      judgesMessages: moderator !== undefined,
       epoch: () => epoch,
       wallMs: () => clock.nowMs(),
       feedPositions: () => this.#feed.positions,

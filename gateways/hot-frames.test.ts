@@ -22,7 +22,7 @@ const TEXTS = [
 ];
 
 /** Writes the response after another record in the same slab and returns its payload, which keeps the slab alive. */
-function keptAnswer(response: Uint8Array): Uint8Array {
+function createRetainedResponse(response: Uint8Array): Uint8Array {
   let answer: Uint8Array | undefined;
   const writer = new SlabWriter(
     (slab) => forEachRecord(slab, (at) => (answer = holdPayload(slab, at))),
@@ -118,7 +118,7 @@ describe('hot frames', () => {
         const response = new Uint8Array(length).fill(7);
         const theirs = addLengthPrefix(frames.encode({ id, result: { response } }));
         assert.deepEqual(hot.encodeResultProto(id, response), theirs);
-        const around = hot.encodeResultProto(id, keptAnswer(response));
+        const around = hot.encodeResultProto(id, createRetainedResponse(response));
         assert.deepEqual(around, theirs);
       }
   });

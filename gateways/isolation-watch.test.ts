@@ -6,18 +6,18 @@ import { watchIsolation } from './isolation-watch.ts';
 describe('a gateway that cannot reach any leader', () => {
   it('drains briefly after three seconds and rarely after that, and never during a short disconnect', async () => {
     const time = new VirtualTime();
-    const said: string[] = [];
+    const reported: string[] = [];
     let isCutOff = false;
     watchIsolation({
       timers: time,
       isIsolated: () => isCutOff,
-      drain: () => said.push('drain'),
-      undrain: () => said.push('undrain'),
+      drain: () => reported.push('drain'),
+      undrain: () => reported.push('undrain'),
     });
     const after = async (seconds: number, isSo: boolean): Promise<string> => {
       isCutOff = isSo;
       await time.advance(seconds * 1000);
-      return said.splice(0).join();
+      return reported.splice(0).join();
     };
     assert.equal(await after(2, true), '');
     assert.equal(await after(60, false), '');

@@ -11,8 +11,8 @@ describe('encryption keys', () => {
   afterEach(() => fixture.end());
 
   it('throttle only a caller who claims key packages for many users', async () => {
-    const people = await fixture.createUsers(62);
-    const [ann, bob, ...others] = people as [TestUser, TestUser, ...TestUser[]];
+    const users = await fixture.createUsers(62);
+    const [ann, bob, ...others] = users as [TestUser, TestUser, ...TestUser[]];
     const ids = others.map(({ userId }) => userId);
     const wrong = await claim(ann, [...ids, 'usr_nobody']);
     assert.equal(wrong.json['reason'], 'BAD_ID');

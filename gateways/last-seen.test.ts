@@ -9,13 +9,13 @@ import { createCaller } from './testing/scripted-protocol.ts';
 
 function createFixture(isDown = false): {
   time: VirtualTime;
-  told: (readonly LastSeenUpdate[])[];
+  notified: (readonly LastSeenUpdate[])[];
   seen: LastSeen;
 } {
   const time = new VirtualTime();
-  const told: (readonly LastSeenUpdate[])[] = [];
+  const notified: (readonly LastSeenUpdate[])[] = [];
   const recordSeen = (some: readonly LastSeenUpdate[]): Promise<void> => {
-    told.push(some);
+    notified.push(some);
     return isDown ? Promise.reject(new TypeError('away')) : Promise.resolve();
   };
   const seen = new LastSeen({
@@ -24,7 +24,7 @@ function createFixture(isDown = false): {
     timers: time,
     log: NOOP_LOGGER,
   });
-  return { time, told, seen };
+  return { time, notified, seen };
 }
 
 describe('last seen (R051)', () => {
@@ -32,15 +32,15 @@ describe('last seen (R051)', () => {
   const bob = { ...createCaller(newRawId(2)), deviceId: 'dev_bob' };
 
   it('is reported in batches, with the latest time for each device', () => {
-    const { time, told, seen } = createFixture();
+    const { time, notified, seen } = createFixture();
     seen.touch(ann);
     time.advanceSync(SEEN_BATCH_MS / 2);
     seen.left(ann);
     seen.touch(bob);
-    assert.equal(told.length, 0);
+    assert.equal(notified.length, 0);
     time.advanceSync(SEEN_BATCH_MS);
-    assert.equal(told.length, 1);
-    const [batch] = told;
+    assert.equal(notified.length, 1);
+    const [batch] = notified;
     assert.deepEqual(
       batch?.map(({ deviceId }) => deviceId),
       [ann.deviceId, bob.deviceId],
@@ -49,41 +49,41 @@ describe('last seen (R051)', () => {
   });
 
   it('is reported at most once a minute per device, except on disconnect', () => {
-    const { time, told, seen } = createFixture();
+    const { time, notified, seen } = createFixture();
     for (let second = 0; second < 59; second++) {
       seen.touch(ann);
       time.advanceSync(1000);
     }
-    assert.equal(told.length, 1);
+    assert.equal(notified.length, 1);
     seen.left(ann);
     time.advanceSync(SEEN_BATCH_MS);
-    assert.equal(told.length, 2);
+    assert.equal(notified.length, 2);
     time.advanceSync(60_000);
     seen.touch(ann);
     time.advanceSync(SEEN_BATCH_MS);
-    assert.equal(told.length, 3);
+    assert.equal(notified.length, 3);
   });
 
   it('is reported immediately for connected users when a gateway stops', async () => {
-    const { time, told, seen } = createFixture();
+    const { time, notified, seen } = createFixture();
     seen.left(ann);
     await seen.flush();
     assert.deepEqual(
-      told.map((batch) => batch.map(({ deviceId }) => deviceId)),
+      notified.map((batch) => batch.map(({ deviceId }) => deviceId)),
       [[ann.deviceId]],
     );
     time.advanceSync(SEEN_BATCH_MS);
-    assert.equal(told.length, 1);
+    assert.equal(notified.length, 1);
     await createFixture(true).seen.flush();
   });
 
   it('is dropped if it cannot be reported, and the next update is still reported', async () => {
-    const { time, told, seen } = createFixture(true);
+    const { time, notified, seen } = createFixture(true);
     seen.touch(ann);
     time.advanceSync(SEEN_BATCH_MS);
     await Promise.resolve();
     seen.left(ann);
     time.advanceSync(SEEN_BATCH_MS);
-    assert.equal(told.length, 2);
+    assert.equal(notified.length, 2);
   });
 });

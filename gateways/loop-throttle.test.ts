@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { LoopThrottle, type ActiveSender } from './loop-throttle.ts';
 
 /** A simulated event loop that does `workMs` of work per message, with messages arriving `apartMs` apart. */
-class World {
+class SimulatedLoop {
   nowMs = 1000;
   #idleMs = 0;
   pausedMs = 0;
@@ -24,7 +24,7 @@ class World {
    * A message arrives every `apartMs`, from each sender in turn. Messages that arrive during a pause are handled in the
    * same loop iteration.
    */
-  talk(
+  runLoad(
     talkers: readonly ActiveSender[],
     load: { apartMs: number; workMs: number; ms: number },
   ): number {
@@ -46,42 +46,42 @@ class World {
   }
 }
 
-const people = (count: number): ActiveSender[] =>
+const createSenders = (count: number): ActiveSender[] =>
   Array.from({ length: count }, () => ({ heardIn: 0 }));
 
 describe('Pace', () => {
   it('batches writes from many users into one turn every 2 ms, however they arrive', () => {
-    const world = new World();
-    world.talk(people(100), { apartMs: 0.5, workMs: 0.1, ms: 100 });
-    const turns = world.talk(people(100), { apartMs: 0.5, workMs: 0.1, ms: 1000 });
+    const loop = new SimulatedLoop();
+    loop.runLoad(createSenders(100), { apartMs: 0.5, workMs: 0.1, ms: 100 });
+    const turns = loop.runLoad(createSenders(100), { apartMs: 0.5, workMs: 0.1, ms: 1000 });
     assert.ok(turns >= 480 && turns <= 510, String(turns));
   });
 
   it('never delays a single writer, however fast', () => {
-    const world = new World();
-    world.talk(people(2), { apartMs: 0.4, workMs: 0.1, ms: 1000 });
-    assert.equal(world.pauses, 0);
+    const loop = new SimulatedLoop();
+    loop.runLoad(createSenders(2), { apartMs: 0.4, workMs: 0.1, ms: 1000 });
+    assert.equal(loop.pauses, 0);
   });
 
   it('never delays a few users who write occasionally', () => {
-    const world = new World();
-    world.talk(people(100), { apartMs: 10, workMs: 0.1, ms: 5000 });
-    assert.equal(world.pauses, 0);
+    const loop = new SimulatedLoop();
+    loop.runLoad(createSenders(100), { apartMs: 10, workMs: 0.1, ms: 5000 });
+    assert.equal(loop.pauses, 0);
   });
 
   it('never delays a busy loop', () => {
-    const world = new World();
-    world.talk(people(100), { apartMs: 0.15, workMs: 0.1, ms: 1000 });
-    assert.equal(world.pauses, 0);
+    const loop = new SimulatedLoop();
+    loop.runLoad(createSenders(100), { apartMs: 0.15, workMs: 0.1, ms: 1000 });
+    assert.equal(loop.pauses, 0);
   });
 
   it('returns to normal when the load ends', () => {
-    const world = new World();
-    world.talk(people(100), { apartMs: 0.5, workMs: 0.1, ms: 1000 });
-    assert.ok(world.pauses > 0);
-    world.talk(people(1), { apartMs: 1, workMs: 0.1, ms: 50 });
-    const before = world.pauses;
-    world.talk(people(1), { apartMs: 1, workMs: 0.1, ms: 1000 });
-    assert.equal(world.pauses, before);
+    const loop = new SimulatedLoop();
+    loop.runLoad(createSenders(100), { apartMs: 0.5, workMs: 0.1, ms: 1000 });
+    assert.ok(loop.pauses > 0);
+    loop.runLoad(createSenders(1), { apartMs: 1, workMs: 0.1, ms: 50 });
+    const before = loop.pauses;
+    loop.runLoad(createSenders(1), { apartMs: 1, workMs: 0.1, ms: 1000 });
+    assert.equal(loop.pauses, before);
   });
 });

@@ -15,18 +15,22 @@ describe('custom message rules', () => {
   function open(): { ann: TestUser; bob: TestUser; bot: TestUser } {
     shown = [];
     const identity = new FakeIdentity();
-    const judge = {
+    const moderator = {
       moderateMessage: async (message: ModeratedMessage): Promise<Verdict> => {
         shown.push(message);
         return verdict(message);
       },
     };
-    running = runGatewayNode(1, identity, { judge });
-    const person = (name: string): TestUser => identity.person(name);
-    return { ann: person('ann'), bob: person('bob'), bot: identity.bot('helper') };
+    running = runGatewayNode(1, identity, { judge: moderator });
+    const user = (name: string): TestUser => identity.person(name);
+    return { ann: user('ann'), bob: user('bob'), bot: identity.bot('helper') };
   }
 
-  async function say(from: TestUser, to: TestUser, body: string): Promise<Record<string, unknown>> {
+  async function send(
+    from: TestUser,
+    to: TestUser,
+    body: string,
+  ): Promise<Record<string, unknown>> {
     const calls = new JsonCalls(running.gateway.runner, running.gateway.surroundings);
     const fields = {
       to: `direct:${to.userId}`,
@@ -46,8 +50,8 @@ describe('custom message rules', () => {
   it('receive messages from users, but not from bots', async () => {
     const { ann, bob, bot } = open();
     verdict = () => ({ is: 'allow' });
-    await say(ann, bob, 'hello');
-    await say(bot, bob, 'beep');
+    await send(ann, bob, 'hello');
+    await send(bot, bob, 'beep');
     assert.deepEqual(
       shown.map(({ text, senderUserId }) => [text, senderUserId]),
       [['hello', ann.userId]],
@@ -77,28 +81,28 @@ describe('custom message rules', () => {
   it('can reject a message with an explanation for the sender, leaving nothing in the log', async () => {
     const { ann, bob } = open();
     verdict = () => ({ is: 'refuse', text: 'No secrets here' });
-    await assert.rejects(say(ann, bob, 'the password is'), {
+    await assert.rejects(send(ann, bob, 'the password is'), {
       reason: 'MESSAGE_REFUSED',
       message: 'No secrets here',
     });
     verdict = () => ({ is: 'allow' });
-    await say(ann, bob, 'hello');
+    await send(ann, bob, 'hello');
     assert.equal(shown.length, 2);
   });
 
   it('can change the text, which keeps its formatting if the length is unchanged', async () => {
     const { ann, bob } = open();
     verdict = ({ text }) => ({ is: 'change', text: text.replace('darn', '****') });
-    const struck = await say(ann, bob, 'darn it');
+    const struck = await send(ann, bob, 'darn it');
     assert.equal(struck['body'], '**** it');
     assert.equal((struck['entities'] as unknown[]).length, 1);
     verdict = () => ({ is: 'change', text: 'shorter' });
-    assert.deepEqual(await say(ann, bob, 'a longer text'), { body: 'shorter' });
+    assert.deepEqual(await send(ann, bob, 'a longer text'), { body: 'shorter' });
   });
 
   it('defer messages when the rules are mandatory and unavailable', async () => {
     const { ann, bob } = open();
     verdict = () => ({ is: 'later', retryAfterMs: 50 });
-    await assert.rejects(say(ann, bob, 'hello'), { reason: 'BACKEND_UNAVAILABLE' });
+    await assert.rejects(send(ann, bob, 'hello'), { reason: 'BACKEND_UNAVAILABLE' });
   });
 });

@@ -7,13 +7,13 @@ const PUBLIC = `0001 0001 00 ${'00'.repeat(8)} 01 00000000 00`;
 const TAGS = '00 00 00';
 const LEAF = '00 00 0001 00 00 00 00 00 00 03 00 00 00';
 
-const formsOf = (...messages: readonly string[]): string[] =>
+const classifyAll = (...messages: readonly string[]): string[] =>
   messages.map((digits) => classifyMlsMessage(Buffer.from(digits.replaceAll(' ', ''), 'hex')));
 
 describe('MLS messages that may change keys', () => {
   it('include Welcomes and commits with a path, which produce a new secret', () => {
     const withPath = `${PUBLIC} 03 00 01 ${LEAF} 00 ${TAGS}`;
-    assert.deepEqual(formsOf(withPath, '0001 0003 0001 00 00'), ['commit', 'welcome']);
+    assert.deepEqual(classifyAll(withPath, '0001 0003 0001 00 00'), ['commit', 'welcome']);
   });
 
   it('exclude messages that lack a path, are encrypted, are of another kind, are truncated or have trailing bytes', () => {
@@ -28,6 +28,6 @@ describe('MLS messages that may change keys', () => {
       '0001 0003 0001 00',
       '0001 0003 0001 00 00 00',
     ];
-    assert.deepEqual(new Set(formsOf(...none)), new Set(['other']));
+    assert.deepEqual(new Set(classifyAll(...none)), new Set(['other']));
   });
 });

@@ -17,34 +17,39 @@ import type { TestUser } from './testing/fake-identity.ts';
 const [THUMB, VARIANT] = ['👍', '👍\ufe0f'];
 const fixture = new ListeningFixture();
 
-type React = (user: TestUser, to: string, emoji: string, op: 'add' | 'remove') => Promise<void>;
+type ReactionSender = (
+  user: TestUser,
+  to: string,
+  emoji: string,
+  op: 'add' | 'remove',
+) => Promise<void>;
 
-function sendOf(to: string, emoji: string, op: string): object {
+function buildReactionSend(to: string, emoji: string, op: string): object {
   return { to, body: { reaction: { target: { sequence: 1 }, emoji, op } } };
 }
 
-const overRest: React = async (person, to, emoji, op) => {
+const reactOverRest: ReactionSender = async (user, to, emoji, op) => {
   const path = `/v1/conversations/${to}/messages/1/reactions/${encodeURIComponent(emoji)}`;
-  const { status } = await fixture.request(`${op === 'add' ? 'PUT' : 'DELETE'} ${path}`, person);
+  const { status } = await fixture.request(`${op === 'add' ? 'PUT' : 'DELETE'} ${path}`, user);
   assert.equal(status, 200);
 };
 
-const overWebSocket: React = async ({ token }, to, emoji, op) => {
+const reactOverWebSocket: ReactionSender = async ({ token }, to, emoji, op) => {
   const client = new TestClient({
     url: `${fixture.url.replace('http', 'ws')}/v1/ws`,
     format: 'json',
   });
   await client.hello(token);
-  const { commit } = await client.request({ send: sendOf(to, emoji, op) });
+  const { commit } = await client.request({ send: buildReactionSend(to, emoji, op) });
   client.close();
   assert.ok(commit !== undefined);
 };
 
-const overPublish: React = async ({ userId }, to, emoji, op) => {
-  const { stores, users, surroundings } = fixture.running.gateway;
+const reactOverPublish: ReactionSender = async ({ userId }, to, emoji, op) => {
+  const { stores, users, surroundings: context } = fixture.running.gateway;
   const request = getCodec(PublishRequestSchema).fromJson({
     as: userId,
-    send: sendOf(to, emoji, op),
+    send: buildReactionSend(to, emoji, op),
   });
   const answer = await new Promise<object>((write) => {
     const ignore = (): void => undefined;
@@ -55,7 +60,7 @@ const overPublish: React = async ({ userId }, to, emoji, op) => {
       write,
     });
     const deps: Parameters<typeof publish>[1] = {
-      ...{ stores, users, surroundings, requireImportSupport: () => Promise.resolve() },
+      ...{ stores, users, surroundings: context, requireImportSupport: () => Promise.resolve() },
       senders: { isDisabled: (_user, done) => done(false) },
     };
     publish(stream as unknown as Parameters<typeof publish>[0], deps, ['broker', 'act_as']);
@@ -65,18 +70,18 @@ const overPublish: React = async ({ userId }, to, emoji, op) => {
 };
 
 /** Proposes the reaction without normalizing it, as older gateway versions do. */
-async function addAsSent({ userId }: TestUser, to: string, emoji: string): Promise<void> {
-  const { stores, surroundings } = fixture.running.gateway;
+async function addUnnormalized({ userId }: TestUser, to: string, emoji: string): Promise<void> {
+  const { stores, surroundings: context } = fixture.running.gateway;
   const caller = {
     ...{ userId, user: parseId('usr', userId, 'userId'), deviceId: '', device: NO_ID },
     ...{ sessionId: '', session: NO_ID, scopes: [], expiresAtMs: Infinity },
   };
-  const request = getCodec(SendRequestSchema).fromJson(sendOf(to, emoji, 'add'));
-  const command = prepareSend(request, caller, surroundings).command(undefined, request.body);
+  const request = getCodec(SendRequestSchema).fromJson(buildReactionSend(to, emoji, 'add'));
+  const command = prepareSend(request, caller, context).command(undefined, request.body);
   await new Promise((done) => stores.command(command, done));
 }
 
-async function countsIn(to: string, reader: TestUser): Promise<readonly string[]> {
+async function fetchReactionCounts(to: string, reader: TestUser): Promise<readonly string[]> {
   const { json } = await fixture.request(`GET /v1/conversations/${to}/messages/1`, reader);
   const [message] = json['messages'] as { reactions?: { emoji: string; count: number }[] }[];
   const reactions = message?.reactions ?? [];
@@ -84,9 +89,9 @@ async function countsIn(to: string, reader: TestUser): Promise<readonly string[]
 }
 
 for (const [name, react] of Object.entries({
-  REST: overRest,
-  WebSocket: overWebSocket,
-  Publish: overPublish,
+  REST: reactOverRest,
+  WebSocket: reactOverWebSocket,
+  Publish: reactOverPublish,
 }))
   describe(`reactions over ${name}`, () => {
     afterEach(() => fixture.end());
@@ -96,22 +101,22 @@ for (const [name, react] of Object.entries({
       const to = await fixture.sendDirect(ann, bob, 'hi');
       for (const emoji of [VARIANT, THUMB, '👍🏽']) await react(ann, to, emoji, 'add');
       await react(bob, to, VARIANT, 'add');
-      assert.deepEqual(await countsIn(to, ann), [`${THUMB} 2`, '👍🏽 1']);
+      assert.deepEqual(await fetchReactionCounts(to, ann), [`${THUMB} 2`, '👍🏽 1']);
       const list = `/v1/conversations/${to}/messages/1/reactions?emoji=${encodeURIComponent(VARIANT)}`;
       const { json } = await fixture.request(`GET ${list}`, ann);
       assert.equal((json['reactors'] as unknown[]).length, 2);
       await react(ann, to, VARIANT, 'remove');
       await react(bob, to, THUMB, 'remove');
-      assert.deepEqual(await countsIn(to, ann), ['👍🏽 1']);
+      assert.deepEqual(await fetchReactionCounts(to, ann), ['👍🏽 1']);
     });
 
     it('can be added to and removed from a variant that an earlier version stored', async () => {
       const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
       const to = await fixture.sendDirect(ann, bob, 'hi');
-      for (const emoji of [THUMB, VARIANT]) await addAsSent(ann, to, emoji);
+      for (const emoji of [THUMB, VARIANT]) await addUnnormalized(ann, to, emoji);
       await react(bob, to, VARIANT, 'add');
-      assert.deepEqual(await countsIn(to, ann), [`${THUMB} 1`, `${VARIANT} 2`]);
-      for (const person of [ann, bob]) await react(person, to, VARIANT, 'remove');
-      assert.deepEqual(await countsIn(to, ann), [`${THUMB} 1`]);
+      assert.deepEqual(await fetchReactionCounts(to, ann), [`${THUMB} 1`, `${VARIANT} 2`]);
+      for (const user of [ann, bob]) await react(user, to, VARIANT, 'remove');
+      assert.deepEqual(await fetchReactionCounts(to, ann), [`${THUMB} 1`]);
     });
   });

@@ -12,7 +12,7 @@ const [ann, bob] = [newRawId(1), newRawId(2)];
 class Fixture {
   nowMs = 0;
   readonly hiding = new Set<string>();
-  readonly asked: number[] = [];
+  readonly requests: number[] = [];
   isAway = false;
   readonly #privacy: ReadsPrivacy;
 
@@ -23,7 +23,7 @@ class Fixture {
       timers: REAL_TIMERS,
       identity: {
         findHidingReads: async (users) => {
-          this.asked.push(users.length);
+          this.requests.push(users.length);
           if (this.isAway) throw new Error('away');
           return users.filter((user) => this.hiding.has(encodeId('usr', user)));
         },
@@ -52,11 +52,11 @@ describe('markers of a user who hides read receipts', () => {
     fixture.hiding.add(encodeId('usr', ann));
     const first = await Promise.all([fixture.reads(ann), fixture.reads(bob), fixture.reads(ann)]);
     assert.deepEqual(first, [true, false, true]);
-    assert.deepEqual(fixture.asked, [2], 'one question for all');
+    assert.deepEqual(fixture.requests, [2], 'one question for all');
     fixture.changed(ann, false);
     fixture.changed(bob, true);
     assert.deepEqual([await fixture.reads(ann), await fixture.reads(bob)], [false, true]);
-    assert.deepEqual(fixture.asked, [2]);
+    assert.deepEqual(fixture.requests, [2]);
   });
 
   it('reflect a change made through another gateway within a few seconds', async () => {
@@ -81,6 +81,6 @@ describe('markers of a user who hides read receipts', () => {
   it('show no readers and query no accounts when receipts are disabled', async () => {
     const fixture = new Fixture([]);
     assert.deepEqual([await fixture.reads(ann), await fixture.reads(bob)], [true, true]);
-    assert.deepEqual(fixture.asked, []);
+    assert.deepEqual(fixture.requests, []);
   });
 });

@@ -320,9 +320,9 @@ export class RoutineRunner {
     { message }: Extract<RoutineRequest, { ask: 'judge' }>,
     done: OutcomeCallback,
   ): void {
-    const { judge } = this.#options;
-    if (judge === undefined) return done({ is: 'allow' });
-    judge.moderateMessage(message).then(done, (error: unknown) => done(this.#toError(error)));
+    const { judge: moderator } = this.#options;
+    if (moderator === undefined) return done({ is: 'allow' });
+    moderator.moderateMessage(message).then(done, (error: unknown) => done(this.#toError(error)));
   }
 
   #callMedia(
@@ -342,9 +342,9 @@ export class RoutineRunner {
     { users, caller }: Extract<RoutineRequest, { ask: 'presence' }>,
     done: OutcomeCallback,
   ): void {
-    const { shownPeople, identity } = this.#options;
+    const { shownPeople: shownUsers, identity } = this.#options;
     const others = users.filter((user) => !sameBytes(user, caller.user));
-    shownPeople.read(caller.user, others, (people) => {
+    shownUsers.read(caller.user, others, (people) => {
       if (others.length === users.length) return done(people);
       identity.getStatus(caller, caller.userId).then(
         ({ userId, status, lastSeenTimeMs }) =>

@@ -15,9 +15,9 @@ const CALLER = { user: USER, device: USER } as ScatterRequest['caller'];
 class Fixture {
   readonly time = new VirtualTime();
   readonly leaders = new Map<number, number>();
-  readonly asked: ScatterRequest[] = [];
+  readonly requests: ScatterRequest[] = [];
   readonly outcomes: unknown[] = [];
-  answer: (ask: ScatterRequest) => unknown = () => new ParleyError('INVARIANT', 'not told');
+  answer: (scatter: ScatterRequest) => unknown = () => new ParleyError('INVARIANT', 'not told');
   count = 2;
 
   query(method: ScatterRequest['method'], request: object): boolean {
@@ -33,7 +33,7 @@ class Fixture {
         clock: this.time,
         timers: this.time,
         queryLeader: (part, done) => {
-          this.asked.push(part);
+          this.requests.push(part);
           done(this.answer(part));
         },
       },
@@ -42,17 +42,19 @@ class Fixture {
 }
 
 /** Builds a store's response. It includes a view of every conversation except the fourth, which the caller cannot see. */
-function views(ask: ScatterRequest, answered?: number): object {
-  const request = ask.request as { conversations: Uint8Array; messagesOf: number };
-  const asked = splitIds(request.conversations).map((raw) => raw[0] ?? 0);
-  const places = asked.map((_, i) => i).filter((i) => asked[i] !== 4 && i < (answered ?? 9));
+function buildViewsResponse(scatter: ScatterRequest, answered?: number): object {
+  const request = scatter.request as { conversations: Uint8Array; messagesOf: number };
+  const requested = splitIds(request.conversations).map((raw) => raw[0] ?? 0);
+  const places = requested
+    .map((_, i) => i)
+    .filter((i) => requested[i] !== 4 && i < (answered ?? 9));
   const recentPlaces = places.filter((i) => i < request.messagesOf);
   return {
-    answered: answered ?? asked.length,
+    answered: answered ?? requested.length,
     places,
     recentPlaces,
-    conversations: places.map((i) => `c${asked[i]}`),
-    recent: recentPlaces.map((i) => `m${asked[i]}`),
+    conversations: places.map((i) => `c${requested[i]}`),
+    recent: recentPlaces.map((i) => `m${requested[i]}`),
   };
 }
 
@@ -62,10 +64,10 @@ describe('a query for conversations led by several stores', () => {
   it('is split by leader and returns results in request order', () => {
     const fixture = new Fixture();
     fixture.leaders.set(1, 0).set(2, 1).set(3, 0).set(4, 1);
-    fixture.answer = (ask) => views(ask);
+    fixture.answer = (scatter) => buildViewsResponse(scatter);
     assert.ok(fixture.query('Link.Views', VIEWS));
     assert.deepEqual(
-      fixture.asked.map(({ key }) => key[0]),
+      fixture.requests.map(({ key }) => key[0]),
       [1, 2],
     );
     assert.deepEqual(fixture.outcomes, [
@@ -76,7 +78,7 @@ describe('a query for conversations led by several stores', () => {
   it('stops before the first conversation that did not fit in a store’s response', () => {
     const fixture = new Fixture();
     fixture.leaders.set(1, 0).set(2, 1).set(3, 0).set(4, 1);
-    fixture.answer = (ask) => views(ask, ask.key[0] === 1 ? 1 : 2);
+    fixture.answer = (scatter) => buildViewsResponse(scatter, scatter.key[0] === 1 ? 1 : 2);
     fixture.query('Link.Views', VIEWS);
     assert.deepEqual(fixture.outcomes, [
       { conversations: ['c1', 'c2'], recent: ['m1', 'm2'], answered: 2 },
@@ -86,10 +88,10 @@ describe('a query for conversations led by several stores', () => {
   it('is split again for the part whose leader changed', () => {
     const fixture = new Fixture();
     fixture.leaders.set(1, 0).set(2, 1);
-    fixture.answer = (ask) =>
-      fixture.leaders.get(2) === 1 && ask.key[0] === 2
+    fixture.answer = (scatter) =>
+      fixture.leaders.get(2) === 1 && scatter.key[0] === 2
         ? new ParleyError('NOT_LEADER', 'another replica leads')
-        : { shards: [`s${ask.key[0]}`] };
+        : { shards: [`s${scatter.key[0]}`] };
     const shards = [ONE, TWO].map((conversations, shard) => ({ shard, conversations }));
     fixture.query('Link.Changed', { shards });
     assert.deepEqual(fixture.outcomes, []);
@@ -117,6 +119,6 @@ describe('a query for conversations led by several stores', () => {
     const fixture = new Fixture();
     fixture.count = 1;
     assert.equal(fixture.query('Link.Views', VIEWS), false);
-    assert.deepEqual(fixture.asked, []);
+    assert.deepEqual(fixture.requests, []);
   });
 });

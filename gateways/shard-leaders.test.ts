@@ -15,7 +15,7 @@ describe('a store that cannot use the log engine', () => {
   it('is considered unusable for one second, unless it reports the problem again', () => {
     const leaders = new ShardLeaders(1, 1);
     leaders.engineAway(0);
-    for (let look = 0; look < 4; look++) {
+    for (let attempt = 0; attempt < 4; attempt++) {
       assert.ok(leaders.isUnavailable(0));
       leaders.check();
     }

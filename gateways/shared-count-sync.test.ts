@@ -4,18 +4,18 @@ import type { SharedCounts, SharedTotal } from './ports.ts';
 import { RateLimiter } from './request-rate.ts';
 import { SharedCountSync } from './shared-count-sync.ts';
 
-type Add = Parameters<SharedCounts['add']>;
+type AddArguments = Parameters<SharedCounts['add']>;
 
 /** Shared counters that behave like the Redis script. Responses are held until the test releases them. */
-class Counts implements SharedCounts {
+class FakeSharedCounts implements SharedCounts {
   isUp = true;
-  readonly asked: Add[0][] = [];
+  readonly requests: AddArguments[0][] = [];
   readonly #kept = new Map<string, { count: number; endsMs: number }>();
   readonly #answers: (() => void)[] = [];
   nowMs = 0;
 
-  add(counts: Add[0], done: Add[1]): void {
-    this.asked.push(counts);
+  add(counts: AddArguments[0], done: AddArguments[1]): void {
+    this.requests.push(counts);
     const totals = counts.map(({ name, count, restMs }): SharedTotal => {
       const old = this.#kept.get(name);
       const isOver = old === undefined || old.endsMs <= this.nowMs;
@@ -32,7 +32,7 @@ class Counts implements SharedCounts {
   }
 }
 
-function nodesOver(counts: Counts, count: number): readonly RateLimiter[] {
+function createLimiters(counts: FakeSharedCounts, count: number): readonly RateLimiter[] {
   const clock = { nowMs: () => counts.nowMs, monotonicMs: () => counts.nowMs };
   return Array.from({ length: count }, () => {
     const sync = new SharedCountSync(counts, clock);
@@ -42,41 +42,41 @@ function nodesOver(counts: Counts, count: number): readonly RateLimiter[] {
 
 describe('rate limits shared between nodes', () => {
   it('never block a request, and overshoot by at most 5% per node', () => {
-    const counts = new Counts();
-    const nodes = nodesOver(counts, 3);
+    const counts = new FakeSharedCounts();
+    const nodes = createLimiters(counts, 3);
     let granted = 0;
     for (let i = 0; i < 600; i++) {
       if (nodes[i % 3]?.take('u', 0).isGranted === true) granted++;
       counts.answer();
     }
     assert.ok(granted >= 100 && granted <= 115, `${granted}`);
-    assert.ok(counts.asked.length <= 23, 'refused requests tell nothing');
+    assert.ok(counts.requests.length <= 23, 'refused requests tell nothing');
   });
 
   it('are never synchronized for callers with low usage', () => {
-    const counts = new Counts();
-    const [node] = nodesOver(counts, 1);
+    const counts = new FakeSharedCounts();
+    const [node] = createLimiters(counts, 1);
     for (let user = 0; user < 100; user++) for (let i = 0; i < 4; i++) node?.take(`u${user}`, 0);
-    assert.equal(counts.asked.length, 0);
+    assert.equal(counts.requests.length, 0);
   });
 
   it('batch the updates that become due during an exchange into the next one', () => {
-    const counts = new Counts();
-    const [node] = nodesOver(counts, 1);
+    const counts = new FakeSharedCounts();
+    const [node] = createLimiters(counts, 1);
     for (let user = 0; user < 50; user++) for (let i = 0; i < 7; i++) node?.take(`u${user}`, 0);
     counts.answer();
     counts.answer();
     counts.answer();
     assert.deepEqual(
-      counts.asked.map(({ length }) => length),
+      counts.requests.map(({ length }) => length),
       [1, 49],
     );
-    assert.deepEqual(counts.asked[1]?.[0], { name: 'requests u1', count: 7, restMs: 60_000 });
+    assert.deepEqual(counts.requests[1]?.[0], { name: 'requests u1', count: 7, restMs: 60_000 });
   });
 
   it("end a caller's one-minute window on all nodes at the same time", () => {
-    const counts = new Counts();
-    const [first, second] = nodesOver(counts, 2);
+    const counts = new FakeSharedCounts();
+    const [first, second] = createLimiters(counts, 2);
     for (let i = 0; i < 100; i++) first?.take('u', 0);
     counts.answer();
     counts.answer();
@@ -92,16 +92,16 @@ describe('rate limits shared between nodes', () => {
   });
 
   it('are enforced per node, without queuing updates, while the shared counters are unavailable', () => {
-    const counts = new Counts();
-    const [node] = nodesOver(counts, 1);
+    const counts = new FakeSharedCounts();
+    const [node] = createLimiters(counts, 1);
     for (let i = 0; i < 5; i++) node?.take('u', 0);
     counts.isUp = false;
     counts.answer();
     for (let i = 5; i < 100; i++) assert.ok(node?.take('u', 0).isGranted);
     assert.ok(!node?.take('u', 0).isGranted);
-    assert.equal(counts.asked.length, 1);
+    assert.equal(counts.requests.length, 1);
     counts.isUp = true;
     for (let i = 0; i < 5; i++) node?.take('v', 0);
-    assert.equal(counts.asked.length, 2);
+    assert.equal(counts.requests.length, 2);
   });
 });

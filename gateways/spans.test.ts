@@ -56,9 +56,9 @@ describe('spans', () => {
   it('record the reason for a rejection, and count only server faults as errors', async () => {
     for (const reason of ['BAD_ID', 'BACKEND_UNAVAILABLE'] as const)
       await assert.rejects(traced('', Promise.reject(new ParleyError(reason, 'no'))), { reason });
-    const [bad, away] = exporter.getFinishedSpans();
+    const [bad, unavailable] = exporter.getFinishedSpans();
     assert.equal(bad?.attributes['parley.reason'], 'BAD_ID');
     assert.equal(bad?.status.code, SpanStatusCode.UNSET);
-    assert.equal(away?.status.code, SpanStatusCode.ERROR);
+    assert.equal(unavailable?.status.code, SpanStatusCode.ERROR);
   });
 });

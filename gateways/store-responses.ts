@@ -21,11 +21,11 @@ export function getLaneKey(command: Uint8Array): Uint8Array {
 }
 
 export function unavailableError({
-  isEngineAway,
+  isEngineAway: isEngineUnavailable,
 }: {
   readonly isEngineAway: boolean;
 }): ParleyError {
-  const why = isEngineAway
+  const why = isEngineUnavailable
     ? 'the log engine is unavailable'
     : 'this shard has no leader: too few nodes are available';
   return new ParleyError('SHARD_UNAVAILABLE', why, {}, { retryAfterMs: 1000 });

@@ -16,7 +16,7 @@ import { Stores } from './stores.ts';
 const SHARDS = 4;
 
 /** A gateway's view of three stores, as if it ran in a separate process. */
-class Edge {
+class GatewayFixture {
   readonly cluster: TestCluster;
   readonly time = new VirtualTime();
   readonly stores: Stores;
@@ -71,7 +71,7 @@ class Edge {
 
 describe('a gateway with three stores', () => {
   it('sends to the leader and follows a failover without losing or duplicating anything', async () => {
-    const edge = new Edge(await TestCluster.create(3, { limits: { shards: SHARDS } }));
+    const edge = new GatewayFixture(await TestCluster.create(3, { limits: { shards: SHARDS } }));
     await edge.advance(50);
     let number = 0;
     for (let round = 0; round < 4; round++) {
@@ -105,7 +105,7 @@ describe('a gateway with three stores', () => {
   });
 
   it('fails fast while a majority of stores is down, and recovers automatically when they return', async () => {
-    const edge = new Edge(await TestCluster.create(3, { limits: { shards: SHARDS } }));
+    const edge = new GatewayFixture(await TestCluster.create(3, { limits: { shards: SHARDS } }));
     await edge.advance(50);
     edge.send(1);
     await edge.advance(100);
@@ -128,7 +128,7 @@ describe('a gateway with three stores', () => {
   });
 
   it('keeps write latency low while a drained store hands over its shards', async () => {
-    const edge = new Edge(await TestCluster.create(3, { limits: { shards: SHARDS } }));
+    const edge = new GatewayFixture(await TestCluster.create(3, { limits: { shards: SHARDS } }));
     await edge.advance(50);
     const { leader } = edge;
     let longestMs = 0;

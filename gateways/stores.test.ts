@@ -25,7 +25,7 @@ import type { Commit } from './api/caller.ts';
 import { Stores, type QueryResponse } from './stores.ts';
 
 /** A Link whose other end is driven by the test. */
-class HandLink implements Link {
+class ManualLink implements Link {
   isWritable = true;
   bytesUnderWay = 0;
   readonly givenBack: Slab[] = [];
@@ -91,7 +91,7 @@ class HandLink implements Link {
 
 class Fixture {
   readonly time = new VirtualTime();
-  readonly links: HandLink[] = [];
+  readonly links: ManualLink[] = [];
   readonly connects: boolean[] = [];
   readonly rows: number[] = [];
   readonly stores: Stores;
@@ -101,7 +101,7 @@ class Fixture {
     this.stores = new Stores({
       connect: Array.from({ length: stores }, () => () => {
         if (!this.isReachable) throw new ParleyError('SHARD_UNAVAILABLE', 'no store');
-        const link = new HandLink();
+        const link = new ManualLink();
         this.links.push(link);
         return link;
       }),
@@ -116,7 +116,7 @@ class Fixture {
     this.stores.start();
   }
 
-  get last(): HandLink {
+  get last(): ManualLink {
     const link = this.links.at(-1);
     assert.ok(link !== undefined);
     return link;
@@ -154,14 +154,16 @@ class Fixture {
 const KEY = newRawId(1);
 const CALLER = newRawId(2);
 
-function reasonOf(outcomes: readonly unknown[]): string {
+function getReason(outcomes: readonly unknown[]): string {
   assert.equal(outcomes.length, 1);
   const [outcome] = outcomes;
   return outcome instanceof ParleyError ? outcome.reason : 'commit';
 }
 
 /** Builds a slab containing these responses, as the store would send it. */
-function answers(...payloads: readonly (readonly [request: number, bytes: number])[]): Slab {
+function buildResponseSlab(
+  ...payloads: readonly (readonly [request: number, bytes: number])[]
+): Slab {
   let shipped: Slab | undefined;
   const writer = new SlabWriter(
     (slab) => (shipped = slab),
@@ -174,7 +176,7 @@ function answers(...payloads: readonly (readonly [request: number, bytes: number
   return shipped;
 }
 
-function bytesOf([outcome]: readonly (QueryResponse | ParleyError)[]): Uint8Array {
+function getResponseBytes([outcome]: readonly (QueryResponse | ParleyError)[]): Uint8Array {
   assert.ok(outcome !== undefined && !(outcome instanceof ParleyError));
   return outcome.bytes;
 }
@@ -183,20 +185,20 @@ describe('a gateway’s stores', () => {
   it('returns a slab once, after all its large responses have been framed and sent', () => {
     const fixture = new Fixture();
     const [first, second, small] = [fixture.query(), fixture.query(), fixture.query()];
-    const slab = answers([1, 20_000], [2, 20_000], [3, 100]);
+    const slab = buildResponseSlab([1, 20_000], [2, 20_000], [3, 100]);
     fixture.last.slab(slab);
-    const whole = [first, second].map((outcome) => bytesOf(outcome));
+    const whole = [first, second].map((outcome) => getResponseBytes(outcome));
     const [one, two] = whole.map((bytes) => widenHold(bytes, 20));
     assert.ok(one !== undefined && two !== undefined);
     fixture.stores.release(one);
     fixture.stores.release(one);
     // Both are no-ops: a buffer that was wrapped in a frame no longer has an owner, and a copied buffer was never
     // retained.
-    for (const bytes of [...whole, bytesOf(small)]) fixture.stores.release(bytes);
+    for (const bytes of [...whole, getResponseBytes(small)]) fixture.stores.release(bytes);
     assert.deepEqual(fixture.last.givenBack, []);
     fixture.stores.release(two);
     assert.deepEqual(fixture.last.givenBack, [slab]);
-    assert.deepEqual(bytesOf(small), new Uint8Array(100).fill(3));
+    assert.deepEqual(getResponseBytes(small), new Uint8Array(100).fill(3));
   });
   it('does not return a slab that is being read, even if its retained parts are sent meanwhile', () => {
     const fixture = new Fixture();
@@ -208,15 +210,15 @@ describe('a gateway’s stores', () => {
       seen.push(fixture.last.givenBack.length);
     });
     const behind = fixture.query();
-    fixture.last.slab(answers([1, 20_000], [2, 100]));
+    fixture.last.slab(buildResponseSlab([1, 20_000], [2, 100]));
     assert.deepEqual(seen, [0]);
     // The slab is not reused for outgoing requests, because a stale view of it could expose their contents.
     assert.equal(fixture.last.givenBack.length, 1);
-    assert.equal(bytesOf(behind).length, 100);
+    assert.equal(getResponseBytes(behind).length, 100);
   });
   it('reuses incoming slabs, and returns those that it does not need', () => {
     const fixture = new Fixture();
-    const sent = Array.from({ length: 70 }, () => answers([99, 8]));
+    const sent = Array.from({ length: 70 }, () => buildResponseSlab([99, 8]));
     for (const slab of sent) fixture.last.slab(slab);
     assert.deepEqual(fixture.last.givenBack, sent.slice(64));
   });
@@ -228,10 +230,10 @@ describe('a gateway’s stores', () => {
     fixture.time.advanceSync(60);
     assert.deepEqual(fixture.commands(), [1, 1]);
     fixture.last.answer(1);
-    assert.equal(reasonOf(outcomes), 'commit');
+    assert.equal(getReason(outcomes), 'commit');
     const refused = fixture.command();
     fixture.last.answer(2, new ParleyError('BLOCKED', 'no'));
-    assert.equal(reasonOf(refused), 'BLOCKED');
+    assert.equal(getReason(refused), 'BLOCKED');
   });
   it('retries later commands from the same caller and conversation in order behind a retried command', () => {
     const fixture = new Fixture();
@@ -241,12 +243,12 @@ describe('a gateway’s stores', () => {
     fixture.last.answer(1, new ParleyError('SHARD_UNAVAILABLE', 'away'));
     fixture.last.answer(2, new ParleyError('OUT_OF_ORDER', 'no'));
     fixture.last.answer(3, new ParleyError('OUT_OF_ORDER', 'no'));
-    assert.equal(reasonOf(elsewhere), 'OUT_OF_ORDER');
+    assert.equal(getReason(elsewhere), 'OUT_OF_ORDER');
     fixture.time.advanceSync(60);
     assert.deepEqual(fixture.commands(), [1, 2, 3, 1, 2]);
     fixture.last.answer(1);
     fixture.last.answer(2);
-    assert.deepEqual([reasonOf(first), reasonOf(second)], ['commit', 'commit']);
+    assert.deepEqual([getReason(first), getReason(second)], ['commit', 'commit']);
   });
   it('fails after 10 s with COMMIT_UNKNOWN for a command, DEADLINE for a read, or SHARD_UNAVAILABLE without a store', () => {
     const fixture = new Fixture();
@@ -255,12 +257,12 @@ describe('a gateway’s stores', () => {
     fixture.time.advanceSync(9900);
     assert.deepEqual([command, query], [[], []]);
     fixture.time.advanceSync(500);
-    assert.deepEqual([reasonOf(command), reasonOf(query)], ['COMMIT_UNKNOWN', 'DEADLINE']);
+    assert.deepEqual([getReason(command), getReason(query)], ['COMMIT_UNKNOWN', 'DEADLINE']);
     fixture.isReachable = false;
     fixture.last.close();
     const lost = fixture.query();
     fixture.time.advanceSync(10_500);
-    assert.equal(reasonOf(lost), 'SHARD_UNAVAILABLE');
+    assert.equal(getReason(lost), 'SHARD_UNAVAILABLE');
     fixture.last.answer(1);
     assert.equal(command.length, 1, 'a late answer answers nothing twice');
   });
@@ -274,7 +276,7 @@ describe('a gateway’s stores', () => {
     assert.deepEqual(fixture.connects, [true, false]);
     assert.deepEqual(fixture.commands(), [1, 2, 3]);
     for (const request of [1, 2, 3]) fixture.last.answer(request);
-    assert.deepEqual([first, second, third].map(reasonOf), ['commit', 'commit', 'commit']);
+    assert.deepEqual([first, second, third].map(getReason), ['commit', 'commit', 'commit']);
   });
   it('reconnects as quickly after the tenth disconnect as after the first, if the store responded in between', () => {
     const fixture = new Fixture();
@@ -304,8 +306,8 @@ describe('a gateway’s stores', () => {
   it('rejects writes with OVERLOADED on a Link without credit, and with DRAINING on a stopped Link', () => {
     const fixture = new Fixture();
     fixture.last.isWritable = false;
-    assert.equal(reasonOf(fixture.command()), 'OVERLOADED');
-    assert.equal(reasonOf(fixture.query()), 'OVERLOADED');
+    assert.equal(getReason(fixture.command()), 'OVERLOADED');
+    assert.equal(getReason(fixture.query()), 'OVERLOADED');
     // Fire-and-forget messages are dropped too, because the Link would close if its queue overflowed.
     const before = fixture.last.received.length;
     fixture.stores.typing(KEY, CALLER, true);
@@ -324,21 +326,21 @@ describe('a gateway’s stores', () => {
     fixture.last.isWritable = true;
     const waiting = fixture.command();
     fixture.stores.stop();
-    assert.equal(reasonOf(waiting), 'DRAINING');
-    assert.equal(reasonOf(fixture.command()), 'DRAINING');
-    assert.equal(reasonOf(fixture.query()), 'DRAINING');
+    assert.equal(getReason(waiting), 'DRAINING');
+    assert.equal(getReason(fixture.command()), 'DRAINING');
+    assert.equal(getReason(fixture.query()), 'DRAINING');
   });
 
   it('does not let a late message from a deposed leader mask the current leader', () => {
     const fixture = new Fixture(2);
-    const [old, now] = fixture.links as [HandLink, HandLink];
+    const [old, now] = fixture.links as [ManualLink, ManualLink];
     now.leads(6);
     old.leads(5);
     old.leads(5, false);
     const outcomes = fixture.command();
     assert.deepEqual(now.requests(), [1]);
     now.answer(1);
-    assert.equal(reasonOf(outcomes), 'commit');
+    assert.equal(getReason(outcomes), 'commit');
   });
   it('queues a command behind a command for the same shard that is awaiting a retry', () => {
     const fixture = new Fixture();
@@ -354,7 +356,7 @@ describe('a gateway’s stores', () => {
   });
   it('sends queued commands as soon as there is a leader, and stops queuing new ones', () => {
     const fixture = new Fixture(2);
-    const [old, now] = fixture.links as [HandLink, HandLink];
+    const [old, now] = fixture.links as [ManualLink, ManualLink];
     old.leads(5);
     fixture.command();
     old.answer(1, new ParleyError('NOT_LEADER', 'not here'));
@@ -365,18 +367,18 @@ describe('a gateway’s stores', () => {
   });
   it('ignores a rejection from the previous store for a request that was resent to the next', () => {
     const fixture = new Fixture(2);
-    const [old, now] = fixture.links as [HandLink, HandLink];
+    const [old, now] = fixture.links as [ManualLink, ManualLink];
     old.leads(5);
     const outcomes = fixture.command();
     now.leads(6);
     old.answer(1, new ParleyError('OVERLOADED', 'too much'));
     assert.deepEqual(outcomes, []);
     now.answer(1);
-    assert.equal(reasonOf(outcomes), 'commit');
+    assert.equal(getReason(outcomes), 'commit');
   });
   it("does not deliver a stalled store's rows after the next leader's rows", () => {
     const fixture = new Fixture(2);
-    const [old, now] = fixture.links as [HandLink, HandLink];
+    const [old, now] = fixture.links as [ManualLink, ManualLink];
     old.leads(5);
     old.row(1);
     now.leads(6);

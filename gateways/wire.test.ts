@@ -4,14 +4,14 @@ import type { ParleyError } from '../core/errors.ts';
 import { readMessage, type Format } from './wire.ts';
 
 /** Returns the events that a reader received, one string per event. The reader stops after `enough` events. */
-function read(format: Format, data: Buffer, enough: number = Infinity): string[] {
-  const told: string[] = [];
+function readEvents(format: Format, data: Buffer, enough: number = Infinity): string[] {
+  const events: string[] = [];
   readMessage(format, data, {
-    isOver: () => told.length >= enough,
-    frame: (frame) => void told.push(`frame ${frame.id}`),
-    onUnreadable: (error: ParleyError, id: number) => void told.push(`${error.reason} ${id}`),
+    isOver: () => events.length >= enough,
+    frame: (frame) => void events.push(`frame ${frame.id}`),
+    onUnreadable: (error: ParleyError, id: number) => void events.push(`${error.reason} ${id}`),
   });
-  return told;
+  return events;
 }
 
 describe('client messages', () => {
@@ -19,21 +19,23 @@ describe('client messages', () => {
     for (const id of ['{"toString":1,"valueOf":1}', '{}', '[[]]', '[7]', 'null', '"x"', 'true'])
       for (const rest of ['"ping":{}', '"nothing":{}'])
         assert.match(
-          read('json', Buffer.from(`{"id":${id},${rest}}`)).join(),
+          readEvents('json', Buffer.from(`{"id":${id},${rest}}`)).join(),
           /^(BAD_FIELD|UNKNOWN_FIELD) [01]$|^frame 0$/,
           id,
         );
   });
   it('reports an unreadable frame with its ID where possible', () => {
-    assert.deepEqual(read('json', Buffer.from('{"id":7,"nothing":{}}')), ['UNKNOWN_FIELD 7']);
-    assert.deepEqual(read('json', Buffer.from('{"id":"7","nothing":{}}')), ['UNKNOWN_FIELD 7']);
-    assert.deepEqual(read('proto', Buffer.from([3, 8, 7, 255])), ['MALFORMED 7']);
+    assert.deepEqual(readEvents('json', Buffer.from('{"id":7,"nothing":{}}')), ['UNKNOWN_FIELD 7']);
+    assert.deepEqual(readEvents('json', Buffer.from('{"id":"7","nothing":{}}')), [
+      'UNKNOWN_FIELD 7',
+    ]);
+    assert.deepEqual(readEvents('proto', Buffer.from([3, 8, 7, 255])), ['MALFORMED 7']);
   });
   it('stops parsing a message once the client is disconnected, because 256 KiB of garbage took seconds', () => {
     const ones = Buffer.from(`[${'1,'.repeat(130_000)}1]`);
-    assert.equal(read('json', ones, 1).length, 1);
-    assert.equal(read('json', Buffer.from(`[${'{},'.repeat(80_000)}{}]`), 2).length, 2);
-    assert.equal(read('proto', Buffer.alloc(262_144), 3).length, 3);
-    assert.equal(read('proto', Buffer.from('0107'.repeat(131_000), 'hex'), 1).length, 1);
+    assert.equal(readEvents('json', ones, 1).length, 1);
+    assert.equal(readEvents('json', Buffer.from(`[${'{},'.repeat(80_000)}{}]`), 2).length, 2);
+    assert.equal(readEvents('proto', Buffer.alloc(262_144), 3).length, 3);
+    assert.equal(readEvents('proto', Buffer.from('0107'.repeat(131_000), 'hex'), 1).length, 1);
   });
 });

@@ -126,17 +126,17 @@ describe('codec', () => {
     assert.deepEqual(pushes.open(field).rows, new Uint8Array([255, 255]));
   });
   it("can reuse the broker's bytes for a listing's recent messages, because both types have the same fields", () => {
-    const fieldsOf = ({ fields }: DescMessage): object[] =>
+    const describeFields = ({ fields }: DescMessage): object[] =>
       fields.map(({ number, name, fieldKind, message }) => ({
         number,
         name,
         fieldKind,
         of: message?.typeName,
       }));
-    assert.deepEqual(fieldsOf(ViewMessagesSchema), fieldsOf(RecentMessagesSchema));
+    assert.deepEqual(describeFields(ViewMessagesSchema), describeFields(RecentMessagesSchema));
     assert.deepEqual(
-      fieldsOf(ViewsAnswerSchema)[0],
-      fieldsOf(ListConversationsResponseSchema)[0],
+      describeFields(ViewsAnswerSchema)[0],
+      describeFields(ListConversationsResponseSchema)[0],
       'and so are its conversations',
     );
   });

@@ -14,11 +14,11 @@ import {
 } from './block.ts';
 
 /** Builds rows with the given lengths, each filled with a different byte. */
-const rowsOf = (lengths: readonly number[]): Uint8Array[] =>
+const buildRows = (lengths: readonly number[]): Uint8Array[] =>
   lengths.map((length, i) => new Uint8Array(length).fill(7 + i));
 
-const blockOf = (first: number, lengths: readonly number[]): Uint8Array =>
-  encodeBlock(first, rowsOf(lengths));
+const buildBlock = (first: number, lengths: readonly number[]): Uint8Array =>
+  encodeBlock(first, buildRows(lengths));
 
 describe('blocks', () => {
   it('match the golden bytes', () => {
@@ -37,7 +37,7 @@ describe('blocks', () => {
   });
 
   it('return their rows by index and by sequence', () => {
-    const block = decodeBlock(blockOf(7, [3, 0, 5]));
+    const block = decodeBlock(buildBlock(7, [3, 0, 5]));
     assert.deepEqual([block.first, block.last, block.rows], [7, 9, 3]);
     assert.equal(hex(block.row(0)), '070707');
     assert.equal(hex(block.rowAt(9) ?? new Uint8Array()), '0909090909');
@@ -53,7 +53,7 @@ describe('blocks', () => {
     });
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 2 ** 39 }), lengths, (first, sizes) => {
-        const rows = rowsOf(sizes);
+        const rows = buildRows(sizes);
         const blocks = [...packBlocks(first, rows)];
         let next = first;
         for (const packed of blocks) {
@@ -80,7 +80,7 @@ describe('blocks', () => {
     const space = createReusingAllocator();
     fc.assert(
       fc.property(fc.array(fc.nat(70_000), { minLength: 1, maxLength: 40 }), (sizes) => {
-        const rows = rowsOf(sizes);
+        const rows = buildRows(sizes);
         const own = [...packBlocks(7, rows)];
         let i = 0;
         for (const { first, value } of packBlocks(7, rows, space)) {
@@ -94,13 +94,13 @@ describe('blocks', () => {
   });
 
   it('are merged with their neighbors into fewer blocks with the same rows', () => {
-    const values = [blockOf(1, [10]), blockOf(2, [10, 10]), blockOf(4, [10])];
+    const values = [buildBlock(1, [10]), buildBlock(2, [10, 10]), buildBlock(4, [10])];
     const merged = mergeBlocks(values);
     assert.equal(merged.length, 1);
     assert.deepEqual([merged[0]?.first, merged[0]?.rows], [1, 4]);
     const full = mergeBlocks([
-      blockOf(1, Array<number>(60).fill(1)),
-      blockOf(61, Array<number>(10).fill(1)),
+      buildBlock(1, Array<number>(60).fill(1)),
+      buildBlock(61, Array<number>(10).fill(1)),
     ]);
     assert.deepEqual(
       full.map(({ first, rows }) => [first, rows]),
@@ -113,12 +113,12 @@ describe('blocks', () => {
 
   it('violate an invariant if there is a gap between them or the row count is out of range', () => {
     assert.throws(() => encodeBlock(1, []), InvariantViolation);
-    assert.throws(() => mergeBlocks([blockOf(1, [1]), blockOf(3, [1])]), InvariantViolation);
-    assert.throws(() => blockOf(1, Array<number>(65).fill(1)), InvariantViolation);
+    assert.throws(() => mergeBlocks([buildBlock(1, [1]), buildBlock(3, [1])]), InvariantViolation);
+    assert.throws(() => buildBlock(1, Array<number>(65).fill(1)), InvariantViolation);
   });
 
   it('violate an invariant when decoded from any invalid bytes', () => {
-    const value = blockOf(5, [4, 4]);
+    const value = buildBlock(5, [4, 4]);
     for (const at of [0, 1, 2, 4, 16]) {
       const wrong = value.slice();
       wrong[at] = (wrong[at] ?? 0) + 90;

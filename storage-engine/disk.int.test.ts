@@ -13,9 +13,9 @@ import { isDiskFull } from './storage-error.ts';
 
 const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'latin1'));
 
-type OneWrite = [descriptor: number, part: Uint8Array, from: number, bytes: number, at: number];
+type WriteArgs = [descriptor: number, part: Uint8Array, from: number, bytes: number, at: number];
 
-function content(disk: MemoryDisk, name: string): string | undefined {
+function readContent(disk: MemoryDisk, name: string): string | undefined {
   const size = disk.getSize(name);
   if (size === undefined) return undefined;
   const file = disk.open(name);
@@ -56,7 +56,7 @@ describe('disk contract: real files', () => {
           return short === 0 ? 0 : writevSync(descriptor, [whole], position);
         };
         // Write one byte at a time, like a nearly full disk.
-        fs.writeSync = ((...[descriptor, part, from, , at]: OneWrite) =>
+        fs.writeSync = ((...[descriptor, part, from, , at]: WriteArgs) =>
           writeSync(descriptor, part, from, 1, at)) as typeof fs.writeSync;
         file.write(5, parts);
         fs.writeSync = writeSync;
@@ -117,7 +117,7 @@ describe('memory disk after a power failure', () => {
       seen.add(
         disk
           .list('d')
-          .map((name) => `${name}=${content(disk, `d/${name}`)}`)
+          .map((name) => `${name}=${readContent(disk, `d/${name}`)}`)
           .join(' '),
       );
     }
@@ -172,7 +172,7 @@ describe('memory disk after a power failure', () => {
     file.write(0, [bytes('kept in the page cache')]);
     disk.kill();
     assert.throws(() => file.write(0, [bytes('x')]), /crashed/);
-    assert.equal(content(disk, 'd/f'), 'kept in the page cache');
+    assert.equal(readContent(disk, 'd/f'), 'kept in the page cache');
   });
 
   it('data from a failed sync is not made durable by the next sync', () => {
@@ -191,7 +191,7 @@ describe('memory disk after a power failure', () => {
       disk.faults = {};
       file.sync();
       disk.crash();
-      if (content(disk, 'd/f') !== 'first') lost++;
+      if (readContent(disk, 'd/f') !== 'first') lost++;
     }
     assert.ok(lost > 5 && lost < 35, `${lost} lost`);
   });

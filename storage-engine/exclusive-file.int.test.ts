@@ -23,7 +23,7 @@ describe('a file that is created once', () => {
     [' without hard links', 'EPERM'],
   ] as const) {
     it(`keeps the first writer’s content${where}, is readable only by its owner, and leaves no other files`, () => {
-      if (rejection !== undefined) fs.linkSync = () => refuse(rejection);
+      if (rejection !== undefined) fs.linkSync = () => throwErrno(rejection);
       assert.equal(createExclusive(file, 'first'), true);
       assert.equal(createExclusive(file, 'second'), false);
       assert.equal(fs.readFileSync(file, 'utf8'), 'first');
@@ -32,22 +32,22 @@ describe('a file that is created once', () => {
     });
 
     it(`does not exist at all if it cannot be written${where}`, () => {
-      if (rejection !== undefined) fs.linkSync = () => refuse(rejection);
+      if (rejection !== undefined) fs.linkSync = () => throwErrno(rejection);
       let syncs = 0;
       fs.fsyncSync = (descriptor) =>
-        syncs++ === (rejection === undefined ? 0 : 1) ? refuse('EIO') : fsyncSync(descriptor);
+        syncs++ === (rejection === undefined ? 0 : 1) ? throwErrno('EIO') : fsyncSync(descriptor);
       assert.throws(() => createExclusive(file, 'first'), { code: 'EIO' });
       assert.deepEqual(fs.readdirSync(directory), []);
     });
   }
 
   it('does not mistake other link errors for a file system without hard links', () => {
-    fs.linkSync = () => refuse('EIO');
+    fs.linkSync = () => throwErrno('EIO');
     assert.throws(() => createExclusive(file, 'first'), { code: 'EIO' });
     assert.deepEqual(fs.readdirSync(directory), []);
   });
 });
 
-function refuse(code: string): never {
+function throwErrno(code: string): never {
   throw Object.assign(new Error(code), { code });
 }

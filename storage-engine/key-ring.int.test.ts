@@ -28,7 +28,8 @@ const GOLDEN_ENVELOPE =
   '8bd6ab1fba'; // ciphertext
 
 const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'latin1'));
-const counting = (count: number): Uint8Array => Uint8Array.from({ length: count }, (_, i) => i);
+const sequentialBytes = (count: number): Uint8Array =>
+  Uint8Array.from({ length: count }, (_, i) => i);
 const hasProblem =
   (problem: string, ...words: string[]) =>
   (error: unknown): boolean =>
@@ -72,15 +73,15 @@ describe('key file (R112)', () => {
 
   it('matches the golden bytes', () => {
     const line = 'parley-key-1:AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8:';
-    assert.equal(formatKey(counting(32)).slice(0, line.length), line);
-    assert.equal(formatKey(counting(32)), `${line}${GOLDEN_KEY_SUM}\n`);
-    assert.equal(hex(computeFingerprint(counting(32))), GOLDEN_FINGERPRINT);
+    assert.equal(formatKey(sequentialBytes(32)).slice(0, line.length), line);
+    assert.equal(formatKey(sequentialBytes(32)), `${line}${GOLDEN_KEY_SUM}\n`);
+    assert.equal(hex(computeFingerprint(sequentialBytes(32))), GOLDEN_FINGERPRINT);
   });
 
   it('opens from a copy saved by an editor or shell, with a byte order mark, UTF-16 or whitespace', () =>
     withDirectory((directory) => {
       const file = path.join(directory, 'data.key');
-      const line = formatKey(counting(32)).trim();
+      const line = formatKey(sequentialBytes(32)).trim();
       const mark = String.fromCharCode(0xfeff);
       for (const copy of [
         line,
@@ -91,14 +92,14 @@ describe('key file (R112)', () => {
       ]) {
         fs.writeFileSync(file, copy);
         const { secret } = openKeyFile(file, { isDataDirectoryNew: false, random });
-        assert.deepEqual(secret, counting(32));
+        assert.deepEqual(secret, sequentialBytes(32));
       }
     }));
 
   it('is rejected by name if a character is missing or changed', () =>
     withDirectory((directory) => {
       const file = path.join(directory, 'data.key');
-      const good = formatKey(counting(32));
+      const good = formatKey(sequentialBytes(32));
       for (const bad of ['', 'hello', good.slice(1), good.replace('AAEC', 'AAED'), `${good}x`]) {
         fs.writeFileSync(file, bad);
         assert.throws(
@@ -109,7 +110,7 @@ describe('key file (R112)', () => {
       fs.writeFileSync(file, good.trimEnd());
       assert.deepEqual(
         openKeyFile(file, { isDataDirectoryNew: false, random }).secret,
-        counting(32),
+        sequentialBytes(32),
       );
     }));
 
@@ -171,7 +172,7 @@ describe('key ring (R112)', () => {
 
   it('every flipped bit in a wrapped key is detected', () => {
     const kek = testKek();
-    const wrapped = wrapKey(testDataKey('wal', 1), kek, 5, counting(12));
+    const wrapped = wrapKey(testDataKey('wal', 1), kek, 5, sequentialBytes(12));
     for (let at = 0; at < wrapped.length; at++) {
       for (let bit = 0; bit < 8; bit++) {
         const wrong = wrapped.slice();
@@ -190,9 +191,9 @@ describe('key ring (R112)', () => {
   });
 
   it('wrapped keys match the golden bytes', () => {
-    const kek = { path: 'x', secret: counting(32), created: false };
-    const key = { purpose: 'state', number: 258, secret: counting(32) } as const;
-    const wrapped = wrapKey(key, kek, 1_700_000_000_000, counting(12));
+    const kek = { path: 'x', secret: sequentialBytes(32), created: false };
+    const key = { purpose: 'state', number: 258, secret: sequentialBytes(32) } as const;
+    const wrapped = wrapKey(key, kek, 1_700_000_000_000, sequentialBytes(12));
     assert.equal(wrapped.length, WRAPPED_KEY_BYTES);
     assert.equal(
       hex(wrapped.subarray(0, 20)),
@@ -205,18 +206,19 @@ describe('key ring (R112)', () => {
 
 describe('envelope', () => {
   const key = bytes('hkey');
-  const sealerOf = (number: number): Encryptor => new Encryptor(testDataKey('state', number));
+  const createEncryptor = (number: number): Encryptor =>
+    new Encryptor(testDataKey('state', number));
 
   it('decrypts a value under the same key, using data keys from any start', () => {
     const opener = new Decryptor(TEST_KEYS);
     for (const number of [1, 2, 2 ** 31]) {
-      const sealed = sealerOf(number).seal(key, bytes('value'));
+      const sealed = createEncryptor(number).seal(key, bytes('value'));
       assert.equal(sealed.length, ENVELOPE_BYTES + 5);
       assert.deepEqual(Uint8Array.from(opener.open(key, sealed) ?? []), bytes('value'));
     }
-    const empty = sealerOf(1).seal(key, bytes(''));
+    const empty = createEncryptor(1).seal(key, bytes(''));
     assert.equal(opener.open(key, empty)?.length, 0);
-    const sealer = sealerOf(1);
+    const sealer = createEncryptor(1);
     for (const length of [10, 65_536, 1_000_000, 10]) {
       const value = new Uint8Array(length).fill(length & 255);
       assert.deepEqual(Uint8Array.from(opener.open(key, sealer.seal(key, value)) ?? []), value);
@@ -227,7 +229,7 @@ describe('envelope', () => {
     const opener = new Decryptor({
       find: (_, n) => (n <= 2 ? testDataKey('state', n) : undefined),
     });
-    const sealed = sealerOf(1).seal(key, bytes('some value'));
+    const sealed = createEncryptor(1).seal(key, bytes('some value'));
     for (let at = 0; at < sealed.length; at++) {
       for (let bit = 0; bit < 8; bit++) {
         const wrong = sealed.slice();
@@ -241,14 +243,18 @@ describe('envelope', () => {
   });
 
   it('never uses a nonce twice', () => {
-    const sealer = sealerOf(1);
+    const sealer = createEncryptor(1);
     const nonces = new Set<string>();
     for (let i = 0; i < 1000; i++) nonces.add(hex(sealer.seal(key, key).subarray(0, 12)));
     assert.equal(nonces.size, 1000);
   });
 
   it('matches the golden bytes', () => {
-    const sealer = new Encryptor({ purpose: 'state', number: 0x01020304, secret: counting(32) });
+    const sealer = new Encryptor({
+      purpose: 'state',
+      number: 0x01020304,
+      secret: sequentialBytes(32),
+    });
     sealer.seal(key, key);
     assert.equal(hex(sealer.seal(key, bytes('value'))), GOLDEN_ENVELOPE);
   });

@@ -9,7 +9,7 @@ import * as keys from './keys.ts';
 const CONVERSATION: Uint8Array = Uint8Array.from({ length: 16 }, (_, i) => 0xa0 + i);
 const USER: Uint8Array = Uint8Array.from({ length: 16 }, (_, i) => 0x10 + i);
 
-const isIn = (key: Uint8Array, { gte, lt }: keys.KeyRange): boolean =>
+const isInRange = (key: Uint8Array, { gte, lt }: keys.KeyRange): boolean =>
   compareBytes(key, gte) >= 0 && compareBytes(key, lt) < 0;
 
 describe('state store keys', () => {
@@ -63,25 +63,25 @@ describe('state store keys', () => {
     const other = CONVERSATION.slice();
     other[15] = 0xb0;
     const units = keys.headerUnitsRange(CONVERSATION);
-    assert.ok(isIn(keys.headerKey(CONVERSATION), units));
-    assert.ok(isIn(keys.memberPageKey(CONVERSATION, 2 ** 32 - 1), units));
-    assert.ok(isIn(keys.senderRecordKey(CONVERSATION, new Uint8Array(16).fill(255)), units));
-    assert.ok(!isIn(keys.headerKey(other), units));
+    assert.ok(isInRange(keys.headerKey(CONVERSATION), units));
+    assert.ok(isInRange(keys.memberPageKey(CONVERSATION, 2 ** 32 - 1), units));
+    assert.ok(isInRange(keys.senderRecordKey(CONVERSATION, new Uint8Array(16).fill(255)), units));
+    assert.ok(!isInRange(keys.headerKey(other), units));
     const blocks = keys.blockRange(3, CONVERSATION, 10, 20);
     assert.deepEqual(
-      [9, 10, 19, 20].map((first) => isIn(keys.blockKey(3, CONVERSATION, first), blocks)),
+      [9, 10, 19, 20].map((first) => isInRange(keys.blockKey(3, CONVERSATION, first), blocks)),
       [false, true, true, false],
     );
-    assert.ok(!isIn(keys.blockKey(4, CONVERSATION, 15), blocks));
+    assert.ok(!isInRange(keys.blockKey(4, CONVERSATION, 15), blocks));
     const changes = keys.changeRange(CONVERSATION, 5, 7);
     assert.deepEqual(
-      [5, 6, 7, 8].map((sequence) => isIn(keys.changeKey(CONVERSATION, sequence), changes)),
+      [5, 6, 7, 8].map((sequence) => isInRange(keys.changeKey(CONVERSATION, sequence), changes)),
       [false, true, true, false],
     );
-    assert.ok(isIn(keys.shardKey(255, 255), keys.shardRange()));
-    assert.ok(isIn(keys.accountKey(USER, 255, 2 ** 32 - 1), keys.accountRange(USER)));
-    assert.ok(isIn(keys.journalKey(3, 9), keys.journalRange(3)));
-    assert.ok(isIn(keys.overlayKey(3, CONVERSATION, 9), keys.overlayRange(3, CONVERSATION)));
+    assert.ok(isInRange(keys.shardKey(255, 255), keys.shardRange()));
+    assert.ok(isInRange(keys.accountKey(USER, 255, 2 ** 32 - 1), keys.accountRange(USER)));
+    assert.ok(isInRange(keys.journalKey(3, 9), keys.journalRange(3)));
+    assert.ok(isInRange(keys.overlayKey(3, CONVERSATION, 9), keys.overlayRange(3, CONVERSATION)));
   });
 
   it('have no range for an all-0xff prefix, and the key after a key is its immediate successor', () => {

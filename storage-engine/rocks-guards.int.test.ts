@@ -60,7 +60,7 @@ class FakeRocks implements Rocks {
   }
 }
 
-function storeOver(root: string, openRocks: () => Rocks): RocksStateStore {
+function createStore(root: string, openRocks: () => Rocks): RocksStateStore {
   return new RocksStateStore({
     openRocks,
     path: path.join(root, 'state'),
@@ -83,7 +83,7 @@ async function withRoot(body: (root: string) => Promise<void>): Promise<void> {
 const withStore = (body: (store: RocksStateStore, fake: FakeRocks) => Promise<void>) =>
   withRoot(async (root) => {
     const fake = new FakeRocks();
-    const store = storeOver(root, () => fake);
+    const store = createStore(root, () => fake);
     await store.open();
     await body(store, fake);
   });
@@ -151,7 +151,7 @@ describe('a RocksDB error is classified by its cause, regardless of the path nam
   ] as const)
     it(`${problem}: ${text}`, () =>
       withRoot(async (root) => {
-        const store = storeOver(root, () => {
+        const store = createStore(root, () => {
           const message = text.replace('%', path.join(root, 'state'));
           throw Object.assign(new Error(message), code === undefined ? {} : { code });
         });

@@ -3,7 +3,7 @@
  * calls made before opening or after closing. The first error permanently marks the store as suspect, because the state
  * is unknown after a failed write and we must not serve reads from it.
  */
-import { messageOf, type ParleyError } from '../core/errors.ts';
+import { toErrorMessage, type ParleyError } from '../core/errors.ts';
 import { invariant } from '../core/invariant.ts';
 import type { StateEntry, StateHealth } from './contract.ts';
 import { ALREADY_OPEN, type OpenRocks, type Rocks, type RocksOperation } from './rocks.ts';
@@ -91,7 +91,7 @@ export class RocksHandle {
     try {
       await this.#trackCall((rocks) => rocks.checkpoint(path));
     } catch (thrown) {
-      const why = messageOf(thrown);
+      const why = toErrorMessage(thrown);
       throw storageError(
         'io',
         `cannot create a checkpoint in ${path} (${why}); check the free disk space, then try again`,
@@ -170,7 +170,7 @@ export class RocksHandle {
    */
   #convertError(thrown: unknown): ParleyError {
     const file = this.#path;
-    const text = messageOf(thrown);
+    const text = toErrorMessage(thrown);
     const words = text.replaceAll(file, '');
     const code = getErrno(thrown);
     if (code === ALREADY_OPEN || code === 'ERR_DATABASE_LOCKED') {

@@ -2,7 +2,7 @@
  * The worker thread that reads from a RocksDB database on behalf of the owning thread, using its own handle to the
  * shared database. Long ranges are read in chunks, yielding to other requests in between.
  */
-import { messageOf } from '../core/errors.ts';
+import { toErrorMessage } from '../core/errors.ts';
 import { EMPTY } from '../core/bytes.ts';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { RocksDatabase, Transaction } from '@harperfast/rocksdb-js';
@@ -84,7 +84,7 @@ function main({ path, options }: ReadThreadOptions): void {
       const found = await read(request);
       port.postMessage({ id, found } satisfies ReadReply, [found]);
     } catch (thrown) {
-      const message = messageOf(thrown);
+      const message = toErrorMessage(thrown);
       port.postMessage({ id, failed: { message, code: getErrno(thrown) } } satisfies ReadReply);
     }
   };

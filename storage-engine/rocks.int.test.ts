@@ -34,14 +34,14 @@ describe('the RocksDB binding', () => {
         turns++;
         if (!isWritten) setImmediate(count);
       };
-      const keyOf = (i: number): Buffer => Buffer.from(`k${i}`);
+      const toKey = (i: number): Buffer => Buffer.from(`k${i}`);
       const operations = Array.from({ length: 30_000 }, (_, i) => ({
-        key: keyOf(i),
+        key: toKey(i),
         value: Buffer.alloc(100, i),
       }));
       let turnsAtLast = 0;
       const last = {
-        key: keyOf(-1),
+        key: toKey(-1),
         get value(): undefined {
           turnsAtLast = turns;
           return undefined;
@@ -53,7 +53,7 @@ describe('the RocksDB binding', () => {
       await written;
       isWritten = true;
       assert.ok(turnsAtLast > 2, `${turnsAtLast} turns`);
-      const found = await rocks.getMany([keyOf(0), keyOf(29_999)]);
+      const found = await rocks.getMany([toKey(0), toKey(29_999)]);
       assert.deepEqual(found, [Buffer.alloc(100, 0), Buffer.alloc(100, 29_999)]);
     }));
 });

@@ -13,9 +13,9 @@ import { TEST_KEYS, testDataKey } from './testing.ts';
 const ENTRIES = 3000;
 const CHILD = new URL('./state-store-child.ts', import.meta.url).pathname;
 const openRocks = loadRocks();
-const keyOf = (i: number): Buffer => Buffer.from(`j${String(i).padStart(5, '0')}`);
+const toKey = (i: number): Buffer => Buffer.from(`j${String(i).padStart(5, '0')}`);
 
-class Bench {
+class Fixture {
   readonly state: string = path.join(
     fs.mkdtempSync(path.join(os.tmpdir(), 'parley-takeover-')),
     'state',
@@ -42,7 +42,7 @@ class Bench {
     await store.open();
     for (let i = 0; i < ENTRIES; i += 300) {
       const batch = store.newBatch();
-      for (let j = i; j < i + 300; j++) batch.put(keyOf(j), Buffer.alloc(200, j));
+      for (let j = i; j < i + 300; j++) batch.put(toKey(j), Buffer.alloc(200, j));
       await batch.write({ sync: true });
       if (i === 900) await store.compact();
     }
@@ -82,8 +82,8 @@ class Bench {
   }
 }
 
-async function withBench(body: (bench: Bench) => Promise<void>): Promise<void> {
-  const bench = new Bench();
+async function withFixture(body: (bench: Fixture) => Promise<void>): Promise<void> {
+  const bench = new Fixture();
   try {
     await bench.fill();
     await body(bench);
@@ -94,7 +94,7 @@ async function withBench(body: (bench: Bench) => Promise<void>): Promise<void> {
 
 describe('the state store of an older version', () => {
   it('is migrated once and completely, with one data key per start', () =>
-    withBench(async (bench) => {
+    withFixture(async (bench) => {
       bench.dataKeys = 0;
       await bench.holdsAll();
       assert.deepEqual([bench.announced, bench.dataKeys], [1, 1]);
@@ -103,11 +103,11 @@ describe('the state store of an older version', () => {
     }));
 
   it('is left unchanged, with the damage reported, if any value cannot be read', () =>
-    withBench(async (bench) => {
+    withFixture(async (bench) => {
       const table = bench.files().find((name) => name.endsWith('.sst')) ?? '';
       const file = path.join(bench.state, table);
       const content = fs.readFileSync(file);
-      const at = content.indexOf(keyOf(600)) + 40;
+      const at = content.indexOf(toKey(600)) + 40;
       content[at] = (content[at] ?? 0) ^ 1;
       fs.writeFileSync(file, content);
       const before = bench.files();
@@ -126,7 +126,7 @@ describe('the state store of an older version', () => {
     }));
 
   it('is intact after a kill during the copy or during the swap', () =>
-    withBench(async (bench) => {
+    withFixture(async (bench) => {
       const [copy, old] = [`${bench.state}.new`, `${bench.state}.old`];
       fs.mkdirSync(copy);
       fs.writeFileSync(path.join(copy, 'CURRENT'), 'half');
@@ -144,7 +144,7 @@ describe('the state store of an older version', () => {
     }));
 
   it('starts empty instead of using a partial copy if it was removed after a kill', () =>
-    withBench(async (bench) => {
+    withFixture(async (bench) => {
       fs.renameSync(bench.state, `${bench.state}.new`);
       fs.rmSync(path.join(`${bench.state}.new`, 'CURRENT'));
       const store = bench.make();
@@ -154,10 +154,10 @@ describe('the state store of an older version', () => {
     }));
 
   it('is not replaced by the empty store that an older server created after a kill between the renames', () =>
-    withBench(async (bench) => {
+    withFixture(async (bench) => {
       fs.cpSync(bench.state, `${bench.state}.new`, { recursive: true });
       fs.renameSync(bench.state, `${bench.state}.old`);
-      const older = new Bench();
+      const older = new Fixture();
       const empty = older.make();
       await empty.open();
       await empty.close();
@@ -173,7 +173,7 @@ describe('the state store of an older version', () => {
     }));
 
   it('is not touched while a server is running on it, and that server keeps working', () =>
-    withBench(async (bench) => {
+    withFixture(async (bench) => {
       const child = spawn(process.execPath, [CHILD, bench.state]);
       await once(child.stdout, 'data');
       bench.makeOld();

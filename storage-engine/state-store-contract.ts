@@ -54,11 +54,11 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     await write(store, { k1: 'other', k2: undefined, k3: 'new' });
     await store.compact();
     const all = { gte: toBytes('k'), lt: toBytes('l') };
-    const valuesOf = async (of: Pick<StateStore, 'range'>): Promise<unknown> =>
+    const readValues = async (of: Pick<StateStore, 'range'>): Promise<unknown> =>
       (await of.range(all)).map(({ value }) => toText(value));
-    assert.deepEqual(await valuesOf(view), ['one', large]);
+    assert.deepEqual(await readValues(view), ['one', large]);
     await view.close();
-    assert.deepEqual(await valuesOf(store), ['other', 'new']);
+    assert.deepEqual(await readValues(store), ['other', 'new']);
     await store.close();
     await assert.rejects(leftOpen.range(all), hasProblem('closed'));
     await leftOpen.close();

@@ -21,7 +21,7 @@ const CHILD = new URL('./state-store-child.ts', import.meta.url).pathname;
 const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'latin1'));
 
 /** Creates real stores in a temporary directory, each with its own data key. */
-class RocksBench implements StateStoreFixture {
+class RocksFixture implements StateStoreFixture {
   readonly path: string = fs.mkdtempSync(path.join(os.tmpdir(), 'parley-state-'));
   dataKeys = 0;
 
@@ -62,7 +62,7 @@ class RocksBench implements StateStoreFixture {
   }
 }
 
-class MemoryBench implements StateStoreFixture {
+class MemoryFixture implements StateStoreFixture {
   readonly medium = new StateMedium();
 
   create(): MemoryStateStore {
@@ -86,7 +86,7 @@ async function put(store: RocksStateStore | MemoryStateStore, key: string, sync 
 }
 
 /** Wraps the database so that a test can override one of its methods. */
-function methodsOf(rocks: Rocks): Rocks {
+function wrapRocks(rocks: Rocks): Rocks {
   return {
     getMany: (keys) => rocks.getMany(keys),
     range: (range) => rocks.range(range),
@@ -108,18 +108,18 @@ const isCorrupt =
     words.every((word) => error.message.includes(word));
 
 describe('state store contract: RocksDB', () => {
-  for (const { title, run } of createStateStoreCases(() => Promise.resolve(new RocksBench())))
+  for (const { title, run } of createStateStoreCases(() => Promise.resolve(new RocksFixture())))
     it(title, run);
 });
 
 describe('state store contract: in-memory store', () => {
-  for (const { title, run } of createStateStoreCases(() => Promise.resolve(new MemoryBench())))
+  for (const { title, run } of createStateStoreCases(() => Promise.resolve(new MemoryFixture())))
     it(title, run);
 });
 
 describe('rocks state store: damage that RocksDB would hide', () => {
-  const withBench = async (body: (bench: RocksBench) => Promise<void>): Promise<void> => {
-    const bench = new RocksBench();
+  const withBench = async (body: (bench: RocksFixture) => Promise<void>): Promise<void> => {
+    const bench = new RocksFixture();
     try {
       await body(bench);
     } finally {
@@ -131,7 +131,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
    * tables.
    */
   const filled = async (
-    bench: RocksBench,
+    bench: RocksFixture,
     { inLog = false, valueBytes = 4096 }: { inLog?: boolean; valueBytes?: number } = {},
   ): Promise<void> => {
     const store = bench.create();
@@ -211,7 +211,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
       const late: OpenRocks = (place, options) => {
         const rocks = openRocks(place, options);
         return {
-          ...methodsOf(rocks),
+          ...wrapRocks(rocks),
           getProperty: (name) => lists.pop() ?? rocks.getProperty(name),
         };
       };
@@ -236,7 +236,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
    * Flips one bit `distance` bytes after the start of a key in the only file with this suffix, and returns the key.
    * Full keys appear at the start of each table block and before every value stored in a separate file.
    */
-  const flipNear = (bench: RocksBench, ending: string, distance: number): Uint8Array => {
+  const flipNear = (bench: RocksFixture, ending: string, distance: number): Uint8Array => {
     const [file] = bench.files(ending);
     assert.ok(file !== undefined);
     const content = fs.readFileSync(file);
@@ -250,7 +250,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
   };
 
   /** Range reads and `get` must not return the corrupted data or silently omit it. */
-  const refused = async (bench: RocksBench, key: Uint8Array): Promise<void> => {
+  const refused = async (bench: RocksFixture, key: Uint8Array): Promise<void> => {
     const byRange = bench.create();
     await byRange.open();
     await assert.rejects(byRange.range({ gte: bytes('j'), lt: bytes('k') }), isCorrupt('mismatch'));
@@ -283,13 +283,13 @@ describe('rocks state store: damage that RocksDB would hide', () => {
       const store = bench.create();
       await store.open();
       const child = spawn(process.execPath, [CHILD, path.join(bench.path, 'state')]);
-      let said = '';
+      let output = '';
       child.stderr.on('data', (chunk: Buffer) => {
-        said += chunk.toString();
+        output += chunk.toString();
       });
       const code = await new Promise((resolve) => child.on('close', resolve));
       assert.notEqual(code, 0);
-      assert.match(said, /is in use by another process; stop that server first/);
+      assert.match(output, /is in use by another process; stop that server first/);
       await put(store, 'h1');
       await store.close();
     }));
@@ -321,17 +321,17 @@ describe('rocks state store: damage that RocksDB would hide', () => {
       // Leave the data unencrypted so that the files can be searched. Write enough for two tables, whose large values
       // share a separate file.
       const rocks = openRocks(path.join(bench.path, 'state'), { cacheBytes: 8 << 20 });
-      const keyOf = (i: number): Buffer => Buffer.from(`j${String(i).padStart(6, '0')}`);
+      const toKey = (i: number): Buffer => Buffer.from(`j${String(i).padStart(6, '0')}`);
       const marked = (i: number): Buffer =>
         Buffer.alloc(i % 500 === 0 ? 9000 : 2040, `marked ${i};`);
       for (let i = 0; i < 36_000; i += 1000) {
         const part = Array.from({ length: 1000 }, (_, j) => ({
-          key: keyOf(i + j),
+          key: toKey(i + j),
           value: marked(i + j),
         }));
         await rocks.write(part, { sync: false });
       }
-      await rocks.compactRange(keyOf(0), keyOf(36_000));
+      await rocks.compactRange(toKey(0), toKey(36_000));
       await rocks.close();
       const filesWith = (i: number): string[] =>
         bench.files('').filter((file) => fs.readFileSync(file).includes(`marked ${i};`));
@@ -340,8 +340,8 @@ describe('rocks state store: damage that RocksDB would hide', () => {
       const store = bench.create();
       await store.open();
       const batch = store.newBatch();
-      batch.del(keyOf(500));
-      batch.put(keyOf(501), bytes('new'));
+      batch.del(toKey(500));
+      batch.put(toKey(501), bytes('new'));
       await batch.write({ sync: true });
       await store.compact();
       assert.deepEqual([...filesWith(500), ...filesWith(501)], []);

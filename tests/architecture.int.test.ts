@@ -167,7 +167,7 @@ interface Source {
 }
 
 describe('architecture', () => {
-  const sources = filesBelow('.')
+  const sources = listFiles('.')
     .filter((path) => /\/.*\.tsx?$/.test(path))
     .map(parse);
   const product = sources.filter(({ path }) => !isTest(path));
@@ -180,14 +180,14 @@ describe('architecture', () => {
   it('lets each module import only what the table allows', () => {
     const offending: string[] = [];
     for (const { path, imports } of product) {
-      const from = moduleOf(path);
+      const from = getModule(path);
       for (const { specifier, typeOnly } of imports) {
         if (!specifier.startsWith('.')) continue;
         const target = posix.normalize(posix.join(dirname(path), specifier));
-        const to = moduleOf(target);
+        const to = getModule(target);
         if (to === from || isAllowed(from, to, typeOnly) || EXCEPTIONS.has(`${from} → ${to}`))
           continue;
-        if (from === 'services' && SERVICE_MAY_IMPORT_MODULES[folderOf(path)]?.includes(to))
+        if (from === 'services' && SERVICE_MAY_IMPORT_MODULES[getFolder(path)]?.includes(to))
           continue;
         offending.push(`${path} → ${target}`);
       }
@@ -196,7 +196,7 @@ describe('architecture', () => {
   });
 
   it('lets each service import only the services that the table allows', () => {
-    const graph = folderGraph(product, 'services');
+    const graph = buildFolderGraph(product, 'services');
     assert.deepEqual([...graph.keys()].toSorted(), Object.keys(SERVICE_MAY_IMPORT).toSorted());
     const offending = [...graph].flatMap(([service, imported]) =>
       imported
@@ -207,13 +207,13 @@ describe('architecture', () => {
   });
 
   it('allows no cycles between services', () => {
-    assert.deepEqual(cycles(new Map(Object.entries(SERVICE_MAY_IMPORT))), []);
+    assert.deepEqual(findCycles(new Map(Object.entries(SERVICE_MAY_IMPORT))), []);
   });
 
   it('has no cycles between the folders of server/, and none of them imports a file directly in server/', () => {
-    const graph = folderGraph(product, 'server');
+    const graph = buildFolderGraph(product, 'server');
     assert.ok(graph.get('.')?.includes('config'), 'the imports of server/ were not found');
-    assert.deepEqual(cycles(graph), []);
+    assert.deepEqual(findCycles(graph), []);
     const offending = [...graph].filter(([, imported]) => imported.includes('.'));
     assert.deepEqual(
       offending.map(([folder]) => folder),
@@ -255,7 +255,7 @@ describe('architecture', () => {
   it('keeps pure modules free of Node, packages, promises, clocks and randomness', () => {
     const offending: string[] = [];
     for (const { path, imports, hasAsync, text } of product) {
-      if (!PURE.has(moduleOf(path))) continue;
+      if (!PURE.has(getModule(path))) continue;
       for (const { specifier } of imports)
         if (!specifier.startsWith('.')) offending.push(`${path} imports ${specifier}`);
       if (hasAsync) offending.push(`${path} is asynchronous`);
@@ -286,7 +286,7 @@ describe('architecture', () => {
           .map(({ specifier }) => posix.normalize(posix.join(dirname(path), specifier))),
       ]),
     );
-    assert.deepEqual(cycles(graph), []);
+    assert.deepEqual(findCycles(graph), []);
   });
 
   it('has no default exports, and reads the environment only in server/, cli/, tools/ and clients/', () => {
@@ -308,7 +308,7 @@ describe('architecture', () => {
   });
 
   it('allows comments to reference only files that exist', () => {
-    const files = filesBelow('.').map((path) => `/${path}`);
+    const files = listFiles('.').map((path) => `/${path}`);
     const offending = sources.flatMap(({ path, comments }) =>
       comments
         .flatMap((comment) => comment.match(FILE_IN_COMMENT) ?? [])
@@ -348,29 +348,29 @@ function isAllowed(from: Module, to: Module, typeOnly: boolean): boolean {
   );
 }
 
-function moduleOf(path: string): Module {
+function getModule(path: string): Module {
   const found = MODULES.find((name) => path.startsWith(`${name}/`));
   assert.ok(found !== undefined, `${path} belongs to no module`);
   return found;
 }
 
 /** Returns the second-level folder of the path, or '.' for a file directly in a top-level folder. */
-function folderOf(path: string): string {
+function getFolder(path: string): string {
   return /^[^/]+\/([^/]+)\//.exec(path)?.[1] ?? '.';
 }
 
 /** Maps each folder of `top` to the other folders of `top` that it imports, including with `import()`. */
-function folderGraph(sources: readonly Source[], top: string): Map<string, string[]> {
+function buildFolderGraph(sources: readonly Source[], top: string): Map<string, string[]> {
   const graph = new Map<string, string[]>();
   for (const { path, imports, text } of sources) {
     if (!path.startsWith(`${top}/`)) continue;
-    const folder = folderOf(path);
+    const folder = getFolder(path);
     const lazy = [...text.matchAll(/\bimport\(\s*'([^']+)'/g)].map((match) => match[1] ?? '');
     const imported = [...imports.map(({ specifier }) => specifier), ...lazy]
       .filter((specifier) => specifier.startsWith('.'))
       .map((specifier) => posix.join(dirname(path), specifier))
       .filter((target) => target.startsWith(`${top}/`))
-      .map(folderOf)
+      .map(getFolder)
       .filter((other) => other !== folder);
     graph.set(folder, [...new Set([...(graph.get(folder) ?? []), ...imported])]);
   }
@@ -388,11 +388,11 @@ function isTest(path: string): boolean {
   );
 }
 
-function filesBelow(folder: string): string[] {
+function listFiles(folder: string): string[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
     const path = posix.join(folder, entry.name);
     if (!entry.isDirectory()) return [path];
-    return /^(node_modules|dist.*|data|gen|\..*)$/.test(entry.name) ? [] : filesBelow(path);
+    return /^(node_modules|dist.*|data|gen|\..*)$/.test(entry.name) ? [] : listFiles(path);
   });
 }
 
@@ -431,7 +431,7 @@ function withoutComments(text: string): string {
 }
 
 /** Finds cycles using depth-first search. Each cycle is returned once, as a path. */
-function cycles(graph: ReadonlyMap<string, readonly string[]>): string[] {
+function findCycles(graph: ReadonlyMap<string, readonly string[]>): string[] {
   const done = new Set<string>();
   const found: string[] = [];
   const walk = (path: string, trail: readonly string[]): void => {

@@ -24,7 +24,7 @@ function countWords(markdown: string): number {
     .filter((token) => /[\p{L}\p{N}]/u.test(token)).length;
 }
 
-function handWrittenPages(): { page: string; words: number }[] {
+function listHandWrittenPages(): { page: string; words: number }[] {
   const pages = globSync(PAGES, { cwd: DOCS }).filter((page) => !GENERATED.test(page));
   assert.ok(pages.length > 40, `found only ${pages.length} pages`);
   return pages.map((page) => ({ page, words: countWords(readFileSync(join(DOCS, page), 'utf8')) }));
@@ -43,12 +43,12 @@ describe('the length of the manual', () => {
   });
 
   it('is at most 45,000 hand-written words', () => {
-    const total = handWrittenPages().reduce((sum, { words }) => sum + words, 0);
+    const total = listHandWrittenPages().reduce((sum, { words }) => sum + words, 0);
     assert.ok(total <= MANUAL_WORDS_MAX, `the manual has ${total} hand-written words`);
   });
 
   it('is at most 2,000 words on each hand-written page', () => {
-    const tooLong = handWrittenPages().filter(({ words }) => words > PAGE_WORDS_MAX);
+    const tooLong = listHandWrittenPages().filter(({ words }) => words > PAGE_WORDS_MAX);
     assert.deepEqual(tooLong, []);
   });
 });

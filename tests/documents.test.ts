@@ -15,16 +15,16 @@ const LINK = /\[[^\]]*\]\(([^()\s]+)\)/g;
 const HTTP_EXAMPLE = /^```http\n([\s\S]*?)\n\n(\d{3})\n([\s\S]*?)```/gm;
 const CODE = /^```[\s\S]*?^```|`[^`\n]+`/gm;
 
-function documents(folder: string): string[] {
+function listDocuments(folder: string): string[] {
   return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
     const path = join(folder, entry.name);
-    if (entry.isDirectory()) return SKIPPED.test(entry.name) ? [] : documents(path);
+    if (entry.isDirectory()) return SKIPPED.test(entry.name) ? [] : listDocuments(path);
     return entry.name.endsWith('.md') ? [path] : [];
   });
 }
 
 /** Returns the anchors that GitHub generates for a document's headings. */
-function anchors(path: string): ReadonlySet<string> {
+function readAnchors(path: string): ReadonlySet<string> {
   const headings = readFileSync(path, 'utf8').replaceAll(/^```[\s\S]*?^```/gm, '');
   return new Set(
     [...headings.matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) =>
@@ -36,20 +36,20 @@ function anchors(path: string): ReadonlySet<string> {
   );
 }
 
-function isDead(document: string, link: string): boolean {
+function isBrokenLink(document: string, link: string): boolean {
   if (/^[a-z]+:/.test(link)) return false;
   const [file = '', anchor] = link.split('#');
   const target = file === '' ? document : resolve(dirname(document), file);
   if (!existsSync(target)) return true;
-  return anchor !== undefined && target.endsWith('.md') && !anchors(target).has(anchor);
+  return anchor !== undefined && target.endsWith('.md') && !readAnchors(target).has(anchor);
 }
 
 describe('documents', () => {
   it('link to files and headings that exist', () => {
-    const dead = documents(ROOT).flatMap((document) =>
+    const dead = listDocuments(ROOT).flatMap((document) =>
       [...readFileSync(document, 'utf8').replaceAll(CODE, '').matchAll(LINK)]
         .map(([, link = '']) => link)
-        .filter((link) => isDead(document, link))
+        .filter((link) => isBrokenLink(document, link))
         .map((link) => `${relative(ROOT, document)}: ${link}`),
     );
     assert.deepEqual(dead, []);
@@ -78,13 +78,13 @@ describe('documents', () => {
         const { input, output } = getMethod(match.route.method);
         const body = request.indexOf('\n{');
         if (body >= 0 && Number(status) < 400)
-          input.fromJson(match.route.toRequest(shown(request.slice(body))));
-        if (answer !== '' && Number(status) < 400) output.fromJson(shown(answer));
+          input.fromJson(match.route.toRequest(parseExample(request.slice(body))));
+        if (answer !== '' && Number(status) < 400) output.fromJson(parseExample(answer));
         count++;
       }
       for (const [block] of page.matchAll(/^```\n[<>] [\s\S]*?^```/gm))
         for (const [, way, frame = ''] of block.matchAll(/^([<>]) (\{[\s\S]*?)(?=\n[<>`])/gm)) {
-          const { result: _result, ...fields } = shown(frame);
+          const { result: _result, ...fields } = parseExample(frame);
           frames[way as '<' | '>'].fromJson(fields);
           count++;
         }
@@ -94,6 +94,6 @@ describe('documents', () => {
 });
 
 /** Parses an example as JSON after removing its ellipses. */
-function shown(text: string): Record<string, unknown> {
+function parseExample(text: string): Record<string, unknown> {
   return JSON.parse(text.replaceAll(/, …(?= \})/g, '')) as Record<string, unknown>;
 }

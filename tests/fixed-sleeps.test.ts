@@ -15,10 +15,12 @@ const EXEMPT =
 
 describe('fixed sleeps', () => {
   it(`no test sleeps for ${LIMIT_MS} ms or more, or for a computed time`, () => {
-    const paths = sourcesBelow('.').filter((path) => TEST_CODE.test(path) && !EXEMPT.test(path));
+    const paths = listSources('.').filter((path) => TEST_CODE.test(path) && !EXEMPT.test(path));
     assert.ok(paths.length > 300, `only ${paths.length} files`);
     const found = paths.flatMap((path) =>
-      longSleeps(path, readFileSync(join(ROOT, path), 'utf8')).map((call) => `${path}: ${call}`),
+      findLongSleeps(path, readFileSync(join(ROOT, path), 'utf8')).map(
+        (call) => `${path}: ${call}`,
+      ),
     );
     const advice =
       "Use waitFor, an injected clock, or deliberatePause if the pause is the test's input";
@@ -27,7 +29,7 @@ describe('fixed sleeps', () => {
 
   it('the check recognizes each way to sleep', () => {
     const count = (code: string): number =>
-      longSleeps('a.ts', `import { setTimeout as nap } from 'node:timers/promises'; ${code}`)
+      findLongSleeps('a.ts', `import { setTimeout as nap } from 'node:timers/promises'; ${code}`)
         .length;
     for (const code of [
       'await nap(200)',
@@ -49,7 +51,7 @@ describe('fixed sleeps', () => {
 });
 
 /** Returns the source text of every sleep, except those that are known to be shorter than the limit. */
-function longSleeps(path: string, text: string): string[] {
+function findLongSleeps(path: string, text: string): string[] {
   if (!/setTimeout|waitForTimeout/.test(text)) return [];
   const { program, module } = parseSync(path, text);
   const source = (node: { start: number; end: number }): string => text.slice(node.start, node.end);
@@ -73,7 +75,7 @@ function longSleeps(path: string, text: string): string[] {
     CallExpression: (call) => void calls.push(call),
   }).visit(program);
 
-  const durationOf = ({
+  const getDuration = ({
     callee,
     arguments: [first, second],
   }: CallExpression): Argument | undefined => {
@@ -93,14 +95,14 @@ function longSleeps(path: string, text: string): string[] {
     return node.operator === '*' ? evaluate(node.left) * evaluate(node.right) : Infinity;
   };
   return calls
-    .filter((call) => durationOf(call) !== undefined && !(evaluate(durationOf(call)) < LIMIT_MS))
+    .filter((call) => getDuration(call) !== undefined && !(evaluate(getDuration(call)) < LIMIT_MS))
     .map(source);
 }
 
-function sourcesBelow(folder: string): string[] {
+function listSources(folder: string): string[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
     const path = posix.join(folder, entry.name);
     if (!entry.isDirectory()) return /\.tsx?$/.test(path) ? [path] : [];
-    return /^(node_modules|dist.*|data|gen|\..*)$/.test(entry.name) ? [] : sourcesBelow(path);
+    return /^(node_modules|dist.*|data|gen|\..*)$/.test(entry.name) ? [] : listSources(path);
   });
 }

@@ -15,7 +15,7 @@ const ROOMS = ['server', 'storage-engine', 'broker', 'gateways', 'services', 'co
 /** The minimum length of a fragment between two ellipses. Shorter fragments are not checked. */
 const PIECE_CHARACTERS_MIN = 6;
 
-function sourcesOf(room: string): string[] {
+function readSources(room: string): string[] {
   return readdirSync(join(ROOT, room), { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.ts') && !path.endsWith('.test.ts'))
     .map((path) => readFileSync(join(ROOT, room, path), 'utf8'));
@@ -26,26 +26,26 @@ function readPage(path: string): string {
 }
 
 /** The rows of all tables on the page. */
-function tableRows(path: string): string[][] {
+function readTableRows(path: string): string[][] {
   return readPage(path)
     .split('\n')
     .filter((line) => line.startsWith('| '))
     .map((line) => line.split('|').slice(1, -1));
 }
 
-function quoted(cell: string | undefined): string[] {
+function extractCodeSpans(cell: string | undefined): string[] {
   return [...(cell ?? '').matchAll(/`([^`]+)`/g)].map(([, text = '']) => text);
 }
 
 describe('the operations guides', () => {
   const document = globSync('docs/{install,operate}/*.md', { cwd: ROOT }).map(readPage).join('\n');
-  const sources = ROOMS.flatMap(sourcesOf).join('\n');
+  const sources = ROOMS.flatMap(readSources).join('\n');
 
   it('quote only messages that the server logs', () => {
-    const rows = tableRows('docs/operate/troubleshooting.md');
+    const rows = readTableRows('docs/operate/troubleshooting.md');
     assert.ok(rows.length > 15);
     for (const row of rows)
-      for (const line of quoted(row[0]).filter((text) => text.includes(' ')))
+      for (const line of extractCodeSpans(row[0]).filter((text) => text.includes(' ')))
         for (const piece of line.split(/…|process N|[()]/).map((text) => text.trim()))
           if (piece.length >= PIECE_CHARACTERS_MIN) assert.ok(sources.includes(piece), piece);
   });

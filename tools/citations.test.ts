@@ -9,7 +9,7 @@ import {
   parseSdkInvariants,
 } from './citations.ts';
 
-function cited(path: string, text: string): string[] {
+function listCitations(path: string, text: string): string[] {
   return findCitations(path, text).map(({ what, title }) => `${what} | ${title}`);
 }
 
@@ -18,7 +18,7 @@ describe('citations', () => {
     const text = `it('the commit follows the sync (R016, R144; cases 5, 6 and 8–10)', () => {});`;
     const title = 'the commit follows the sync (R016, R144; cases 5, 6 and 8–10)';
     assert.deepEqual(
-      cited('broker/x.test.ts', text),
+      listCitations('broker/x.test.ts', text),
       ['R016', 'R144', 'case 5', 'case 6', 'case 8', 'case 9', 'case 10'].map(
         (what) => `${what} | ${title}`,
       ),
@@ -26,7 +26,7 @@ describe('citations', () => {
   });
 
   it('a range of rows is every row in it', () => {
-    assert.deepEqual(cited('x.test.ts', `describe('R014–R016', () => {});`), [
+    assert.deepEqual(listCitations('x.test.ts', `describe('R014–R016', () => {});`), [
       'R014 | R014–R016',
       'R015 | R014–R016',
       'R016 | R014–R016',
@@ -41,11 +41,11 @@ describe('citations', () => {
         "second",
         () => { /* R031 */ },
       );`;
-    assert.deepEqual(cited('x.test.ts', text), ['R030 | first', 'R031 | ']);
+    assert.deepEqual(listCitations('x.test.ts', text), ['R030 | first', 'R031 | ']);
   });
 
   it('a title in quotes of any kind is read whole, with escaped quotes inside', () => {
-    assert.deepEqual(cited('x.test.ts', "it('it\\'s R001', f); it(`R002 ${'x'}`, f);"), [
+    assert.deepEqual(listCitations('x.test.ts', "it('it\\'s R001', f); it(`R002 ${'x'}`, f);"), [
       "R001 | it's R001",
       "R002 | R002 ${'x'}",
     ]);
@@ -53,11 +53,11 @@ describe('citations', () => {
 
   it('a case in a browser test is one of the client’s, elsewhere one of the protocol’s', () => {
     const text = `it('case 5 holds', f); it('web case 9', f);`;
-    assert.deepEqual(cited('tests/browser/chat.sys.test.ts', text), [
+    assert.deepEqual(listCitations('tests/browser/chat.sys.test.ts', text), [
       'web case 5 | case 5 holds',
       'web case 9 | web case 9',
     ]);
-    assert.deepEqual(cited('tests/system/chat.sys.test.ts', text), [
+    assert.deepEqual(listCitations('tests/system/chat.sys.test.ts', text), [
       'case 5 | case 5 holds',
       'web case 9 | web case 9',
     ]);
@@ -66,12 +66,12 @@ describe('citations', () => {
   it('the SDK’s invariants are cited by the clients and by what crosses rooms, nowhere else', () => {
     const text = `describe('S4 one transaction, S3-bucket and S20 are none', f);`;
     const title = 'S4 one transaction, S3-bucket and S20 are none';
-    assert.deepEqual(cited('clients/sdk/src/outbox.test.ts', text), [`S4 | ${title}`]);
-    assert.deepEqual(cited('broker/x.test.ts', text), []);
+    assert.deepEqual(listCitations('clients/sdk/src/outbox.test.ts', text), [`S4 | ${title}`]);
+    assert.deepEqual(listCitations('broker/x.test.ts', text), []);
   });
 
   it('the same number under the same title counts once', () => {
-    assert.deepEqual(cited('x.test.ts', `/* R001 R001 */ it('R001 of R001', f);`), [
+    assert.deepEqual(listCitations('x.test.ts', `/* R001 R001 */ it('R001 of R001', f);`), [
       'R001 | R001 of R001',
     ]);
   });

@@ -26,9 +26,9 @@ await chatWithJo(noor, [
   [jo, 'Did the parts for the winch come?'],
   [noor, 'כן, הכול הגיע אתמול: 12 חלקים, כולל Harken 40.2 החדש.'],
 ]);
-const crew = jo.client.createGroup({ name: 'Crew 48', members: [ana.id, ivo.id, noor.id] });
+const group = jo.client.createGroup({ name: 'Crew 48', members: [ana.id, ivo.id, noor.id] });
 await sendLines(
-  ({ client }) => client.conversation(crew.id),
+  ({ client }) => client.conversation(group.id),
   [
     [jo, 'Who takes the early watch on Friday?'],
     ...Array.from({ length: 100 }, (_, i): Line => [i % 3 ? ivo : ana, `Log, mile ${i + 1}`]),

@@ -36,7 +36,7 @@ async function insertAccounts(
   numbers: readonly number[],
 ): Promise<void> {
   const timeMs = Date.now();
-  const people = numbers.map((number) => {
+  const users = numbers.map((number) => {
     const raw = newRawId(timeMs, (bytes) => REAL_RANDOM.bytes(bytes));
     const displayName = `${GIVEN_NAMES[number % GIVEN_NAMES.length]} ${FAMILY_NAMES[number % FAMILY_NAMES.length]}`;
     const names = { username: `person${number}`, displayName, pictureUrl: '', statusText: '' };
@@ -45,13 +45,13 @@ async function insertAccounts(
   });
   await database.session((session) =>
     session.run(INSERT, [
-      people.map(({ raw }) => encodeUuid(raw)),
-      people.map(({ key }) => key as Buffer),
-      people.map(({ sealed }) => sealed as Buffer),
-      people.map(({ beginnings }) => beginnings),
+      users.map(({ raw }) => encodeUuid(raw)),
+      users.map(({ key }) => key as Buffer),
+      users.map(({ sealed }) => sealed as Buffer),
+      users.map(({ beginnings }) => beginnings),
     ]),
   );
-  const acts = people
+  const acts = users
     .map(({ raw }) => encodeId('usr', raw))
     .map((by) => ({ act: 'sign-up', by, about: by, from: '', outcome: 'done', timeMs }));
   await new PgAuditStore(database, sealer).append(acts);

@@ -7,15 +7,15 @@ import { encodeCommand } from '../../core/command-codec.ts';
 import type { AccountApplyResult, DirectoryPage } from './contract.ts';
 import { DirectoryMachine } from './account-machine.ts';
 
-function id(number: number, space = 1): Uint8Array {
+function createId(number: number, space = 1): Uint8Array {
   const raw = new Uint8Array(16).fill(space);
   new DataView(raw.buffer).setUint32(12, number, false);
   return raw;
 }
 
-const USER: Uint8Array = id(1);
+const USER: Uint8Array = createId(1);
 
-function membership(conversation: Uint8Array, sequence: number, joined: boolean): Uint8Array {
+function encodeMembership(conversation: Uint8Array, sequence: number, joined: boolean): Uint8Array {
   const kind = COMMAND_KIND.accountMembership;
   return encodeCommand({
     kind,
@@ -28,12 +28,12 @@ function membership(conversation: Uint8Array, sequence: number, joined: boolean)
   });
 }
 
-function revocation(session: Uint8Array): Uint8Array {
+function encodeRevocation(session: Uint8Array): Uint8Array {
   const kind = COMMAND_KIND.accountSessionRevoked;
   return encodeCommand({ kind, timeMs: 0, key: USER, caller: NO_ID, session });
 }
 
-class Accounts {
+class AccountFixture {
   machine: DirectoryMachine = new DirectoryMachine();
   readonly stored: Map<number, DirectoryPage> = new Map();
   index = 0;
@@ -76,18 +76,18 @@ class Accounts {
 
 describe('an account', () => {
   it('lists current memberships and the changes since an account sequence', () => {
-    const accounts = new Accounts();
-    const [one, two, three] = [id(1, 3), id(2, 3), id(3, 3)];
-    assert.deepEqual(accounts.apply(membership(one, 1, true)), {
+    const accounts = new AccountFixture();
+    const [one, two, three] = [createId(1, 3), createId(2, 3), createId(3, 3)];
+    assert.deepEqual(accounts.apply(encodeMembership(one, 1, true)), {
       is: 'joined',
       user: USER,
       conversation: one,
       sequence: 1,
       accountSequence: 1,
     });
-    accounts.apply(membership(two, 5, true));
-    accounts.apply(membership(one, 9, false));
-    accounts.apply(membership(three, 1, true));
+    accounts.apply(encodeMembership(two, 5, true));
+    accounts.apply(encodeMembership(one, 9, false));
+    accounts.apply(encodeMembership(three, 1, true));
     assert.deepEqual(accounts.ids('open'), [hex(two), hex(three)]);
     assert.deepEqual(accounts.ids('left', 2), [hex(one)]);
     assert.deepEqual(accounts.ids('left', 3), []);
@@ -96,56 +96,56 @@ describe('an account', () => {
   });
 
   it('keeps the highest sequence, so repeated or late courier updates have no effect', () => {
-    const accounts = new Accounts();
-    const conversation = id(1, 3);
-    accounts.apply(membership(conversation, 9, false));
-    assert.deepEqual(accounts.apply(membership(conversation, 4, true)), { is: 'none' });
-    assert.deepEqual(accounts.apply(membership(conversation, 9, false)), { is: 'none' });
+    const accounts = new AccountFixture();
+    const conversation = createId(1, 3);
+    accounts.apply(encodeMembership(conversation, 9, false));
+    assert.deepEqual(accounts.apply(encodeMembership(conversation, 4, true)), { is: 'none' });
+    assert.deepEqual(accounts.apply(encodeMembership(conversation, 9, false)), { is: 'none' });
     assert.deepEqual(accounts.ids('open'), []);
-    assert.equal(accounts.apply(membership(conversation, 12, true)).is, 'joined');
+    assert.equal(accounts.apply(encodeMembership(conversation, 12, true)).is, 'joined');
     assert.deepEqual(accounts.ids('open'), [hex(conversation)]);
     assert.equal(accounts.machine.view(USER)?.accountSequence, 2);
   });
 
   it('reports a revoked session once and remembers the latest 64 (case 32)', () => {
-    const accounts = new Accounts();
+    const accounts = new AccountFixture();
     for (let i = 1; i <= 70; i++)
-      assert.equal(accounts.apply(revocation(id(i, 4))).is, 'session-revoked');
-    assert.deepEqual(accounts.apply(revocation(id(70, 4))), { is: 'none' });
+      assert.equal(accounts.apply(encodeRevocation(createId(i, 4))).is, 'session-revoked');
+    assert.deepEqual(accounts.apply(encodeRevocation(createId(70, 4))), { is: 'none' });
     accounts.restart();
     const revoked = accounts.machine.view(USER)?.revokedSessions() ?? new Uint8Array(0);
     assert.equal(revoked.length, 64 * 16);
-    assert.deepEqual(revoked.slice(0, 16), id(7, 4));
-    assert.deepEqual(revoked.slice(-16), id(70, 4));
+    assert.deepEqual(revoked.slice(0, 16), createId(7, 4));
+    assert.deepEqual(revoked.slice(-16), createId(70, 4));
   });
 
   it('uses pages of 256 entries and rewrites only the changed page and the head', () => {
-    const accounts = new Accounts();
-    for (let i = 0; i < 600; i++) accounts.apply(membership(id(i, 3), 1, true));
+    const accounts = new AccountFixture();
+    for (let i = 0; i < 600; i++) accounts.apply(encodeMembership(createId(i, 3), 1, true));
     assert.equal(accounts.flush(), 4);
     assert.equal(accounts.flush(), 0);
     accounts.restart();
     assert.equal(accounts.ids('open').length, 600);
-    accounts.apply(membership(id(300, 3), 2, false));
+    accounts.apply(encodeMembership(createId(300, 3), 2, false));
     const pages = accounts.machine.takeDirty();
     assert.deepEqual(
       pages.map((page) => page.page).sort((a, b) => a - b),
       [0, 2],
     );
-    assert.deepEqual(accounts.ids('left'), [hex(id(300, 3))]);
+    assert.deepEqual(accounts.ids('left'), [hex(createId(300, 3))]);
   });
 
   it('stays resident while pinned or not yet durable, even if it changed during the flush', () => {
-    const accounts = new Accounts();
+    const accounts = new AccountFixture();
     const { machine } = accounts;
     machine.pin(USER);
     assert.equal(machine.evict(USER), false);
     machine.unpin(USER);
-    accounts.apply(membership(id(1, 3), 1, true));
+    accounts.apply(encodeMembership(createId(1, 3), 1, true));
     assert.equal(machine.evict(USER), false);
     machine.takeDirty();
     assert.equal(machine.evict(USER), false, 'what was taken is not durable yet');
-    accounts.apply(membership(id(2, 3), 1, true));
+    accounts.apply(encodeMembership(createId(2, 3), 1, true));
     machine.onFlushed();
     assert.equal(machine.evict(USER), false);
     assert.equal(machine.takeDirty().length, 2);
@@ -156,23 +156,23 @@ describe('an account', () => {
 
   it('is evicted in least recently used order', () => {
     const machine = new DirectoryMachine();
-    for (let i = 1; i <= 3; i++) machine.load(id(i), []);
-    machine.view(id(1));
+    for (let i = 1; i <= 3; i++) machine.load(createId(i), []);
+    machine.view(createId(1));
     const order: string[] = [];
     machine.forEachEvictable((user) => order.push(hex(user)) < 2);
-    assert.deepEqual(order, [hex(id(2)), hex(id(3))]);
+    assert.deepEqual(order, [hex(createId(2)), hex(createId(3))]);
   });
 
   it('matches the bytes of format 1', () => {
-    const accounts = new Accounts();
-    accounts.apply(membership(id(0xabcdef, 3), 0x0102030405, true));
-    accounts.apply(revocation(id(2, 4)));
+    const accounts = new AccountFixture();
+    accounts.apply(encodeMembership(createId(0xabcdef, 3), 0x0102030405, true));
+    accounts.apply(encodeRevocation(createId(2, 4)));
     const pages = accounts.machine.takeDirty();
     assert.deepEqual(
       pages.map((page) => hex(page.value)),
       [
-        `0101000001000000${'0200000000000000'}${hex(id(2, 4))}${'0200000000000000'}`,
-        `0100010000000000${hex(id(0xabcdef, 3))}${'050403020100'}${'010000000000'}${'01000000'}`,
+        `0101000001000000${'0200000000000000'}${hex(createId(2, 4))}${'0200000000000000'}`,
+        `0100010000000000${hex(createId(0xabcdef, 3))}${'050403020100'}${'010000000000'}${'01000000'}`,
       ],
     );
   });
@@ -186,12 +186,12 @@ describe('an account', () => {
     });
     fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
-        const accounts = new Accounts();
-        const steady = new Accounts();
+        const accounts = new AccountFixture();
+        const steady = new AccountFixture();
         const fold = new Map<string, { sequence: number; joined: boolean }>();
         for (const { conversation, sequence, joined, restart } of steps) {
-          const raw = id(conversation, 3);
-          const command = membership(raw, sequence, joined);
+          const raw = createId(conversation, 3);
+          const command = encodeMembership(raw, sequence, joined);
           if (restart) accounts.restart();
           assert.deepEqual(accounts.apply(command), steady.apply(command));
           const known = fold.get(hex(raw));

@@ -14,15 +14,19 @@ import {
 } from './configuration.ts';
 import type { Configuration, Entry } from './message.ts';
 
-const ids = (...numbers: number[]): ReplicaId[] => numbers as ReplicaId[];
-const at = (index: number): Index => index as Index;
-const of = (voters: number[], outgoing: number[] = [], learners: number[] = []): Configuration => ({
-  voters: ids(...voters),
-  outgoing: ids(...outgoing),
-  learners: ids(...learners),
+const toIds = (...numbers: number[]): ReplicaId[] => numbers as ReplicaId[];
+const toIndex = (index: number): Index => index as Index;
+const createConfig = (
+  voters: number[],
+  outgoing: number[] = [],
+  learners: number[] = [],
+): Configuration => ({
+  voters: toIds(...voters),
+  outgoing: toIds(...outgoing),
+  learners: toIds(...learners),
 });
-const entryOf = (index: number, configuration: Configuration): Entry => ({
-  index: at(index),
+const createConfigEntry = (index: number, configuration: Configuration): Entry => ({
+  index: toIndex(index),
   term: 1 as Term,
   kind: 'config',
   payload: encodeConfiguration(configuration),
@@ -30,12 +34,12 @@ const entryOf = (index: number, configuration: Configuration): Entry => ({
 
 describe('configuration', () => {
   it('round-trips through its payload, up to the largest id', () => {
-    const configuration = of([1, 2, Number.MAX_SAFE_INTEGER], [1, 4294967296], [7]);
+    const configuration = createConfig([1, 2, Number.MAX_SAFE_INTEGER], [1, 4294967296], [7]);
     assert.deepEqual(decodeConfiguration(encodeConfiguration(configuration)), configuration);
   });
 
   it('has a stable payload (golden bytes)', () => {
-    const hex = Buffer.from(encodeConfiguration(of([1, 2], [1], [3]))).toString('hex');
+    const hex = Buffer.from(encodeConfiguration(createConfig([1, 2], [1], [3]))).toString('hex');
     assert.equal(
       hex,
       '01' +
@@ -50,7 +54,7 @@ describe('configuration', () => {
   });
 
   it('rejects a payload that is truncated, too long or in another format', () => {
-    const payload = encodeConfiguration(of([1, 2, 3]));
+    const payload = encodeConfiguration(createConfig([1, 2, 3]));
     assert.throws(() => decodeConfiguration(payload.subarray(0, 9)), {
       name: 'InvariantViolation',
     });
@@ -63,69 +67,80 @@ describe('configuration', () => {
   });
 
   it('goes through a joint step if and only if the voters change', () => {
-    const joint = computeFirstStep(of([1, 2, 3]), { voters: ids(5, 4, 1), learners: [] });
-    assert.deepEqual(joint, of([1, 4, 5], [1, 2, 3]));
+    const joint = computeFirstStep(createConfig([1, 2, 3]), {
+      voters: toIds(5, 4, 1),
+      learners: [],
+    });
+    assert.deepEqual(joint, createConfig([1, 4, 5], [1, 2, 3]));
     assert.ok(isJoint(joint));
-    assert.deepEqual(lastStep(joint), of([1, 4, 5]));
-    const learner = computeFirstStep(of([1, 2, 3]), { voters: ids(3, 2, 1), learners: ids(4) });
-    assert.deepEqual(learner, of([1, 2, 3], [], [4]));
+    assert.deepEqual(lastStep(joint), createConfig([1, 4, 5]));
+    const learner = computeFirstStep(createConfig([1, 2, 3]), {
+      voters: toIds(3, 2, 1),
+      learners: toIds(4),
+    });
+    assert.deepEqual(learner, createConfig([1, 2, 3], [], [4]));
   });
 
   it('does not start a second change while joint', () => {
-    assert.throws(() => computeFirstStep(of([1], [2]), { voters: ids(3), learners: [] }), {
-      rule: 'configuration.one-change-at-a-time',
-    });
+    assert.throws(
+      () => computeFirstStep(createConfig([1], [2]), { voters: toIds(3), learners: [] }),
+      {
+        rule: 'configuration.one-change-at-a-time',
+      },
+    );
   });
 
   it('lists each member once, and lists a voter being demoted to learner as a voter', () => {
-    assert.deepEqual(getMembers(of([3, 1], [1, 2], [2, 9])), ids(1, 2, 3, 9));
-    assert.deepEqual(getVoters(of([3, 1], [1, 2], [2, 9])), ids(1, 2, 3));
+    assert.deepEqual(getMembers(createConfig([3, 1], [1, 2], [2, 9])), toIds(1, 2, 3, 9));
+    assert.deepEqual(getVoters(createConfig([3, 1], [1, 2], [2, 9])), toIds(1, 2, 3));
   });
 
   it('requires at least one voter and no duplicate ids', () => {
-    assert.ok(isWellFormed({ voters: ids(1), learners: ids(2) }));
-    assert.ok(!isWellFormed({ voters: [], learners: ids(2) }));
-    assert.ok(!isWellFormed({ voters: ids(1, 1), learners: [] }));
-    assert.ok(!isWellFormed({ voters: ids(1), learners: ids(1) }));
-    assert.ok(!isWellFormed({ voters: ids(0), learners: [] }));
-    assert.ok(!isWellFormed({ voters: ids(1.5), learners: [] }));
+    assert.ok(isWellFormed({ voters: toIds(1), learners: toIds(2) }));
+    assert.ok(!isWellFormed({ voters: [], learners: toIds(2) }));
+    assert.ok(!isWellFormed({ voters: toIds(1, 1), learners: [] }));
+    assert.ok(!isWellFormed({ voters: toIds(1), learners: toIds(1) }));
+    assert.ok(!isWellFormed({ voters: toIds(0), learners: [] }));
+    assert.ok(!isWellFormed({ voters: toIds(1.5), learners: [] }));
   });
 });
 
 describe('configuration history', () => {
   const history = (): ConfigurationHistory => {
     const made = new ConfigurationHistory({
-      index: at(5),
+      index: toIndex(5),
       term: 1 as Term,
-      configuration: of([1]),
+      configuration: createConfig([1]),
     });
-    made.append(entryOf(7, of([1, 2], [1])));
-    made.append(entryOf(9, of([1, 2])));
+    made.append(createConfigEntry(7, createConfig([1, 2], [1])));
+    made.append(createConfigEntry(9, createConfig([1, 2])));
     return made;
   };
 
   it('returns the configuration in effect at each index', () => {
-    assert.deepEqual(history().at(at(6)), of([1]));
-    assert.deepEqual(history().at(at(8)), of([1, 2], [1]));
-    assert.deepEqual(history().at(at(20)), of([1, 2]));
-    assert.throws(() => history().at(at(4)), { rule: 'configuration.index-in-log' });
+    assert.deepEqual(history().at(toIndex(6)), createConfig([1]));
+    assert.deepEqual(history().at(toIndex(8)), createConfig([1, 2], [1]));
+    assert.deepEqual(history().at(toIndex(20)), createConfig([1, 2]));
+    assert.throws(() => history().at(toIndex(4)), { rule: 'configuration.index-in-log' });
   });
 
   it('rolls back when entries are truncated, but never below the base', () => {
     const cut = history();
-    cut.truncateFrom(at(9));
-    assert.deepEqual(cut.current, of([1, 2], [1]));
-    assert.deepEqual(cut.previous, of([1]));
-    cut.truncateFrom(at(6));
-    assert.deepEqual(cut.current, of([1]));
-    assert.throws(() => cut.truncateFrom(at(5)), { rule: 'configuration.base-never-truncated' });
+    cut.truncateFrom(toIndex(9));
+    assert.deepEqual(cut.current, createConfig([1, 2], [1]));
+    assert.deepEqual(cut.previous, createConfig([1]));
+    cut.truncateFrom(toIndex(6));
+    assert.deepEqual(cut.current, createConfig([1]));
+    assert.throws(() => cut.truncateFrom(toIndex(5)), {
+      rule: 'configuration.base-never-truncated',
+    });
   });
 
   it('keeps the configuration in effect at the new base after compaction', () => {
     const compacted = history();
-    compacted.compact(at(8));
-    assert.deepEqual(compacted.at(at(8)), of([1, 2], [1]));
-    compacted.compact(at(9));
-    assert.deepEqual(compacted.previous, of([1, 2]));
+    compacted.compact(toIndex(8));
+    assert.deepEqual(compacted.at(toIndex(8)), createConfig([1, 2], [1]));
+    compacted.compact(toIndex(9));
+    assert.deepEqual(compacted.previous, createConfig([1, 2]));
   });
 });

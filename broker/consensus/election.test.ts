@@ -4,7 +4,7 @@ import type { ReplicaId } from '../../core/ids.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { Election } from './election.ts';
 
-const ticksUntilDue = (election: Election): number => {
+const countTicksUntilDue = (election: Election): number => {
   let ticks = 1;
   while (!election.tick()) ticks++;
   return ticks;
@@ -13,7 +13,7 @@ const ticksUntilDue = (election: Election): number => {
 describe('election', () => {
   it('starts at a random point between one and two election timeouts', () => {
     const random = seededRandom(1).unit;
-    const due = Array.from({ length: 200 }, () => ticksUntilDue(new Election(10, random)));
+    const due = Array.from({ length: 200 }, () => countTicksUntilDue(new Election(10, random)));
     assert.equal(Math.min(...due), 10);
     assert.equal(Math.max(...due), 19);
     assert.ok(new Set(due).size >= 9);
@@ -33,7 +33,7 @@ describe('election', () => {
     const due = [0, 1, 2].map((rank) => {
       const election = new Election(10, () => 0);
       election.shortenTimeout(rank);
-      return ticksUntilDue(election);
+      return countTicksUntilDue(election);
     });
     assert.deepEqual(due, [1, 3, 5]);
   });

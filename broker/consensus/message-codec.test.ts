@@ -102,14 +102,14 @@ describe('messages between replicas', () => {
   it('keep the byte format of the first version, so old and new nodes interoperate', () => {
     const ids = '0100000000000000' + '0000000000010000' + '0700000000000000';
     for (const [place, message] of EVERY_KIND.entries()) {
-      const said: Message =
+      const expected: Message =
         message.kind === 'append'
           ? { ...message, entries: message.entries.filter(({ kind }) => kind !== 'command') }
           : message;
       const [head = '', body = ''] = FIRST_BYTES[place] ?? [];
       const hex = `${head}${ids}${body}`;
-      assert.equal(Buffer.from(encodeMessage(said)).toString('hex'), hex, message.kind);
-      assert.deepEqual(decodeMessage(Uint8Array.from(Buffer.from(hex, 'hex'))), said);
+      assert.equal(Buffer.from(encodeMessage(expected)).toString('hex'), hex, message.kind);
+      assert.deepEqual(decodeMessage(Uint8Array.from(Buffer.from(hex, 'hex'))), expected);
     }
   });
 });

@@ -4,13 +4,17 @@ import type { ReplicaId } from '../../core/ids.ts';
 import type { Configuration } from './message.ts';
 import { isQuorum, computeQuorumValue, tallyVotes } from './quorum.ts';
 
-const ids = (...numbers: number[]): ReplicaId[] => numbers as ReplicaId[];
-const of = (voters: number[], outgoing: number[] = [], learners: number[] = []): Configuration => ({
-  voters: ids(...voters),
-  outgoing: ids(...outgoing),
-  learners: ids(...learners),
+const toIds = (...numbers: number[]): ReplicaId[] => numbers as ReplicaId[];
+const createConfig = (
+  voters: number[],
+  outgoing: number[] = [],
+  learners: number[] = [],
+): Configuration => ({
+  voters: toIds(...voters),
+  outgoing: toIds(...outgoing),
+  learners: toIds(...learners),
 });
-const held =
+const createLookup =
   (values: Record<number, number>) =>
   (id: ReplicaId): number =>
     values[id] ?? 0;
@@ -20,26 +24,26 @@ describe('quorum', () => {
     for (let n = 1; n <= 7; n++) {
       const voters = Array.from({ length: n }, (_, i) => i + 1);
       for (let have = 0; have <= n; have++) {
-        const reached = computeQuorumValue(of(voters), (id) => (id <= have ? 5 : 2));
+        const reached = computeQuorumValue(createConfig(voters), (id) => (id <= have ? 5 : 2));
         assert.equal(reached, have > n / 2 ? 5 : 2, `${have} of ${n}`);
       }
     }
   });
 
   it('requires a separate majority in each half of a joint configuration', () => {
-    const joint = of([1, 4, 5], [1, 2, 3]);
-    assert.equal(computeQuorumValue(joint, held({ 1: 9, 4: 9, 5: 9 })), 0);
-    assert.equal(computeQuorumValue(joint, held({ 1: 9, 2: 9, 3: 9 })), 0);
-    assert.equal(computeQuorumValue(joint, held({ 1: 9, 2: 8, 5: 7 })), 7);
+    const joint = createConfig([1, 4, 5], [1, 2, 3]);
+    assert.equal(computeQuorumValue(joint, createLookup({ 1: 9, 4: 9, 5: 9 })), 0);
+    assert.equal(computeQuorumValue(joint, createLookup({ 1: 9, 2: 9, 3: 9 })), 0);
+    assert.equal(computeQuorumValue(joint, createLookup({ 1: 9, 2: 8, 5: 7 })), 7);
   });
 
   it('ignores learners', () => {
     assert.equal(
-      isQuorum(of([1, 2, 3], [], [4, 5]), (id) => id === 1 || id > 3),
+      isQuorum(createConfig([1, 2, 3], [], [4, 5]), (id) => id === 1 || id > 3),
       false,
     );
     assert.equal(
-      isQuorum(of([1, 2, 3], [], [4, 5]), (id) => id < 3),
+      isQuorum(createConfig([1, 2, 3], [], [4, 5]), (id) => id < 3),
       true,
     );
   });
@@ -47,10 +51,10 @@ describe('quorum', () => {
   it('decides an election as soon as the missing votes cannot change the result', () => {
     const votes = (entries: [number, boolean][]): Map<ReplicaId, boolean> =>
       new Map(entries as [ReplicaId, boolean][]);
-    assert.equal(tallyVotes(of([1, 2, 3]), votes([[1, true]])), 'pending');
+    assert.equal(tallyVotes(createConfig([1, 2, 3]), votes([[1, true]])), 'pending');
     assert.equal(
       tallyVotes(
-        of([1, 2, 3]),
+        createConfig([1, 2, 3]),
         votes([
           [1, true],
           [2, true],
@@ -60,7 +64,7 @@ describe('quorum', () => {
     );
     assert.equal(
       tallyVotes(
-        of([1, 2, 3]),
+        createConfig([1, 2, 3]),
         votes([
           [2, false],
           [3, false],
@@ -70,7 +74,7 @@ describe('quorum', () => {
     );
     assert.equal(
       tallyVotes(
-        of([1, 2, 3, 4]),
+        createConfig([1, 2, 3, 4]),
         votes([
           [1, true],
           [2, true],
@@ -80,7 +84,7 @@ describe('quorum', () => {
     );
     assert.equal(
       tallyVotes(
-        of([1, 2, 3, 4]),
+        createConfig([1, 2, 3, 4]),
         votes([
           [3, false],
           [4, false],
@@ -90,7 +94,7 @@ describe('quorum', () => {
     );
     assert.equal(
       tallyVotes(
-        of([1], [2]),
+        createConfig([1], [2]),
         votes([
           [1, true],
           [2, false],
@@ -101,6 +105,8 @@ describe('quorum', () => {
   });
 
   it('does not exist without voters', () => {
-    assert.throws(() => computeQuorumValue(of([]), () => 1), { rule: 'quorum.has-voters' });
+    assert.throws(() => computeQuorumValue(createConfig([]), () => 1), {
+      rule: 'quorum.has-voters',
+    });
   });
 });

@@ -7,7 +7,7 @@ import { Raft } from './raft.ts';
 
 const ONE = 1 as ReplicaId;
 
-function raftOf(restored: RestoredReplica, limits: Partial<RaftLimits> = {}): Raft {
+function createRaft(restored: RestoredReplica, limits: Partial<RaftLimits> = {}): Raft {
   return new Raft({
     id: ONE,
     random: () => 0,
@@ -32,8 +32,8 @@ function settle(raft: Raft): number[] {
   return applied;
 }
 
-function soleLeader(limits: Partial<RaftLimits> = {}): Raft {
-  const raft = raftOf(createInitialState([ONE]), limits);
+function createSoleLeader(limits: Partial<RaftLimits> = {}): Raft {
+  const raft = createRaft(createInitialState([ONE]), limits);
   raft.campaign();
   settle(raft);
   return raft;
@@ -41,7 +41,7 @@ function soleLeader(limits: Partial<RaftLimits> = {}): Raft {
 
 describe('raft with a single voter', () => {
   it('becomes leader after one tick and two syncs, with its claim as the first entry', () => {
-    const raft = raftOf(createInitialState([ONE]));
+    const raft = createRaft(createInitialState([ONE]));
     raft.tick();
     assert.deepEqual(settle(raft), [1]);
     assert.ok(raft.isReady);
@@ -50,7 +50,7 @@ describe('raft with a single voter', () => {
   });
 
   it('does not copy payload bytes between proposal and apply', () => {
-    const raft = soleLeader();
+    const raft = createSoleLeader();
     const payload = Uint8Array.of(1, 2, 3);
     const result = raft.propose([payload]);
     assert.deepEqual(result, { ok: true, term: 1, first: 2, last: 2 });
@@ -60,7 +60,7 @@ describe('raft with a single voter', () => {
   });
 
   it('commits a batch only when its sync completes', () => {
-    const raft = soleLeader();
+    const raft = createSoleLeader();
     raft.propose([Uint8Array.of(1), Uint8Array.of(2)]);
     const { token, committed } = raft.take();
     assert.equal(committed, undefined);
@@ -71,7 +71,7 @@ describe('raft with a single voter', () => {
   });
 
   it('treats the newest of several tokens as covering the earlier ones', () => {
-    const raft = soleLeader();
+    const raft = createSoleLeader();
     raft.propose([Uint8Array.of(1)]);
     const first = raft.take().token;
     raft.propose([Uint8Array.of(2)]);
@@ -83,7 +83,7 @@ describe('raft with a single voter', () => {
   });
 
   it('serves reads immediately without contacting other replicas', () => {
-    const raft = soleLeader();
+    const raft = createSoleLeader();
     assert.deepEqual(raft.readIndex(5), { ok: true });
     assert.deepEqual(raft.readIndex(6), { ok: true });
     const effects = raft.take();
@@ -95,10 +95,10 @@ describe('raft with a single voter', () => {
   });
 
   it('rejects reads over its limit and reads that arrive before its claim is committed', () => {
-    const raft = soleLeader({ pendingReadsMax: 1 });
+    const raft = createSoleLeader({ pendingReadsMax: 1 });
     raft.readIndex(1);
     assert.deepEqual(raft.readIndex(2), { ok: false, why: 'overloaded', leader: 1 });
-    const young = raftOf(createInitialState([ONE]));
+    const young = createRaft(createInitialState([ONE]));
     assert.deepEqual(young.readIndex(1), { ok: false, why: 'not_leader', leader: 0 });
     young.campaign();
     const { token } = young.take();
@@ -108,7 +108,7 @@ describe('raft with a single voter', () => {
   });
 
   it('rejects a whole batch if it would exceed the uncommitted bytes limit', () => {
-    const raft = soleLeader({ uncommittedBytesMax: 100 });
+    const raft = createSoleLeader({ uncommittedBytesMax: 100 });
     assert.equal(raft.propose([new Uint8Array(200)]).ok, true);
     assert.deepEqual(raft.propose([new Uint8Array(1)]), {
       ok: false,
@@ -121,13 +121,13 @@ describe('raft with a single voter', () => {
   });
 
   it('throws on an entry that should have been rejected earlier', () => {
-    const raft = soleLeader({ entryBytesMax: 10 });
+    const raft = createSoleLeader({ entryBytesMax: 10 });
     assert.throws(() => raft.propose([new Uint8Array(11)]), { rule: 'raft.entry-bounded' });
     assert.throws(() => raft.propose([]), { rule: 'raft.proposes-something' });
   });
 
   it('produces no work when idle', () => {
-    const raft = soleLeader();
+    const raft = createSoleLeader();
     assert.equal(raft.hasEffects(), false);
     for (let i = 0; i < 100; i++) raft.tick();
     assert.equal(raft.hasEffects(), false);
@@ -135,7 +135,7 @@ describe('raft with a single voter', () => {
   });
 
   it('writes the commit index only together with the next entries', () => {
-    const raft = soleLeader();
+    const raft = createSoleLeader();
     raft.propose([Uint8Array.of(1)]);
     settle(raft);
     assert.equal(raft.hasEffects(), false);
@@ -144,11 +144,11 @@ describe('raft with a single voter', () => {
   });
 
   it('resumes from a flushed state after a restart and replays the missing entries', () => {
-    const raft = soleLeader();
+    const raft = createSoleLeader();
     raft.propose([Uint8Array.of(1), Uint8Array.of(2), Uint8Array.of(3)]);
     settle(raft);
     const blank = createInitialState([ONE]);
-    const restarted = raftOf({
+    const restarted = createRaft({
       ...blank,
       hard: { term: 1 as Term, vote: ONE, commit: 1 as Index },
       snapshot: { ...blank.snapshot, index: 2 as Index, term: 1 as Term },
@@ -162,14 +162,14 @@ describe('raft with a single voter', () => {
   });
 
   it('does not campaign while suspect', () => {
-    const raft = raftOf({ ...createInitialState([ONE]), isSuspect: true });
+    const raft = createRaft({ ...createInitialState([ONE]), isSuspect: true });
     for (let i = 0; i < 50; i++) raft.tick();
     raft.campaign();
     assert.equal(raft.hasEffects(), false);
   });
 
   it('waits for a slow first sync without starting a new term', () => {
-    const raft = raftOf(createInitialState([ONE]));
+    const raft = createRaft(createInitialState([ONE]));
     raft.tick();
     const { token } = raft.take();
     for (let i = 0; i < 50; i++) raft.tick();
@@ -180,7 +180,7 @@ describe('raft with a single voter', () => {
   });
 
   it('ignores a stale applied index', () => {
-    const raft = soleLeader();
+    const raft = createSoleLeader();
     raft.propose([Uint8Array.of(1)]);
     settle(raft);
     raft.reportApplied(1 as Index);
@@ -188,7 +188,7 @@ describe('raft with a single voter', () => {
   });
 
   it('applies 60,000 entries in batches of 6 while the log is compacted', () => {
-    const raft = soleLeader();
+    const raft = createSoleLeader();
     const batch = Array.from({ length: 6 }, () => new Uint8Array(100));
     const before = raft.status().applied;
     const count = 60_000;

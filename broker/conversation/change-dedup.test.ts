@@ -9,25 +9,25 @@ import { assertRejected, testId, getSequence, Shard } from './test-kit.ts';
 const [ANA, BO, CEM] = [testId(1), testId(2), testId(3)];
 
 type Change = Exclude<Parameters<typeof encodeCommand>[0], { readonly kind: 48 }>;
-type Named = { [K in Change['kind']]: Omit<Extract<Change, { kind: K }>, 'timeMs' | 'key'> };
+type ChangeByKind = { [K in Change['kind']]: Omit<Extract<Change, { kind: K }>, 'timeMs' | 'key'> };
 
 /** Builds changes as a gateway sends them, and resends them after its Link fails. */
-function group(): {
+function setUpGroup(): {
   readonly shard: Shard;
   readonly id: Uint8Array;
-  readonly named: (change: Named[4 | 5 | 6 | 7 | 8], name: number) => Uint8Array;
+  readonly named: (change: ChangeByKind[4 | 5 | 6 | 7 | 8], name: number) => Uint8Array;
 } {
   const shard = new Shard();
   const { id } = shard.createGroup(ANA, [BO]);
   shard.setRole(id, ANA, BO, ROLE.admin);
-  const named = (change: Named[4 | 5 | 6 | 7 | 8], name: number): Uint8Array =>
+  const named = (change: ChangeByKind[4 | 5 | 6 | 7 | 8], name: number): Uint8Array =>
     appendChangeKey(encodeCommand({ ...change, timeMs: 0, key: id }), testId(name, 9));
   return { shard, id, named };
 }
 
 describe('a duplicate group change', () => {
   it('does not conflict with itself, even though it depends on an etag', () => {
-    const { shard, id, named } = group();
+    const { shard, id, named } = setUpGroup();
     const ifVersion = shard.machine.view(id)?.version ?? 0;
     const kind = COMMAND_KIND.updateConversation;
     const rename = named({ kind, caller: ANA, name: 'Crew', ifVersion }, 1);
@@ -41,7 +41,7 @@ describe('a duplicate group change', () => {
   });
 
   it('does not re-add a member who was removed in between', () => {
-    const { shard, id, named } = group();
+    const { shard, id, named } = setUpGroup();
     const add = named({ kind: COMMAND_KIND.addMembers, caller: ANA, users: [CEM], role: 0 }, 1);
     const sequence = getSequence(shard.apply(add.slice()));
     shard.remove(id, BO, CEM);
@@ -57,7 +57,7 @@ describe('a duplicate group change', () => {
   });
 
   it('gets the same response after its caller has lost permission', () => {
-    const { shard, id, named } = group();
+    const { shard, id, named } = setUpGroup();
     const kind = COMMAND_KIND.removeMember;
     const leave = named({ kind, caller: BO, user: BO }, 1);
     const sequence = getSequence(shard.apply(leave.slice()));
@@ -68,7 +68,7 @@ describe('a duplicate group change', () => {
   });
 
   it('is remembered across a flush and a restart', () => {
-    const { shard, id, named } = group();
+    const { shard, id, named } = setUpGroup();
     const role = { kind: COMMAND_KIND.setRole, caller: ANA, user: BO } as const;
     const demote = named({ ...role, role: ROLE.member }, 1);
     const sequence = getSequence(shard.apply(demote.slice()));

@@ -16,12 +16,12 @@ import { lookupKey, recordKey, type KeyQuery } from './send-window.ts';
  * or the caller was never a member.
  */
 export function findEarlierChange(
-  applying: ApplyContext,
+  context: ApplyContext,
   bytes: Uint8Array,
 ): ApplyResult | undefined {
-  const { live, conversation, nowMs, recentIds, settings } = applying;
+  const { live, conversation, nowMs, recentIds, settings } = context;
   const question = buildKeyQuery(bytes);
-  if (question === undefined || !seekCaller(applying, bytes)) return undefined;
+  if (question === undefined || !seekCaller(context, bytes)) return undefined;
   if (live.sender.ref === 0) return undefined;
   const earlier =
     lookupKey(live.sender, question, nowMs) ??
@@ -33,13 +33,13 @@ export function findEarlierChange(
 
 /** Records only successful changes. A rejected change had no effect and can safely be rejected again. */
 export function recordChange(
-  applying: ApplyContext,
+  context: ApplyContext,
   bytes: Uint8Array,
   answer: CommandResult,
 ): void {
-  const { live, recentIds, settings } = applying;
+  const { live, recentIds, settings } = context;
   const question = buildKeyQuery(bytes);
-  if (question === undefined || answer.is === 'refused' || !seekCaller(applying, bytes)) return;
+  if (question === undefined || answer.is === 'refused' || !seekCaller(context, bytes)) return;
   if (live.sender.ref === 0) live.createSender(live.member.slot, live.member.user.slice());
   recordKey(live, question, answer);
   live.markSenderDirty();

@@ -19,11 +19,11 @@ import {
 
 const HOUR_MS = 3_600_000;
 
-function edit(target: number, body = 'edited'): { bodyKind: 2; target: number; text: string } {
+function buildEdit(target: number, body = 'edited'): { bodyKind: 2; target: number; text: string } {
   return { bodyKind: BODY_KIND.edit, target, text: body };
 }
 
-function remove(target: number): { bodyKind: 3; target: number } {
+function buildDelete(target: number): { bodyKind: 3; target: number } {
   return { bodyKind: BODY_KIND.delete, target };
 }
 
@@ -31,7 +31,7 @@ describe('an edit', () => {
   it('is a separate row that changes the overlay of the earlier row', () => {
     const direct = new DirectFixture();
     direct.send(direct.a);
-    const applied = direct.send(direct.a, edit(1));
+    const applied = direct.send(direct.a, buildEdit(1));
     assert.equal(getSequence(applied), 2);
     assert.ok(applied.row !== undefined && applied.overlay !== undefined);
     assert.equal(new RowView(applied.row).target, 1);
@@ -53,16 +53,18 @@ describe('an edit', () => {
     direct.shard.settings({ editWindowMs: 48 * HOUR_MS, editsMax: 2 });
     const { a, b, shard } = direct;
     direct.send(a);
-    assertRejected(direct.send(b, edit(1)), 'ROLE_REQUIRED');
+    assertRejected(direct.send(b, buildEdit(1)), 'ROLE_REQUIRED');
     shard.nowMs += 47 * HOUR_MS;
-    getSequence(direct.send(a, edit(1)));
-    getSequence(direct.send(a, edit(1)));
-    assertRejected(direct.send(a, edit(1)), 'EDIT_WINDOW_PASSED', { editsMax: 2 });
+    getSequence(direct.send(a, buildEdit(1)));
+    getSequence(direct.send(a, buildEdit(1)));
+    assertRejected(direct.send(a, buildEdit(1)), 'EDIT_WINDOW_PASSED', { editsMax: 2 });
     direct.send(a);
     shard.nowMs += 49 * HOUR_MS;
-    assertRejected(direct.send(a, edit(4)), 'EDIT_WINDOW_PASSED', { editWindowMs: 48 * HOUR_MS });
-    direct.send(a, remove(4));
-    assertRejected(direct.send(a, edit(4)), 'TARGET_DELETED');
+    assertRejected(direct.send(a, buildEdit(4)), 'EDIT_WINDOW_PASSED', {
+      editWindowMs: 48 * HOUR_MS,
+    });
+    direct.send(a, buildDelete(4));
+    assertRejected(direct.send(a, buildEdit(4)), 'TARGET_DELETED');
   });
 
   it('is rejected as unknown if the target is not a message or is not visible to the caller', () => {
@@ -72,7 +74,7 @@ describe('an edit', () => {
     shard.send({ to: id, from: owner, outbox: testId(1, 7), clientSeq: 1 });
     shard.add(id, owner, [late]);
     const by = (from: Uint8Array, target: number) =>
-      shard.send({ to: id, from, ...edit(target), clientMessageId: testId(target, 3) });
+      shard.send({ to: id, from, ...buildEdit(target), clientMessageId: testId(target, 3) });
     for (const target of [0, 1, 3, 4, 999]) assertRejected(by(owner, target), 'MESSAGE_UNKNOWN');
     assertRejected(by(late, 2), 'MESSAGE_UNKNOWN');
   });
@@ -85,7 +87,7 @@ describe('an edit', () => {
     const send = buildSendCommand({ ...base, clientSeq: 1, after: 0 });
     const edits = buildSendCommand({
       ...base,
-      ...edit(1),
+      ...buildEdit(1),
       flags: SEND_FLAG.targetIsClientSeq,
       clientSeq: 2,
       after: 1,
@@ -94,7 +96,7 @@ describe('an edit', () => {
     shard.commit(first);
     const applied = shard.commit(second);
     assert.equal(applied.overlay?.sequence, 1);
-    const unknown = { ...base, ...edit(9), flags: SEND_FLAG.targetIsClientSeq };
+    const unknown = { ...base, ...buildEdit(9), flags: SEND_FLAG.targetIsClientSeq };
     assertRejected(shard.send({ ...unknown, clientSeq: 3, after: 2 }), 'MESSAGE_UNKNOWN');
   });
 
@@ -104,7 +106,14 @@ describe('an edit', () => {
     direct.send(a);
     const outbox = direct.getOutbox(a);
     const command = (clientSeq: number) =>
-      buildSendCommand({ to: id, from: a, outbox, ...edit(1), clientSeq, after: clientSeq - 1 });
+      buildSendCommand({
+        to: id,
+        from: a,
+        outbox,
+        ...buildEdit(1),
+        clientSeq,
+        after: clientSeq - 1,
+      });
     const entries = [shard.propose(command(2)), shard.propose(command(3))];
     const [, second] = entries.map((entry) => shard.commit(entry));
     assert.ok(second?.overlay !== undefined);
@@ -114,7 +123,7 @@ describe('an edit', () => {
       overlay: new Uint8Array(0),
     });
     assert.deepEqual(decodeOverlay(second.overlay.value).editSequences, [2, 3]);
-    const third = direct.send(a, { ...edit(1), clientSeq: 4, after: 3 });
+    const third = direct.send(a, { ...buildEdit(1), clientSeq: 4, after: 3 });
     assert.deepEqual(decodeOverlay(third.overlay?.value ?? new Uint8Array(0)).editCount, 3);
   });
 });
@@ -123,9 +132,9 @@ describe('a delete', () => {
   it('erases the content and edits, and lists the edit rows whose bodies are erased too (R241, CONTRACT §9 case 36)', () => {
     const direct = new DirectFixture();
     direct.send(direct.a);
-    direct.send(direct.a, edit(1, 'first'));
-    direct.send(direct.a, edit(1, 'second'));
-    const applied = direct.send(direct.a, remove(1));
+    direct.send(direct.a, buildEdit(1, 'first'));
+    direct.send(direct.a, buildEdit(1, 'second'));
+    const applied = direct.send(direct.a, buildDelete(1));
     assert.equal(getSequence(applied), 4);
     assert.ok(applied.overlay !== undefined);
     assert.equal(applied.overlay.erased, true);
@@ -141,13 +150,13 @@ describe('a delete', () => {
     const direct = new DirectFixture();
     const { shard, a } = direct;
     direct.send(a);
-    const first = direct.send(a, remove(1));
+    const first = direct.send(a, buildDelete(1));
     shard.restart();
-    const again = direct.send(a, remove(1));
+    const again = direct.send(a, buildDelete(1));
     assert.deepEqual(again.answer, first.answer);
     assert.equal(again.row, undefined);
     assert.equal(again.overlay, undefined);
-    assertReplayed(direct.send(a, { ...remove(1), clientSeq: 3, after: 2 }), again);
+    assertReplayed(direct.send(a, { ...buildDelete(1), clientSeq: 3, after: 2 }), again);
     assert.equal(getSequence(direct.send(a, { clientSeq: 4, after: 3 })), 3);
   });
 
@@ -159,7 +168,7 @@ describe('a delete', () => {
     for (const clientSeq of [1, 2, 3])
       shard.send({ to: id, from: one, outbox, clientSeq, after: clientSeq - 1 });
     const by = (from: Uint8Array, target: number) =>
-      shard.send({ to: id, from, ...remove(target), clientMessageId: testId(target, 3) });
+      shard.send({ to: id, from, ...buildDelete(target), clientMessageId: testId(target, 3) });
     assertRejected(by(two, 2), 'ROLE_REQUIRED');
     getSequence(by(owner, 2));
     shard.setRole(id, owner, two, ROLE.admin);
@@ -170,11 +179,11 @@ describe('a delete', () => {
   it('is allowed only for the sender in a direct conversation', () => {
     const direct = new DirectFixture();
     direct.send(direct.a);
-    assertRejected(direct.send(direct.b, remove(1)), 'ROLE_REQUIRED');
+    assertRejected(direct.send(direct.b, buildDelete(1)), 'ROLE_REQUIRED');
   });
 });
 
-function react(
+function buildReaction(
   target: number,
   emoji: string,
   remove = false,
@@ -182,7 +191,7 @@ function react(
   return { bodyKind: BODY_KIND.reaction, target, emoji, flags: remove ? SEND_FLAG.remove : 0 };
 }
 
-function reactionsOf(applied: ApplyResult, slot = -1): string[] {
+function formatReactions(applied: ApplyResult, slot = -1): string[] {
   const { rest } = decodeOverlay(applied.overlay?.value ?? assert.fail());
   return tallyReactions(rest, slot).map(
     ({ emoji, count, me }) => `${emoji}${count}${me ? '!' : ''}`,
@@ -190,7 +199,7 @@ function reactionsOf(applied: ApplyResult, slot = -1): string[] {
 }
 
 /** Returns a direct conversation on a shard whose replicas all support every row kind. */
-function talking(): DirectFixture {
+function createDirect(): DirectFixture {
   const direct = new DirectFixture();
   direct.shard.settings({});
   return direct;
@@ -198,15 +207,21 @@ function talking(): DirectFixture {
 
 describe('a reaction', () => {
   it('changes its target message and does not count as unread or as a mention', () => {
-    const direct = talking();
+    const direct = createDirect();
     const { a, b, id, shard } = direct;
     direct.send(a);
-    const applied = direct.send(b, react(1, '👍'));
+    const applied = direct.send(b, buildReaction(1, '👍'));
     assert.equal(getSequence(applied), 2);
-    assert.deepEqual(reactionsOf(applied), ['👍1']);
-    assert.deepEqual(reactionsOf(direct.send(a, react(1, '👩🏽‍🚀'))), ['👍1', '👩🏽‍🚀1']);
-    const third = direct.send(a, react(1, '👍'));
-    assert.deepEqual(reactionsOf(third, shard.machine.view(id)?.findSlot(a)), ['👍2!', '👩🏽‍🚀1!']);
+    assert.deepEqual(formatReactions(applied), ['👍1']);
+    assert.deepEqual(formatReactions(direct.send(a, buildReaction(1, '👩🏽‍🚀'))), [
+      '👍1',
+      '👩🏽‍🚀1',
+    ]);
+    const third = direct.send(a, buildReaction(1, '👍'));
+    assert.deepEqual(formatReactions(third, shard.machine.view(id)?.findSlot(a)), [
+      '👍2!',
+      '👩🏽‍🚀1!',
+    ]);
     assert.equal(shard.getMyView(id, a).unreadCount, 0);
     const row = new RowView(third.row ?? assert.fail());
     assert.deepEqual([row.target, row.mentionCount, text(row.body)], [1, 0, 'hello']);
@@ -214,54 +229,54 @@ describe('a reaction', () => {
   });
 
   it('appends no row when it is repeated or removes a reaction that does not exist (CONTRACT §9 case 37)', () => {
-    const direct = talking();
+    const direct = createDirect();
     const { a, b } = direct;
     direct.send(a);
     direct.send(a);
-    const first = direct.send(b, react(1, '👍'));
-    const again = direct.send(b, react(1, '👍'));
+    const first = direct.send(b, buildReaction(1, '👍'));
+    const again = direct.send(b, buildReaction(1, '👍'));
     assert.deepEqual([again.answer, again.row], [first.answer, undefined]);
-    assert.equal(getSequence(direct.send(b, react(2, '👍', true))), 2);
-    assert.equal(getSequence(direct.send(b, react(1, '👎', true))), 1);
-    assert.equal(getSequence(direct.send(b, react(1, '👍', true))), 4);
+    assert.equal(getSequence(direct.send(b, buildReaction(2, '👍', true))), 2);
+    assert.equal(getSequence(direct.send(b, buildReaction(1, '👎', true))), 1);
+    assert.equal(getSequence(direct.send(b, buildReaction(1, '👍', true))), 4);
   });
 
   it('survives an edit, is deleted with its message, and cannot be added to a deleted message', () => {
-    const direct = talking();
+    const direct = createDirect();
     const { a, b } = direct;
     direct.send(a);
-    direct.send(b, react(1, '👍'));
-    assert.deepEqual(reactionsOf(direct.send(a, edit(1))), ['👍1']);
-    assert.deepEqual(reactionsOf(direct.send(a, remove(1))), []);
-    assertRejected(direct.send(b, react(1, '👍')), 'TARGET_DELETED');
-    assertRejected(direct.send(b, react(2, '👍')), 'MESSAGE_UNKNOWN');
+    direct.send(b, buildReaction(1, '👍'));
+    assert.deepEqual(formatReactions(direct.send(a, buildEdit(1))), ['👍1']);
+    assert.deepEqual(formatReactions(direct.send(a, buildDelete(1))), []);
+    assertRejected(direct.send(b, buildReaction(1, '👍')), 'TARGET_DELETED');
+    assertRejected(direct.send(b, buildReaction(2, '👍')), 'MESSAGE_UNKNOWN');
   });
 
   it('is rejected from a blocked user or a former member', () => {
-    const direct = talking();
+    const direct = createDirect();
     const { a, b, shard } = direct;
     direct.send(a);
     shard.block(a, b, true);
-    assertRejected(direct.send(b, react(1, '👍')), 'BLOCKED');
+    assertRejected(direct.send(b, buildReaction(1, '👍')), 'BLOCKED');
     const { id } = shard.createGroup(a, [b]);
     shard.send({ to: id, from: a });
     shard.remove(id, a, b);
-    assertRejected(shard.send({ to: id, from: b, ...react(2, '👍') }), 'NOT_A_MEMBER');
+    assertRejected(shard.send({ to: id, from: b, ...buildReaction(2, '👍') }), 'NOT_A_MEMBER');
     assertRejected(
-      shard.send({ to: id, from: testId(9), ...react(2, '👍') }),
+      shard.send({ to: id, from: testId(9), ...buildReaction(2, '👍') }),
       'CONVERSATION_UNKNOWN',
     );
   });
 
   it('is limited to 20 kinds per message', () => {
-    const direct = talking();
+    const direct = createDirect();
     const { a, b } = direct;
     direct.send(a);
-    for (let i = 0; i < 20; i++) getSequence(direct.send(b, react(1, `:${i}:`)));
-    assertRejected(direct.send(a, react(1, '👍')), 'QUOTA_EXCEEDED', { kindsMax: 20 });
-    getSequence(direct.send(a, react(1, ':7:')));
-    getSequence(direct.send(b, react(1, ':8:', true)));
-    getSequence(direct.send(a, react(1, '👍')));
+    for (let i = 0; i < 20; i++) getSequence(direct.send(b, buildReaction(1, `:${i}:`)));
+    assertRejected(direct.send(a, buildReaction(1, '👍')), 'QUOTA_EXCEEDED', { kindsMax: 20 });
+    getSequence(direct.send(a, buildReaction(1, ':7:')));
+    getSequence(direct.send(b, buildReaction(1, ':8:', true)));
+    getSequence(direct.send(a, buildReaction(1, '👍')));
   });
 
   it('costs one bit per member, regardless of how many react', () => {
@@ -280,40 +295,40 @@ describe('a reaction', () => {
   });
 });
 
-function pin(target: number, remove = false): { bodyKind: 5; target: number; flags: number } {
+function buildPin(target: number, remove = false): { bodyKind: 5; target: number; flags: number } {
   return { bodyKind: BODY_KIND.pin, target, flags: remove ? SEND_FLAG.remove : 0 };
 }
 
 describe('a pin', () => {
   it('stays in the conversation until it is removed or its message is deleted', () => {
-    const direct = talking();
+    const direct = createDirect();
     const { a, b, id, shard } = direct;
     for (let i = 0; i < 3; i++) direct.send(a);
     const pins = (): readonly number[] | undefined => shard.machine.view(id)?.pins;
-    const first = direct.send(b, pin(2));
+    const first = direct.send(b, buildPin(2));
     assert.deepEqual([getSequence(first), first.resourceChanged], [4, true]);
-    direct.send(a, pin(1));
-    direct.send(a, pin(3));
-    const again = direct.send(a, pin(2));
+    direct.send(a, buildPin(1));
+    direct.send(a, buildPin(3));
+    const again = direct.send(a, buildPin(2));
     assert.deepEqual([again.answer, again.row], [first.answer, undefined]);
     assert.deepEqual(pins(), [2, 1, 3]);
-    direct.send(a, pin(1, true));
-    assert.equal(getSequence(direct.send(a, pin(1, true))), 1);
-    assert.equal(direct.send(a, remove(3)).resourceChanged, true);
+    direct.send(a, buildPin(1, true));
+    assert.equal(getSequence(direct.send(a, buildPin(1, true))), 1);
+    assert.equal(direct.send(a, buildDelete(3)).resourceChanged, true);
     shard.restart();
     shard.load(id);
     assert.deepEqual(pins(), [2]);
-    assertRejected(direct.send(b, pin(3)), 'TARGET_DELETED');
+    assertRejected(direct.send(b, buildPin(3)), 'TARGET_DELETED');
   });
 
   it('is limited to a group’s owners and admins, and to 50 messages', () => {
-    const { shard, a, b } = talking();
+    const { shard, a, b } = createDirect();
     const { id } = shard.createGroup(a, [b]);
     const outbox = testId(1, 7);
     for (let n = 1; n <= 51; n++)
       shard.send({ to: id, from: b, outbox, clientSeq: n, after: n - 1 });
     const by = (from: Uint8Array, target: number) =>
-      shard.send({ to: id, from, ...pin(target), clientMessageId: testId(target, 3) });
+      shard.send({ to: id, from, ...buildPin(target), clientMessageId: testId(target, 3) });
     assertRejected(by(b, 2), 'ROLE_REQUIRED');
     for (let n = 1; n <= 50; n++) getSequence(by(a, n + 1));
     assertRejected(by(a, 52), 'QUOTA_EXCEEDED', { pinsMax: 50 });
@@ -329,7 +344,7 @@ describe('kinds that are not enabled yet', () => {
     for (const bodyKind of [BODY_KIND.reaction, BODY_KIND.sealed, BODY_KIND.created])
       assertRejected(direct.send(direct.a, { bodyKind }), 'FEATURE_DISABLED');
     const fresh = new DirectFixture();
-    assertRejected(fresh.send(fresh.a, remove(1)), 'MESSAGE_UNKNOWN');
+    assertRejected(fresh.send(fresh.a, buildDelete(1)), 'MESSAGE_UNKNOWN');
   });
 
   it('are enabled once all replicas of the shard support them', () => {
@@ -337,9 +352,9 @@ describe('kinds that are not enabled yet', () => {
     const { a, b, shard } = direct;
     direct.send(a);
     shard.settings({ featureLevel: 1 });
-    assertRejected(direct.send(b, react(1, '👍')), 'FEATURE_DISABLED');
+    assertRejected(direct.send(b, buildReaction(1, '👍')), 'FEATURE_DISABLED');
     shard.settings({ featureLevel: 2 });
-    getSequence(direct.send(b, react(1, '👍')));
+    getSequence(direct.send(b, buildReaction(1, '👍')));
   });
 
   it('include expiring messages, which replicas of older versions also reject', () => {

@@ -37,7 +37,7 @@ interface Target {
   readonly isOwn: boolean;
 }
 
-type ControlHandler = (applying: ApplyContext, sending: SendContext) => ApplyResult;
+type ControlHandler = (context: ApplyContext, sending: SendContext) => ApplyResult;
 
 const CONTROLS: Partial<
   Record<number, { readonly apply: ControlHandler; readonly level: number }>
@@ -64,45 +64,45 @@ export function findControlHandler(
   return control !== undefined && control.level <= level ? control.apply : undefined;
 }
 
-function applyEdit(applying: ApplyContext, sending: SendContext): ApplyResult {
-  const target = resolveTarget(applying, sending);
-  if ('is' in target) return reject(applying, target);
-  const forbidden = checkEdit(applying, target);
-  if (forbidden !== undefined) return reject(applying, forbidden);
-  const { row, sequence } = appendSent(applying, sending, target.sequence);
-  const edit = { sequence, timeMs: applying.nowMs, body: sending.send.body };
+function applyEdit(context: ApplyContext, sending: SendContext): ApplyResult {
+  const target = resolveTarget(context, sending);
+  if ('is' in target) return reject(context, target);
+  const forbidden = checkEdit(context, target);
+  if (forbidden !== undefined) return reject(context, forbidden);
+  const { row, sequence } = appendSent(context, sending, target.sequence);
+  const edit = { sequence, timeMs: context.nowMs, body: sending.send.body };
   const value = encodeOverlay(withEdit(target.overlay, edit));
-  commitOverlay(applying, sending, target, { sequence, value });
+  commitOverlay(context, sending, target, { sequence, value });
   return {
-    conversation: applying.conversation,
-    answer: commitResult(applying, sequence),
+    conversation: context.conversation,
+    answer: commitResult(context, sequence),
     row,
     overlay: { sequence: target.sequence, value, erased: false },
   };
 }
 
-function applyDelete(applying: ApplyContext, sending: SendContext): ApplyResult {
-  const target = resolveTarget(applying, sending);
-  if ('is' in target) return reject(applying, target);
-  const { member } = applying.live;
+function applyDelete(context: ApplyContext, sending: SendContext): ApplyResult {
+  const target = resolveTarget(context, sending);
+  if ('is' in target) return reject(context, target);
+  const { member } = context.live;
   if (!target.isOwn && !isOwnerOrAdmin(member.role))
     return reject(
-      applying,
+      context,
       createRejection('ROLE_REQUIRED', 'only the sender or an admin can delete this message'),
     );
   // Deleting an already deleted message succeeds without appending a row.
   if (target.overlay.deleted)
-    return acceptUnchanged(applying, sending, getLastChange(target.overlay));
-  const { row, sequence } = appendSent(applying, sending, target.sequence);
-  const value = encodeOverlay(withDelete(target.overlay, sequence, applying.nowMs));
-  commitOverlay(applying, sending, target, { sequence, value });
-  recordDeleted(applying, target.row);
+    return acceptUnchanged(context, sending, getLastChange(target.overlay));
+  const { row, sequence } = appendSent(context, sending, target.sequence);
+  const value = encodeOverlay(withDelete(target.overlay, sequence, context.nowMs));
+  commitOverlay(context, sending, target, { sequence, value });
+  recordDeleted(context, target.row);
   const { dueMs } = target.row;
   return {
     ...(dueMs === 0 ? {} : { notDue: { sequence: target.sequence, dueMs } }),
-    ...(dropPin(applying.live, target.sequence) ? { resourceChanged: true } : {}),
-    conversation: applying.conversation,
-    answer: commitResult(applying, sequence),
+    ...(dropPin(context.live, target.sequence) ? { resourceChanged: true } : {}),
+    conversation: context.conversation,
+    answer: commitResult(context, sequence),
     row,
     overlay: {
       sequence: target.sequence,
@@ -114,27 +114,27 @@ function applyDelete(applying: ApplyContext, sending: SendContext): ApplyResult 
 }
 
 /** Adding a reaction that already exists, or removing one that does not, succeeds without appending a row. */
-function applyReaction(applying: ApplyContext, sending: SendContext): ApplyResult {
-  const target = resolveTarget(applying, sending);
-  if ('is' in target) return reject(applying, target);
+function applyReaction(context: ApplyContext, sending: SendContext): ApplyResult {
+  const target = resolveTarget(context, sending);
+  if ('is' in target) return reject(context, target);
   const { overlay, row: of } = target;
-  if (overlay.deleted) return reject(applying, targetDeletedError());
+  if (overlay.deleted) return reject(context, targetDeletedError());
   const isRemoved = sending.send.has(SEND_FLAG.remove);
-  const { slot } = applying.live.member;
+  const { slot } = context.live.member;
   const emoji = unpadEmoji(sending.send.mentions);
   const reactions = changeReactions(overlay.rest, { emoji, slot, isRemoved });
   if (reactions === 'same')
     return isRemoved
-      ? acceptUnchanged(applying, sending, { sequence: of.sequence, timeMs: of.timeMs })
-      : acceptUnchanged(applying, sending, getLastChange(overlay));
-  if (reactions === 'full') return reject(applying, reactionKindsError());
-  const { row, sequence } = appendSent(applying, sending, target.sequence);
-  const change = { sequence, timeMs: applying.nowMs, reactions };
+      ? acceptUnchanged(context, sending, { sequence: of.sequence, timeMs: of.timeMs })
+      : acceptUnchanged(context, sending, getLastChange(overlay));
+  if (reactions === 'full') return reject(context, reactionKindsError());
+  const { row, sequence } = appendSent(context, sending, target.sequence);
+  const change = { sequence, timeMs: context.nowMs, reactions };
   const value = encodeOverlay(withReactions(overlay, change));
-  commitOverlay(applying, sending, target, { sequence, value });
+  commitOverlay(context, sending, target, { sequence, value });
   return {
-    conversation: applying.conversation,
-    answer: commitResult(applying, sequence),
+    conversation: context.conversation,
+    answer: commitResult(context, sequence),
     row,
     overlay: { sequence: target.sequence, value, erased: false },
   };
@@ -171,35 +171,35 @@ function reactionKindsError(): Rejection {
 }
 
 /** Pins are stored on the conversation, so the message itself is not modified. */
-function applyPin(applying: ApplyContext, sending: SendContext): ApplyResult {
-  const target = resolveTarget(applying, sending);
-  if ('is' in target) return reject(applying, target);
-  const { live, conversation } = applying;
-  if (!live.header.isDirect && !isOwnerOrAdmin(live.member.role) && !applying.isImported)
+function applyPin(context: ApplyContext, sending: SendContext): ApplyResult {
+  const target = resolveTarget(context, sending);
+  if ('is' in target) return reject(context, target);
+  const { live, conversation } = context;
+  if (!live.header.isDirect && !isOwnerOrAdmin(live.member.role) && !context.isImported)
     return reject(
-      applying,
+      context,
       createRejection('ROLE_REQUIRED', 'only owners and admins can pin messages in a group'),
     );
-  if (target.overlay.deleted) return reject(applying, targetDeletedError());
+  if (target.overlay.deleted) return reject(context, targetDeletedError());
   const isRemoved = sending.send.has(SEND_FLAG.remove);
   const by = findPinOrigin(live.header, target.sequence);
   if ((by !== undefined) !== isRemoved) {
     const { sequence, timeMs } = by ?? target.row;
-    return acceptUnchanged(applying, sending, { sequence, timeMs });
+    return acceptUnchanged(context, sending, { sequence, timeMs });
   }
   if (!isRemoved && live.header.pinCount >= PINS_MAX)
     return reject(
-      applying,
+      context,
       createRejection('QUOTA_EXCEEDED', 'the limit of pinned messages has been reached', {
         pinsMax: PINS_MAX,
       }),
     );
-  const { row, sequence } = appendSent(applying, sending, target.sequence);
-  const { nowMs: timeMs } = applying;
+  const { row, sequence } = appendSent(context, sending, target.sequence);
+  const { nowMs: timeMs } = context;
   if (isRemoved) dropPin(live, target.sequence);
   else addPin(live, target.sequence, { sequence, timeMs });
-  accept(applying, sending, { sequence, timeMs });
-  return { conversation, answer: commitResult(applying, sequence), row, resourceChanged: true };
+  accept(context, sending, { sequence, timeMs });
+  return { conversation, answer: commitResult(context, sequence), row, resourceChanged: true };
 }
 
 function isOwnerOrAdmin(role: number): boolean {
@@ -212,15 +212,15 @@ function unpadEmoji(filled: Uint8Array): Uint8Array {
 }
 
 function commitOverlay(
-  applying: ApplyContext,
+  context: ApplyContext,
   sending: SendContext,
   target: Target,
   change: { readonly sequence: number; readonly value: Uint8Array },
 ): void {
-  const { live, targets, nowMs } = applying;
+  const { live, targets, nowMs } = context;
   targets.setOverlay(live.resident, target.sequence, change.value);
   if (target.overlay.changeSequence === 0) live.header.overlayCount += 1;
-  accept(applying, sending, { sequence: change.sequence, timeMs: nowMs });
+  accept(context, sending, { sequence: change.sequence, timeMs: nowMs });
 }
 
 /**
@@ -228,12 +228,12 @@ function commitOverlay(
  * counts as accepted.
  */
 function acceptUnchanged(
-  applying: ApplyContext,
+  context: ApplyContext,
   sending: SendContext,
   old: { readonly sequence: number; readonly timeMs: number },
 ): ApplyResult {
-  accept(applying, sending, old);
-  const { conversation } = applying;
+  accept(context, sending, old);
+  const { conversation } = context;
   return { conversation, answer: { is: 'commit', ...old, replayed: false } };
 }
 
@@ -249,8 +249,8 @@ function targetDeletedError(): Rejection {
 }
 
 /** Returns the message that the control row targets, if it exists and is visible to the caller. */
-function resolveTarget(applying: ApplyContext, sending: SendContext): Target | Rejection {
-  const { live, targets } = applying;
+function resolveTarget(context: ApplyContext, sending: SendContext): Target | Rejection {
+  const { live, targets } = context;
   const { send } = sending;
   const unknown = createRejection('MESSAGE_UNKNOWN', 'message not found');
   let sequence = send.target;
@@ -271,11 +271,11 @@ function resolveTarget(applying: ApplyContext, sending: SendContext): Target | R
   return { sequence, row, overlay: decodeOverlay(target.overlay), isOwn };
 }
 
-function checkEdit(applying: ApplyContext, target: Target): Rejection | undefined {
-  const { editWindowMs, editsMax } = applying.settings;
+function checkEdit(context: ApplyContext, target: Target): Rejection | undefined {
+  const { editWindowMs, editsMax } = context.settings;
   if (!target.isOwn) return createRejection('ROLE_REQUIRED', 'only the sender can edit a message');
   if (target.overlay.deleted) return targetDeletedError();
-  if (applying.nowMs - target.row.timeMs > editWindowMs && !applying.isImported)
+  if (context.nowMs - target.row.timeMs > editWindowMs && !context.isImported)
     return createRejection('EDIT_WINDOW_PASSED', 'the message is too old to be edited', {
       editWindowMs,
     });

@@ -17,20 +17,20 @@ export const DELETED_UNREAD_MAX = 256;
 const MENTIONS_ALL = 1;
 
 /** Records that the row's message was just deleted. Moves the conversation's cursors. */
-export function recordDeleted(applying: ApplyContext, row: RowView): void {
-  const { live } = applying;
+export function recordDeleted(context: ApplyContext, row: RowView): void {
+  const { live } = context;
   if (!row.has(ROW_FLAG.countable)) return;
   for (let at = 0; at < row.mentions.length; at += 16) {
     const slot = live.findSlot(row.mentions, at);
     if (slot >= 0) live.mentions.dropOne(slot, row.sequence);
   }
   live.mentions.uncountHidden(row.sequence);
-  const readers = findSlowestReaders(applying);
+  const readers = findSlowestReaders(context);
   const sender = live.findSlot(row.sender, 0);
-  pruneRead(applying, readers);
+  pruneRead(context, readers);
   if (row.ordinal <= getOthersReadOrdinal(readers, sender)) return;
   const { header } = live;
-  if (header.deletedCount === DELETED_UNREAD_MAX) removeEntry(applying, 0);
+  if (header.deletedCount === DELETED_UNREAD_MAX) removeEntry(context, 0);
   // Keep the list sorted by ordinal, because messages can be deleted in any order.
   let place = header.deletedCount;
   while (place > 0 && readOrdinal(header, place - 1) > row.ordinal) place--;
@@ -92,11 +92,11 @@ function getOthersReadOrdinal({ slot, ordinal, others }: SlowestReaders, sender:
 }
 
 /** Drops messages from the list once every member except the sender has read them. */
-function pruneRead(applying: ApplyContext, readers: SlowestReaders): void {
-  const { header } = applying.live;
+function pruneRead(context: ApplyContext, readers: SlowestReaders): void {
+  const { header } = context.live;
   for (let i = header.deletedCount - 1; i >= 0; i--) {
     const sender = header.view.getUint32(getEntryOffset(header, i) + 6, true);
-    if (readOrdinal(header, i) <= getOthersReadOrdinal(readers, sender)) removeEntry(applying, i);
+    if (readOrdinal(header, i) <= getOthersReadOrdinal(readers, sender)) removeEntry(context, i);
   }
 }
 

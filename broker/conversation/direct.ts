@@ -17,12 +17,12 @@ import { HEADER_FLAG, HEADER_KIND } from './header.ts';
 
 /** Adds both users as members before the first row is appended. In a direct conversation, all markers start at 0. */
 export function createDirect(
-  applying: ApplyContext,
+  context: ApplyContext,
   caller: Uint8Array,
   peer: Uint8Array,
 ): MembershipChange[] {
-  const { live, nowMs } = applying;
-  if (!live.isKnown) initDirect(applying, caller, peer);
+  const { live, nowMs } = context;
+  if (!live.isKnown) initDirect(context, caller, peer);
   live.header.createTimeMs = nowMs;
   live.header.creator = caller;
   const members: MembershipChange[] = [];
@@ -43,24 +43,24 @@ export function createDirect(
  * Blocks or unblocks the other user. This updates a register and does not append a row. The block itself is not
  * visible, but sends are rejected in both directions and neither user sees the other's marker updates.
  */
-export function applyBlock(applying: ApplyContext, command: SetBlockCommand): ApplyResult {
-  const { live } = applying;
+export function applyBlock(context: ApplyContext, command: SetBlockCommand): ApplyResult {
+  const { live } = context;
   const { caller, peer, blocked } = command;
   if (sameBytes(caller, peer))
     return reject(
-      applying,
+      context,
       createRejection('BAD_FIELD', 'you cannot block yourself', { field: 'peer' }),
     );
-  if (!sameBytes(directConversationRaw(caller, peer), applying.conversation))
+  if (!sameBytes(directConversationRaw(caller, peer), context.conversation))
     return reject(
-      applying,
+      context,
       createRejection('BAD_ID', 'the conversation ID does not match these two users'),
     );
-  const { conversation } = applying;
+  const { conversation } = context;
   if (!live.isKnown) {
-    const answer = { is: 'commit', sequence: 0, timeMs: applying.nowMs, replayed: false } as const;
+    const answer = { is: 'commit', sequence: 0, timeMs: context.nowMs, replayed: false } as const;
     if (!blocked) return { conversation, answer };
-    initDirect(applying, caller, peer);
+    initDirect(context, caller, peer);
   }
   const bit =
     live.findSlot(caller, 0) === 0 ? HEADER_FLAG.blockedBySlot0 : HEADER_FLAG.blockedBySlot1;
@@ -68,8 +68,8 @@ export function applyBlock(applying: ApplyContext, command: SetBlockCommand): Ap
   const wasBlocked = live.header.isBlocked;
   live.header.flags = blocked ? flags | bit : flags & ~bit;
   live.markHeaderDirty();
-  const moved = live.header.isBlocked === wasBlocked ? [] : toggleMarkerFreeze(applying);
-  const answer = registerResult(applying);
+  const moved = live.header.isBlocked === wasBlocked ? [] : toggleMarkerFreeze(context);
+  const answer = registerResult(context);
   if (moved.length === 0) return { conversation, answer };
   const registers = moved.map((user) => ({ user, what: 'marks' }) as const);
   return { conversation, answer, registers };
@@ -90,8 +90,8 @@ function toggleMarkerFreeze({ live, settings, index }: ApplyContext): readonly U
   return [];
 }
 
-function initDirect(applying: ApplyContext, one: Uint8Array, other: Uint8Array): void {
-  const { live, nowMs } = applying;
+function initDirect(context: ApplyContext, one: Uint8Array, other: Uint8Array): void {
+  const { live, nowMs } = context;
   live.create(HEADER_KIND.direct, nowMs);
   const [lower, higher] = compareBytes(one, other) <= 0 ? [one, other] : [other, one];
   live.addSlot(lower);

@@ -18,7 +18,7 @@ const ENCRYPT = { encrypt: true } as const;
 const COMMIT = { bodyKind: BODY_KIND.sealed, flags: SEND_FLAG.mlsCommit };
 const ENCRYPTED = { bodyKind: BODY_KIND.sealed, flags: SEND_FLAG.countable };
 
-function newShard(settings: Parameters<Shard['settings']>[0] = {}): Shard {
+function createShard(settings: Parameters<Shard['settings']>[0] = {}): Shard {
   const shard = new Shard();
   shard.settings(settings);
   return shard;
@@ -26,7 +26,7 @@ function newShard(settings: Parameters<Shard['settings']>[0] = {}): Shard {
 
 describe('turning on encryption', () => {
   it('is allowed for either member of a DM, after which plaintext is rejected and a commit must come first', () => {
-    const chat = new DirectFixture(newShard());
+    const chat = new DirectFixture(createShard());
     const { shard, id, a, b } = chat;
     const earlier = getSequence(chat.send(a));
     assertRejected(shard.update(id, testId(99), ENCRYPT), 'CONVERSATION_UNKNOWN');
@@ -43,18 +43,18 @@ describe('turning on encryption', () => {
   });
 
   it('is rejected in a blocked DM, and until every replica supports the feature level', () => {
-    const blocked = new DirectFixture(newShard());
+    const blocked = new DirectFixture(createShard());
     blocked.send(blocked.a);
     blocked.shard.block(blocked.b, blocked.a, true);
     assertRejected(blocked.shard.update(blocked.id, blocked.a, ENCRYPT), 'BLOCKED');
-    const held = new DirectFixture(newShard({ featureLevel: FEATURE_LEVEL.kept }));
+    const held = new DirectFixture(createShard({ featureLevel: FEATURE_LEVEL.kept }));
     held.send(held.a);
     assertRejected(held.shard.update(held.id, held.a, ENCRYPT), 'FEATURE_DISABLED');
     assert.equal(getSequence(held.send(held.a)), 2);
   });
 
   it('needs an admin in a group, and survives other header changes and a restart', () => {
-    const shard = newShard();
+    const shard = createShard();
     const { id } = shard.createGroup(OWNER, [ADMIN, MEMBER]);
     shard.setRole(id, OWNER, ADMIN, ROLE.admin);
     assertRejected(shard.update(id, MEMBER, ENCRYPT), 'ROLE_REQUIRED');
@@ -72,7 +72,7 @@ describe('turning on encryption', () => {
   });
 
   it('is rejected in a group with a guest, or with more members than a commit can hold', () => {
-    const shard = newShard({ membersMax: 1_000 });
+    const shard = createShard({ membersMax: 1_000 });
     const { id } = shard.createGroup(OWNER, [MEMBER]);
     shard.invite(id, OWNER);
     getSequence(shard.accept(id, OTHER, { isGuest: true }));

@@ -19,34 +19,34 @@ import { checkMembership, authorizeChange, checkVersion } from './group.ts';
 import { getMembersMax } from './encrypted-rows.ts';
 
 export function applyEnableEncryption(
-  applying: ApplyContext,
+  context: ApplyContext,
   command: UpdateConversationCommand,
 ): ApplyResult {
-  const { live, conversation, settings } = applying;
+  const { live, conversation, settings } = context;
   // Older replicas ignore the flag and leave the state unchanged, so this replica must not change the state either.
   if (settings.featureLevel < FEATURE_LEVEL.hardening)
     return reject(
-      applying,
+      context,
       createRejection('FEATURE_DISABLED', 'the server upgrade has not finished'),
     );
-  const forbidden = authorize(applying, command.caller) ?? checkVersion(applying, command);
-  if (forbidden !== undefined) return reject(applying, forbidden);
-  if (live.header.isSealed) return noopResult(applying);
-  const unsuitable = checkMembers(applying);
-  if (unsuitable !== undefined) return reject(applying, unsuitable);
+  const forbidden = authorize(context, command.caller) ?? checkVersion(context, command);
+  if (forbidden !== undefined) return reject(context, forbidden);
+  if (live.header.isSealed) return noopResult(context);
+  const unsuitable = checkMembers(context);
+  if (unsuitable !== undefined) return reject(context, unsuitable);
   live.header.etag += 1;
   const facts = { is: 'update', fields: ['encryption'], name: '', closed: false } as const;
-  const { row, sequence } = appendFacts(applying, command.caller, facts);
+  const { row, sequence } = appendFacts(context, command.caller, facts);
   live.encryptFrom(sequence);
-  return { conversation, answer: commitResult(applying, sequence), row, resourceChanged: true };
+  return { conversation, answer: commitResult(context, sequence), row, resourceChanged: true };
 }
 
 /** Allows either member of a direct conversation, and the owners and admins of a group. */
-function authorize(applying: ApplyContext, caller: Uint8Array): Rejection | undefined {
-  const stranger = checkMembership(applying, caller);
+function authorize(context: ApplyContext, caller: Uint8Array): Rejection | undefined {
+  const stranger = checkMembership(context, caller);
   if (stranger !== undefined) return stranger;
-  const { header } = applying.live;
-  if (!header.isDirect) return authorizeChange(applying, caller, false);
+  const { header } = context.live;
+  if (!header.isDirect) return authorizeChange(context, caller, false);
   if (header.isClosed) return createRejection('CONVERSATION_CLOSED', 'the conversation is closed');
   return header.isBlocked
     ? createRejection('BLOCKED', 'one of you has blocked the other')

@@ -13,10 +13,10 @@ import type { ShardSettings } from './shard-settings.ts';
 const SEALED_MEMBERS_MAX = 350;
 
 /** Returns an error if a send to an existing conversation violates the encryption rules, or undefined if the send is allowed. */
-export function checkEncryption(applying: ApplyContext, send: SendView): Rejection | undefined {
-  const { header } = applying.live;
+export function checkEncryption(context: ApplyContext, send: SendView): Rejection | undefined {
+  const { header } = context.live;
   const isSealed = send.bodyKind === BODY_KIND.sealed;
-  if (isSealed && !supportsEncryption(applying)) return featureDisabledError();
+  if (isSealed && !supportsEncryption(context)) return featureDisabledError();
   if (!header.isSealed) return isSealed ? encryptionMismatchError() : undefined;
   if (!isSealed) return send.bodyKind === BODY_KIND.delete ? undefined : encryptionMismatchError();
   const { mlsEpoch, mlsCommit } = header;
@@ -40,8 +40,8 @@ export function checkEncryption(applying: ApplyContext, send: SendView): Rejecti
  * The same check for the first row of a direct conversation. If that row is an MLS commit, the conversation is created
  * as encrypted and stays that way permanently.
  */
-export function checkFirstEncrypted(applying: ApplyContext, send: SendView): Rejection | undefined {
-  if (!supportsEncryption(applying)) return featureDisabledError();
+export function checkFirstEncrypted(context: ApplyContext, send: SendView): Rejection | undefined {
+  if (!supportsEncryption(context)) return featureDisabledError();
   return send.has(SEND_FLAG.mlsCommit) && send.target === 0 ? undefined : encryptionMismatchError();
 }
 

@@ -61,13 +61,13 @@ const PAGES: readonly string[] = [
 
 describe('disk formats of a conversation', () => {
   it('encode a direct conversation as its header followed by each sender’s slot, length and record', () => {
-    const units = exampleOf().shard.machine.takeDirty();
+    const units = buildExample().shard.machine.takeDirty();
     assert.equal(units.length, 1);
     assert.equal(hex(units[0]?.value ?? new Uint8Array(0)), `02${HEADER}00004c01${SENDER}`);
   });
 
   it('read version 1 with separate sender records, and write changes as version 2', () => {
-    const { shard, id, a, b } = exampleOf();
+    const { shard, id, a, b } = buildExample();
     const [whole] = shard.flush();
     const old = new Shard();
     old.machine.load(id, [
@@ -101,7 +101,7 @@ describe('disk formats of a conversation', () => {
   });
 
   it('encode an overlay as the expected bytes', () => {
-    const { shard, id } = exampleOf();
+    const { shard, id } = buildExample();
     assert.equal(hex(shard.machine.getOverlay(id, 1) ?? new Uint8Array(0)), OVERLAY);
   });
 
@@ -235,7 +235,7 @@ describe('disk formats of a conversation', () => {
   });
 
   it('reject a later version instead of guessing', () => {
-    const { shard, id } = exampleOf();
+    const { shard, id } = buildExample();
     const units = shard.machine.takeDirty().map((unit) => ({ ...unit, value: unit.value.slice() }));
     const machine = createConversationMachine();
     const header = units[0];
@@ -246,7 +246,7 @@ describe('disk formats of a conversation', () => {
   });
 
   it('reject truncated data', () => {
-    const { shard, id } = exampleOf();
+    const { shard, id } = buildExample();
     const [whole] = shard.machine.takeDirty();
     assert.ok(whole !== undefined);
     const cut = { ...whole, value: whole.value.subarray(0, whole.value.length - 1) };
@@ -263,7 +263,7 @@ describe('disk formats of a conversation', () => {
 });
 
 /** Builds a conversation that contains a mention, an edit, a send without an outbox, per-user settings and a marker. */
-function exampleOf(): DirectFixture {
+function buildExample(): DirectFixture {
   const direct = new DirectFixture();
   const { shard, id, a, b } = direct;
   direct.send(a, { mentions: [b] });

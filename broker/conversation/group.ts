@@ -22,12 +22,12 @@ import { getMembersMax, encryptionMismatchError } from './encrypted-rows.ts';
 export const NAME_BYTES_MAX = 400;
 
 /** Retrying a create request is a no-op, even much later, because the group ID is derived from the creator and the request ID. */
-export function applyCreateGroup(applying: ApplyContext, command: CreateGroupCommand): ApplyResult {
-  const { live, nowMs, conversation } = applying;
+export function applyCreateGroup(context: ApplyContext, command: CreateGroupCommand): ApplyResult {
+  const { live, nowMs, conversation } = context;
   const { caller, requestId } = command;
   if (!sameBytes(groupConversationRaw(caller, requestId), conversation))
     return reject(
-      applying,
+      context,
       createRejection('BAD_ID', 'the conversation ID does not match this request'),
     );
   if (live.isKnown) {
@@ -35,20 +35,20 @@ export function applyCreateGroup(applying: ApplyContext, command: CreateGroupCom
     return { conversation, answer: { is: 'commit', sequence: 1, timeMs, replayed: true } };
   }
   // The creator of an imported group may no longer be a member, so the first member becomes the owner.
-  const users = dedupeUsers(applying.isImported ? command.members : [caller, ...command.members]);
+  const users = dedupeUsers(context.isImported ? command.members : [caller, ...command.members]);
   // An imported group starts out empty if its owner joined later (applyImportedJoin).
-  if (users.length === 0 && applying.settings.featureLevel < FEATURE_LEVEL.hardening)
+  if (users.length === 0 && context.settings.featureLevel < FEATURE_LEVEL.hardening)
     return reject(
-      applying,
+      context,
       createRejection('BAD_FIELD', 'a group needs at least one member', { field: 'members' }),
     );
   const isSealed =
-    command.isSealed === true && applying.settings.featureLevel >= FEATURE_LEVEL.sealed;
-  const membersMax = getMembersMax(applying.settings, isSealed);
-  if (users.length > membersMax) return reject(applying, groupFullError(membersMax));
+    command.isSealed === true && context.settings.featureLevel >= FEATURE_LEVEL.sealed;
+  const membersMax = getMembersMax(context.settings, isSealed);
+  if (users.length > membersMax) return reject(context, groupFullError(membersMax));
   const name = utf8(command.name);
-  if (name.length > NAME_BYTES_MAX) return reject(applying, badTextError('name'));
-  if (isSealed && name.length > 0) return reject(applying, encryptionMismatchError());
+  if (name.length > NAME_BYTES_MAX) return reject(context, badTextError('name'));
+  if (isSealed && name.length > 0) return reject(context, encryptionMismatchError());
   live.create(HEADER_KIND.group, nowMs);
   live.header.creator = caller;
   live.header.settings = encodeSettingsByte(command.settings);
@@ -56,28 +56,28 @@ export function applyCreateGroup(applying: ApplyContext, command: CreateGroupCom
   if (isSealed) live.markEncrypted();
   live.setName(name);
   const facts = { is: 'created', name: command.name, users } as const;
-  const { row, sequence } = appendFacts(applying, caller, facts);
+  const { row, sequence } = appendFacts(context, caller, facts);
   const members = users.map((user, i): MembershipChange => {
     const role = i === 0 ? ROLE.owner : ROLE.member;
     const inviterSlot = i === 0 ? -1 : 0;
     live.join(live.addSlot(user), { sequence, timeMs: nowMs, role, inviterSlot, historyFrom: 1 });
     return { user: user.slice(), joined: true, sequence };
   });
-  return { conversation, answer: commitResult(applying, sequence), row, members };
+  return { conversation, answer: commitResult(context, sequence), row, members };
 }
 
-export function applyClose(applying: ApplyContext, command: CloseConversationCommand): ApplyResult {
-  const { live, conversation } = applying;
-  const forbidden = authorizeChange(applying, command.caller, true);
+export function applyClose(context: ApplyContext, command: CloseConversationCommand): ApplyResult {
+  const { live, conversation } = context;
+  const forbidden = authorizeChange(context, command.caller, true);
   if (forbidden !== undefined && forbidden.reason !== 'CONVERSATION_CLOSED')
-    return reject(applying, forbidden);
-  const stale = checkVersion(applying, command);
-  if (stale !== undefined) return reject(applying, stale);
-  if (live.header.isClosed) return noopResult(applying);
+    return reject(context, forbidden);
+  const stale = checkVersion(context, command);
+  if (stale !== undefined) return reject(context, stale);
+  if (live.header.isClosed) return noopResult(context);
   live.header.flags |= HEADER_FLAG.closed;
   const facts = { is: 'update', fields: ['closed'], name: '', closed: true } as const;
-  const { row, sequence } = appendFacts(applying, command.caller, facts);
-  return { conversation, answer: commitResult(applying, sequence), row, resourceChanged: true };
+  const { row, sequence } = appendFacts(context, command.caller, facts);
+  return { conversation, answer: commitResult(context, sequence), row, resourceChanged: true };
 }
 
 /**
@@ -85,13 +85,13 @@ export function applyClose(applying: ApplyContext, command: CloseConversationCom
  * change is allowed.
  */
 export function authorizeChange(
-  applying: ApplyContext,
+  context: ApplyContext,
   caller: Uint8Array,
   ownersOnly: boolean,
 ): Rejection | undefined {
-  const stranger = checkMembership(applying, caller);
+  const stranger = checkMembership(context, caller);
   if (stranger !== undefined) return stranger;
-  const { header, member } = applying.live;
+  const { header, member } = context.live;
   if (header.isDirect)
     return createRejection('ROLE_REQUIRED', 'a direct conversation cannot be changed');
   const may = member.role === ROLE.owner || (!ownersOnly && member.role === ROLE.admin);
@@ -106,8 +106,8 @@ export function authorizeChange(
 }
 
 /** Moves the member cursor to the caller. Rejects a caller who is not currently a member. */
-export function checkMembership(applying: ApplyContext, caller: Uint8Array): Rejection | undefined {
-  const { live } = applying;
+export function checkMembership(context: ApplyContext, caller: Uint8Array): Rejection | undefined {
+  const { live } = context;
   if (!live.isCreated || !live.seekUser(caller)) return unknownConversationError();
   return live.member.isPresent
     ? undefined
@@ -119,11 +119,11 @@ export function checkMembership(applying: ApplyContext, caller: Uint8Array): Rej
  * non-members, but before all other checks, because a stale change must be rejected even if it would be a no-op.
  */
 export function checkVersion(
-  applying: ApplyContext,
+  context: ApplyContext,
   command: { readonly ifVersion?: number },
 ): Rejection | undefined {
   const { ifVersion = 0 } = command;
-  const { etag } = applying.live.header;
+  const { etag } = context.live.header;
   if (ifVersion === 0 || ifVersion === etag) return undefined;
   return createRejection('VERSION_CONFLICT', 'the conversation changed since it was read', {
     version: etag,

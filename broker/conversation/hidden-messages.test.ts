@@ -6,7 +6,7 @@ import { HIDDEN_MAX } from './hidden-messages.ts';
 import { assertRejected, DirectFixture, testId, Shard } from './test-kit.ts';
 
 /** Returns a direct conversation in which A has sent `count` messages. */
-function written(count: number): DirectFixture {
+function createDirect(count: number): DirectFixture {
   const direct = new DirectFixture();
   direct.shard.settings({});
   for (let i = 0; i < count; i++) direct.send(direct.a, { mentions: [direct.b] });
@@ -15,7 +15,7 @@ function written(count: number): DirectFixture {
 
 describe('a message hidden by one member', () => {
   it('is hidden only for that member and no longer counts as unread', () => {
-    const { shard, id, a, b } = written(3);
+    const { shard, id, a, b } = createDirect(3);
     const applied = shard.hide(id, b, 2);
     assert.deepEqual(applied.registers, [{ user: b, what: 'settings' }]);
     assert.equal(applied.row, undefined);
@@ -27,7 +27,7 @@ describe('a message hidden by one member', () => {
   });
 
   it('stays hidden across marker updates, new mentions and a restart, with exact counts', () => {
-    const direct = written(4);
+    const direct = createDirect(4);
     const { shard, id, a, b } = direct;
     shard.hide(id, b, 3);
     shard.mark(id, b, { read: 2 });
@@ -42,7 +42,7 @@ describe('a message hidden by one member', () => {
   });
 
   it('is subtracted from the counts only once if it is also deleted for everyone, in either order', () => {
-    const direct = written(3);
+    const direct = createDirect(3);
     const { shard, id, a, b } = direct;
     shard.hide(id, b, 1);
     direct.send(a, { bodyKind: BODY_KIND.delete, target: 1 });
@@ -55,7 +55,7 @@ describe('a message hidden by one member', () => {
   });
 
   it('no longer counts as a mention if it mentions everyone', () => {
-    const direct = written(0);
+    const direct = createDirect(0);
     const { shard, id, a, b } = direct;
     direct.send(a, { flags: SEND_FLAG.mentionAll });
     direct.send(a, { flags: SEND_FLAG.mentionAll });
@@ -67,7 +67,7 @@ describe('a message hidden by one member', () => {
   });
 
   it('must be a message that the member can see', () => {
-    const { shard, id, b } = written(1);
+    const { shard, id, b } = createDirect(1);
     for (const sequence of [0, 2, 99])
       assertRejected(shard.hide(id, b, sequence), 'MESSAGE_UNKNOWN');
     assertRejected(shard.hide(id, testId(50), 1), 'CONVERSATION_UNKNOWN');
@@ -76,7 +76,7 @@ describe('a message hidden by one member', () => {
   });
 
   it('is forgotten when the history up to it is cleared', () => {
-    const { shard, id, b } = written(5);
+    const { shard, id, b } = createDirect(5);
     for (const sequence of [2, 4]) shard.hide(id, b, sequence);
     shard.setMyState(id, b, { clearedThrough: 3 });
     const me = shard.getMyView(id, b);
@@ -84,7 +84,7 @@ describe('a message hidden by one member', () => {
   });
 
   it(`counts toward a limit of ${HIDDEN_MAX}`, () => {
-    const { shard, id, b } = written(HIDDEN_MAX + 1);
+    const { shard, id, b } = createDirect(HIDDEN_MAX + 1);
     for (let i = 1; i <= HIDDEN_MAX; i++) shard.hide(id, b, i);
     assertRejected(shard.hide(id, b, HIDDEN_MAX + 1), 'QUOTA_EXCEEDED', { hiddenMax: HIDDEN_MAX });
   });

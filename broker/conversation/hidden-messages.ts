@@ -22,12 +22,12 @@ import { decodeOverlay } from './overlay.ts';
 export const HIDDEN_MAX = 1000;
 
 export function applyHide(
-  applying: ApplyContext,
+  context: ApplyContext,
   { caller, sequence }: HideMessageCommand,
 ): ApplyResult {
-  const { live, conversation, index } = applying;
-  const row = checkMembership(applying, caller) ?? resolveMessage(applying, sequence);
-  if ('is' in row) return reject(applying, row);
+  const { live, conversation, index } = context;
+  const row = checkMembership(context, caller) ?? resolveMessage(context, sequence);
+  if ('is' in row) return reject(context, row);
   const { member, mentions } = live;
   const { slot } = member;
   const user = member.user.slice();
@@ -35,7 +35,7 @@ export function applyHide(
   if (sequence > member.clearedThrough && !hidden.some((each) => each.sequence === sequence)) {
     if (hidden.length >= HIDDEN_MAX)
       return reject(
-        applying,
+        context,
         createRejection(
           'QUOTA_EXCEEDED',
           'the limit of hidden messages has been reached: clear the history instead',
@@ -45,14 +45,14 @@ export function applyHide(
         ),
       );
     mentions.dropOne(slot, sequence);
-    mentions.hide(slot, sequence, getRowCounts(applying, row));
+    mentions.hide(slot, sequence, getRowCounts(context, row));
     live.seekMember(slot);
   }
   live.member.ownChangeIndex = index;
   live.markMemberDirty(slot);
   return {
     conversation,
-    answer: registerResult(applying),
+    answer: registerResult(context),
     registers: [{ user, what: 'settings' }],
   };
 }

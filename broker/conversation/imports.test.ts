@@ -27,13 +27,13 @@ const [ANA, BOB, CLEO, DAN] = [testId(1), testId(2), testId(3), testId(4)];
 const REQUEST = testId(1, 6);
 const GROUP = groupConversationRaw(ANA, REQUEST);
 
-function shardWithSettings(): Shard {
+function createShard(): Shard {
   const shard = new Shard();
   shard.settings({});
   return shard;
 }
 
-function past(command: Uint8Array, timeMs: number): Uint8Array {
+function backdate(command: Uint8Array, timeMs: number): Uint8Array {
   setOriginTime(command, timeMs);
   return command;
 }
@@ -45,7 +45,7 @@ function importGroup(
   historyAll = true,
 ): ApplyResult {
   return shard.apply(
-    past(
+    backdate(
       encodeCommand({
         kind: COMMAND_KIND.createGroup,
         timeMs: 0,
@@ -64,7 +64,7 @@ function importGroup(
 function importJoin(shard: Shard, user: Uint8Array, role: number): ApplyResult {
   const header = { timeMs: 0, key: GROUP, caller: user };
   const command = encodeCommand({ kind: COMMAND_KIND.addMembers, ...header, users: [user], role });
-  return shard.apply(past(command, THEN_MS));
+  return shard.apply(backdate(command, THEN_MS));
 }
 
 let number = 0;
@@ -75,7 +75,7 @@ const importMessage = (
   options: Partial<SendOptions> = {},
 ): ApplyResult =>
   shard.apply(
-    past(
+    backdate(
       buildSendCommand({ to: GROUP, from, clientMessageId: testId(++number, 9), ...options }),
       timeMs,
     ),
@@ -83,7 +83,7 @@ const importMessage = (
 
 describe('an imported conversation', () => {
   it('keeps its original timestamps, counts as read, and has a last message', () => {
-    const shard = shardWithSettings();
+    const shard = createShard();
     importGroup(shard);
     const sent = importMessage(shard, BOB, THEN_MS + DAY_MS);
     assert.ok(sent.row !== undefined);
@@ -101,7 +101,7 @@ describe('an imported conversation', () => {
   });
 
   it('never has timestamps that go backwards or are ahead of the clock', () => {
-    const shard = shardWithSettings();
+    const shard = createShard();
     importGroup(shard);
     const times = [THEN_MS + DAY_MS, THEN_MS, 9_000_000_000_000].map((timeMs) => {
       const { answer } = importMessage(shard, BOB, timeMs);
@@ -111,7 +111,7 @@ describe('an imported conversation', () => {
   });
 
   it('can contain messages from non-members without making them members', () => {
-    const shard = shardWithSettings();
+    const shard = createShard();
     importGroup(shard);
     assert.equal(getSequence(importMessage(shard, DAN, THEN_MS)), 2);
     assert.equal(shard.machine.view(GROUP)?.getMembership(DAN), undefined);
@@ -128,7 +128,7 @@ describe('an imported conversation', () => {
   });
 
   it('recognizes a duplicate message after years of log time', () => {
-    const shard = shardWithSettings();
+    const shard = createShard();
     importGroup(shard);
     const clientMessageId = testId(77, 9);
     const first = importMessage(shard, BOB, THEN_MS, { clientMessageId });
@@ -137,7 +137,7 @@ describe('an imported conversation', () => {
   });
 
   it('accepts edits, reactions and pins from their original authors', () => {
-    const shard = shardWithSettings();
+    const shard = createShard();
     importGroup(shard);
     const target = getSequence(importMessage(shard, CLEO, THEN_MS));
     importMessage(shard, CLEO, THEN_MS, { target, bodyKind: BODY_KIND.edit });
@@ -148,7 +148,7 @@ describe('an imported conversation', () => {
   });
 
   it('adds new members on a second import, but not members who left', () => {
-    const shard = shardWithSettings();
+    const shard = createShard();
     importGroup(shard);
     importMessage(shard, DAN, THEN_MS);
     shard.remove(GROUP, CLEO, CLEO);
@@ -162,7 +162,7 @@ describe('an imported conversation', () => {
   });
 
   it('hides earlier messages from a member who joined later, including the owner', () => {
-    const shard = shardWithSettings();
+    const shard = createShard();
     importGroup(shard, []);
     importJoin(shard, CLEO, ROLE.guest);
     const secret = getSequence(importMessage(shard, CLEO, THEN_MS));
@@ -179,7 +179,7 @@ describe('an imported conversation', () => {
   });
 
   it('applies from_join to members that a second import adds', () => {
-    const shard = shardWithSettings();
+    const shard = createShard();
     importGroup(shard, [BOB], false);
     const secret = getSequence(importMessage(shard, BOB, THEN_MS));
     importGroup(shard, [BOB, DAN], false);
@@ -187,7 +187,7 @@ describe('an imported conversation', () => {
   });
 
   it('keeps the reaction of a former member who never wrote, without a membership', () => {
-    const shard = shardWithSettings();
+    const shard = createShard();
     importGroup(shard);
     const target = getSequence(importMessage(shard, CLEO, THEN_MS));
     const reaction = { target, bodyKind: BODY_KIND.reaction, emoji: '👍' };
@@ -211,7 +211,7 @@ describe('an imported conversation', () => {
   });
 
   it('can be a direct conversation in which one user now blocks the other', () => {
-    const direct = new DirectFixture(shardWithSettings());
+    const direct = new DirectFixture(createShard());
     direct.shard.block(direct.a, direct.b, true);
     const options = {
       to: direct.id,
@@ -220,6 +220,6 @@ describe('an imported conversation', () => {
       clientMessageId: testId(1, 9),
     };
     assertRejected(direct.shard.send(options), 'BLOCKED');
-    assert.equal(getSequence(direct.shard.apply(past(buildSendCommand(options), THEN_MS))), 1);
+    assert.equal(getSequence(direct.shard.apply(backdate(buildSendCommand(options), THEN_MS))), 1);
   });
 });

@@ -13,7 +13,7 @@ const ANN: Uint8Array = testId(50);
 const BEN: Uint8Array = testId(51);
 
 /** Returns a group of two, with the feature level and limits of a real cluster. */
-function groupOf(settings: { membersMax?: number } = {}): { shard: Shard; id: Uint8Array } {
+function setUpGroup(settings: { membersMax?: number } = {}): { shard: Shard; id: Uint8Array } {
   const shard = new Shard();
   shard.settings(settings);
   return { shard, id: shard.createGroup(OWNER, [MEMBER]).id };
@@ -21,7 +21,7 @@ function groupOf(settings: { membersMax?: number } = {}): { shard: Shard; id: Ui
 
 describe('a group invitation', () => {
   it('admits anyone who has it and records its creator as the inviter (R006)', () => {
-    const { shard, id } = groupOf();
+    const { shard, id } = setUpGroup();
     assert.equal(shard.invite(id, OWNER).row, undefined);
     const joined = shard.accept(id, ANN);
     assert.deepEqual(joined.members, [{ user: ANN, joined: true, sequence: 2 }]);
@@ -31,7 +31,7 @@ describe('a group invitation', () => {
   });
 
   it('succeeds without a new row when accepted again, even if it is used up or revoked', () => {
-    const { shard, id } = groupOf();
+    const { shard, id } = setUpGroup();
     shard.invite(id, OWNER, { usesMax: 1 });
     assert.equal(getSequence(shard.accept(id, ANN)), 2);
     const again = shard.accept(id, ANN);
@@ -41,7 +41,7 @@ describe('a group invitation', () => {
   });
 
   it('admits only one of two users if it is single-use (CONTRACT §9 case 50)', () => {
-    const { shard, id } = groupOf();
+    const { shard, id } = setUpGroup();
     shard.invite(id, OWNER, { usesMax: 1 });
     shard.accept(id, ANN);
     assertRejected(shard.accept(id, BEN), 'INVITE_EXPIRED');
@@ -49,7 +49,7 @@ describe('a group invitation', () => {
   });
 
   it('expires by the leader’s clock, not by a timestamp that is ahead', () => {
-    const { shard, id } = groupOf();
+    const { shard, id } = setUpGroup();
     shard.invite(id, OWNER, { expireTimeMs: shard.nowMs + 1000 });
     shard.aheadMs = 5000;
     shard.nowMs += 2000;
@@ -59,7 +59,7 @@ describe('a group invitation', () => {
   });
 
   it('admits nobody to a full or closed group', () => {
-    const { shard, id } = groupOf({ membersMax: 3 });
+    const { shard, id } = setUpGroup({ membersMax: 3 });
     shard.invite(id, OWNER);
     shard.accept(id, ANN);
     assertRejected(shard.accept(id, BEN), 'GROUP_FULL', { membersMax: 3 });
@@ -70,14 +70,14 @@ describe('a group invitation', () => {
   });
 
   it('is unknown to other users if it is for one specific user', () => {
-    const { shard, id } = groupOf();
+    const { shard, id } = setUpGroup();
     shard.invite(id, OWNER, { target: ANN });
     assertRejected(shard.accept(id, BEN), 'INVITE_UNKNOWN');
     assert.equal(getSequence(shard.accept(id, ANN)), 2);
   });
 
   it('is unknown if the secret is wrong, or the conversation is a DM or does not exist', () => {
-    const { shard, id } = groupOf();
+    const { shard, id } = setUpGroup();
     shard.invite(id, OWNER);
     assertRejected(shard.accept(id, ANN, { secret: new Uint8Array(8) }), 'INVITE_UNKNOWN');
     assertRejected(shard.accept(testId(77, 3), ANN), 'INVITE_UNKNOWN');
@@ -88,7 +88,7 @@ describe('a group invitation', () => {
   });
 
   it('readmits a member who left, but readmits a removed member only if it is for that user', () => {
-    const { shard, id } = groupOf();
+    const { shard, id } = setUpGroup();
     shard.invite(id, OWNER);
     shard.accept(id, ANN);
     shard.remove(id, ANN, ANN);
@@ -106,10 +106,10 @@ describe('a group invitation', () => {
   });
 
   it('can be created by anyone who may add members, and revoked by its creator, owners and admins', () => {
-    const { shard, id } = groupOf();
+    const { shard, id } = setUpGroup();
     assertRejected(shard.invite(id, MEMBER), 'ROLE_REQUIRED');
     assertRejected(shard.invite(id, ANN), 'CONVERSATION_UNKNOWN');
-    shard.update(id, OWNER, { settings: { ...openSettings(), addMembersToo: true } });
+    shard.update(id, OWNER, { settings: { ...createOpenSettings(), addMembersToo: true } });
     shard.invite(id, MEMBER);
     shard.accept(id, ANN);
     assertRejected(shard.revokeInvite(id, ANN), 'ROLE_REQUIRED');
@@ -120,14 +120,14 @@ describe('a group invitation', () => {
   });
 
   it('is created only once for a repeated request', () => {
-    const { shard, id } = groupOf();
+    const { shard, id } = setUpGroup();
     shard.invite(id, OWNER);
     shard.invite(id, OWNER, { secret: new Uint8Array(8).fill(9) });
     assert.equal(shard.machine.view(id)?.listInvitations().length, 1);
   });
 
   it('is replaced by a new one if it is no longer usable and the group has 50', () => {
-    const { shard, id } = groupOf();
+    const { shard, id } = setUpGroup();
     for (let i = 1; i <= INVITATIONS_MAX; i++) {
       const names = { invite: testId(i, 5), secret: testId(i, 5).slice(8) };
       shard.invite(id, OWNER, { ...names, usesMax: i === 3 ? 1 : 0 });
@@ -198,10 +198,10 @@ describe('invitations after a membership ends', () => {
   });
 
   it('a member’s link admits nobody while only admins may add members', () => {
-    const { shard, id } = groupOf();
-    shard.update(id, OWNER, { settings: { ...openSettings(), addMembersToo: true } });
+    const { shard, id } = setUpGroup();
+    shard.update(id, OWNER, { settings: { ...createOpenSettings(), addMembersToo: true } });
     shard.invite(id, MEMBER);
-    shard.update(id, OWNER, { settings: openSettings() });
+    shard.update(id, OWNER, { settings: createOpenSettings() });
     assertRejected(shard.accept(id, ANN), 'INVITE_EXPIRED');
   });
 
@@ -233,7 +233,7 @@ describe('invitations after a membership ends', () => {
 
 describe('a guest', () => {
   it('is removed with the invitation that admitted them, while other users who joined through it stay', () => {
-    const { shard, id } = groupOf();
+    const { shard, id } = setUpGroup();
     shard.invite(id, OWNER);
     shard.invite(id, OWNER, { invite: testId(2, 5), secret: testId(2, 5).slice(8) });
     const guests = [testId(60), testId(61)];
@@ -257,8 +257,8 @@ describe('a guest', () => {
   });
 
   it('stays a guest and cannot add or invite anyone', () => {
-    const { shard, id } = groupOf();
-    shard.update(id, OWNER, { settings: { ...openSettings(), addMembersToo: true } });
+    const { shard, id } = setUpGroup();
+    shard.update(id, OWNER, { settings: { ...createOpenSettings(), addMembersToo: true } });
     shard.invite(id, OWNER);
     shard.accept(id, ANN, { isGuest: true });
     assert.equal(shard.getMyView(id, ANN).role, ROLE.guest);
@@ -270,7 +270,7 @@ describe('a guest', () => {
 
 describe('a description', () => {
   it('can be changed and cleared alongside pins and invitations, and survives a restart', () => {
-    const { shard, id } = groupOf();
+    const { shard, id } = setUpGroup();
     shard.invite(id, OWNER);
     shard.update(id, OWNER, { description: 'Where we plan the trip' });
     shard.restart();
@@ -285,7 +285,7 @@ describe('a description', () => {
   });
 });
 
-function openSettings(): {
+function createOpenSettings(): {
   historyAll: boolean;
   sendAdminsOnly: boolean;
   addMembersToo: boolean;

@@ -39,19 +39,19 @@ import { getMembersMax, encryptionMismatchError } from './encrypted-rows.ts';
 
 /** Any member who is allowed to add members is also allowed to create invitations. */
 export function applyCreateInvite(
-  applying: ApplyContext,
+  context: ApplyContext,
   command: CreateInviteCommand,
 ): ApplyResult {
-  const { live, conversation, nowMs } = applying;
-  const forbidden = checkMembership(applying, command.caller) ?? authorizeInvite(applying);
-  if (forbidden !== undefined) return reject(applying, forbidden);
+  const { live, conversation, nowMs } = context;
+  const forbidden = checkMembership(context, command.caller) ?? authorizeInvite(context);
+  if (forbidden !== undefined) return reject(context, forbidden);
   const { invite: id, secret, target, usesMax, expireTimeMs } = command;
   const makerSlot = live.member.slot;
   if (readInvitations(live.header).some((known) => sameBytes(known.id, id)))
-    return noopResult(applying);
-  if (live.header.invitationCount >= INVITATIONS_MAX && !evictStaleInvitation(applying))
+    return noopResult(context);
+  if (live.header.invitationCount >= INVITATIONS_MAX && !evictStaleInvitation(context))
     return reject(
-      applying,
+      context,
       createRejection(
         'QUOTA_EXCEEDED',
         'the group has reached the limit of invitations: revoke one first',
@@ -62,25 +62,25 @@ export function applyCreateInvite(
     );
   const limits = { usesMax, uses: 0, expireTimeMs, createTimeMs: nowMs };
   addInvitation(live, { id, secret, target, makerSlot, ...limits });
-  return { conversation, answer: registerResult(applying) };
+  return { conversation, answer: registerResult(context) };
 }
 
 /** Revoking an invitation also removes its guests. Revoking an already revoked or unknown invitation succeeds. */
 export function applyRevokeInvite(
-  applying: ApplyContext,
+  context: ApplyContext,
   command: RevokeInviteCommand,
 ): ApplyResult {
-  const { live, conversation } = applying;
-  const stranger = checkMembership(applying, command.caller);
-  if (stranger !== undefined) return reject(applying, stranger);
+  const { live, conversation } = context;
+  const stranger = checkMembership(context, command.caller);
+  if (stranger !== undefined) return reject(context, stranger);
   const { slot, role } = live.member;
   const all = readInvitations(live.header);
   const i = all.findIndex(({ id }) => sameBytes(id, command.invite));
   const invitation = all[i];
-  if (invitation === undefined) return noopResult(applying);
+  if (invitation === undefined) return noopResult(context);
   if (role !== ROLE.owner && role !== ROLE.admin && invitation.makerSlot !== slot)
     return reject(
-      applying,
+      context,
       createRejection(
         'ROLE_REQUIRED',
         'only its creator, owners and admins can revoke an invitation',
@@ -88,20 +88,20 @@ export function applyRevokeInvite(
     );
   const guests = groupGuestsByInvitation(live).get(invitation.number) ?? [];
   dropInvitation(live, i);
-  if (guests.length === 0) return { conversation, answer: registerResult(applying) };
+  if (guests.length === 0) return { conversation, answer: registerResult(context) };
   const users = guests.map((guest) => {
     live.seekMember(guest);
     return live.member.user.slice();
   });
   const { caller: by } = command;
   const facts = { is: 'member', change: 'removed', role: ROLE.guest, by, users } as const;
-  const { row, sequence } = appendFacts(applying, by, facts);
+  const { row, sequence } = appendFacts(context, by, facts);
   const members = guests.map((guest, at): MembershipChange => {
     live.seekMember(guest);
     live.leave(sequence);
     return { user: users[at] ?? new Uint8Array(0), joined: false, sequence };
   });
-  return { conversation, answer: commitResult(applying, sequence), row, members };
+  return { conversation, answer: commitResult(context, sequence), row, members };
 }
 
 /**
@@ -109,25 +109,25 @@ export function applyRevokeInvite(
  * response may have been lost.
  */
 export function applyAcceptInvite(
-  applying: ApplyContext,
+  context: ApplyContext,
   command: AcceptInviteCommand,
 ): ApplyResult {
-  const { live, conversation, nowMs } = applying;
+  const { live, conversation, nowMs } = context;
   const { caller, secret, isGuest } = command;
-  if (!live.isCreated || live.header.isDirect) return reject(applying, unknownInviteError());
+  if (!live.isCreated || live.header.isDirect) return reject(context, unknownInviteError());
   const wasHere = live.seekUser(caller);
-  if (wasHere && live.member.isPresent) return noopResult(applying);
+  if (wasHere && live.member.isPresent) return noopResult(context);
   const all = readInvitations(live.header);
   const i = all.findIndex((known) => sameBytes(known.secret, secret));
   const invitation = all[i];
-  const forbidden = authorizeAccept(applying, caller, invitation, wasHere);
+  const forbidden = authorizeAccept(context, caller, invitation, wasHere);
   if (forbidden !== undefined || invitation === undefined)
-    return reject(applying, forbidden ?? unknownInviteError());
+    return reject(context, forbidden ?? unknownInviteError());
   // Guests do not have accounts, so they do not have encryption keys either.
-  if (isGuest && live.header.isSealed) return reject(applying, encryptionMismatchError());
+  if (isGuest && live.header.isSealed) return reject(context, encryptionMismatchError());
   const role = isGuest ? ROLE.guest : ROLE.member;
   const facts = { is: 'member', change: 'joined', role, by: caller, users: [caller] } as const;
-  const { row, sequence } = appendFacts(applying, caller, facts);
+  const { row, sequence } = appendFacts(context, caller, facts);
   const known = live.findSlot(caller, 0);
   live.join(known < 0 ? live.addSlot(caller) : known, {
     sequence,
@@ -139,7 +139,7 @@ export function applyAcceptInvite(
   });
   recordUse(live, i);
   const members = [{ user: caller.slice(), joined: true, sequence }];
-  return { conversation, answer: commitResult(applying, sequence), row, members };
+  return { conversation, answer: commitResult(context, sequence), row, members };
 }
 
 /**
@@ -215,8 +215,8 @@ function authorizeAccept(
 }
 
 /** Frees space by dropping the oldest expired or exhausted invitation that does not have any guests. */
-function evictStaleInvitation(applying: ApplyContext): boolean {
-  const { live, clockMs } = applying;
+function evictStaleInvitation(context: ApplyContext): boolean {
+  const { live, clockMs } = context;
   const guests = groupGuestsByInvitation(live);
   const i = readInvitations(live.header).findIndex(
     (each) => isExpiredOrUsedUp(each, clockMs) && !guests.has(each.number),

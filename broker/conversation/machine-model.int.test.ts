@@ -22,29 +22,29 @@ const RECENT_IDS_MAX = 160;
 const BURST = 90;
 const EMOJIS = ['👍', '❤️', '👩🏽‍🚀 and more', 'x'];
 
-interface Place {
+interface TestConversation {
   readonly id: Uint8Array;
   readonly pair: readonly string[];
   readonly request: number;
 }
 
-const user = (name: string): Uint8Array =>
+const toUserId = (name: string): Uint8Array =>
   name === 'server' ? new Uint8Array(16) : testId(name === 'none' ? 99 : Number(name) + 1);
 
-const PLACES: readonly Place[] = [
-  direct('0', '1'),
-  direct('1', '2'),
-  direct('0', '0'),
+const PLACES: readonly TestConversation[] = [
+  createDirect('0', '1'),
+  createDirect('1', '2'),
+  createDirect('0', '0'),
   ...[1, 2].map((request) => ({
-    id: groupConversationRaw(user('0'), testId(request, 6)),
+    id: groupConversationRaw(toUserId('0'), testId(request, 6)),
     pair: [],
     request,
   })),
 ];
 
-function direct(a: string, b: string): Place {
+function createDirect(a: string, b: string): TestConversation {
   const pair = a === b ? [a] : [a, b];
-  return { id: directConversationRaw(user(a), user(b)), pair, request: 0 };
+  return { id: directConversationRaw(toUserId(a), toUserId(b)), pair, request: 0 };
 }
 
 /** Raw random values, which are interpreted based on the state at the time the step runs. */
@@ -78,7 +78,7 @@ const step = fc.record({
   pipelined: fc.boolean(),
 });
 
-function settingsOf(bits: number): Settings {
+function toSettings(bits: number): Settings {
   return {
     historyAll: (bits & 1) !== 0,
     sendAdminsOnly: bits % 7 === 6,
@@ -87,34 +87,39 @@ function settingsOf(bits: number): Settings {
   };
 }
 
-const nameOf = (number: number): string => USERS[number % USERS.length] ?? '0';
+const pickUserName = (number: number): string => USERS[number % USERS.length] ?? '0';
 
 /** Usually picks an authorized user, and sometimes any user. */
-function whoOf(place: Place, model: ModelConversation, by: number): string {
-  const founders = place.pair.length > 0 ? place.pair : ['0'];
+function pickCaller(conversation: TestConversation, model: ModelConversation, by: number): string {
+  const founders = conversation.pair.length > 0 ? conversation.pair : ['0'];
   const insiders = model.present.length > 0 ? model.present : founders;
-  return by >= 90 ? nameOf(by) : (insiders[by % insiders.length] ?? '0');
+  return by >= 90 ? pickUserName(by) : (insiders[by % insiders.length] ?? '0');
 }
 
-function orderOf(model: ModelConversation, by: string, { what, a, b, c }: Step): ModelCommand {
+function generateCommand(
+  model: ModelConversation,
+  by: string,
+  { what, a, b, c }: Step,
+): ModelCommand {
   if (what >= 93 || (!model.isDirect && model.head === 0 && what < 80))
     return {
       do: 'create',
       members: USERS.slice(a % 8, (a % 8) + (b % 20)),
-      settings: settingsOf(c % 8),
+      settings: toSettings(c % 8),
       isSealed: b % 3 === 0,
     };
-  if (what < 50) return sendOf(model, by, { what, a, b, c });
+  if (what < 50) return generateSend(model, by, { what, a, b, c });
   if (what < 62) return { do: 'mark', read: a % (model.head + 3), delivered: b % (model.head + 3) };
-  if (what < 72) return { do: 'add', users: [nameOf(a), nameOf(b)], role: c % 9 > 6 ? c % 4 : 0 };
-  if (what < 78) return { do: 'remove', user: nameOf(a) };
-  if (what < 82) return { do: 'role', user: nameOf(a), role: b % 4 };
+  if (what < 72)
+    return { do: 'add', users: [pickUserName(a), pickUserName(b)], role: c % 9 > 6 ? c % 4 : 0 };
+  if (what < 78) return { do: 'remove', user: pickUserName(a) };
+  if (what < 82) return { do: 'role', user: pickUserName(a), role: b % 4 };
   if (what < 86) {
     const name = model.mls !== undefined && a % 4 > 0 ? {} : { name: `name ${a % 3}` };
-    return { do: 'update', ...name, settings: settingsOf(b) };
+    return { do: 'update', ...name, settings: toSettings(b) };
   }
   if (what < 87)
-    return c % 5 === 0 ? { do: 'close' } : { do: 'role', user: nameOf(a % 6), role: 2 };
+    return c % 5 === 0 ? { do: 'close' } : { do: 'role', user: pickUserName(a % 6), role: 2 };
   if (what < 88 && model.head > 0)
     return { do: 'trim', deletes: a % 3 > 0, sequence: 1 + (b % (model.head + 1)) };
   if (what >= 90) return { do: 'hide', sequence: a % (model.head + 2) };
@@ -122,7 +127,7 @@ function orderOf(model: ModelConversation, by: string, { what, a, b, c }: Step):
   return { do: 'block', blocked: a % 4 === 0 };
 }
 
-function sendOf(
+function generateSend(
   model: ModelConversation,
   by: string,
   { what, a, b, c }: Pick<Step, 'what' | 'a' | 'b' | 'c'>,
@@ -169,7 +174,7 @@ function sendOf(
         ? { target: b % 13 === 0 ? target : mlsEpoch, targetIsClientSeq: false }
         : changes),
     isCommit,
-    mentions: c % 4 === 1 ? [nameOf(c % 6), nameOf(a), nameOf(a)] : [],
+    mentions: c % 4 === 1 ? [pickUserName(c % 6), pickUserName(a), pickUserName(a)] : [],
     mentionAll: c % 11 === 0,
     silent: a % 10 === 0,
     veto: b % 17 === 0,
@@ -177,21 +182,25 @@ function sendOf(
   };
 }
 
-function encode(place: Place, by: string, order: ModelCommand): Uint8Array {
-  const key = place.id;
-  const caller = user(by);
+function encodeModelCommand(
+  conversation: TestConversation,
+  by: string,
+  order: ModelCommand,
+): Uint8Array {
+  const key = conversation.id;
+  const caller = toUserId(by);
   const header = { timeMs: 0, key, caller };
   const { kind: _, ...kinds } = { ...COMMAND_KIND, kind: 0 };
   switch (order.do) {
     case 'send':
-      return encodeOrder(place, by, order);
+      return encodeModelSend(conversation, by, order);
     case 'trim': {
       const { deletes, sequence: through } = order;
       const from = deletes ? through : 1;
       return encodeCommand({
         ...header,
         kind: kinds.trim,
-        caller: user('server'),
+        caller: toUserId('server'),
         deletes,
         from,
         through,
@@ -204,21 +213,21 @@ function encode(place: Place, by: string, order: ModelCommand): Uint8Array {
       return encodeCommand({
         ...header,
         kind: kinds.createGroup,
-        requestId: testId(place.request, 6),
+        requestId: testId(conversation.request, 6),
         name: order.isSealed ? '' : 'a group',
-        members: order.members.map(user),
+        members: order.members.map(toUserId),
         settings: order.settings,
         isSealed: order.isSealed,
       });
     case 'add': {
-      const users = order.users.map(user);
+      const users = order.users.map(toUserId);
       return encodeCommand({ ...header, kind: kinds.addMembers, users, role: order.role });
     }
     case 'remove':
-      return encodeCommand({ ...header, kind: kinds.removeMember, user: user(order.user) });
+      return encodeCommand({ ...header, kind: kinds.removeMember, user: toUserId(order.user) });
     case 'role': {
       const { role } = order;
-      return encodeCommand({ ...header, kind: kinds.setRole, user: user(order.user), role });
+      return encodeCommand({ ...header, kind: kinds.setRole, user: toUserId(order.user), role });
     }
     case 'update': {
       const { do: _order, ...change } = order;
@@ -234,18 +243,18 @@ function encode(place: Place, by: string, order: ModelCommand): Uint8Array {
     case 'hide':
       return encodeCommand({ ...header, kind: kinds.hideMessage, sequence: order.sequence });
     case 'block': {
-      const peer = user(peerIn(place, by));
+      const peer = toUserId(getPeer(conversation, by));
       return encodeCommand({ ...header, kind: kinds.setBlock, peer, blocked: order.blocked });
     }
   }
 }
 
-function peerIn(place: Place, by: string): string {
-  return place.pair.find((name) => name !== by) ?? place.pair[0] ?? 'none';
+function getPeer(conversation: TestConversation, by: string): string {
+  return conversation.pair.find((name) => name !== by) ?? conversation.pair[0] ?? 'none';
 }
 
-function encodeOrder(
-  place: Place,
+function encodeModelSend(
+  conversation: TestConversation,
   by: string,
   order: Extract<ModelCommand, { do: 'send' }>,
 ): Uint8Array {
@@ -258,8 +267,8 @@ function encodeOrder(
     (order.kind === 'sealed' && order.isCommit ? SEND_FLAG.mlsCommit : 0) |
     ((order.kind === 'reaction' || order.kind === 'pin') && order.removes ? SEND_FLAG.remove : 0);
   const command = buildSendCommand({
-    to: place.id,
-    from: user(by),
+    to: conversation.id,
+    from: toUserId(by),
     text: order.text,
     clientSeq: order.clientSeq,
     after: order.after,
@@ -267,9 +276,11 @@ function encodeOrder(
     flags: bits,
     bodyKind: BODY_KIND[order.kind],
     ...(order.kind === 'reaction' ? { emoji: order.emoji } : {}),
-    mentions: order.mentions.map(user),
+    mentions: order.mentions.map(toUserId),
     ...(order.outbox === '' ? {} : { outbox: testId(Number(order.outbox), 7) }),
-    ...(order.direct && place.pair.length > 0 ? { peer: user(peerIn(place, by)) } : {}),
+    ...(order.direct && conversation.pair.length > 0
+      ? { peer: toUserId(getPeer(conversation, by)) }
+      : {}),
   });
   return order.veto ? withBody(command, 'MEDIA_UNKNOWN') : command;
 }
@@ -293,7 +304,7 @@ function formatResult(applied: ApplyResult): string {
 }
 
 /** A leader that keeps everything in memory, a follower that evicts whatever it can, and the model. */
-class Trio {
+class ModelFixture {
   readonly leader: Shard = new Shard({ recentIdsMax: RECENT_IDS_MAX });
   readonly follower: Shard = new Shard({ recentIdsMax: RECENT_IDS_MAX });
   readonly models: readonly ModelConversation[];
@@ -311,9 +322,9 @@ class Trio {
     const model = this.models[step.place];
     assert.ok(place !== undefined && model !== undefined);
     if (!step.pipelined) this.settle();
-    const by = whoOf(place, model, step.by);
+    const by = pickCaller(place, model, step.by);
     // Users cannot have seen in-flight rows, so clamp the marker to the current head.
-    const drawn = orderOf(model, by, step);
+    const drawn = generateCommand(model, by, step);
     const order =
       drawn.do === 'mark' && this.#waiting.length > 0
         ? { ...drawn, read: Math.min(drawn.read, model.head) }
@@ -328,12 +339,12 @@ class Trio {
   }
 
   #propose(
-    { place, model, by }: { place: Place; model: ModelConversation; by: string },
+    { place, model, by }: { place: TestConversation; model: ModelConversation; by: string },
     order: ModelCommand,
     chore: number,
   ): void {
     const stampMs = this.leader.nowMs + 1;
-    const entry = this.leader.propose(encode(place, by, order));
+    const entry = this.leader.propose(encodeModelCommand(place, by, order));
     const check = (applied: ApplyResult): void => {
       this.#chore(chore);
       assert.equal(formatResult(applied), model.apply(by, order, stampMs), JSON.stringify(order));
@@ -360,7 +371,7 @@ class Trio {
     this.leader.flush();
     this.#endFlush();
     this.follower.flush();
-    assert.deepEqual(bytesOf(this.follower), bytesOf(this.leader));
+    assert.deepEqual(dumpStoredUnits(this.follower), dumpStoredUnits(this.leader));
   }
 
   #chore(chore: number): void {
@@ -384,16 +395,16 @@ class Trio {
   }
 }
 
-function bytesOf(shard: Shard): string[] {
+function dumpStoredUnits(shard: Shard): string[] {
   const all: string[] = [];
   for (const [conversation, units] of shard.stored)
     for (const [key, unit] of units) all.push(`${conversation} ${key} ${hex(unit.value)}`);
   return all.sort();
 }
 
-function compareView(shard: Shard, place: Place, model: ModelConversation): void {
-  if (!shard.machine.isResident(place.id)) shard.load(place.id);
-  const view = shard.machine.view(place.id);
+function compareView(shard: Shard, conversation: TestConversation, model: ModelConversation): void {
+  if (!shard.machine.isResident(conversation.id)) shard.load(conversation.id);
+  const view = shard.machine.view(conversation.id);
   if (model.head === 0) {
     assert.equal(view, undefined);
     return;
@@ -415,25 +426,30 @@ function compareView(shard: Shard, place: Place, model: ModelConversation): void
   assert.deepEqual(
     members,
     model.isDirect
-      ? model.present.map((name) => hex(user(name))).sort()
-      : model.present.map((name) => hex(user(name))),
+      ? model.present.map((name) => hex(toUserId(name))).sort()
+      : model.present.map((name) => hex(toUserId(name))),
   );
   for (const name of USERS) {
-    compareMember(shard, place, model, name);
+    compareMember(shard, conversation, model, name);
     const from = Math.max(1, model.head - 4);
     const receipts = view.computeReceipts({ from, through: model.head });
     for (let sequence = from; sequence <= model.head; sequence++) {
-      const { of, delivered, read } = receipts.counts(sequence, user(name), user(name));
+      const { of, delivered, read } = receipts.counts(sequence, toUserId(name), toUserId(name));
       assert.deepEqual({ of, delivered, read }, model.countReceipts(sequence, name));
     }
   }
-  compareRows(shard, place, model);
+  compareRows(shard, conversation, model);
 }
 
-function compareMember(shard: Shard, place: Place, model: ModelConversation, name: string): void {
-  const view = shard.machine.view(place.id);
+function compareMember(
+  shard: Shard,
+  conversation: TestConversation,
+  model: ModelConversation,
+  name: string,
+): void {
+  const view = shard.machine.view(conversation.id);
   const member = model.members.get(name);
-  const raw = user(name);
+  const raw = toUserId(name);
   assert.equal(
     view?.getMembership(raw),
     member === undefined ? undefined : member.isPresent ? 'member' : 'left',
@@ -469,8 +485,8 @@ function compareMember(shard: Shard, place: Place, model: ModelConversation, nam
   );
 }
 
-function compareRows(shard: Shard, place: Place, model: ModelConversation): void {
-  const key = place.id.join();
+function compareRows(shard: Shard, conversation: TestConversation, model: ModelConversation): void {
+  const key = conversation.id.join();
   const rows = shard.rows.get(key) ?? [];
   let ordinal = 0;
   for (const [i, bytes] of rows.entries()) {
@@ -479,7 +495,7 @@ function compareRows(shard: Shard, place: Place, model: ModelConversation): void
     if (expected?.counts) ordinal += 1;
     assert.deepEqual(
       [row.sequence, row.timeMs, row.ordinal, hex(row.sender)],
-      [i + 1, expected?.timeMs, ordinal, hex(user(expected?.by ?? ''))],
+      [i + 1, expected?.timeMs, ordinal, hex(toUserId(expected?.by ?? ''))],
     );
   }
   for (const [sequence, change] of model.changes) {
@@ -489,13 +505,13 @@ function compareRows(shard: Shard, place: Place, model: ModelConversation): void
     assert.equal(overlay.editCount, change.edits.length);
     assert.equal(overlay.changeSequence, change.last);
     assert.equal(overlay.body.length > 0, change.deletedBy === 0 && change.edits.length > 0);
-    const view = shard.machine.view(place.id);
+    const view = shard.machine.view(conversation.id);
     const reactions = listReactors(overlay.rest, { from: 0, limit: 99, emoji: '' }).flatMap(
       ({ slot, emojis }) =>
         emojis.map((emoji) => `${emoji} ${hex(view?.getUserAt(slot) ?? new Uint8Array(0))}`),
     );
     const expected = [...change.reactions].flatMap(([emoji, who]) =>
-      [...who].map((name) => `${emoji} ${hex(user(name))}`),
+      [...who].map((name) => `${emoji} ${hex(toUserId(name))}`),
     );
     assert.deepEqual(reactions.sort(), expected.sort());
     assert.deepEqual(
@@ -515,7 +531,7 @@ describe('the conversation machine', () => {
     it(`${title} (${where}; R036, R138, R139, R140, G2, G3, G5, G6; CONTRACT §9 cases 17, 43, 45)`, () => {
       fc.assert(
         fc.property(fc.array(step, { minLength: 1, maxLength: 200, size: 'max' }), (steps) => {
-          const trio = new Trio(membersMax);
+          const trio = new ModelFixture(membersMax);
           for (const step of steps) trio.step(step);
           trio.settle();
           trio.compare();

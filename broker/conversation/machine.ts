@@ -230,7 +230,7 @@ export class PackedConversationMachine implements ConversationMachine {
     const originMs = getOriginTime(view);
     const lastMs = live.isKnown ? live.header.lastTimeMs : 0;
     this.#recentIds.advance(stamp);
-    const applying: ApplyContext = {
+    const context: ApplyContext = {
       live,
       targets: this.#targets,
       rowSpace: this.#rowSpace,
@@ -246,7 +246,7 @@ export class PackedConversationMachine implements ConversationMachine {
       isImported: originMs !== undefined,
       conversation: command.slice(COMMAND_OFFSET.key, COMMAND_OFFSET.key + 16),
     };
-    const applied = this.#withHold(dispatch(applying, command));
+    const applied = this.#withHold(dispatch(context, command));
     this.#updateChecksum(index, applied);
     this.#residents.unpin(resident);
     if (isControl(command)) this.#targets.unpin(resident);
@@ -381,51 +381,51 @@ export class PackedConversationMachine implements ConversationMachine {
   }
 }
 
-function dispatch(applying: ApplyContext, bytes: Uint8Array): ApplyResult {
+function dispatch(context: ApplyContext, bytes: Uint8Array): ApplyResult {
   const kind = commandKind(bytes);
-  if (kind === COMMAND_KIND.send) return applySend(applying, new SendView(bytes));
-  if (kind === COMMAND_KIND.mark) return applyMarker(applying, bytes);
-  const earlier = findEarlierChange(applying, bytes);
+  if (kind === COMMAND_KIND.send) return applySend(context, new SendView(bytes));
+  if (kind === COMMAND_KIND.mark) return applyMarker(context, bytes);
+  const earlier = findEarlierChange(context, bytes);
   if (earlier !== undefined) return earlier;
-  const applied = dispatchDecoded(applying, decodeCommand(bytes));
-  recordChange(applying, bytes, applied.answer);
+  const applied = dispatchDecoded(context, decodeCommand(bytes));
+  recordChange(context, bytes, applied.answer);
   return applied;
 }
 
-function dispatchDecoded(applying: ApplyContext, command: Command): ApplyResult {
+function dispatchDecoded(context: ApplyContext, command: Command): ApplyResult {
   switch (command.kind) {
     case COMMAND_KIND.createGroup:
-      return applying.isImported && applying.live.isCreated
-        ? applyLaterMembers(applying, command)
-        : applyCreateGroup(applying, command);
+      return context.isImported && context.live.isCreated
+        ? applyLaterMembers(context, command)
+        : applyCreateGroup(context, command);
     case COMMAND_KIND.addMembers:
-      return applying.isImported
-        ? applyImportedJoin(applying, command)
-        : applyAddMembers(applying, command);
+      return context.isImported
+        ? applyImportedJoin(context, command)
+        : applyAddMembers(context, command);
     case COMMAND_KIND.removeMember:
-      return applyRemoveMember(applying, command);
+      return applyRemoveMember(context, command);
     case COMMAND_KIND.setRole:
-      return applySetRole(applying, command);
+      return applySetRole(context, command);
     case COMMAND_KIND.updateConversation:
-      return applyUpdate(applying, command);
+      return applyUpdate(context, command);
     case COMMAND_KIND.closeConversation:
-      return applyClose(applying, command);
+      return applyClose(context, command);
     case COMMAND_KIND.setMyState:
-      return applyMyState(applying, command);
+      return applyMyState(context, command);
     case COMMAND_KIND.setBlock:
-      return applyBlock(applying, command);
+      return applyBlock(context, command);
     case COMMAND_KIND.trim:
-      return applyTrim(applying, command);
+      return applyTrim(context, command);
     case COMMAND_KIND.hideMessage:
-      return applyHide(applying, command);
+      return applyHide(context, command);
     case COMMAND_KIND.createInvite:
-      return applyCreateInvite(applying, command);
+      return applyCreateInvite(context, command);
     case COMMAND_KIND.revokeInvite:
-      return applyRevokeInvite(applying, command);
+      return applyRevokeInvite(context, command);
     case COMMAND_KIND.acceptInvite:
-      return applyAcceptInvite(applying, command);
+      return applyAcceptInvite(context, command);
     case COMMAND_KIND.forgetMember:
-      return applyForgetMember(applying, command);
+      return applyForgetMember(context, command);
     default:
       invariant(false, 'conversation.command-is-for-it', { kind: command.kind });
   }

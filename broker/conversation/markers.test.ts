@@ -16,7 +16,7 @@ import {
 
 describe('a read or delivery marker', () => {
   it('only moves forward and is clamped to the head (R015, CONTRACT §9 case 45)', () => {
-    const { shard, id, a, b, direct } = chat(3);
+    const { shard, id, a, b, direct } = createChat(3);
     assert.deepEqual(shard.mark(id, b, { delivered: 2 }).registers, [{ user: b, what: 'marks' }]);
     assert.equal(shard.mark(id, b, { delivered: 1 }).registers, undefined);
     assert.equal(shard.getMyView(id, b).deliveredThrough, 2);
@@ -28,7 +28,7 @@ describe('a read or delivery marker', () => {
   });
 
   it('implies delivery when it marks a read, and records the time', () => {
-    const { shard, id, b } = chat(3);
+    const { shard, id, b } = createChat(3);
     shard.mark(id, b, { read: 2 });
     const member = shard.machine.view(id)?.member(b, b);
     assert.equal(member?.readThrough, 2);
@@ -38,7 +38,7 @@ describe('a read or delivery marker', () => {
   });
 
   it('advances the last index for both users in a direct conversation, but only for the member in a group (DESIGN §4 Heads)', () => {
-    const { shard, id, b } = chat(1);
+    const { shard, id, b } = createChat(1);
     shard.mark(id, b, { read: 1 });
     assert.equal(shard.machine.view(id)?.lastIndex, shard.index);
     const group = shard.createGroup(testId(1), [testId(2)]).id;
@@ -61,7 +61,7 @@ describe('a read or delivery marker', () => {
   });
 
   it('is completed from rows if the state does not show how many are the user’s own (DESIGN §4 Counts)', () => {
-    const { shard, id, a, b, direct } = chat(2);
+    const { shard, id, a, b, direct } = createChat(2);
     direct.send(a, { flags: SEND_FLAG.silent });
     direct.send(b);
     direct.send(a);
@@ -76,7 +76,7 @@ describe('a read or delivery marker', () => {
   });
 
   it('needs no rows if all rows since the previous marker are alike, or if it is at the head', () => {
-    const { shard, id, b } = chat(9);
+    const { shard, id, b } = createChat(9);
     const needs = (read: number) =>
       shard.machine.getMarkerScanRange(buildMarkCommand(id, b, { read }));
     assert.deepEqual(needs(4), { from: 4, to: 4 });
@@ -88,7 +88,7 @@ describe('a read or delivery marker', () => {
   });
 
   it('counts only the rows that it saw if it was completed before in-flight rows', () => {
-    const { shard, id, a, b, direct } = chat(2);
+    const { shard, id, a, b, direct } = createChat(2);
     const entry = shard.propose(buildMarkCommand(id, b, { read: 2 }));
     direct.send(b);
     direct.send(a, { flags: SEND_FLAG.silent });
@@ -99,7 +99,7 @@ describe('a read or delivery marker', () => {
   });
 
   it('is counted correctly when markers and rows are written while its rows are being read', () => {
-    const { shard, id, a, b, direct } = chat(2);
+    const { shard, id, a, b, direct } = createChat(2);
     direct.send(b);
     direct.send(a, { flags: SEND_FLAG.silent });
     direct.send(b);
@@ -121,7 +121,7 @@ describe('a read or delivery marker', () => {
   });
 
   it('is rejected as retryable instead of being miscounted if it was not completed', () => {
-    const { shard, id, a, b, direct } = chat(1);
+    const { shard, id, a, b, direct } = createChat(1);
     direct.send(a, { flags: SEND_FLAG.silent });
     direct.send(a);
     const command = buildMarkCommand(id, b, { read: 2 });
@@ -133,7 +133,7 @@ describe('a read or delivery marker', () => {
 
 describe('unread counts', () => {
   it('count other users’ messages above the read marker, identically on every device and after a restart (R019, CONTRACT §9 case 43)', () => {
-    const { shard, id, a, b, direct } = chat(5);
+    const { shard, id, a, b, direct } = createChat(5);
     direct.send(b);
     assert.equal(shard.getMyView(id, b).unreadCount, 5);
     shard.mark(id, b, { read: 3 });
@@ -144,7 +144,7 @@ describe('unread counts', () => {
   });
 
   it('exclude silent messages, edits, deleted messages and server-generated rows', () => {
-    const { shard, id, a, b, direct } = chat(1);
+    const { shard, id, a, b, direct } = createChat(1);
     direct.send(a, { flags: SEND_FLAG.silent });
     direct.send(a, { bodyKind: BODY_KIND.edit, target: 1 });
     assert.equal(shard.getMyView(id, b).unreadCount, 1);
@@ -158,13 +158,13 @@ describe('unread counts', () => {
     const shard = new Shard();
     const [owner, late] = [testId(1), testId(2)];
     const { id } = shard.createGroup(owner, [], { historyAll: true });
-    const say = sender(shard, id, owner);
-    say();
-    say();
+    const send = createSender(shard, id, owner);
+    send();
+    send();
     const joined = getSequence(shard.add(id, owner, [late]));
     assert.equal(shard.getMyView(id, late).readThrough, joined);
     assert.equal(shard.getMyView(id, late).historyFrom, 1);
-    say();
+    send();
     assert.equal(shard.getMyView(id, late).unreadCount, 1);
   });
 
@@ -172,8 +172,8 @@ describe('unread counts', () => {
     const shard = new Shard();
     const [owner, member] = [testId(1), testId(2)];
     const { id } = shard.createGroup(owner, [member]);
-    const owns = sender(shard, id, owner);
-    const writes = sender(shard, id, member);
+    const owns = createSender(shard, id, owner);
+    const writes = createSender(shard, id, member);
     writes();
     owns();
     shard.remove(id, member, member);
@@ -193,10 +193,10 @@ describe('mentions', () => {
     const [owner, one, two, gone] = [testId(1), testId(2), testId(3), testId(4)];
     const { id } = shard.createGroup(owner, [one, two, gone]);
     shard.remove(id, gone, gone);
-    const say = sender(shard, id, owner);
-    say({ mentions: [one, one, owner, gone, testId(99)] });
-    say({ mentions: [one] });
-    say({ mentions: [two], flags: SEND_FLAG.silent });
+    const send = createSender(shard, id, owner);
+    send({ mentions: [one, one, owner, gone, testId(99)] });
+    send({ mentions: [one] });
+    send({ mentions: [two], flags: SEND_FLAG.silent });
     assert.equal(shard.getMyView(id, one).mentionCount, 2);
     assert.equal(shard.getMyView(id, two).mentionCount, 0);
     assert.equal(shard.getMyView(id, owner).mentionCount, 0);
@@ -210,10 +210,10 @@ describe('mentions', () => {
     const shard = new Shard();
     const [owner, one] = [testId(1), testId(2)];
     const { id } = shard.createGroup(owner, [one]);
-    const say = sender(shard, id, owner);
-    say({ flags: SEND_FLAG.mentionAll, mentions: [one] });
-    sender(shard, id, one)({ flags: SEND_FLAG.mentionAll });
-    say();
+    const send = createSender(shard, id, owner);
+    send({ flags: SEND_FLAG.mentionAll, mentions: [one] });
+    createSender(shard, id, one)({ flags: SEND_FLAG.mentionAll });
+    send();
     assert.equal(shard.getMyView(id, one).mentionCount, 1);
     assert.equal(shard.getMyView(id, owner).mentionCount, 1);
     shard.mark(id, one, { read: 2 });
@@ -225,8 +225,8 @@ describe('mentions', () => {
     const shard = new Shard();
     const [owner, one] = [testId(1), testId(2)];
     const { id } = shard.createGroup(owner, [one]);
-    const say = sender(shard, id, owner);
-    for (let i = 0; i < MENTIONS_MAX + 20; i++) say({ mentions: [one] });
+    const send = createSender(shard, id, owner);
+    for (let i = 0; i < MENTIONS_MAX + 20; i++) send({ mentions: [one] });
     assert.equal(shard.getMyView(id, one).mentionCount, MENTIONS_MAX);
     shard.mark(id, one, { read: 1 + MENTIONS_MAX });
     assert.equal(shard.getMyView(id, one).mentionCount, 20);
@@ -239,7 +239,7 @@ describe('receipts', () => {
     const owner = testId(1);
     const members = Array.from({ length: 49 }, (_, i) => testId(i + 2));
     const { id } = shard.createGroup(owner, members);
-    const sequence = getSequence(sender(shard, id, owner)());
+    const sequence = getSequence(createSender(shard, id, owner)());
     for (const member of members.slice(0, 30)) shard.mark(id, member, { delivered: sequence });
     for (const member of members.slice(0, 10)) shard.mark(id, member, { read: sequence });
     const counts = () => getReceiptCounts(shard.machine.view(id), { sequence, sender: owner });
@@ -251,7 +251,7 @@ describe('receipts', () => {
   });
 
   it('count the other user for the first message of a direct conversation', () => {
-    const { shard, id, a, b } = chat(1);
+    const { shard, id, a, b } = createChat(1);
     assert.deepEqual(getReceiptCounts(shard.machine.view(id), { sequence: 1, sender: a }), {
       of: 1,
       delivered: 0,
@@ -271,7 +271,7 @@ describe('members who hide their read receipts', () => {
     const shard = new Shard();
     const [owner, shy, open] = [testId(1), testId(2), testId(3)];
     const { id } = shard.createGroup(owner, [shy, open]);
-    const sequence = getSequence(sender(shard, id, owner)());
+    const sequence = getSequence(createSender(shard, id, owner)());
     shard.mark(id, shy, { read: sequence, hidesReads: true });
     shard.mark(id, open, { read: sequence });
     const view = shard.machine.view(id);
@@ -297,7 +297,7 @@ describe('members who hide their read receipts', () => {
   });
 
   it('do not reveal a read through the timing of updates to others', () => {
-    const { shard, id, a, b, direct } = chat(1);
+    const { shard, id, a, b, direct } = createChat(1);
     shard.mark(id, b, { delivered: 1, hidesReads: true });
     const lastIndex = shard.machine.view(id)?.lastIndex;
     const { registers } = shard.mark(id, b, { read: 1, hidesReads: true });
@@ -309,7 +309,7 @@ describe('members who hide their read receipts', () => {
   });
 
   it('become visible again with the next marker that is not hidden, even if it does not advance', () => {
-    const { shard, id, a, b } = chat(1);
+    const { shard, id, a, b } = createChat(1);
     shard.mark(id, b, { read: 1, hidesReads: true });
     assert.equal(shard.machine.view(id)?.member(b, a)?.readThrough, 0);
     shard.mark(id, b, { read: 1 });
@@ -317,7 +317,7 @@ describe('members who hide their read receipts', () => {
   });
 });
 
-function chat(messages: number): {
+function createChat(messages: number): {
   readonly shard: Shard;
   readonly id: Uint8Array;
   readonly a: Uint8Array;
@@ -337,7 +337,7 @@ type SendMessage = (options?: {
   readonly target?: number;
 }) => ReturnType<Shard['send']>;
 
-function sender(shard: Shard, to: Uint8Array, from: Uint8Array): SendMessage {
+function createSender(shard: Shard, to: Uint8Array, from: Uint8Array): SendMessage {
   const outbox = shard.createOutbox();
   let last = 0;
   return (options = {}) => {
@@ -351,11 +351,11 @@ describe('a message deleted before it was read', () => {
     const shard = new Shard();
     const [owner, one, two] = [testId(1), testId(2), testId(3)];
     const { id } = shard.createGroup(owner, [one, two]);
-    const say = sender(shard, id, owner);
+    const send = createSender(shard, id, owner);
     const sequences = [
-      say({ mentions: [one] }),
-      say({ flags: SEND_FLAG.countable | SEND_FLAG.mentionAll }),
-      say({ mentions: [one, two] }),
+      send({ mentions: [one] }),
+      send({ flags: SEND_FLAG.countable | SEND_FLAG.mentionAll }),
+      send({ mentions: [one, two] }),
     ].map(getSequence);
     shard.mark(id, two, { read: sequences[0] ?? 0 });
     const unread = (): number[][] =>
@@ -368,7 +368,7 @@ describe('a message deleted before it was read', () => {
       [3, 3],
       [2, 2],
     ]);
-    const take = (sequence = 0): unknown => say({ bodyKind: BODY_KIND.delete, target: sequence });
+    const take = (sequence = 0): unknown => send({ bodyKind: BODY_KIND.delete, target: sequence });
     take(sequences[0]);
     assert.deepEqual(unread(), [
       [0, 0],
@@ -384,7 +384,7 @@ describe('a message deleted before it was read', () => {
       [0, 0],
       [0, 0],
     ]);
-    say();
+    send();
     assert.deepEqual(unread()[1], [1, 0]);
     // Reading past a deleted message does not subtract it twice.
     shard.mark(id, one, { read: sequences[1] ?? 0 });
@@ -392,7 +392,7 @@ describe('a message deleted before it was read', () => {
   });
 
   it('is remembered until every member has read past it, up to the latest 256', () => {
-    const { shard, id, a, b, direct } = chat(DELETED_UNREAD_MAX + 10);
+    const { shard, id, a, b, direct } = createChat(DELETED_UNREAD_MAX + 10);
     const headerBytes = (): number =>
       shard.flush().find(({ kind }) => kind === 0)?.value.length ?? assert.fail('it was changed');
     const before = headerBytes();

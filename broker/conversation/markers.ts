@@ -37,13 +37,13 @@ interface MarkerPoint {
   readonly ownMentionAll: number;
 }
 
-export function applyMarker(applying: ApplyContext, command: Uint8Array): ApplyResult {
-  const { live, conversation } = applying;
+export function applyMarker(context: ApplyContext, command: Uint8Array): ApplyResult {
+  const { live, conversation } = context;
   if (!live.isCreated || !live.seekUser(command, COMMAND_OFFSET.caller))
-    return reject(applying, unknownConversationError());
+    return reject(context, unknownConversationError());
   const { member, header } = live;
   if (!member.isPresent)
-    return reject(applying, createRejection('NOT_A_MEMBER', 'you are no longer a member'));
+    return reject(context, createRejection('NOT_A_MEMBER', 'you are no longer a member'));
   live.openSender(member.slot);
   const { delivered, read } = readRequestedMarkers(live, command);
   const hidesReads =
@@ -54,30 +54,30 @@ export function applyMarker(applying: ApplyContext, command: Uint8Array): ApplyR
     const point = readCompletedPoint(live, command) ?? derivePoint(live, read);
     if (point === undefined)
       return reject(
-        applying,
+        context,
         createRejection('OVERLOADED', 'the marker was not saved: retry', { retryAfterMs: 1000 }),
       );
-    advanceReadMarker(applying, point);
-  } else if (!isDelivery && !isHidingNew) return { conversation, answer: registerResult(applying) };
+    advanceReadMarker(context, point);
+  } else if (!isDelivery && !isHidingNew) return { conversation, answer: registerResult(context) };
   if (isDelivery) {
     member.deliveredThrough = delivered;
-    member.deliveredTimeMs = applying.nowMs;
+    member.deliveredTimeMs = context.nowMs;
   }
   member.setFlag(MEMBER_FLAG.hidesReads, hidesReads);
-  member.ownChangeIndex = applying.index;
+  member.ownChangeIndex = context.index;
   // If read receipts are hidden, do not send anything to other users, because the timing of a push would reveal when
   // the message was read.
   const isSeen = (isDelivery || isHidingNew || !hidesReads) && !header.hasFrozen;
   // In a direct conversation, the peer sees the marker. In a group, authors only receive counts, and nothing else
   // changes.
   if (header.isDirect && isSeen) {
-    header.lastIndex = applying.index;
+    header.lastIndex = context.index;
     live.markHeaderDirty();
   }
   live.markMemberDirty(member.slot);
   return {
     conversation,
-    answer: registerResult(applying),
+    answer: registerResult(context),
     registers: [{ user: member.user.slice(), what: isSeen ? 'marks' : 'hiddenMarks' }],
   };
 }
@@ -283,13 +283,13 @@ function getSentCounts(live: LiveConversation): SentCounts {
     : { own: sender.own, ownMentionAll: sender.ownMentionAll };
 }
 
-function advanceReadMarker(applying: ApplyContext, point: MarkerPoint): void {
-  const { live } = applying;
+function advanceReadMarker(context: ApplyContext, point: MarkerPoint): void {
+  const { live } = context;
   const { member } = live;
   if (point.readThrough <= member.readThrough) return;
   live.mentions.drop(member.slot, point.readThrough);
   member.readThrough = point.readThrough;
-  member.readTimeMs = applying.nowMs;
+  member.readTimeMs = context.nowMs;
   member.ordinalAtRead = point.ordinal;
   member.ownAtRead = point.own;
   member.mentionAllAtRead = point.mentionAll;

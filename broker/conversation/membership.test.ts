@@ -109,9 +109,9 @@ describe('a group', () => {
   it('stops iterating over members when the callback asks it to', () => {
     const shard = new Shard();
     const { id } = shard.createGroup(OWNER, [ONE, TWO]);
-    let told = 0;
-    shard.machine.view(id)?.forEachMember(() => ++told < 2);
-    assert.equal(told, 2);
+    let visited = 0;
+    shard.machine.view(id)?.forEachMember(() => ++visited < 2);
+    assert.equal(visited, 2);
   });
 });
 
@@ -342,36 +342,36 @@ describe('group settings', () => {
   it('throttle members in slow mode and tell them when to retry', () => {
     const shard = new Shard();
     const { id } = shard.createGroup(OWNER, [ONE], { slowModeMs: 10_000 });
-    const say = (from: Uint8Array, clientSeq: number) =>
+    const send = (from: Uint8Array, clientSeq: number) =>
       shard.send({ to: id, from, outbox: testId(1, 7), clientSeq, after: clientSeq - 1 });
-    say(ONE, 1);
+    send(ONE, 1);
     shard.nowMs += 4_000;
-    assertRejected(say(ONE, 2), 'SLOW_MODE', { retryAfterMs: 5_999 });
-    say(OWNER, 1);
-    getSequence(say(OWNER, 2));
+    assertRejected(send(ONE, 2), 'SLOW_MODE', { retryAfterMs: 5_999 });
+    send(OWNER, 1);
+    getSequence(send(OWNER, 2));
     shard.nowMs += 6_000;
-    getSequence(say(ONE, 2));
+    getSequence(send(ONE, 2));
   });
 
   it('throttle members by real time, even while timestamps wait for a corrected clock to catch up', () => {
     const shard = new Shard();
     const { id } = shard.createGroup(OWNER, [ONE], { slowModeMs: 10_000 });
-    const say = (clientSeq: number) =>
+    const send = (clientSeq: number) =>
       shard.send({ to: id, from: ONE, outbox: testId(1, 7), clientSeq, after: clientSeq - 1 });
-    getSequence(say(1));
+    getSequence(send(1));
     // Timestamps are frozen two hours ahead while the clock advances.
     shard.aheadMs = 7_200_000;
-    getSequence(say(2));
+    getSequence(send(2));
     shard.aheadMs -= 4_000;
-    assertRejected(say(3), 'SLOW_MODE', { retryAfterMs: 5_999 });
+    assertRejected(send(3), 'SLOW_MODE', { retryAfterMs: 5_999 });
     shard.aheadMs -= 6_000;
-    getSequence(say(3));
+    getSequence(send(3));
     // Timestamps move back to match the clock.
     shard.nowMs -= shard.aheadMs;
     shard.aheadMs = 0;
-    assertRejected(say(4), 'SLOW_MODE');
+    assertRejected(send(4), 'SLOW_MODE');
     shard.nowMs += 10_000;
-    getSequence(say(4));
+    getSequence(send(4));
   });
 });
 

@@ -35,21 +35,21 @@ import { endUserInvitations } from './invite-commands.ts';
 import { MEMBER_FLAG } from './member.ts';
 import { getMembersMax, encryptionMismatchError } from './encrypted-rows.ts';
 
-export function applyAddMembers(applying: ApplyContext, command: AddMembersCommand): ApplyResult {
-  const { live, conversation, nowMs } = applying;
+export function applyAddMembers(context: ApplyContext, command: AddMembersCommand): ApplyResult {
+  const { live, conversation, nowMs } = context;
   const { caller, role } = command;
   const forbidden =
-    checkMembership(applying, caller) ??
-    authorizeAdd(applying, role) ??
-    checkVersion(applying, command);
-  if (forbidden !== undefined) return reject(applying, forbidden);
+    checkMembership(context, caller) ??
+    authorizeAdd(context, role) ??
+    checkVersion(context, command);
+  if (forbidden !== undefined) return reject(context, forbidden);
   const inviterSlot = live.member.slot;
-  const absent = dedupeUsers(command.users).filter((user) => !isPresent(applying, user));
-  if (absent.length === 0) return noopResult(applying);
-  const membersMax = getMembersMax(applying.settings, live.header.isSealed);
+  const absent = dedupeUsers(command.users).filter((user) => !isPresent(context, user));
+  if (absent.length === 0) return noopResult(context);
+  const membersMax = getMembersMax(context.settings, live.header.isSealed);
   if (live.header.memberCount + absent.length > membersMax)
-    return reject(applying, groupFullError(membersMax));
-  const { row, sequence } = appendMemberFact(applying, 'added', {
+    return reject(context, groupFullError(membersMax));
+  const { row, sequence } = appendMemberFact(context, 'added', {
     by: caller,
     role,
     users: absent,
@@ -61,28 +61,25 @@ export function applyAddMembers(applying: ApplyContext, command: AddMembersComma
     live.join(slot, { sequence, timeMs: nowMs, role, inviterSlot, historyFrom });
     return { user: user.slice(), joined: true, sequence };
   });
-  return { conversation, answer: commitResult(applying, sequence), row, members };
+  return { conversation, answer: commitResult(context, sequence), row, members };
 }
 
 /**
  * Handles a repeated group import. Users who have since joined the source group are added, but users who left this
  * group are not re-added.
  */
-export function applyLaterMembers(
-  applying: ApplyContext,
-  command: CreateGroupCommand,
-): ApplyResult {
-  const { live, conversation } = applying;
+export function applyLaterMembers(context: ApplyContext, command: CreateGroupCommand): ApplyResult {
+  const { live, conversation } = context;
   const strangers = dedupeUsers(command.members).filter((user) => !live.seekUser(user));
   if (strangers.length === 0) {
     const { createTimeMs: timeMs } = live.header;
     return { conversation, answer: { is: 'commit', sequence: 1, timeMs, replayed: true } };
   }
-  const isStrict = applying.settings.featureLevel >= FEATURE_LEVEL.hardening;
-  if (isStrict && live.header.isSealed) return reject(applying, encryptionMismatchError());
+  const isStrict = context.settings.featureLevel >= FEATURE_LEVEL.hardening;
+  if (isStrict && live.header.isSealed) return reject(context, encryptionMismatchError());
   const readsAll = !isStrict || (live.header.settings & SETTINGS_BIT.historyAll) !== 0;
   return joinImported(
-    applying,
+    context,
     { by: command.caller, role: ROLE.member, users: strangers },
     readsAll,
   );
@@ -93,30 +90,30 @@ export function applyLaterMembers(
  * members are skipped, so an import can safely repeat the command. This command is only proposed at feature level
  * `hardening`.
  */
-export function applyImportedJoin(applying: ApplyContext, command: AddMembersCommand): ApplyResult {
-  const { live } = applying;
+export function applyImportedJoin(context: ApplyContext, command: AddMembersCommand): ApplyResult {
+  const { live } = context;
   const { caller: by, role } = command;
-  if (!live.isCreated) return reject(applying, unknownConversationError());
-  if (live.header.isDirect) return reject(applying, directMembersError());
+  if (!live.isCreated) return reject(context, unknownConversationError());
+  if (live.header.isDirect) return reject(context, directMembersError());
   if (!isRole(role))
-    return reject(applying, createRejection('BAD_FIELD', 'unknown role', { field: 'role' }));
+    return reject(context, createRejection('BAD_FIELD', 'unknown role', { field: 'role' }));
   const users = dedupeUsers(command.users).filter((user) => !live.seekUser(user));
-  if (users.length === 0) return noopResult(applying);
-  if (live.header.isSealed) return reject(applying, encryptionMismatchError());
-  return joinImported(applying, { by, role, users }, false);
+  if (users.length === 0) return noopResult(context);
+  if (live.header.isSealed) return reject(context, encryptionMismatchError());
+  return joinImported(context, { by, role, users }, false);
 }
 
 function joinImported(
-  applying: ApplyContext,
+  context: ApplyContext,
   added: { readonly by: Uint8Array; readonly role: number; readonly users: readonly Uint8Array[] },
   readsAll: boolean,
 ): ApplyResult {
-  const { live, nowMs, conversation } = applying;
+  const { live, nowMs, conversation } = context;
   const { role, users } = added;
-  const membersMax = getMembersMax(applying.settings, live.header.isSealed);
+  const membersMax = getMembersMax(context.settings, live.header.isSealed);
   if (live.header.memberCount + users.length > membersMax)
-    return reject(applying, groupFullError(membersMax));
-  const { row, sequence } = appendMemberFact(applying, 'added', added);
+    return reject(context, groupFullError(membersMax));
+  const { row, sequence } = appendMemberFact(context, 'added', added);
   const historyFrom = readsAll ? 1 : sequence;
   const members = users.map((user): MembershipChange => {
     const known = live.findSlot(user, 0);
@@ -124,42 +121,42 @@ function joinImported(
     live.join(slot, { sequence, timeMs: nowMs, role, inviterSlot: -1, historyFrom });
     return { user: user.slice(), joined: true, sequence };
   });
-  return { conversation, answer: commitResult(applying, sequence), row, members };
+  return { conversation, answer: commitResult(context, sequence), row, members };
 }
 
 /** Removing yourself is the same as leaving. Removing a former member succeeds but does not append a row. */
 export function applyRemoveMember(
-  applying: ApplyContext,
+  context: ApplyContext,
   command: RemoveMemberCommand,
 ): ApplyResult {
-  const { live, conversation } = applying;
+  const { live, conversation } = context;
   const { caller, user } = command;
   const leaves = sameBytes(caller, user);
-  const stranger = checkMembership(applying, caller);
+  const stranger = checkMembership(context, caller);
   if (stranger !== undefined)
     return leaves && stranger.reason === 'NOT_A_MEMBER'
-      ? { conversation, answer: replayLeave(applying) }
-      : reject(applying, stranger);
-  if (live.header.isDirect) return reject(applying, directMembersError());
+      ? { conversation, answer: replayLeave(context) }
+      : reject(context, stranger);
+  if (live.header.isDirect) return reject(context, directMembersError());
   const callerRole = live.member.role;
-  if (!leaves && !isOwnerOrAdmin(callerRole)) return reject(applying, roleRequiredError());
-  const stale = checkVersion(applying, command);
-  if (stale !== undefined) return reject(applying, stale);
-  if (!isPresent(applying, user)) return noopResult(applying);
+  if (!leaves && !isOwnerOrAdmin(callerRole)) return reject(context, roleRequiredError());
+  const stale = checkVersion(context, command);
+  if (stale !== undefined) return reject(context, stale);
+  if (!isPresent(context, user)) return noopResult(context);
   live.seekUser(user);
   const { role } = live.member;
   if (!leaves && callerRole === ROLE.admin && isOwnerOrAdmin(role))
-    return reject(applying, roleRequiredError());
-  if (leaves && isLastOwner(applying)) return reject(applying, lastOwnerError());
+    return reject(context, roleRequiredError());
+  if (leaves && isLastOwner(context)) return reject(context, lastOwnerError());
   const change = leaves ? 'left' : 'removed';
-  const { row, sequence } = appendMemberFact(applying, change, { by: caller, role, users: [user] });
+  const { row, sequence } = appendMemberFact(context, change, { by: caller, role, users: [user] });
   live.seekUser(user);
   live.leave(sequence);
-  if (!leaves && applying.settings.featureLevel >= FEATURE_LEVEL.groups)
+  if (!leaves && context.settings.featureLevel >= FEATURE_LEVEL.groups)
     live.member.setFlag(MEMBER_FLAG.removed, true);
-  endUserInvitations(applying, user);
+  endUserInvitations(context, user);
   const members = [{ user: user.slice(), joined: false, sequence }];
-  return { conversation, answer: commitResult(applying, sequence), row, members };
+  return { conversation, answer: commitResult(context, sequence), row, members };
 }
 
 /**
@@ -167,11 +164,11 @@ export function applyRemoveMember(
  * is closed, because no one would read the other user's messages. The member's own settings and timestamps are cleared.
  */
 export function applyForgetMember(
-  applying: ApplyContext,
+  context: ApplyContext,
   { user }: ForgetMemberCommand,
 ): ApplyResult {
-  const { live, conversation } = applying;
-  if (!live.isCreated || !live.seekUser(user)) return reject(applying, unknownConversationError());
+  const { live, conversation } = context;
+  if (!live.isCreated || !live.seekUser(user)) return reject(context, unknownConversationError());
   const { header, member } = live;
   const { slot } = member;
   live.mentions.drop(slot, Number.MAX_SAFE_INTEGER);
@@ -180,46 +177,46 @@ export function applyForgetMember(
   member.clearPrivateState();
   live.markMemberDirty(slot);
   if (header.isDirect) {
-    if (header.isClosed) return noopResult(applying);
+    if (header.isClosed) return noopResult(context);
     header.flags |= HEADER_FLAG.closed;
     const facts = { is: 'update', fields: ['closed'], name: '', closed: true } as const;
-    const { row, sequence } = appendFacts(applying, user, facts);
-    return { conversation, answer: commitResult(applying, sequence), row, resourceChanged: true };
+    const { row, sequence } = appendFacts(context, user, facts);
+    return { conversation, answer: commitResult(context, sequence), row, resourceChanged: true };
   }
-  if (!member.isPresent) return noopResult(applying);
+  if (!member.isPresent) return noopResult(context);
   const left = { by: user, role: member.role, users: [user] };
-  const { row, sequence } = appendMemberFact(applying, 'left', left);
+  const { row, sequence } = appendMemberFact(context, 'left', left);
   live.seekMember(slot);
   live.leave(sequence);
-  endUserInvitations(applying, user);
+  endUserInvitations(context, user);
   const members = [{ user: user.slice(), joined: false, sequence }];
-  return { conversation, answer: commitResult(applying, sequence), row, members };
+  return { conversation, answer: commitResult(context, sequence), row, members };
 }
 
-export function applySetRole(applying: ApplyContext, command: SetRoleCommand): ApplyResult {
-  const { live, conversation } = applying;
+export function applySetRole(context: ApplyContext, command: SetRoleCommand): ApplyResult {
+  const { live, conversation } = context;
   const { caller, user, role } = command;
-  const forbidden = authorizeChange(applying, caller, true) ?? checkVersion(applying, command);
-  if (forbidden !== undefined) return reject(applying, forbidden);
+  const forbidden = authorizeChange(context, caller, true) ?? checkVersion(context, command);
+  if (forbidden !== undefined) return reject(context, forbidden);
   if (!isRole(role))
-    return reject(applying, createRejection('BAD_FIELD', 'unknown role', { field: 'role' }));
-  if (!isPresent(applying, user))
-    return reject(applying, createRejection('USER_UNKNOWN', 'not a member of this group'));
+    return reject(context, createRejection('BAD_FIELD', 'unknown role', { field: 'role' }));
+  if (!isPresent(context, user))
+    return reject(context, createRejection('USER_UNKNOWN', 'not a member of this group'));
   live.seekUser(user);
-  if (live.member.role === role) return noopResult(applying);
+  if (live.member.role === role) return noopResult(context);
   if (live.member.role === ROLE.guest && live.member.invitation > 0)
-    return reject(applying, createRejection('ROLE_REQUIRED', "a guest's role cannot be changed"));
+    return reject(context, createRejection('ROLE_REQUIRED', "a guest's role cannot be changed"));
   // Owners may demote each other, but the last owner must promote another owner first.
-  if (isLastOwner(applying)) return reject(applying, lastOwnerError());
-  const { row, sequence } = appendMemberFact(applying, 'role', { by: caller, role, users: [user] });
+  if (isLastOwner(context)) return reject(context, lastOwnerError());
+  const { row, sequence } = appendMemberFact(context, 'role', { by: caller, role, users: [user] });
   live.seekUser(user);
   live.setRole(role);
-  endUserInvitations(applying, user);
-  return { conversation, answer: commitResult(applying, sequence), row, resourceChanged: true };
+  endUserInvitations(context, user);
+  return { conversation, answer: commitResult(context, sequence), row, resourceChanged: true };
 }
 
-function authorizeAdd(applying: ApplyContext, role: number): Rejection | undefined {
-  const { header, member } = applying.live;
+function authorizeAdd(context: ApplyContext, role: number): Rejection | undefined {
+  const { header, member } = context.live;
   if (header.isDirect) return directMembersError();
   if (!isRole(role)) return createRejection('BAD_FIELD', 'unknown role', { field: 'role' });
   const membersToo = (header.settings & SETTINGS_BIT.addMembersToo) !== 0;
@@ -234,16 +231,16 @@ function authorizeAdd(applying: ApplyContext, role: number): Rejection | undefin
 }
 
 function appendMemberFact(
-  applying: ApplyContext,
+  context: ApplyContext,
   change: MemberChange,
   what: { readonly by: Uint8Array; readonly role: number; readonly users: readonly Uint8Array[] },
 ): { readonly row: Uint8Array; readonly sequence: number } {
-  return appendFacts(applying, what.by, { is: 'member', change, ...what });
+  return appendFacts(context, what.by, { is: 'member', change, ...what });
 }
 
 /** Whether the user is a current member. Does not move the member cursor. */
-function isPresent(applying: ApplyContext, user: Uint8Array): boolean {
-  const { live } = applying;
+function isPresent(context: ApplyContext, user: Uint8Array): boolean {
+  const { live } = context;
   const before = live.member.slot;
   const isMember = live.seekUser(user) && live.member.isPresent;
   live.seekMember(before);
@@ -251,8 +248,8 @@ function isPresent(applying: ApplyContext, user: Uint8Array): boolean {
 }
 
 /** Whether the selected member is the only owner of a group that has other members. */
-function isLastOwner(applying: ApplyContext): boolean {
-  const { header, member } = applying.live;
+function isLastOwner(context: ApplyContext): boolean {
+  const { header, member } = context.live;
   return member.role === ROLE.owner && header.ownerCount === 1 && header.memberCount > 1;
 }
 

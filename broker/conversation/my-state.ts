@@ -9,10 +9,10 @@ import { checkMembership } from './group.ts';
 import { MEMBER_FLAG, type MemberCursor } from './member.ts';
 import { U48_MAX } from './packed.ts';
 
-export function applyMyState(applying: ApplyContext, command: SetMyStateCommand): ApplyResult {
-  const { live, conversation, index } = applying;
-  const stranger = checkMembership(applying, command.caller);
-  if (stranger !== undefined) return reject(applying, stranger);
+export function applyMyState(context: ApplyContext, command: SetMyStateCommand): ApplyResult {
+  const { live, conversation, index } = context;
+  const stranger = checkMembership(context, command.caller);
+  if (stranger !== undefined) return reject(context, stranger);
   const { member, header } = live;
   setFlags(member, command);
   if (command.notify !== undefined) member.notify = command.notify & 255;
@@ -30,7 +30,7 @@ export function applyMyState(applying: ApplyContext, command: SetMyStateCommand)
   live.markMemberDirty(slot);
   return {
     conversation,
-    answer: registerResult(applying),
+    answer: registerResult(context),
     registers: [{ user: member.user.slice(), what: 'settings' }],
   };
 }

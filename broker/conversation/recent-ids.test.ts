@@ -46,14 +46,14 @@ class Publisher {
   }
 }
 
-function newShard(recentIdsMax = RECENT_IDS_MAX): Shard {
+function createShard(recentIdsMax = RECENT_IDS_MAX): Shard {
   const shard = new Shard({ recentIdsMax });
   shard.settings({});
   return shard;
 }
 
 /** Advances time while other users keep sending messages, as on a busy shard. */
-function passTime(shard: Shard, durationMs: number): void {
+function advanceTime(shard: Shard, durationMs: number): void {
   const other = new DirectFixture(shard);
   for (let leftMs = durationMs; leftMs > 0; leftMs -= 1000) {
     shard.nowMs += 999;
@@ -61,7 +61,7 @@ function passTime(shard: Shard, durationMs: number): void {
   }
 }
 
-function storedPages(shard: Shard): number[] {
+function getStoredPages(shard: Shard): number[] {
   shard.flush();
   const units = [...(shard.stored.get(testId(0, 5).join())?.values() ?? [])];
   return units.filter(({ kind }) => kind === 1).map(({ page }) => page);
@@ -69,21 +69,21 @@ function storedPages(shard: Shard): number[] {
 
 describe('recent message ids', () => {
   it('deduplicate 3,000 sends retried ten minutes later, after an eviction and a restart', () => {
-    const publisher = new Publisher(newShard());
+    const publisher = new Publisher(createShard());
     const { shard } = publisher;
     const sent = publisher.sendRange(1, 3000);
     shard.flush();
     assert.ok(shard.machine.evict(sent[0]?.conversation ?? assert.fail()));
-    passTime(shard, 5 * MINUTE_MS);
+    advanceTime(shard, 5 * MINUTE_MS);
     shard.restart();
-    passTime(shard, 5 * MINUTE_MS);
+    advanceTime(shard, 5 * MINUTE_MS);
     for (const [i, original] of sent.entries()) assertReplayed(publisher.send(i + 1), original);
     assertRejected(publisher.send(1, 'other content'), 'IDEMPOTENCY_CONFLICT');
     assert.equal(getSequence(publisher.send(3001)), 3001);
   });
 
   it('belong to one sender in one conversation', () => {
-    const shard = newShard();
+    const shard = createShard();
     new Publisher(shard, 11, 12).sendRange(1, 100);
     for (const other of [new Publisher(shard, 12, 11), new Publisher(shard, 11, 13)]) {
       other.send(500);
@@ -92,17 +92,17 @@ describe('recent message ids', () => {
   });
 
   it('expire, and leave nothing stored', () => {
-    const publisher = new Publisher(newShard());
+    const publisher = new Publisher(createShard());
     publisher.sendRange(1, 600);
-    assert.deepEqual(storedPages(publisher.shard), [0, 1, 2]);
-    passTime(publisher.shard, 12 * MINUTE_MS);
-    assert.deepEqual(storedPages(publisher.shard), []);
+    assert.deepEqual(getStoredPages(publisher.shard), [0, 1, 2]);
+    advanceTime(publisher.shard, 12 * MINUTE_MS);
+    assert.deepEqual(getStoredPages(publisher.shard), []);
     assert.equal(getSequence(publisher.send(1)), 601);
-    assert.deepEqual(storedPages(publisher.shard), [0]);
+    assert.deepEqual(getStoredPages(publisher.shard), [0]);
   });
 
   it('survive an outage of hours, but not of a day', () => {
-    const publisher = new Publisher(newShard());
+    const publisher = new Publisher(createShard());
     const first = publisher.send(1);
     publisher.sendRange(2, 100);
     publisher.shard.nowMs += DAY_MS / 2;
@@ -115,15 +115,15 @@ describe('recent message ids', () => {
   });
 
   it('still expire after the clock was set back', () => {
-    const publisher = new Publisher(newShard());
+    const publisher = new Publisher(createShard());
     publisher.send(1);
     publisher.shard.nowMs -= 30 * DAY_MS;
-    passTime(publisher.shard, 12 * MINUTE_MS);
-    assert.deepEqual(storedPages(publisher.shard), []);
+    advanceTime(publisher.shard, 12 * MINUTE_MS);
+    assert.deepEqual(getStoredPages(publisher.shard), []);
   });
 
   it('cover an import whose rows are years apart', () => {
-    const publisher = new Publisher(newShard());
+    const publisher = new Publisher(createShard());
     const importRow = (id: number): ApplyResult => {
       const command = publisher.command(id);
       setOriginTime(command, 1_000_000_000_000 + id * 10 * DAY_MS);
@@ -135,7 +135,7 @@ describe('recent message ids', () => {
   });
 
   it('cover a group change that a gateway retries after 100 sends by the same user', () => {
-    const shard = newShard();
+    const shard = createShard();
     const [caller, user] = [testId(1), testId(2)];
     const { id: key } = shard.createGroup(caller, []);
     const kind = COMMAND_KIND.addMembers;
@@ -148,7 +148,7 @@ describe('recent message ids', () => {
   });
 
   it('flush only the changed pages, and nothing for sends with an outbox', () => {
-    const publisher = new Publisher(newShard());
+    const publisher = new Publisher(createShard());
     const { shard } = publisher;
     const flushedPages = (): number[] =>
       shard.flush().flatMap(({ kind, page }) => (kind === 1 ? [page] : []));
@@ -156,7 +156,7 @@ describe('recent message ids', () => {
     assert.equal(flushedPages().length, 11);
     publisher.send(2601);
     assert.deepEqual(flushedPages(), [10]);
-    passTime(shard, 2000);
+    advanceTime(shard, 2000);
     assert.deepEqual(flushedPages(), []);
   });
 
@@ -166,13 +166,13 @@ describe('recent message ids', () => {
     const publisher = new Publisher(shard);
     publisher.sendRange(1, 65);
     assert.equal(getSequence(publisher.send(1)), 66);
-    assert.deepEqual(storedPages(shard), []);
+    assert.deepEqual(getStoredPages(shard), []);
   });
 });
 
 describe('a shard that has no room for more recent ids', () => {
   it('throttles a bulk sender, and accepts its retry once ids have expired', () => {
-    const publisher = new Publisher(newShard(160));
+    const publisher = new Publisher(createShard(160));
     const first = publisher.send(1);
     publisher.sendRange(2, 140);
     const details = { limit: 'recentIds', retryAfterMs: TICK_MS - 140 };
@@ -189,7 +189,7 @@ describe('a shard that has no room for more recent ids', () => {
   });
 
   it('accepts other senders up to the limit, and sends with an outbox beyond it', () => {
-    const shard = newShard(160);
+    const shard = createShard(160);
     new Publisher(shard).sendRange(1, 200);
     const other = new Publisher(shard, 13, 14);
     assert.equal(other.sendRange(1, 20).map(getSequence).at(-1), 20);
@@ -210,7 +210,7 @@ describe('a stored page of recent ids', () => {
     .replaceAll(' ', '');
 
   it('matches the expected bytes', () => {
-    const publisher = new Publisher(newShard());
+    const publisher = new Publisher(createShard());
     publisher.send(1);
     publisher.shard.flush();
     publisher.shard.nowMs += TICK_MS;

@@ -16,12 +16,12 @@ import {
 const [OWNER, ADMIN, MEMBER] = [testId(1), testId(2), testId(3)];
 const DAY_MS = 24 * 3_600_000;
 
-function forget(shard: Shard, key: Uint8Array, user: Uint8Array): ApplyResult {
+function forgetMember(shard: Shard, key: Uint8Array, user: Uint8Array): ApplyResult {
   const kind = COMMAND_KIND.forgetMember;
   return shard.apply(encodeCommand({ kind, timeMs: 0, key, caller: NO_ID, user }));
 }
 
-function hold(shard: Shard, ...ids: readonly Uint8Array[]): void {
+function setHolds(shard: Shard, ...ids: readonly Uint8Array[]): void {
   const kind = COMMAND_KIND.holds;
   const held = Buffer.concat(ids);
   shard.apply(encodeCommand({ kind, timeMs: 0, key: testId(0, 5), caller: NO_ID, held }));
@@ -66,14 +66,14 @@ describe('a member whose account was deleted', () => {
     const { id } = shard.createGroup(OWNER, [MEMBER], {});
     shard.close(id, OWNER);
     shard.setMyState(id, OWNER, { muteUntilMs: 7, pinned: true });
-    const left = forget(shard, id, OWNER);
+    const left = forgetMember(shard, id, OWNER);
     assert.deepEqual(
       left.members?.map(({ joined }) => joined),
       [false],
     );
     assert.equal(shard.machine.view(id)?.getMembership(OWNER), 'left');
-    assert.equal(forget(shard, id, OWNER).row, undefined, 'once');
-    assertRejected(forget(shard, id, testId(9)), 'CONVERSATION_UNKNOWN');
+    assert.equal(forgetMember(shard, id, OWNER).row, undefined, 'once');
+    assertRejected(forgetMember(shard, id, testId(9)), 'CONVERSATION_UNKNOWN');
   });
 
   it('closes a direct conversation, which the other user can still read', () => {
@@ -81,12 +81,12 @@ describe('a member whose account was deleted', () => {
     direct.send(direct.a);
     direct.send(direct.b);
     direct.shard.setMyState(direct.id, direct.a, { muteUntilMs: 7, clearedThrough: 1 });
-    assert.equal(forget(direct.shard, direct.id, direct.a).resourceChanged, true);
+    assert.equal(forgetMember(direct.shard, direct.id, direct.a).resourceChanged, true);
     assertRejected(direct.send(direct.b), 'CONVERSATION_CLOSED');
     const { muteUntilMs, clearedThrough } = direct.shard.getMyView(direct.id, direct.a);
     assert.deepEqual([muteUntilMs, clearedThrough], [0, 0]);
     assert.equal(direct.shard.getMyView(direct.id, direct.b).role, ROLE.member);
-    assert.equal(forget(direct.shard, direct.id, direct.a).row, undefined, 'once');
+    assert.equal(forgetMember(direct.shard, direct.id, direct.a).row, undefined, 'once');
   });
 });
 
@@ -107,14 +107,14 @@ describe('a legal hold', () => {
       return [trim(direct.id, sequence).isHeld, trim(id, written).isHeld];
     };
     assert.deepEqual(deleted(), [undefined, undefined]);
-    hold(shard, direct.id);
+    setHolds(shard, direct.id);
     assert.deepEqual(deleted(), [true, undefined]);
-    hold(shard, MEMBER);
+    setHolds(shard, MEMBER);
     assert.deepEqual(deleted(), [undefined, true]);
     shard.settings({ membersMax: 7 });
     shard.restart();
     assert.deepEqual(deleted(), [undefined, true], 'other settings and a restart leave it');
-    hold(shard);
+    setHolds(shard);
     assert.deepEqual(deleted(), [undefined, undefined]);
   });
 });

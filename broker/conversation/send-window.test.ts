@@ -121,7 +121,7 @@ describe('a send window', () => {
 });
 
 describe('without an outbox', () => {
-  const say = (direct: DirectFixture, key: number, text = 'hello') =>
+  const send = (direct: DirectFixture, key: number, text = 'hello') =>
     direct.shard.send({
       to: direct.id,
       from: direct.a,
@@ -132,29 +132,29 @@ describe('without an outbox', () => {
 
   it('a client message id is used only once, and reusing it for other content is a conflict (CONTRACT §9 cases 7, 8)', () => {
     const direct = new DirectFixture();
-    const first = say(direct, 1);
-    assertReplayed(say(direct, 1), first);
-    assertRejected(say(direct, 1, 'other'), 'IDEMPOTENCY_CONFLICT');
-    assert.equal(getSequence(say(direct, 2)), 2);
+    const first = send(direct, 1);
+    assertReplayed(send(direct, 1), first);
+    assertRejected(send(direct, 1, 'other'), 'IDEMPOTENCY_CONFLICT');
+    assert.equal(getSequence(send(direct, 2)), 2);
   });
 
   it('ids are remembered for 24 h of log time', () => {
     const direct = new DirectFixture();
-    const first = say(direct, 1);
+    const first = send(direct, 1);
     direct.shard.nowMs += DAY_MS - 10;
-    assertReplayed(say(direct, 1), first);
+    assertReplayed(send(direct, 1), first);
     direct.shard.nowMs += 20;
-    assert.equal(getSequence(say(direct, 1, 'another day')), 2);
+    assert.equal(getSequence(send(direct, 1, 'another day')), 2);
   });
 
   it('the latest 64 ids are remembered, even across a restart (G5)', () => {
     const direct = new DirectFixture();
-    const sent = Array.from({ length: KEYS_MAX + 6 }, (_, i) => say(direct, i + 1));
+    const sent = Array.from({ length: KEYS_MAX + 6 }, (_, i) => send(direct, i + 1));
     direct.shard.restart();
     const seventh = sent[6];
     assert.ok(seventh !== undefined);
-    assertReplayed(say(direct, 7), seventh);
-    assert.equal(getSequence(say(direct, 6)), KEYS_MAX + 7);
+    assertReplayed(send(direct, 7), seventh);
+    assert.equal(getSequence(send(direct, 6)), KEYS_MAX + 7);
   });
 
   it('every send without an id creates a new row', () => {

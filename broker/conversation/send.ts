@@ -35,13 +35,13 @@ import { lookupKey, lookupWindow, isRingFullSince, type DedupResult } from './se
 /** Senders who fill their key ring within this period are throttled first. */
 const BULK_SENDER_MS: number = 10 * 60_000;
 
-export function applySend(applying: ApplyContext, send: SendView): ApplyResult {
-  const { live, nowMs } = applying;
+export function applySend(context: ApplyContext, send: SendView): ApplyResult {
+  const { live, nowMs } = context;
   const hasOutbox = send.has(SEND_FLAG.outbox);
   const sending: SendContext = {
     send,
     hasOutbox,
-    recentId: hasOutbox ? undefined : getRecentId(applying, send),
+    recentId: hasOutbox ? undefined : getRecentId(context, send),
     question: {
       command: send.bytes,
       outboxAt: SEND_OFFSET.outbox,
@@ -51,50 +51,50 @@ export function applySend(applying: ApplyContext, send: SendView): ApplyResult {
       nowMs,
     },
   };
-  if (!live.isCreated) return applyFirst(applying, sending);
+  if (!live.isCreated) return applyFirst(context, sending);
   if (!live.seekUser(send.bytes, COMMAND_OFFSET.caller)) {
-    const rejection = admitAuthor(applying, sending);
-    if (rejection !== undefined) return reject(applying, rejection);
+    const rejection = admitAuthor(context, sending);
+    if (rejection !== undefined) return reject(context, rejection);
   }
   live.openSender(live.member.slot);
-  const earlier = lookupEarlier(applying, sending);
-  if (earlier !== undefined) return toDedupResponse(applying, earlier);
+  const earlier = lookupEarlier(context, sending);
+  if (earlier !== undefined) return toDedupResponse(context, earlier);
   const forbidden =
-    authorize(applying, send) ??
+    authorize(context, send) ??
     checkVeto(send) ??
-    checkExpirySupport(applying, send) ??
-    checkReplyTarget(applying, send) ??
-    checkEncryption(applying, send) ??
-    checkThrottle(applying, sending);
-  if (forbidden !== undefined) return reject(applying, forbidden);
-  if (send.bodyKind === BODY_KIND.message) return applyMessage(applying, sending, undefined);
-  if (send.bodyKind === BODY_KIND.sealed) return applyEncrypted(applying, sending, undefined);
-  const control = findControlHandler(applying, send.bodyKind);
+    checkExpirySupport(context, send) ??
+    checkReplyTarget(context, send) ??
+    checkEncryption(context, send) ??
+    checkThrottle(context, sending);
+  if (forbidden !== undefined) return reject(context, forbidden);
+  if (send.bodyKind === BODY_KIND.message) return applyMessage(context, sending, undefined);
+  if (send.bodyKind === BODY_KIND.sealed) return applyEncrypted(context, sending, undefined);
+  const control = findControlHandler(context, send.bodyKind);
   return control === undefined
-    ? reject(applying, featureDisabledError())
-    : control(applying, sending);
+    ? reject(context, featureDisabledError())
+    : control(context, sending);
 }
 
 /**
  * Handles a message or reaction in an imported group from a user who was never a member. Assigns the user a non-member
  * slot and moves the cursor to it.
  */
-function admitAuthor(applying: ApplyContext, sending: SendContext): Rejection | undefined {
-  const { live } = applying;
+function admitAuthor(context: ApplyContext, sending: SendContext): Rejection | undefined {
+  const { live } = context;
   const { send } = sending;
-  if (!applying.isImported || live.header.isDirect) return unknownConversationError();
+  if (!context.isImported || live.header.isDirect) return unknownConversationError();
   if (live.header.isSealed) return encryptionMismatchError();
   const known = live.findSlot(send.bytes, COMMAND_OFFSET.caller);
   if (known < 0) {
     const isReaction =
       send.bodyKind === BODY_KIND.reaction &&
-      applying.settings.featureLevel >= FEATURE_LEVEL.hardening;
+      context.settings.featureLevel >= FEATURE_LEVEL.hardening;
     if (send.bodyKind !== BODY_KIND.message && !isReaction) return unknownConversationError();
     const forbidden =
       checkVeto(send) ??
       (send.target > live.header.head ? unknownMessageError() : undefined) ??
-      (isReaction ? checkFirstReaction(applying, sending) : undefined) ??
-      checkThrottle(applying, sending);
+      (isReaction ? checkFirstReaction(context, sending) : undefined) ??
+      checkThrottle(context, sending);
     if (forbidden !== undefined) return forbidden;
   }
   const slot = known < 0 ? live.addSlot(send.caller) : known;
@@ -105,49 +105,49 @@ function admitAuthor(applying: ApplyContext, sending: SendContext): Rejection | 
 }
 
 /** The first append to an empty direct conversation creates it, provided that the send identifies the other user. */
-function applyFirst(applying: ApplyContext, sending: SendContext): ApplyResult {
-  const { live } = applying;
+function applyFirst(context: ApplyContext, sending: SendContext): ApplyResult {
+  const { live } = context;
   const { send, question } = sending;
   const isDirect =
     send.has(SEND_FLAG.direct) &&
-    sameBytes(directConversationRaw(send.caller, send.peer), applying.conversation);
-  if (!isDirect) return reject(applying, unknownConversationError());
+    sameBytes(directConversationRaw(send.caller, send.peer), context.conversation);
+  if (!isDirect) return reject(context, unknownConversationError());
   if (sending.hasOutbox && (question.after !== 0 || question.clientSeq === 0))
-    return reject(applying, outOfOrderError(0));
-  if (live.isKnown && live.header.isBlocked && !applying.isImported)
-    return reject(applying, blockedError());
+    return reject(context, outOfOrderError(0));
+  if (live.isKnown && live.header.isBlocked && !context.isImported)
+    return reject(context, blockedError());
   const veto = checkVeto(send);
-  if (veto !== undefined) return reject(applying, veto);
-  const forbidden = checkFirstSend(applying, send) ?? checkThrottle(applying, sending);
-  if (forbidden !== undefined) return reject(applying, forbidden);
-  const members = createDirect(applying, send.caller, send.peer);
+  if (veto !== undefined) return reject(context, veto);
+  const forbidden = checkFirstSend(context, send) ?? checkThrottle(context, sending);
+  if (forbidden !== undefined) return reject(context, forbidden);
+  const members = createDirect(context, send.caller, send.peer);
   const isSealed = send.bodyKind === BODY_KIND.sealed;
   if (isSealed) live.markEncrypted();
   live.seekUser(send.bytes, COMMAND_OFFSET.caller);
   return isSealed
-    ? applyEncrypted(applying, sending, members)
-    : applyMessage(applying, sending, members);
+    ? applyEncrypted(context, sending, members)
+    : applyMessage(context, sending, members);
 }
 
-function checkFirstSend(applying: ApplyContext, send: SendView): Rejection | undefined {
-  if (send.bodyKind === BODY_KIND.sealed) return checkFirstEncrypted(applying, send);
+function checkFirstSend(context: ApplyContext, send: SendView): Rejection | undefined {
+  if (send.bodyKind === BODY_KIND.sealed) return checkFirstEncrypted(context, send);
   if (send.bodyKind !== BODY_KIND.message)
-    return findControlHandler(applying, send.bodyKind) === undefined
+    return findControlHandler(context, send.bodyKind) === undefined
       ? featureDisabledError()
       : unknownMessageError();
   return (
-    checkExpirySupport(applying, send) ?? (send.target === 0 ? undefined : unknownMessageError())
+    checkExpirySupport(context, send) ?? (send.target === 0 ? undefined : unknownMessageError())
   );
 }
 
 /** An encrypted send counts as a message if the sender flags it as one. */
 function applyEncrypted(
-  applying: ApplyContext,
+  context: ApplyContext,
   sending: SendContext,
   members: readonly MembershipChange[] | undefined,
 ): ApplyResult {
-  const applied = applyMessage(applying, sending, members);
-  const { header } = applying.live;
+  const applied = applyMessage(context, sending, members);
+  const { header } = context.live;
   if (sending.send.has(SEND_FLAG.mlsCommit)) {
     header.mlsEpoch = header.head;
     header.mlsCommit = header.head;
@@ -156,24 +156,24 @@ function applyEncrypted(
 }
 
 function applyMessage(
-  applying: ApplyContext,
+  context: ApplyContext,
   sending: SendContext,
   members: readonly MembershipChange[] | undefined,
 ): ApplyResult {
-  const { live, nowMs } = applying;
-  const { row, sequence, countable } = appendSent(applying, sending, 0);
-  accept(applying, sending, { sequence, timeMs: nowMs });
+  const { live, nowMs } = context;
+  const { row, sequence, countable } = appendSent(context, sending, 0);
+  accept(context, sending, { sequence, timeMs: nowMs });
   const sender = live.sender;
   const isMessage = countable || sending.send.bodyKind === BODY_KIND.message;
-  if (isMessage && !applying.isImported) sender.lastMessageTimeMs = applying.clockMs;
+  if (isMessage && !context.isImported) sender.lastMessageTimeMs = context.clockMs;
   if (countable) {
     sender.own += 1;
     sender.lastOwnSequence = sequence;
     if (sending.send.has(SEND_FLAG.mentionAll)) sender.ownMentionAll += 1;
-    else if (sending.send.mentionCount > 0) recordMentions(applying, sending.send, sequence);
+    else if (sending.send.mentionCount > 0) recordMentions(context, sending.send, sequence);
   }
-  const answer = commitResult(applying, sequence);
-  const { conversation } = applying;
+  const answer = commitResult(context, sequence);
+  const { conversation } = context;
   return members === undefined
     ? { conversation, answer, row }
     : { conversation, answer, row, members };
@@ -183,8 +183,8 @@ function applyMessage(
  * Records a row's mentions. Each user is counted at most once per row, and only if they are a current member other than
  * the sender.
  */
-function recordMentions(applying: ApplyContext, send: SendView, sequence: number): void {
-  const { live } = applying;
+function recordMentions(context: ApplyContext, send: SendView, sequence: number): void {
+  const { live } = context;
   const sender = live.member.slot;
   const { mentions } = send;
   const noted = new Set<number>([sender]);
@@ -198,30 +198,30 @@ function recordMentions(applying: ApplyContext, send: SendView, sequence: number
   live.seekMember(sender);
 }
 
-function lookupEarlier(applying: ApplyContext, sending: SendContext): DedupResult | undefined {
-  const { sender } = applying.live;
+function lookupEarlier(context: ApplyContext, sending: SendContext): DedupResult | undefined {
+  const { sender } = context.live;
   const { send, question, recentId } = sending;
   if (sender.ref !== 0)
     return sending.hasOutbox
       ? lookupWindow(sender, question)
       : // During an import, log time can advance by years between two messages.
-        (lookupKey(sender, toKeyQuery(send), applying.isImported ? 0 : question.nowMs) ??
-          (recentId && applying.recentIds?.find(recentId)));
+        (lookupKey(sender, toKeyQuery(send), context.isImported ? 0 : question.nowMs) ??
+          (recentId && context.recentIds?.find(recentId)));
   if (!sending.hasOutbox || (question.after === 0 && question.clientSeq > 0)) return undefined;
   return { is: 'out-of-order', lastAccepted: 0 };
 }
 
-function toDedupResponse(applying: ApplyContext, earlier: DedupResult): ApplyResult {
+function toDedupResponse(context: ApplyContext, earlier: DedupResult): ApplyResult {
   switch (earlier.is) {
     case 'hit': {
       const { sequence, timeMs } = earlier;
-      invariant(sequence <= applying.live.header.head, 'window.answers-what-exists', { sequence });
-      const { conversation } = applying;
+      invariant(sequence <= context.live.header.head, 'window.answers-what-exists', { sequence });
+      const { conversation } = context;
       return { conversation, answer: { is: 'commit', sequence, timeMs, replayed: true } };
     }
     case 'conflict':
       return reject(
-        applying,
+        context,
         createRejection(
           'IDEMPOTENCY_CONFLICT',
           'this clientSeq or key was already used for different content',
@@ -229,11 +229,11 @@ function toDedupResponse(applying: ApplyContext, earlier: DedupResult): ApplyRes
       );
     case 'too-old':
       return reject(
-        applying,
+        context,
         createRejection('TOO_OLD', 'this clientSeq is older than the send window'),
       );
     case 'out-of-order':
-      return reject(applying, outOfOrderError(earlier.lastAccepted));
+      return reject(context, outOfOrderError(earlier.lastAccepted));
   }
 }
 
@@ -241,8 +241,8 @@ function toDedupResponse(applying: ApplyContext, earlier: DedupResult): ApplyRes
  * Rejects a new ID if the shard has no room to record it, because a retry could then duplicate the message. Bulk
  * senders and imports are rejected first, so that they cannot lock out other users.
  */
-function checkThrottle(applying: ApplyContext, sending: SendContext): Rejection | undefined {
-  const { recentIds, live, nowMs, isImported } = applying;
+function checkThrottle(context: ApplyContext, sending: SendContext): Rejection | undefined {
+  const { recentIds, live, nowMs, isImported } = context;
   if (sending.recentId === undefined || recentIds?.isNearlyFull !== true) return undefined;
   const isBulk = isImported || isRingFullSince(live.sender, nowMs - BULK_SENDER_MS);
   if (!isBulk && !recentIds.isFull) return undefined;
@@ -254,9 +254,9 @@ function checkThrottle(applying: ApplyContext, sending: SendContext): Rejection 
 }
 
 /** Returns an error if the member at the cursor is not allowed to perform this send, or undefined otherwise. */
-function authorize(applying: ApplyContext, send: SendView): Rejection | undefined {
-  const { header, member } = applying.live;
-  if (applying.isImported) return undefined;
+function authorize(context: ApplyContext, send: SendView): Rejection | undefined {
+  const { header, member } = context.live;
+  if (context.isImported) return undefined;
   if (!member.isPresent) return createRejection('NOT_A_MEMBER', 'you are no longer a member');
   // Deletion is always allowed, regardless of what has changed since the message was sent.
   if (send.bodyKind === BODY_KIND.delete) return undefined;
@@ -271,16 +271,16 @@ function authorize(applying: ApplyContext, send: SendView): Rejection | undefine
     return createRejection('ROLE_REQUIRED', 'only owners and admins can send messages here');
   const isMessage =
     send.bodyKind === BODY_KIND.message
-      ? checkExpirySupport(applying, send) === undefined
+      ? checkExpirySupport(context, send) === undefined
       : header.isSealed && send.has(SEND_FLAG.countable);
-  return isMessage ? checkSlowMode(applying) : undefined;
+  return isMessage ? checkSlowMode(context) : undefined;
 }
 
-function checkSlowMode(applying: ApplyContext): Rejection | undefined {
-  const { header, sender } = applying.live;
+function checkSlowMode(context: ApplyContext): Rejection | undefined {
+  const { header, sender } = context.live;
   if (header.slowModeMs === 0 || sender.ref === 0 || sender.lastMessageTimeMs === 0)
     return undefined;
-  const passedMs = applying.clockMs - sender.lastMessageTimeMs;
+  const passedMs = context.clockMs - sender.lastMessageTimeMs;
   // A negative value means that the clock moved backward, so the time since the last message is unknown.
   if (passedMs < 0 || passedMs >= header.slowModeMs) return undefined;
   const retryAfterMs = header.slowModeMs - passedMs;
@@ -290,9 +290,9 @@ function checkSlowMode(applying: ApplyContext): Rejection | undefined {
 }
 
 /** Rejects a reply to a row that does not exist or that the sender is not allowed to read. The row's kind is not checked. */
-function checkReplyTarget(applying: ApplyContext, send: SendView): Rejection | undefined {
+function checkReplyTarget(context: ApplyContext, send: SendView): Rejection | undefined {
   if (send.bodyKind !== BODY_KIND.message || send.target === 0) return undefined;
-  const { header, firstReadable } = applying.live;
+  const { header, firstReadable } = context.live;
   const isThere = send.target <= header.head && send.target >= firstReadable;
   return isThere ? undefined : unknownMessageError();
 }

@@ -24,25 +24,25 @@ export interface SendContext {
 
 /** Records the client sequence number of an accepted send. The sender record must already be open. */
 export function accept(
-  applying: ApplyContext,
+  context: ApplyContext,
   sending: SendContext,
   accepted: { readonly sequence: number; readonly timeMs: number },
 ): void {
-  const { live } = applying;
+  const { live } = context;
   if (live.sender.ref === 0) live.createSender(live.member.slot, live.member.user.slice());
   if (sending.hasOutbox) recordNumber(live, sending.question, accepted);
   else if (hasId(sending.send)) recordKey(live, toKeyQuery(sending.send), accepted);
-  if (sending.recentId !== undefined) applying.recentIds?.add(sending.recentId, accepted);
+  if (sending.recentId !== undefined) context.recentIds?.add(sending.recentId, accepted);
   live.markSenderDirty();
 }
 
 /** Appends the row for a send. `target` is a row sequence number. */
 export function appendSent(
-  applying: ApplyContext,
+  context: ApplyContext,
   sending: SendContext,
   target: number,
 ): { readonly row: Uint8Array; readonly sequence: number; readonly countable: boolean } {
-  const { live, nowMs } = applying;
+  const { live, nowMs } = context;
   const { send, hasOutbox } = sending;
   const { flags, bodyKind } = send;
   const isSealed = bodyKind === BODY_KIND.sealed;
@@ -50,19 +50,19 @@ export function appendSent(
   const countable =
     (flags & SEND_FLAG.countable) !== 0 &&
     !silent &&
-    !applying.isImported &&
+    !context.isImported &&
     (bodyKind === BODY_KIND.message || isSealed);
   const mentionAll = countable && (flags & SEND_FLAG.mentionAll) !== 0;
-  const sequence = advanceHead(applying, countable, mentionAll);
+  const sequence = advanceHead(context, countable, mentionAll);
   // An imported message counts as read, but conversation lists still show it as the last message.
-  if (applying.isImported && bodyKind === BODY_KIND.message)
+  if (context.isImported && bodyKind === BODY_KIND.message)
     live.header.lastMessageSequence = sequence;
   // Reactions carry data in the mentions field that only `apply` needs, so that field is not copied to the row.
   const isReaction = bodyKind === BODY_KIND.reaction;
   const restAt = isReaction ? send.bodyAt : SEND_OFFSET.mentions;
   const length = ROW_FIXED_BYTES + send.bytes.length - restAt;
-  applying.rowSpace.allocate(length);
-  const { at, chunk } = applying.rowSpace;
+  context.rowSpace.allocate(length);
+  const { at, chunk } = context.rowSpace;
   const { bytes, view } = chunk;
   view.setUint32(at + ROW_AT.length, length, true);
   bytes[at + ROW_AT.version] = ROW_VERSION;
@@ -94,7 +94,7 @@ export function appendSent(
     view.setUint32(at + ROW_AT.expireAfterS, send.expireAfterS, true);
   bytes.set(send.bytes.subarray(restAt), at + ROW_FIXED_BYTES);
   const row = bytes.subarray(at, at + length);
-  applying.targets.retain(live.resident, sequence, row);
+  context.targets.retain(live.resident, sequence, row);
   return { row, sequence, countable };
 }
 
@@ -107,9 +107,9 @@ export function toKeyQuery(send: SendView): KeyQuery {
 }
 
 /** Returns the recent ID for a send that does not use an outbox. */
-export function getRecentId(applying: ApplyContext, send: SendView): RecentId | undefined {
-  return applying.recentIds !== undefined && hasId(send)
-    ? toRecentId(applying.settings.hashKey, toKeyQuery(send))
+export function getRecentId(context: ApplyContext, send: SendView): RecentId | undefined {
+  return context.recentIds !== undefined && hasId(send)
+    ? toRecentId(context.settings.hashKey, toKeyQuery(send))
     : undefined;
 }
 

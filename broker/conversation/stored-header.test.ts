@@ -16,17 +16,17 @@ import {
 /** The number of additional messages. Their senders and outboxes vary, so that records grow at different rates. */
 const TURNS = 200;
 
-function kinds(units: readonly StateUnit[]): number[] {
+function getKinds(units: readonly StateUnit[]): number[] {
   return units.map((unit) => unit.kind);
 }
 
-function storedOf(shard: Shard, id: Uint8Array): Map<string, string> {
+function getStoredUnits(shard: Shard, id: Uint8Array): Map<string, string> {
   const units = shard.stored.get(id.join()) ?? new Map<string, StateUnit>();
   return new Map([...units].map(([key, unit]) => [key, hex(unit.value)]));
 }
 
 /** Creates a direct conversation whose first user has used so many outboxes that their record outgrows the header. */
-function outgrown(): {
+function createOversizedDirect(): {
   direct: DirectFixture;
   sent: { again: () => ApplyResult; original: ApplyResult }[];
   before: number[];
@@ -43,9 +43,9 @@ function outgrown(): {
   };
   send(b, testId(1, 8), 1);
   send(a, testId(1, 7), 1);
-  const before = kinds(shard.flush());
+  const before = getKinds(shard.flush());
   for (let box = 2; box <= 20; box++) send(a, testId(box, 7), 1);
-  const after = kinds(shard.flush());
+  const after = getKinds(shard.flush());
   return { direct, sent, before, after };
 }
 
@@ -54,9 +54,9 @@ describe('a small conversation', () => {
     const direct = new DirectFixture();
     const { shard, id, a, b } = direct;
     const sent = [direct.send(b), direct.send(a), direct.send(a)];
-    assert.deepEqual(kinds(shard.flush()), [0]);
+    assert.deepEqual(getKinds(shard.flush()), [0]);
     shard.mark(id, a, { read: 1 });
-    assert.deepEqual(kinds(shard.flush()), [0]);
+    assert.deepEqual(getKinds(shard.flush()), [0]);
     shard.restart();
     const again = [
       direct.send(b, { clientSeq: 1, after: 0 }),
@@ -82,25 +82,25 @@ describe('a small conversation', () => {
       }
       loaded.shard.restart();
       assert.deepEqual(
-        storedOf(loaded.shard, loaded.id),
-        storedOf(kept.shard, kept.id),
+        getStoredUnits(loaded.shard, loaded.id),
+        getStoredUnits(kept.shard, kept.id),
         `turn ${turn}`,
       );
     }
-    assert.equal(storedOf(kept.shard, kept.id).size, 3);
+    assert.equal(getStoredUnits(kept.shard, kept.id).size, 3);
   });
 
   it('permanently moves all records to their own keys in one flush when they outgrow it', () => {
-    const { direct, sent, before, after } = outgrown();
+    const { direct, sent, before, after } = createOversizedDirect();
     const { shard, id, b } = direct;
     assert.deepEqual([before, after.sort((x, y) => x - y)], [[0], [0, 2, 2]]);
     shard.restart();
     for (const { again, original } of sent) assertReplayed(again(), original);
     // A duplicate does not change anything, and a new message changes only the units that it touches.
-    assert.deepEqual(kinds(shard.flush()), []);
+    assert.deepEqual(getKinds(shard.flush()), []);
     shard.send({ to: id, from: b, peer: direct.a, outbox: testId(1, 8), clientSeq: 2, after: 1 });
     const units = shard.flush();
-    assert.deepEqual(kinds(units), [0, 2]);
+    assert.deepEqual(getKinds(units), [0, 2]);
     assert.deepEqual(units[1]?.user, b);
     assert.ok((units[0]?.value.length ?? 0) < INLINE_BYTES_MAX);
   });
@@ -110,7 +110,7 @@ describe('a small conversation', () => {
     small.send(small.a);
     const [whole] = small.shard.flush();
     assert.equal(listSeparateSenders(whole?.value ?? new Uint8Array(0))?.length, 0);
-    const { shard, id, a, b } = outgrown().direct;
+    const { shard, id, a, b } = createOversizedDirect().direct;
     const header = shard.stored.get(id.join())?.get('0/0/')?.value ?? new Uint8Array(0);
     assert.equal(
       hex(listSeparateSenders(header) ?? new Uint8Array(0)),
@@ -128,11 +128,11 @@ describe('a small conversation', () => {
     const send = (from: Uint8Array): ApplyResult =>
       shard.send({ to: id, from, outbox: testId(1, 7), clientSeq: 1 });
     const sent = [send(owner), send(other)];
-    assert.deepEqual(kinds(shard.flush()), [0]);
+    assert.deepEqual(getKinds(shard.flush()), [0]);
     const more = Array.from({ length: INLINE_SLOTS_MAX }, (_, i) => testId(i + 3));
     shard.add(id, owner, more);
     assert.deepEqual(
-      kinds(shard.flush()).sort((x, y) => x - y),
+      getKinds(shard.flush()).sort((x, y) => x - y),
       [0, 1, 2, 2],
     );
     shard.restart();

@@ -19,52 +19,52 @@ import { recordDeleted } from './deleted-unread.ts';
 import { decodeOverlay, encodeOverlay, withDelete } from './overlay.ts';
 import { dropPin, listPins } from './pins.ts';
 
-export function applyTrim(applying: ApplyContext, command: TrimCommand): ApplyResult {
-  if (!applying.live.isCreated) return reject(applying, unknownConversationError());
-  if (!command.deletes) return trimThrough(applying, command.through);
+export function applyTrim(context: ApplyContext, command: TrimCommand): ApplyResult {
+  if (!context.live.isCreated) return reject(context, unknownConversationError());
+  if (!command.deletes) return trimThrough(context, command.through);
   const { from: sequence, dueMs } = command;
-  const applied = deleteOne(applying, sequence);
+  const applied = deleteOne(context, sequence);
   return dueMs === 0 ? applied : { ...applied, notDue: { sequence, dueMs } };
 }
 
-function deleteOne(applying: ApplyContext, sequence: number): ApplyResult {
-  const { live, targets, nowMs, conversation } = applying;
+function deleteOne(context: ApplyContext, sequence: number): ApplyResult {
+  const { live, targets, nowMs, conversation } = context;
   const target =
     sequence < live.header.firstKept ? undefined : targets.get(live.resident, sequence);
-  if (target === undefined) return noopResult(applying);
+  if (target === undefined) return noopResult(context);
   const row = new RowView(target.row);
   const overlay = decodeOverlay(target.overlay);
-  if (overlay.deleted || !isMessage(row)) return noopResult(applying);
+  if (overlay.deleted || !isMessage(row)) return noopResult(context);
   const facts = { is: 'trim', from: sequence, through: sequence, deleted: true } as const;
-  const trim = appendFacts(applying, NO_ID, facts);
+  const trim = appendFacts(context, NO_ID, facts);
   const value = encodeOverlay(withDelete(overlay, trim.sequence, nowMs));
   targets.setOverlay(live.resident, sequence, value);
   if (overlay.changeSequence === 0) live.header.overlayCount += 1;
-  recordDeleted(applying, row);
+  recordDeleted(context, row);
   live.markHeaderDirty();
   return {
     ...(dropPin(live, sequence) ? { resourceChanged: true } : {}),
     conversation,
-    answer: commitResult(applying, trim.sequence),
+    answer: commitResult(context, trim.sequence),
     row: trim.row,
     overlay: { sequence, value, erased: true, editSequences: overlay.editSequences },
   };
 }
 
 /** Removes rows only if all members have read them. */
-function trimThrough(applying: ApplyContext, last: number): ApplyResult {
-  const { live, conversation } = applying;
+function trimThrough(context: ApplyContext, last: number): ApplyResult {
+  const { live, conversation } = context;
   const from = Math.max(live.header.firstKept, 1);
   const through = Math.min(last, live.header.head);
-  if (through < from || !isReadByAll(applying, through)) return noopResult(applying);
-  const trim = appendFacts(applying, NO_ID, { is: 'trim', from, through, deleted: false });
+  if (through < from || !isReadByAll(context, through)) return noopResult(context);
+  const trim = appendFacts(context, NO_ID, { is: 'trim', from, through, deleted: false });
   live.extendHeader();
   live.header.firstKept = through + 1;
   for (const pin of listPins(live.header)) if (pin <= through) dropPin(live, pin);
   live.markHeaderDirty();
   return {
     conversation,
-    answer: commitResult(applying, trim.sequence),
+    answer: commitResult(context, trim.sequence),
     row: trim.row,
     trimmed: { from, through },
     resourceChanged: true,

@@ -26,56 +26,56 @@ const PICTURE_BYTES_MAX = 64;
 const DESCRIPTION_BYTES_MAX = 2000;
 
 export function applyUpdate(
-  applying: ApplyContext,
+  context: ApplyContext,
   command: UpdateConversationCommand,
 ): ApplyResult {
-  if (command.encrypt === true) return applyEnableEncryption(applying, command);
-  const { live, conversation } = applying;
-  const forbidden = authorizeUpdate(applying, command);
-  if (forbidden !== undefined) return reject(applying, forbidden);
+  if (command.encrypt === true) return applyEnableEncryption(context, command);
+  const { live, conversation } = context;
+  const forbidden = authorizeUpdate(context, command);
+  if (forbidden !== undefined) return reject(context, forbidden);
   const { header } = live;
-  const stale = checkVersion(applying, command);
-  if (stale !== undefined) return reject(applying, stale);
+  const stale = checkVersion(context, command);
+  if (stale !== undefined) return reject(context, stale);
   // In an end-to-end encrypted group, only members can see the name and description. The avatar does not need to be
   // hidden from the server, because the server is what serves it.
   const isDescribed = command.name !== undefined || command.description !== undefined;
-  if (header.isSealed && isDescribed) return reject(applying, encryptionMismatchError());
+  if (header.isSealed && isDescribed) return reject(context, encryptionMismatchError());
   const name = command.name === undefined ? undefined : utf8(command.name);
   if (name !== undefined && name.length > NAME_BYTES_MAX)
-    return reject(applying, badTextError('name'));
+    return reject(context, badTextError('name'));
   const picture = command.pictureMediaId === undefined ? undefined : utf8(command.pictureMediaId);
   if (picture !== undefined && picture.length > PICTURE_BYTES_MAX)
     return reject(
-      applying,
+      context,
       createRejection('BAD_ID', 'the picture ID is too long', { field: 'pictureMediaId' }),
     );
   const description = command.description === undefined ? undefined : utf8(command.description);
   if (description !== undefined && description.length > DESCRIPTION_BYTES_MAX)
-    return reject(applying, badTextError('description'));
+    return reject(context, badTextError('description'));
   const fields: string[] = [];
-  if (name !== undefined && !sameBytes(name, readName(applying))) {
+  if (name !== undefined && !sameBytes(name, readName(context))) {
     live.setName(name);
     fields.push('name');
   }
-  if (picture !== undefined && !sameBytes(picture, readImage(applying))) {
+  if (picture !== undefined && !sameBytes(picture, readImage(context))) {
     live.setImage(picture);
     fields.push('pictureMediaId');
   }
-  if (description !== undefined && !sameBytes(description, readDescription(applying))) {
+  if (description !== undefined && !sameBytes(description, readDescription(context))) {
     live.setDescription(description);
     fields.push('description');
   }
-  if (command.settings !== undefined && setSettings(applying, command.settings))
+  if (command.settings !== undefined && setSettings(context, command.settings))
     fields.push('settings');
-  const keeps = command.keepMs !== undefined && setRetention(applying, command);
+  const keeps = command.keepMs !== undefined && setRetention(context, command);
   if (keeps) fields.push('keepMs');
-  if (fields.length === 0) return noopResult(applying);
+  if (fields.length === 0) return noopResult(context);
   header.etag += 1;
   const facts = { is: 'update', fields, name: command.name ?? '', closed: false } as const;
-  const { row, sequence } = appendFacts(applying, command.caller, facts);
+  const { row, sequence } = appendFacts(context, command.caller, facts);
   return {
     conversation,
-    answer: commitResult(applying, sequence),
+    answer: commitResult(context, sequence),
     row,
     resourceChanged: true,
     ...(keeps ? { keeps: header.keepMs > 0 } : {}),
@@ -84,12 +84,12 @@ export function applyUpdate(
 
 /** Moves the member cursor to the caller's record. Changes made by the operator do not have a caller. */
 function authorizeUpdate(
-  applying: ApplyContext,
+  context: ApplyContext,
   { caller, keepMs }: UpdateConversationCommand,
 ): Rejection | undefined {
-  const { live } = applying;
+  const { live } = context;
   if (isZero(caller)) return live.isCreated ? undefined : unknownConversationError();
-  const forbidden = authorizeChange(applying, caller, keepMs !== undefined);
+  const forbidden = authorizeChange(context, caller, keepMs !== undefined);
   if (forbidden !== undefined || keepMs === undefined || !live.header.isKeptByOperator)
     return forbidden;
   return createRejection('ROLE_REQUIRED', 'the retention period is set by the server operator');
@@ -110,10 +110,10 @@ function setRetention(
 }
 
 function setSettings(
-  applying: ApplyContext,
+  context: ApplyContext,
   settings: NonNullable<UpdateConversationCommand['settings']>,
 ): boolean {
-  const { header } = applying.live;
+  const { header } = context.live;
   const layoutBits = SETTINGS_BIT.sealed | SETTINGS_BIT.kept | SETTINGS_BIT.encryptedLater;
   const bits = encodeSettingsByte(settings) | (header.settings & layoutBits);
   if (bits === header.settings && settings.slowModeMs === header.slowModeMs) return false;
@@ -122,20 +122,20 @@ function setSettings(
   return true;
 }
 
-function readName(applying: ApplyContext): Uint8Array {
-  const { header } = applying.live;
+function readName(context: ApplyContext): Uint8Array {
+  const { header } = context.live;
   const at = header.at + header.nameOffset;
   return header.bytes.subarray(at, at + header.nameBytes);
 }
 
-function readImage(applying: ApplyContext): Uint8Array {
-  const { header } = applying.live;
+function readImage(context: ApplyContext): Uint8Array {
+  const { header } = context.live;
   const at = header.at + header.pictureOffset;
   return header.bytes.subarray(at, at + header.pictureBytes);
 }
 
-function readDescription(applying: ApplyContext): Uint8Array {
-  const { header } = applying.live;
+function readDescription(context: ApplyContext): Uint8Array {
+  const { header } = context.live;
   const at = header.at + header.descriptionOffset;
   return header.bytes.subarray(at, at + header.descriptionBytes);
 }

@@ -11,11 +11,11 @@ import {
 import { Feed } from './feed.ts';
 import { Routes, type Outlet } from './routes.ts';
 
-function id(n: number): Uint8Array {
+function createId(n: number): Uint8Array {
   return new Uint8Array(16).fill(n);
 }
 
-function outlet(): Outlet {
+function createOutlet(): Outlet {
   return {
     out: new SlabWriter(
       () => undefined,
@@ -31,15 +31,15 @@ function outlet(): Outlet {
 describe('routes (R056)', () => {
   it('a user can be served by several gateways, and by one gateway under several handles', () => {
     const routes = new Routes();
-    const [a, b] = [outlet(), outlet()];
-    routes.add(a, 1, id(1));
-    routes.add(b, 1, id(1));
-    routes.add(b, 2, id(1));
-    assert.equal(routes.get(id(1))?.length, 3);
+    const [a, b] = [createOutlet(), createOutlet()];
+    routes.add(a, 1, createId(1));
+    routes.add(b, 1, createId(1));
+    routes.add(b, 2, createId(1));
+    assert.equal(routes.get(createId(1))?.length, 3);
     routes.remove(b, 1);
     routes.remove(b, 1);
     assert.deepEqual(
-      routes.get(id(1))?.map(({ outlet: at, handle }) => [at === a, handle]),
+      routes.get(createId(1))?.map(({ outlet: at, handle }) => [at === a, handle]),
       [
         [true, 1],
         [false, 2],
@@ -49,32 +49,32 @@ describe('routes (R056)', () => {
 
   it('a handle reassigned to another user is removed from the first user', () => {
     const routes = new Routes();
-    const a = outlet();
-    routes.add(a, 7, id(1));
-    routes.add(a, 7, id(2));
-    assert.equal(routes.get(id(1)), undefined);
-    assert.equal(routes.get(id(2))?.length, 1);
+    const a = createOutlet();
+    routes.add(a, 7, createId(1));
+    routes.add(a, 7, createId(2));
+    assert.equal(routes.get(createId(1)), undefined);
+    assert.equal(routes.get(createId(2))?.length, 1);
     assert.equal(routes.userCount, 1);
   });
 
   it('closing a Link removes only its own routes', () => {
     const routes = new Routes();
-    const [a, b] = [outlet(), outlet()];
-    for (let n = 1; n <= 50; n++) routes.add(n % 2 === 0 ? a : b, n, id(n));
+    const [a, b] = [createOutlet(), createOutlet()];
+    for (let n = 1; n <= 50; n++) routes.add(n % 2 === 0 ? a : b, n, createId(n));
     routes.drop(a);
     assert.equal(routes.userCount, 25);
-    assert.equal(routes.get(id(2)), undefined);
-    assert.equal(routes.get(id(3))?.[0]?.handle, 3);
+    assert.equal(routes.get(createId(2)), undefined);
+    assert.equal(routes.get(createId(3))?.[0]?.handle, 3);
   });
 });
 
 describe('a feed', () => {
-  function feedOf(): { feed: Feed; getSent: () => [number, number, number][] } {
-    const told: [number, number, number][] = [];
+  function createFeed(): { feed: Feed; getSent: () => [number, number, number][] } {
+    const sent: [number, number, number][] = [];
     const out: SlabWriter = new SlabWriter(
       (slab) =>
         forEachRecord(slab, (at) =>
-          told.push([kindAt(slab, at), shardAt(slab, at), positionAt(slab, at)]),
+          sent.push([kindAt(slab, at), shardAt(slab, at), positionAt(slab, at)]),
         ),
       () => undefined,
     );
@@ -83,13 +83,13 @@ describe('a feed', () => {
       feed,
       getSent: () => {
         out.flush();
-        return told.splice(0);
+        return sent.splice(0);
       },
     };
   }
 
   it('reports progress once per index and never backwards', () => {
-    const { feed, getSent } = feedOf();
+    const { feed, getSent } = createFeed();
     feed.reportProgress(1, 5);
     feed.reportProgress(1, 5);
     feed.reportProgress(1, 9);
@@ -101,7 +101,7 @@ describe('a feed', () => {
   });
 
   it('reports no progress past a gap until the gap has been announced', () => {
-    const { feed, getSent } = feedOf();
+    const { feed, getSent } = createFeed();
     feed.markMissed(2);
     feed.reportProgress(2, 7);
     feed.reportProgress(3, 7);

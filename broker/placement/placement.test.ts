@@ -23,7 +23,7 @@ const SETTINGS: ShardSettings = {
   hashKey: new Uint8Array(32).fill(7),
 };
 
-function inSlot(slot: number): Uint8Array {
+function createIdInSlot(slot: number): Uint8Array {
   const raw = new Uint8Array(16).fill(0xf0);
   raw[14] = 0xf0 | (slot >>> 8);
   raw[15] = slot & 255;
@@ -35,7 +35,7 @@ describe('placement', () => {
     const map = new ShardMap(16);
     const owners = Array.from({ length: 16 }, (_, shard) => new Owner(shard, map));
     for (let slot = 0; slot < SLOT_COUNT; slot++) {
-      const raw = inSlot(slot);
+      const raw = createIdInSlot(slot);
       assert.equal(getSlot(raw), slot);
       assert.equal(map.getShard(raw), slot % 16);
       assert.deepEqual(
@@ -79,7 +79,7 @@ describe('placement', () => {
   });
 });
 
-function placesOf(shards: number, nodes: number): readonly Placement[] {
+function computePlacements(shards: number, nodes: number): readonly Placement[] {
   const all = Array.from({ length: nodes }, (_, i) => (i + 1) as ReplicaId);
   return placeShards({ shards, replicas: 3, nodes: all });
 }
@@ -87,11 +87,11 @@ function placesOf(shards: number, nodes: number): readonly Placement[] {
 describe('shard placements', () => {
   it('have three nodes each, except that the first shard is on every node', () => {
     for (let nodes = 3; nodes <= 9; nodes++) {
-      const [first = [], ...others] = placesOf(16, nodes);
+      const [first = [], ...others] = computePlacements(16, nodes);
       assert.equal(new Set(first).size, nodes);
       for (const place of others) assert.equal(new Set(place).size, 3);
     }
-    assert.deepEqual(placesOf(2, 2), [
+    assert.deepEqual(computePlacements(2, 2), [
       [1, 2],
       [2, 1],
     ]);
@@ -100,7 +100,7 @@ describe('shard placements', () => {
   it('spread replicas and leaders evenly', () => {
     for (const shards of [16, 64, 256])
       for (let nodes = 3; nodes <= 9; nodes++) {
-        const places = placesOf(shards, nodes);
+        const places = computePlacements(shards, nodes);
         const spread = (counts: readonly number[]): number =>
           Math.max(...counts) - Math.min(...counts);
         const each = Array.from({ length: nodes }, (_, i) => (i + 1) as ReplicaId);

@@ -24,29 +24,29 @@ async function sendBurst(cluster: TestCluster, from: number): Promise<void> {
 }
 
 /** Creates three stores, one of which missed many messages and has just come back. */
-async function withLateOne(): Promise<{ cluster: TestCluster; late: number }> {
+async function createLaggingCluster(): Promise<{ cluster: TestCluster; late: number }> {
   const cluster = await TestCluster.create(3, { limits: LIMITS });
   await sendMessages(cluster, 1, 5);
   const late = [1, 2, 3].find((replica) => replica !== getDirectLeader(cluster)) ?? 0;
   cluster.kill(late);
-  for (let said = 0; said < MISSED; said += AT_ONCE) await sendBurst(cluster, 6 + said);
+  for (let sent = 0; sent < MISSED; sent += AT_ONCE) await sendBurst(cluster, 6 + sent);
   await cluster.advance(1500);
   await cluster.revive(late);
   return { cluster, late };
 }
 
-function appliedBy(cluster: TestCluster, replica: number): number {
+function getAppliedIndex(cluster: TestCluster, replica: number): number {
   const { store } = cluster.node(replica);
   return store.units[store.map.getShard(DIRECT)]?.shard.applied ?? 0;
 }
 
-async function isHalfThere(cluster: TestCluster, late: number): Promise<void> {
-  await cluster.until(() => appliedBy(cluster, late) > MISSED / 4);
-  assert.ok(appliedBy(cluster, late) < MISSED);
+async function waitForPartialCatchUp(cluster: TestCluster, late: number): Promise<void> {
+  await cluster.until(() => getAppliedIndex(cluster, late) > MISSED / 4);
+  assert.ok(getAppliedIndex(cluster, late) < MISSED);
 }
 
 /** Checks that everything is applied and flushed on every store, without any full state transfers. */
-async function areAlike(cluster: TestCluster): Promise<void> {
+async function assertConverged(cluster: TestCluster): Promise<void> {
   await cluster.until(() => {
     const [first, ...others] = cluster.nodes.map(({ store }) =>
       store.units.map(({ shard }) => shard.applied).join(' '),
@@ -55,7 +55,7 @@ async function areAlike(cluster: TestCluster): Promise<void> {
   }, 20_000);
   await cluster.advance(3000);
   assert.equal(cluster.restarts, 0);
-  const [first, ...others] = cluster.nodes.map(contentOf);
+  const [first, ...others] = cluster.nodes.map(getUserData);
   for (const other of others) assert.deepEqual(other, first);
 }
 
@@ -63,7 +63,7 @@ async function areAlike(cluster: TestCluster): Promise<void> {
  * Returns all stored user data. Rows are listed individually, because the number of rows per block or journal value
  * depends on when a store flushed.
  */
-function contentOf({ medium }: TestNode): ReadonlyMap<string, string> {
+function getUserData({ medium }: TestNode): ReadonlyMap<string, string> {
   const content = new Map<string, string>();
   for (const [key, value] of medium.getContents()) {
     const prefix = key.charCodeAt(0);
@@ -79,40 +79,40 @@ function contentOf({ medium }: TestNode): ReadonlyMap<string, string> {
 
 describe('a store that was offline', () => {
   it('catches up from the on-disk log and reaches the same state', async () => {
-    const { cluster, late } = await withLateOne();
-    await isHalfThere(cluster, late);
+    const { cluster, late } = await createLaggingCluster();
+    await waitForPartialCatchUp(cluster, late);
     // Flushes and new messages continue in the meantime.
     await sendMessages(cluster, 6 + MISSED, 50, LONG);
-    await areAlike(cluster);
+    await assertConverged(cluster);
   });
 
   it('resumes where it stopped after a disconnect or a crash during catch-up', async () => {
-    const { cluster, late } = await withLateOne();
-    await isHalfThere(cluster, late);
+    const { cluster, late } = await createLaggingCluster();
+    await waitForPartialCatchUp(cluster, late);
     const ends = [1, 2, 3].map((replica) => cluster.dropMessages(replica, late, 'state'));
     await cluster.advance(4000);
-    const before = appliedBy(cluster, late);
+    const before = getAppliedIndex(cluster, late);
     assert.ok(before < MISSED);
     for (const end of ends) end();
-    await cluster.until(() => appliedBy(cluster, late) > before);
+    await cluster.until(() => getAppliedIndex(cluster, late) > before);
     cluster.kill(late);
     await cluster.revive(late);
-    await areAlike(cluster);
+    await assertConverged(cluster);
   });
 
   it('gets the rest from the next leader if the first leader stops during catch-up', async () => {
-    const { cluster, late } = await withLateOne();
-    await isHalfThere(cluster, late);
+    const { cluster, late } = await createLaggingCluster();
+    await waitForPartialCatchUp(cluster, late);
     const leader = getDirectLeader(cluster);
     cluster.kill(leader);
     await cluster.until(() => cluster.getLeaders().every((one) => one !== undefined));
     await sendMessages(cluster, 6 + MISSED, 5);
     await cluster.revive(leader);
-    await areAlike(cluster);
+    await assertConverged(cluster);
   });
 
   it('does not keep data that was deleted in the meantime', async () => {
-    const { cluster, late } = await withLateOne();
+    const { cluster, late } = await createLaggingCluster();
     const erase = { bodyKind: BODY_KIND.delete, text: '' };
     cluster.kill(late);
     await sendMessages(cluster, 6 + MISSED, 1, { ...erase, target: 2 });
@@ -120,8 +120,8 @@ describe('a store that was offline', () => {
     await sendMessages(cluster, 8 + MISSED, 20, LONG);
     await cluster.advance(1500);
     await cluster.revive(late);
-    await areAlike(cluster);
-    const stored = [...contentOf(cluster.node(late)).values()];
+    await assertConverged(cluster);
+    const stored = [...getUserData(cluster.node(late)).values()];
     assert.ok(stored.some((value) => value.includes('hello 1')));
     assert.ok(!stored.some((value) => value.includes('hello 2')));
   });

@@ -9,7 +9,7 @@ const HOUR_MS = 3_600_000;
 const DAY_MS: number = 24 * HOUR_MS;
 
 /** Creates a node whose clock was ahead when the first messages were written. Those messages may or may not have been flushed. */
-async function afterwards(aheadMs: number): Promise<{
+async function setUpSkewedNode(aheadMs: number): Promise<{
   readonly node: TestNode;
   send(from: number, count: number): Promise<void>;
   times(): Promise<number[]>;
@@ -50,7 +50,7 @@ async function afterwards(aheadMs: number): Promise<{
 
 describe('a server whose clock ran ahead', () => {
   it('stamps new messages with the current time again after a minute', async () => {
-    const { node, send, times } = await afterwards(2 * HOUR_MS);
+    const { node, send, times } = await setUpSkewedNode(2 * HOUR_MS);
     await node.time.advance(61_000);
     const beforeMs = node.time.nowMs();
     await send(8, 3);
@@ -63,7 +63,7 @@ describe('a server whose clock ran ahead', () => {
   });
 
   it('serves all rows even when one month’s rows come both before and after another month’s', async () => {
-    const { node, send, times } = await afterwards(45 * DAY_MS);
+    const { node, send, times } = await setUpSkewedNode(45 * DAY_MS);
     await node.time.advance(61_000);
     for (let i = 0; i < 12; i++) {
       await send(8 + i, 1);

@@ -9,13 +9,13 @@ const LIMITS = { shards: 4 } as const;
 const HOUR_MS = 3_600_000;
 
 /** Returns the leader of the direct conversation between Ana and Bo. */
-function leaderOf(cluster: TestCluster): number {
+function getLeader(cluster: TestCluster): number {
   return cluster.getLeaders()[cluster.node(1).store.map.getShard(DIRECT)] ?? 0;
 }
 
 async function sendMessages(cluster: TestCluster, from: number, count: number): Promise<void> {
   for (let number = from; number < from + count; number++) {
-    const gateway = cluster.node(leaderOf(cluster)).connectGateway();
+    const gateway = cluster.node(getLeader(cluster)).connectGateway();
     const request = gateway.command(buildMessage(number));
     await cluster.until(() => gateway.findResponse(request) !== undefined);
     assert.equal(gateway.expectCommit(request).sequence, number);
@@ -29,7 +29,7 @@ describe('clocks of several nodes', () => {
       const log: Logger = { ...NOOP_LOGGER, warn: (text, fields) => warnings.push([text, fields]) };
       const cluster = await TestCluster.create(3, { limits: LIMITS, log });
       await sendMessages(cluster, 1, 3);
-      const wrong = leaderOf(cluster);
+      const wrong = getLeader(cluster);
       // The clock is trusted immediately at startup, whereas a jump at runtime would take a minute to be accepted.
       cluster.node(wrong).time.wallOffsetMs = offMs;
       cluster.kill(wrong);
@@ -37,14 +37,14 @@ describe('clocks of several nodes', () => {
       await cluster.until(() => cluster.getLeaders().every((one) => one !== undefined));
       await cluster.advance(15_000);
       assert.ok(!cluster.getLeaders().includes(wrong), 'it leads');
-      assert.deepEqual(warnings.filter(isOfClock), [
+      assert.deepEqual(warnings.filter(isClockWarning), [
         [
           "this node's clock is wrong: other nodes lead its shards until it is corrected",
           { node: wrong, aheadMs: offMs },
         ],
       ]);
       await sendMessages(cluster, 4, 3);
-      const { store, time } = cluster.node(leaderOf(cluster));
+      const { store, time } = cluster.node(getLeader(cluster));
       const rows = await cluster.settle(store.reads.readRows(DIRECT, ALL_ROWS));
       const timeMs = new RowView(rows.at(-1)?.row ?? new Uint8Array(0)).timeMs;
       assert.ok(Math.abs(timeMs - time.nowMs()) < 500, `${timeMs - time.nowMs()} ms`);
@@ -55,6 +55,6 @@ describe('clocks of several nodes', () => {
   }
 });
 
-function isOfClock(warning: unknown): boolean {
+function isClockWarning(warning: unknown): boolean {
   return JSON.stringify(warning).includes('clock');
 }

@@ -9,7 +9,7 @@ const LIMITS = { shards: 1 } as const;
 const MANY = 150;
 
 /** Makes the replica diverge from the others when it applies user messages. */
-function falsify(cluster: TestCluster, replica: number): void {
+function injectDivergence(cluster: TestCluster, replica: number): void {
   const [unit] = cluster.node(replica).store.units;
   assert.ok(unit !== undefined);
   const { machine } = unit;
@@ -24,11 +24,11 @@ function falsify(cluster: TestCluster, replica: number): void {
   });
 }
 
-function differences(cluster: TestCluster): number[] {
+function getDifferenceCounts(cluster: TestCluster): number[] {
   return cluster.nodes.map(({ store }) => store.peerCounts.differences);
 }
 
-async function rowsAt(cluster: TestCluster, replica: number): Promise<unknown> {
+async function readRows(cluster: TestCluster, replica: number): Promise<unknown> {
   const node = cluster.node(replica);
   return node.until(node.store.reads.readRows(DIRECT, ALL_ROWS));
 }
@@ -39,24 +39,24 @@ describe('a replica whose state differs from the others', () => {
     await sendMessages(cluster, 1, 5);
     const leader = getDirectLeader(cluster);
     const wrong = (leader % 3) + 1;
-    falsify(cluster, wrong);
+    injectDivergence(cluster, wrong);
     await sendMessages(cluster, 6, MANY);
     await cluster.until(() => cluster.restarts === 1, 20_000);
-    const rows = await rowsAt(cluster, getDirectLeader(cluster));
+    const rows = await readRows(cluster, getDirectLeader(cluster));
     await cluster.advance(2000);
     cluster.node(getDirectLeader(cluster)).store.units[0]?.log.transferLeader(wrong as never);
     await cluster.until(() => cluster.getLeaders()[0] === wrong);
-    assert.deepEqual(await rowsAt(cluster, wrong), rows);
+    assert.deepEqual(await readRows(cluster, wrong), rows);
     await sendMessages(cluster, 6 + MANY, MANY);
     await cluster.advance(3000);
-    assert.deepEqual(differences(cluster)[wrong - 1], 0);
+    assert.deepEqual(getDifferenceCounts(cluster)[wrong - 1], 0);
   });
 
   it('first transfers leadership if it is the leader', async () => {
     const cluster = await TestCluster.create(3, { limits: LIMITS });
     await sendMessages(cluster, 1, 5);
     const wrong = getDirectLeader(cluster);
-    falsify(cluster, wrong);
+    injectDivergence(cluster, wrong);
     const gateway = cluster.node(wrong).connectGateway();
     const requests = sendMany(gateway, 6, MANY);
     await cluster.until(() => requests.every((one) => gateway.findResponse(one) !== undefined));
@@ -72,11 +72,11 @@ describe('a replica whose state differs from the others', () => {
     const leader = getDirectLeader(cluster);
     cluster.kill((leader % 3) + 1);
     const wrong = ((leader + 1) % 3) + 1;
-    falsify(cluster, wrong);
+    injectDivergence(cluster, wrong);
     await sendMessages(cluster, 6, MANY);
     await cluster.advance(3000);
-    assert.ok((differences(cluster)[wrong - 1] ?? 0) > 0);
-    assert.ok((differences(cluster)[leader - 1] ?? 0) > 0);
+    assert.ok((getDifferenceCounts(cluster)[wrong - 1] ?? 0) > 0);
+    assert.ok((getDifferenceCounts(cluster)[leader - 1] ?? 0) > 0);
     assert.equal(cluster.restarts, 0);
     await sendMessages(cluster, 6 + MANY, 5);
   });
@@ -85,10 +85,10 @@ describe('a replica whose state differs from the others', () => {
 describe('replicas that behave identically', () => {
   it('detect no difference across leader changes, kills and restarts', async () => {
     const cluster = await TestCluster.create(3, { limits: { shards: 2 } });
-    let said = 0;
+    let sent = 0;
     for (let round = 0; round < 6; round++) {
-      await sendMessages(cluster, said + 1, 140);
-      said += 140;
+      await sendMessages(cluster, sent + 1, 140);
+      sent += 140;
       await cluster.advance(1500);
       const compared = cluster.nodes.map(({ store }) =>
         store.units.reduce((sum, { shard }) => sum + shard.spans.since(0, 100).length, 0),
@@ -97,12 +97,12 @@ describe('replicas that behave identically', () => {
         compared.every((spans) => spans > 0),
         String(compared),
       );
-      assert.deepEqual(differences(cluster), [0, 0, 0]);
+      assert.deepEqual(getDifferenceCounts(cluster), [0, 0, 0]);
       const replica = (round % 3) + 1;
       cluster.kill(replica);
       await cluster.until(() => cluster.getLeaders().every((one) => one !== undefined));
-      await sendMessages(cluster, said + 1, 40);
-      said += 40;
+      await sendMessages(cluster, sent + 1, 40);
+      sent += 40;
       await cluster.revive(replica);
       await cluster.advance(1500);
     }

@@ -10,16 +10,16 @@ import { TestNode } from './testing/test-node.ts';
 const LIMITS = { shards: 4 } as const;
 const USERS = Array.from({ length: 12 }, (_, i) => testId(100 + i));
 
-function leaderOf(cluster: TestCluster, raw: Uint8Array): TestNode {
+function getLeader(cluster: TestCluster, raw: Uint8Array): TestNode {
   const leader = cluster.getLeaders()[cluster.node(1).store.map.getShard(raw)];
   assert.ok(leader !== undefined);
   return cluster.node(leader);
 }
 
 /** Has Ana create a group with all users. Returns as soon as the request is acknowledged. */
-async function group(cluster: TestCluster, number: number): Promise<Uint8Array> {
+async function setUpGroup(cluster: TestCluster, number: number): Promise<Uint8Array> {
   const id = groupConversationRaw(ANA, testId(number, 6));
-  const gateway = leaderOf(cluster, id).connectGateway();
+  const gateway = getLeader(cluster, id).connectGateway();
   const request = gateway.command(createGroup(testId(number, 6), USERS));
   await cluster.until(() => gateway.findResponse(request) !== undefined);
   assert.equal(gateway.expectCommit(request).sequence > 0, true);
@@ -27,8 +27,8 @@ async function group(cluster: TestCluster, number: number): Promise<Uint8Array> 
 }
 
 /** Returns the user's conversations as listed by the leader of the user's shard. */
-async function listed(cluster: TestCluster, user: Uint8Array): Promise<Uint8Array[]> {
-  const { reads, map } = leaderOf(cluster, user).store;
+async function listConversations(cluster: TestCluster, user: Uint8Array): Promise<Uint8Array[]> {
+  const { reads, map } = getLeader(cluster, user).store;
   const read = async (): Promise<Uint8Array> => {
     await reads.waitForDelivery(user);
     await reads.readIndex(map.getShard(user));
@@ -40,7 +40,7 @@ async function listed(cluster: TestCluster, user: Uint8Array): Promise<Uint8Arra
 
 async function assertListed(cluster: TestCluster, groups: readonly Uint8Array[]): Promise<void> {
   for (const user of USERS) {
-    const conversations = await listed(cluster, user);
+    const conversations = await listConversations(cluster, user);
     for (const id of groups) assert.ok(conversations.some((one) => sameBytes(one, id)));
   }
 }
@@ -51,9 +51,9 @@ describe('couriers of several stores', () => {
     assert.ok(new Set(cluster.getLeaders()).size > 1, 'stores lead different shards');
     const groups: Uint8Array[] = [];
     for (let number = 1; number <= 8; number++) {
-      groups.push(await group(cluster, number));
+      groups.push(await setUpGroup(cluster, number));
       const user = USERS[number] ?? ANA;
-      const conversations = await listed(cluster, user);
+      const conversations = await listConversations(cluster, user);
       assert.equal(conversations.length, number);
     }
     await assertListed(cluster, groups);
@@ -61,7 +61,7 @@ describe('couriers of several stores', () => {
 
   it('resume where the previous leader stopped, without redelivery or old journals on followers', async () => {
     const cluster = await TestCluster.create(3, { limits: LIMITS });
-    for (let number = 1; number <= 4; number++) await group(cluster, number);
+    for (let number = 1; number <= 4; number++) await setUpGroup(cluster, number);
     await cluster.advance(3000);
     for (const { store } of cluster.nodes)
       for (const { courier, flushedIndex } of store.units) {
@@ -83,7 +83,7 @@ describe('couriers of several stores', () => {
     const cluster = await TestCluster.create(3, { limits: LIMITS });
     cluster.kill(3);
     await cluster.until(() => cluster.getLeaders().every((leader) => leader !== undefined));
-    await group(cluster, 1);
+    await setUpGroup(cluster, 1);
     await cluster.advance(3000);
     const known = (): boolean[] =>
       cluster.node(1).store.units.map(({ courier }) => courier.isPublished);
@@ -98,9 +98,9 @@ describe('couriers of several stores', () => {
     cluster.old.add(3);
     await Promise.all(cluster.nodes.map((node) => node.until(node.store.recover())));
     await cluster.until(() => cluster.getLeaders().every((leader) => leader !== undefined));
-    await group(cluster, 1);
+    await setUpGroup(cluster, 1);
     await cluster.advance(4000);
-    for (const user of USERS) await listed(cluster, user);
+    for (const user of USERS) await listConversations(cluster, user);
     for (const { store } of cluster.nodes)
       for (const { courier } of store.units) assert.ok(!courier.isPublished);
     cluster.old.clear();
@@ -112,7 +112,7 @@ describe('couriers of several stores', () => {
     const cluster = await TestCluster.create(3, { limits: LIMITS });
     const groups: Uint8Array[] = [];
     for (let number = 1; number <= 6; number++) {
-      const id = await group(cluster, number);
+      const id = await setUpGroup(cluster, number);
       groups.push(id);
       const { map } = cluster.node(1).store;
       const killed = cluster.getLeaders()[map.getShard(id)] ?? 1;

@@ -11,11 +11,11 @@ describe('a reader of a shard’s log', () => {
     const cluster = await TestCluster.create(3, { limits: { shards: 4 } });
     const found: number[] = [];
     let position = { after: 0, epoch: 0 };
-    const look = async (): Promise<void> => {
+    const poll = async (): Promise<void> => {
       const { reads } = cluster.node(getDirectLeader(cluster)).store;
-      const wish = { kinds: 1 << BODY_KIND.message, marks: false };
+      const filter = { kinds: 1 << BODY_KIND.message, marks: false };
       let page: LogPage | undefined;
-      void reads.readLog(reads.getShard(DIRECT), { ...wish, ...position }).then((read) => {
+      void reads.readLog(reads.getShard(DIRECT), { ...filter, ...position }).then((read) => {
         page = read;
       });
       await cluster.until(() => page !== undefined);
@@ -24,17 +24,17 @@ describe('a reader of a shard’s log', () => {
       position = { after: page.through, epoch: reads.epoch };
     };
     await sendMessages(cluster, 1, 7);
-    await look();
+    await poll();
     for (let turn = 0; turn < 4; turn++) {
       await sendMessages(cluster, 8 + turn * 10, 4);
-      await look();
+      await poll();
       await sendMessages(cluster, 12 + turn * 10, 6);
       // Each replica has its own flush cycle, and only some of the cycles complete within this delay.
       await cluster.advance(300 + turn * 350);
       const killed = getDirectLeader(cluster);
       cluster.kill(killed);
       await cluster.until(() => cluster.getLeaders().every((one) => one !== undefined));
-      await look();
+      await poll();
       await cluster.revive(killed);
     }
     assert.deepEqual(

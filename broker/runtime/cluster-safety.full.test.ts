@@ -20,18 +20,18 @@ const LONG = { text: 'x'.repeat(60_000) };
 const MANY = 120;
 const NO_OLD_LOG = { limits: LIMITS, walBytesMax: 0 } as const;
 
-function others(replica: number): [number, number] {
+function getOtherReplicas(replica: number): [number, number] {
   const [a = 0, b = 0] = [1, 2, 3].filter((one) => one !== replica);
   return [a, b];
 }
 
-async function rowsAt(cluster: TestCluster, replica: number): Promise<number> {
+async function countRows(cluster: TestCluster, replica: number): Promise<number> {
   const node = cluster.node(replica);
   return (await node.until(node.store.reads.readRows(DIRECT, ALL_ROWS))).length;
 }
 
 /** Creates three stores, one of which missed more messages than the log retains. */
-async function withLateOne(): Promise<{
+async function createLaggingCluster(): Promise<{
   cluster: TestCluster;
   leader: number;
   late: number;
@@ -40,7 +40,7 @@ async function withLateOne(): Promise<{
   const cluster = await TestCluster.create(3, NO_OLD_LOG);
   await sendMessages(cluster, 1, 5);
   const leader = getDirectLeader(cluster);
-  const [late, third] = others(leader);
+  const [late, third] = getOtherReplicas(leader);
   cluster.kill(late);
   await sendMessages(cluster, 6, MANY, LONG);
   await cluster.advance(3000);
@@ -52,7 +52,7 @@ describe('state transfer between stores', () => {
     const cluster = await TestCluster.create(3, NO_OLD_LOG);
     await sendMessages(cluster, 1, 5);
     const leader = getDirectLeader(cluster);
-    const [late, third] = others(leader);
+    const [late, third] = getOtherReplicas(leader);
     cluster.kill(late);
     // The third store has not flushed anything, so its log still contains everything that the lagging store is missing.
     const flushThird = cluster.node(third).holdState();
@@ -72,11 +72,11 @@ describe('state transfer between stores', () => {
     await cluster.advance(5000);
     join();
     await cluster.until(() => ![third, undefined].includes(cluster.getLeaders()[0]), 20_000);
-    assert.equal(await rowsAt(cluster, getDirectLeader(cluster)), 135);
+    assert.equal(await countRows(cluster, getDirectLeader(cluster)), 135);
   });
 
   it('is requested again if the sending store exits', async () => {
-    const { cluster, leader, late } = await withLateOne();
+    const { cluster, leader, late } = await createLaggingCluster();
     await cluster.revive(late);
     await cluster.until(() => cluster.node(late).store.units.some(({ shard }) => shard.isStopped));
     cluster.kill(leader);
@@ -92,9 +92,9 @@ describe('state transfer between stores', () => {
     });
     await sendMessages(cluster, 1, 5);
     const leader = getDirectLeader(cluster);
-    const [forgetful, third] = others(leader);
+    const [forgetful, third] = getOtherReplicas(leader);
     const node = cluster.node(forgetful);
-    const older = copyOf(node.disk);
+    const older = copyDisk(node.disk);
     // The third store receives entries but its disk hangs, so the next messages only reach two disks.
     const disk = cluster.node(third).holdSyncs();
     await sendMessages(cluster, 6, 10);
@@ -112,12 +112,12 @@ describe('state transfer between stores', () => {
     await cluster.revive(leader);
     await cluster.until(() => cluster.restarts === 1, 20_000);
     await cluster.until(() => cluster.getLeaders()[0] !== undefined);
-    assert.equal(await rowsAt(cluster, getDirectLeader(cluster)), 15);
+    assert.equal(await countRows(cluster, getDirectLeader(cluster)), 15);
   });
 });
 
 /** Returns a copy of the log that is currently on the disk. */
-function copyOf(disk: MemoryDisk): MemoryDisk {
+function copyDisk(disk: MemoryDisk): MemoryDisk {
   const copy = new MemoryDisk({ random: seededRandom(5) });
   copy.makeDirectory(WAL_DIRECTORY);
   for (const name of disk.list(WAL_DIRECTORY)) {
@@ -172,8 +172,8 @@ describe('a leader whose successor does not respond', () => {
     const cluster = await TestCluster.create(3, { limits: LIMITS });
     await sendMessages(cluster, 1, 5);
     const leader = getDirectLeader(cluster);
-    const [heir] = others(leader);
-    const hear = cluster.dropMessages(leader, heir);
+    const [heir] = getOtherReplicas(leader);
+    const stopDropping = cluster.dropMessages(leader, heir);
     const node = cluster.node(leader);
     node.store.units[0]?.log.transferLeader(heir as ReplicaId);
     const gateway = node.connectGateway();
@@ -184,7 +184,7 @@ describe('a leader whose successor does not respond', () => {
       ),
     );
     await cluster.until(() => requests.every((one) => gateway.findResponse(one) !== undefined));
-    hear();
+    stopDropping();
     assert.deepEqual(
       requests.map((one) => gateway.expectCommit(one).sequence),
       [6, 7, 8, 9],
@@ -197,7 +197,7 @@ describe('a follower whose state store hangs', () => {
     const flushBytesMax = 500_000;
     const cluster = await TestCluster.create(3, { limits: { ...LIMITS, flushBytesMax } });
     await sendMessages(cluster, 1, 5);
-    const [slow] = others(getDirectLeader(cluster));
+    const [slow] = getOtherReplicas(getDirectLeader(cluster));
     const node = cluster.node(slow);
     const release = node.holdState();
     await sendMessages(cluster, 6, 50, LONG);
@@ -215,7 +215,7 @@ describe('a follower whose state store hangs', () => {
 
   it('delays a stop until the state store closes if another store will start in the same process', async () => {
     const cluster = await TestCluster.create(3, { limits: LIMITS });
-    const node = cluster.node(others(getDirectLeader(cluster))[0]);
+    const node = cluster.node(getOtherReplicas(getDirectLeader(cluster))[0]);
     await sendMessages(cluster, 1, 5);
     const release = node.holdState();
     let hasStopped = false;
@@ -246,7 +246,7 @@ describe('messages from another store', () => {
     const cluster = await TestCluster.create(3, { limits: LIMITS });
     await sendMessages(cluster, 1, 5);
     const leader = getDirectLeader(cluster);
-    const [follower, third] = others(leader);
+    const [follower, third] = getOtherReplicas(leader);
     const term = 99 as Term;
     const to = (replica: number): { from: ReplicaId; to: ReplicaId; term: Term } => ({
       from: third as ReplicaId,

@@ -8,14 +8,14 @@ import { TestCluster } from './testing/test-cluster.ts';
 
 const LIMITS = { shards: 4 } as const;
 
-function checksums(cluster: TestCluster): unknown[] {
+function getChecksums(cluster: TestCluster): unknown[] {
   return cluster.nodes.map(({ store }) =>
     store.units.map(({ machine, shard }) => [shard.applied, machine.effectsChecksum]),
   );
 }
 
 /** Creates three stores, one of which missed more messages than the log retains in memory and on disk. */
-async function withLateOne(): Promise<{ cluster: TestCluster; late: number }> {
+async function createLaggingCluster(): Promise<{ cluster: TestCluster; late: number }> {
   const cluster = await TestCluster.create(3, { limits: LIMITS, walBytesMax: 0 });
   await sendMessages(cluster, 1, 5);
   const late = [1, 2, 3].find((replica) => replica !== getDirectLeader(cluster)) ?? 0;
@@ -39,7 +39,7 @@ async function makeLeader(cluster: TestCluster, late: number): Promise<void> {
   assert.equal(getDirectLeader(cluster), late);
 }
 
-async function leadsWithAll(cluster: TestCluster, late: number): Promise<void> {
+async function assertCanLead(cluster: TestCluster, late: number): Promise<void> {
   await sendMessages(cluster, 126, 5);
   await makeLeader(cluster, late);
   const node = cluster.node(late);
@@ -53,7 +53,7 @@ describe('three stores', () => {
     const cluster = await TestCluster.create(3, { limits: LIMITS });
     await sendMessages(cluster, 1, 20);
     await cluster.advance(200);
-    const [one, two, three] = checksums(cluster);
+    const [one, two, three] = getChecksums(cluster);
     assert.deepEqual(two, one);
     assert.deepEqual(three, one);
   });
@@ -107,9 +107,9 @@ describe('three stores', () => {
   });
 
   it('send a snapshot to a store that is behind the retained log, which can then lead', async () => {
-    const { cluster, late } = await withLateOne();
+    const { cluster, late } = await createLaggingCluster();
     await cluster.until(() => cluster.restarts === 1, 60_000);
-    await leadsWithAll(cluster, late);
+    await assertCanLead(cluster, late);
   });
 
   it('let a store that lost its disks rejoin under its name and lead', async () => {
@@ -120,7 +120,7 @@ describe('three stores', () => {
     cluster.node(late).wipe();
     await cluster.revive(late);
     await cluster.until(() => cluster.restarts > 0, 60_000);
-    await leadsWithAll(cluster, late);
+    await assertCanLead(cluster, late);
   });
 
   it('a new leader that received a snapshot recognizes 600 retried sends without an outbox', async () => {
@@ -203,7 +203,7 @@ describe('three stores', () => {
   });
 
   it('request the snapshot again when a store exits during the transfer', async () => {
-    const { cluster, late } = await withLateOne();
+    const { cluster, late } = await createLaggingCluster();
     for (const steps of [0, 1, 3]) {
       const { store } = cluster.node(late);
       await cluster.until(() => store.units.some(({ shard }) => shard.isStopped), 60_000);
@@ -213,7 +213,7 @@ describe('three stores', () => {
       await cluster.revive(late);
     }
     await cluster.until(() => cluster.restarts === 1, 60_000);
-    await leadsWithAll(cluster, late);
+    await assertCanLead(cluster, late);
   });
 
   it('serve neither commands nor reads on a follower', async () => {

@@ -9,13 +9,13 @@ import { buildMessage } from './testing/test-commands.ts';
 
 const ON_ENGINE = { beginsOnEngine: true } as const;
 
-function stateOf({ cluster, shard }: EngineCluster, replica: number): string | undefined {
+function getEngineState({ cluster, shard }: EngineCluster, replica: number): string | undefined {
   return cluster.node(replica).store.units[shard]?.log.engineState;
 }
 
 async function getRejectionReason(on: EngineCluster, replica: number): Promise<string> {
   const gateway = on.cluster.node(replica).connectGateway();
-  const request = gateway.command(buildMessage(on.said + 1));
+  const request = gateway.command(buildMessage(on.lastAcked + 1));
   await on.cluster.until(() => gateway.findResponse(request) !== undefined);
   const { reason, message } = gateway.expectRejection(request);
   return `${reason}: ${message}`;
@@ -147,7 +147,7 @@ describe('stores whose logs are on an engine', () => {
     assert.match(await getRejectionReason(on, on.leader), /^COMMIT_UNKNOWN/);
     await on.cluster.advance(2000);
     for (const replica of [1, 2, 3]) {
-      assert.equal(stateOf(on, replica), 'away');
+      assert.equal(getEngineState(on, replica), 'away');
       assert.match(
         await getRejectionReason(on, replica),
         /^SHARD_UNAVAILABLE: the log engine is unavailable/,
@@ -191,7 +191,7 @@ describe('stores whose logs are on an engine', () => {
     const heal = on.cluster.isolate(alone);
     await on.cluster.advance(10_000);
     let ledByMost = 0;
-    for (let look = 0; look < 100; look++) {
+    for (let poll = 0; poll < 100; poll++) {
       await on.cluster.advance(200);
       if (on.leader !== 0 && on.leader !== alone) ledByMost++;
     }
@@ -209,7 +209,7 @@ describe('stores whose logs are on an engine', () => {
     const kept = on.logs.shards[on.shard] as { records: StoredRecord[]; last: number };
     kept.last -= kept.records.splice(-2).length;
     await cluster.revive(1);
-    await cluster.until(() => stateOf(on, 1) === 'lost');
+    await cluster.until(() => getEngineState(on, 1) === 'lost');
     await cluster.advance(12_000);
     assert.match(await getRejectionReason(on, 1), /the log engine is unavailable/);
 
@@ -219,7 +219,7 @@ describe('stores whose logs are on an engine', () => {
     const { last } = kept;
     await cluster.revive(1);
     await on.assertConverged();
-    assert.equal(stateOf(on, 1), 'own');
+    assert.equal(getEngineState(on, 1), 'own');
     assert.equal(kept.last, last);
   });
 
@@ -233,7 +233,7 @@ describe('stores whose logs are on an engine', () => {
         on.cluster
           .node(victim)
           .connectGateway()
-          .command(buildMessage(on.said + 1));
+          .command(buildMessage(on.lastAcked + 1));
         await on.cluster.advance(Math.floor(random.unit() * 20));
         const heal = isKilled ? on.cluster.kill(victim) : on.cluster.isolate(victim);
         await on.cluster.advance(700);

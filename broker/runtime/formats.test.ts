@@ -22,7 +22,7 @@ import { decodeStoredOverlay, encodeStoredOverlay } from './rows/overlays.ts';
 const A = testId(1, 0xa1);
 const BO = testId(2, 0xb0);
 
-function row(sequence: number): Uint8Array {
+function createRow(sequence: number): Uint8Array {
   return encodeRow({
     bodyKind: 1,
     flags: ROW_FLAG.countable,
@@ -45,8 +45,8 @@ function row(sequence: number): Uint8Array {
 describe('runtime disk formats', () => {
   it('encode the journal', () => {
     const builder = new JournalBuilder();
-    builder.addRow(7, A, new RowView(row(3)));
-    builder.addRow(8, A, new RowView(row(4)));
+    builder.addRow(7, A, new RowView(createRow(3)));
+    builder.addRow(8, A, new RowView(createRow(4)));
     builder.addRegister(9, A, BO, 4);
     builder.addRegister(10, A, BO, 4);
     const joined = { conversation: A, user: BO, joined: true, sequence: 4, index: 11 };
@@ -146,7 +146,7 @@ describe('runtime disk formats', () => {
   });
 
   it('keep the fixed part and hash of a redacted row, but none of its content', () => {
-    const redacted = new RowView(redactRow(row(3)));
+    const redacted = new RowView(redactRow(createRow(3)));
     assert.equal(redacted.bytes.length, ROW_FIXED_BYTES);
     assert.equal(redacted.body.length + redacted.mentions.length, 0);
     assert.ok(redacted.has(ROW_FLAG.redacted) && redacted.has(ROW_FLAG.countable));

@@ -7,10 +7,10 @@ const LIMITS = { shards: 4 } as const;
 /** Longer than it takes for leader balancing to move a shard back. */
 const SETTLED_MS = 30_000;
 
-const led = (cluster: TestCluster, replica: number): number =>
+const countLedShards = (cluster: TestCluster, replica: number): number =>
   cluster.getLeaders().filter((leader) => leader === replica).length;
 
-async function transfer(cluster: TestCluster, shard: number, to: number): Promise<void> {
+async function transferLeadership(cluster: TestCluster, shard: number, to: number): Promise<void> {
   const leader = cluster.getLeaders()[shard] ?? 0;
   // Replica IDs are the same as node numbers.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
@@ -28,31 +28,33 @@ describe('operator-controlled leadership', () => {
   it('gives a drained store no shards to lead until it is no longer drained', async () => {
     const cluster = await TestCluster.create(3, { limits: LIMITS });
     await cluster.advance(SETTLED_MS);
-    assert.ok(led(cluster, 1) > 0);
+    assert.ok(countLedShards(cluster, 1) > 0);
     cluster.node(1).store.drain(true);
-    await cluster.until(() => led(cluster, 1) === 0, 1000);
+    await cluster.until(() => countLedShards(cluster, 1) === 0, 1000);
     for (let passed = 0; passed < SETTLED_MS; passed += 500) {
       await cluster.advance(500);
-      assert.equal(led(cluster, 1), 0);
+      assert.equal(countLedShards(cluster, 1), 0);
     }
     cluster.node(1).store.drain(false);
-    await cluster.until(() => led(cluster, 1) > 0, SETTLED_MS);
+    await cluster.until(() => countLedShards(cluster, 1) > 0, SETTLED_MS);
   });
 
   it('lets a drained store lead when no other store can', async () => {
     const cluster = await TestCluster.create(3, { limits: LIMITS });
     cluster.node(1).store.drain(true);
     cluster.node(2).store.drain(true);
-    await cluster.until(() => led(cluster, 3) === LIMITS.shards);
+    await cluster.until(() => countLedShards(cluster, 3) === LIMITS.shards);
     cluster.kill(3);
-    await cluster.until(() => led(cluster, 1) + led(cluster, 2) === LIMITS.shards);
+    await cluster.until(
+      () => countLedShards(cluster, 1) + countLedShards(cluster, 2) === LIMITS.shards,
+    );
   });
 
   it('keeps a shard on the store that it was handed to', async () => {
     const cluster = await TestCluster.create(3, { limits: LIMITS });
     await cluster.advance(SETTLED_MS);
     const to = ((cluster.getLeaders()[0] ?? 0) % 3) + 1;
-    await transfer(cluster, 0, to);
+    await transferLeadership(cluster, 0, to);
     await cluster.advance(SETTLED_MS);
     assert.equal(cluster.getLeaders()[0], to);
   });
@@ -60,32 +62,38 @@ describe('operator-controlled leadership', () => {
   it('does not hand a shard to a drained or unavailable store', async () => {
     const cluster = await TestCluster.create(3, { limits: LIMITS });
     const [leader = 0] = cluster.getLeaders();
-    const [drained = 0, away = 0] = [1, 2, 3].filter((replica) => replica !== leader);
+    const [drained = 0, offline = 0] = [1, 2, 3].filter((replica) => replica !== leader);
     cluster.node(drained).store.drain(true);
     await cluster.advance(100);
-    await assert.rejects(transfer(cluster, 0, drained), /is drained, unavailable or far behind/);
-    cluster.kill(away);
+    await assert.rejects(
+      transferLeadership(cluster, 0, drained),
+      /is drained, unavailable or far behind/,
+    );
+    cluster.kill(offline);
     await cluster.advance(2000);
-    await assert.rejects(transfer(cluster, 0, away), /is drained, unavailable or far behind/);
+    await assert.rejects(
+      transferLeadership(cluster, 0, offline),
+      /is drained, unavailable or far behind/,
+    );
   });
 
   it('reports how far a leader’s followers lag', async () => {
     const cluster = await TestCluster.create(3, { limits: LIMITS });
     await cluster.advance(1000);
     const [leader = 0] = cluster.getLeaders();
-    const away = (leader % 3) + 1;
+    const offline = (leader % 3) + 1;
     const { store } = cluster.node(leader);
     const behind = (): readonly number[] =>
       store.report().shards[0]?.followers.map((one) => one.behind) ?? [];
     assert.deepEqual(behind(), [0, 0]);
-    cluster.kill(away);
+    cluster.kill(offline);
     await cluster.until(() => cluster.getLeaders().every((one) => one !== undefined));
     // Each new leader first appends an entry of its own.
-    const other = [1, 2, 3].find((one) => one !== leader && one !== away) ?? 0;
-    await transfer(cluster, 0, other);
+    const other = [1, 2, 3].find((one) => one !== leader && one !== offline) ?? 0;
+    await transferLeadership(cluster, 0, other);
     await cluster.advance(500);
     const followers = cluster.node(other).store.report().shards[0]?.followers ?? [];
-    const late = followers.find(({ replica }) => replica === away);
+    const late = followers.find(({ replica }) => replica === offline);
     assert.ok((late?.behind ?? 0) > 0 && late?.isWell === false, JSON.stringify(followers));
   });
 });

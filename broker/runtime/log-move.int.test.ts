@@ -8,7 +8,7 @@ const ON_OWN = { beginsOnEngine: false } as const;
 /** Set MOVE_SEEDS=200 to run more seeds. */
 const SEEDS = Number(process.env['MOVE_SEEDS'] ?? 6);
 
-function records({ logs }: EngineCluster): number {
+function countRecords({ logs }: EngineCluster): number {
   return logs.shards.reduce((sum, { last }) => sum + last, 0);
 }
 
@@ -23,9 +23,9 @@ describe('moving the logs', () => {
         await on.move(url);
         await on.sendMessages(1);
         assert.ok(time.monotonicMs() - startedMs < 2000);
-        const before = records(on);
+        const before = countRecords(on);
         await on.assertConverged();
-        assert.equal(records(on) > before, url !== undefined);
+        assert.equal(countRecords(on) > before, url !== undefined);
       }
     });
 
@@ -105,7 +105,7 @@ describe('moving the logs', () => {
         cluster
           .node(victim)
           .connectGateway()
-          .command(buildMessage(on.said + 1));
+          .command(buildMessage(on.lastAcked + 1));
         await cluster.advance(below(60));
         const heal = below(3) === 0 ? cluster.isolate(victim) : cluster.kill(victim);
         await cluster.advance(below(1500));

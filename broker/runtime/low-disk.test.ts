@@ -19,18 +19,18 @@ import {
 import type { TestGateway } from './testing/test-gateway.ts';
 import { TestNode } from './testing/test-node.ts';
 
-const CREW_REQUEST = testId(1, 6);
-const CREW = groupConversationRaw(ANA, CREW_REQUEST);
+const GROUP_REQUEST = testId(1, 6);
+const GROUP = groupConversationRaw(ANA, GROUP_REQUEST);
 
 const deleted = { bodyKind: BODY_KIND.delete, target: 1, text: '' } as const;
 const edited = { bodyKind: BODY_KIND.edit, target: 1, text: 'again' } as const;
-const byAna = { timeMs: 0, key: CREW, caller: ANA };
+const byAna = { timeMs: 0, key: GROUP, caller: ANA };
 
-function add(user: Uint8Array): Uint8Array {
+function encodeAddMember(user: Uint8Array): Uint8Array {
   return encodeCommand({ ...byAna, kind: COMMAND_KIND.addMembers, users: [user], role: 1 });
 }
 
-function rename(): Uint8Array {
+function encodeRename(): Uint8Array {
   return encodeCommand({
     ...byAna,
     kind: COMMAND_KIND.updateConversation,
@@ -39,11 +39,11 @@ function rename(): Uint8Array {
   });
 }
 
-function archive(): Uint8Array {
+function encodeArchive(): Uint8Array {
   return encodeCommand({ ...byAna, kind: COMMAND_KIND.setMyState, archived: true });
 }
 
-function revoke(): Uint8Array {
+function encodeRevoke(): Uint8Array {
   const kind = COMMAND_KIND.accountSessionRevoked;
   return encodeCommand({ kind, timeMs: 0, key: ANA, caller: NO_ID, session: testId(5) });
 }
@@ -64,24 +64,24 @@ describe('a nearly full disk', () => {
   it('accepts deletes, markers, removals, settings and account commands, but defers new content and members', async () => {
     const node = await TestNode.create();
     const gateway = node.connectGateway();
-    for (const command of [buildMessage(1), createGroup(CREW_REQUEST, [BO, CEM])])
+    for (const command of [buildMessage(1), createGroup(GROUP_REQUEST, [BO, CEM])])
       assert.equal(await submitCommand(node, gateway, command), 'taken');
     node.store.loop.onSpaceChanged(true);
     for (const command of [
       buildMessage(2),
       buildMessage(2, edited),
       createGroup(testId(2, 6), [BO]),
-      add(testId(4)),
-      rename(),
+      encodeAddMember(testId(4)),
+      encodeRename(),
     ])
       assert.equal(await submitCommand(node, gateway, command), 'OVERLOADED');
     const small = [
       buildMessage(2, deleted),
       buildMarkCommand(DIRECT, BO, { read: 1 }),
-      removeMember(CREW, CEM),
-      archive(),
+      removeMember(GROUP, CEM),
+      encodeArchive(),
     ];
-    for (const command of [...small, revoke()])
+    for (const command of [...small, encodeRevoke()])
       assert.equal(await submitCommand(node, gateway, command), 'taken');
     assert.equal(node.store.budget.refused.lowDisk, 5);
     const low = node.store.metrics().find(({ name }) => name === 'parley_store_disk_low');
@@ -121,16 +121,16 @@ describe('a nearly full disk', () => {
     const waits = [
       buildMessage(1),
       buildMessage(1, edited),
-      createGroup(CREW_REQUEST, [BO]),
-      add(BO),
-      rename(),
+      createGroup(GROUP_REQUEST, [BO]),
+      encodeAddMember(BO),
+      encodeRename(),
     ];
     assert.deepEqual(waits.map(isAllowedOnLowDisk), [false, false, false, false, false]);
     const goes = [
       buildMessage(1, deleted),
       buildMarkCommand(DIRECT, BO, { read: 1 }),
-      removeMember(CREW, BO),
-      revoke(),
+      removeMember(GROUP, BO),
+      encodeRevoke(),
     ];
     assert.deepEqual(goes.map(isAllowedOnLowDisk), [true, true, true, true]);
   });

@@ -21,7 +21,7 @@ const PASSING: ReadonlySet<string> = new Set([
   'DRAINING',
 ]);
 
-function leaderOf(cluster: TestCluster, key: Uint8Array): TestNode {
+function getLeader(cluster: TestCluster, key: Uint8Array): TestNode {
   const leader = cluster.getLeaders()[cluster.node(1).store.map.getShard(key)];
   assert.ok(leader !== undefined);
   return cluster.node(leader);
@@ -41,7 +41,7 @@ async function sendMessage(
   const to = directConversationRaw(ANA, peer);
   for (;;) {
     await cluster.until(() => cluster.getLeaders().every((leader) => leader !== undefined));
-    const gateway = leaderOf(cluster, to).connectGateway();
+    const gateway = getLeader(cluster, to).connectGateway();
     const request = gateway.command(buildMessage(number, { to, peer }));
     await cluster.until(() => gateway.findResponse(request) !== undefined || gateway.isClosed);
     const answer = gateway.findResponse(request);
@@ -54,23 +54,23 @@ async function sendMessage(
 async function assertAllRead(cluster: TestCluster, messages: number): Promise<void> {
   for (const peer of PEERS) {
     const conversation = directConversationRaw(ANA, peer);
-    const node = leaderOf(cluster, conversation);
+    const node = getLeader(cluster, conversation);
     const rows = await cluster.settle(node.store.reads.readRows(conversation, ALL_ROWS));
     assert.equal(rows.length, messages);
   }
-  const { reads } = leaderOf(cluster, ANA).store;
+  const { reads } = getLeader(cluster, ANA).store;
   await cluster.settle(reads.waitForDelivery(ANA));
   const directory = await cluster.settle(reads.loadDirectory(ANA));
   assert.equal((directory?.open().length ?? 0) / 16, PEERS.length);
 }
 
-interface Stored {
+interface StoredShard {
   readonly isAbsent: boolean;
   readonly entries: number;
 }
 
 /** Returns what is stored on a node's disk for each shard. */
-async function storedOf(node: TestNode): Promise<readonly Stored[]> {
+async function readStoredShards(node: TestNode): Promise<readonly StoredShard[]> {
   const { store } = node;
   const { state } = store.options.storage;
   const count = async (shard: number): Promise<number> => {
@@ -86,7 +86,7 @@ async function storedOf(node: TestNode): Promise<readonly Stored[]> {
   );
 }
 
-function isGone(stored: readonly Stored[]): boolean {
+function areAbsentShardsEmpty(stored: readonly StoredShard[]): boolean {
   const absent = stored.filter(({ isAbsent }) => isAbsent);
   return absent.length > 0 && stored.every(({ isAbsent, entries }) => isAbsent === (entries === 0));
 }
@@ -114,11 +114,11 @@ function isPlaced(cluster: TestCluster, count: number): boolean {
 
 /** Restarts the replica with a node list of the given length. */
 async function restart(cluster: TestCluster, replica: number, replicas: number): Promise<void> {
-  await giveList(cluster, replica, replicas);
+  await setNodeList(cluster, replica, replicas);
   await cluster.revive(replica);
 }
 
-async function giveList(cluster: TestCluster, replica: number, replicas: number): Promise<void> {
+async function setNodeList(cluster: TestCluster, replica: number, replicas: number): Promise<void> {
   const { options } = cluster.node(replica);
   assert.ok(options.cluster !== undefined);
   options.cluster.replicas = replicas;
@@ -126,14 +126,14 @@ async function giveList(cluster: TestCluster, replica: number, replicas: number)
 }
 
 /** Creates a cluster that has grown from three nodes to four, except that the third node still has the old list. */
-async function allButThirdKnowFourth(): Promise<TestCluster> {
+async function createStaleListCluster(): Promise<TestCluster> {
   const cluster = new TestCluster(4, { limits: LIMITS });
   cluster.away.add(4);
-  for (const replica of [1, 2, 3]) await giveList(cluster, replica, 3);
+  for (const replica of [1, 2, 3]) await setNodeList(cluster, replica, 3);
   await Promise.all([1, 2, 3].map((replica) => cluster.revive(replica)));
   await sendToAll(cluster, 1);
   for (const replica of [4, 1, 2]) {
-    await giveList(cluster, replica, 4);
+    await setNodeList(cluster, replica, 4);
     if (replica === 4) cluster.node(replica).wipe();
     await cluster.revive(replica);
     await cluster.advance(30_000);
@@ -142,7 +142,7 @@ async function allButThirdKnowFourth(): Promise<TestCluster> {
 }
 
 /** Counts the shards led by these stores that include the fourth node as a member. */
-function withFourth(cluster: TestCluster, ...leaders: readonly number[]): number {
+function countShardsWithFourth(cluster: TestCluster, ...leaders: readonly number[]): number {
   return leaders
     .flatMap((replica) => cluster.node(replica).store.units)
     .filter(({ shard, log }) => shard.isLeading && log.hasMember(4 as ReplicaId)).length;
@@ -170,18 +170,18 @@ describe('five stores', () => {
   it('grow from three one at a time, each new store taking over its share while users send messages', async () => {
     const cluster = new TestCluster(5, { limits: LIMITS });
     cluster.away.add(4).add(5);
-    for (const replica of [1, 2, 3]) await giveList(cluster, replica, 3);
+    for (const replica of [1, 2, 3]) await setNodeList(cluster, replica, 3);
     await Promise.all([1, 2, 3].map((replica) => cluster.revive(replica)));
     await sendToAll(cluster, 1);
 
     let number = 1;
     for (const count of [4, 5]) {
       for (let replica = 1; replica < count; replica++) {
-        await giveList(cluster, replica, count);
+        await setNodeList(cluster, replica, count);
         await cluster.revive(replica);
         await cluster.advance(1000);
       }
-      await giveList(cluster, count, count);
+      await setNodeList(cluster, count, count);
       cluster.node(count).wipe();
       await cluster.revive(count);
       await sendToAll(cluster, ++number);
@@ -190,7 +190,7 @@ describe('five stores', () => {
     }
     await assertAllRead(cluster, number);
     for (const replica of [1, 2, 3]) {
-      assert.ok(isGone(await storedOf(cluster.node(replica))));
+      assert.ok(areAbsentShardsEmpty(await readStoredShards(cluster.node(replica))));
       cluster.kill(replica);
       await cluster.revive(replica);
       await cluster.advance(1000);
@@ -200,7 +200,7 @@ describe('five stores', () => {
   });
 
   it('do not change membership until every store has the new list', async () => {
-    const cluster = await allButThirdKnowFourth();
+    const cluster = await createStaleListCluster();
     for (const replica of [1, 2, 3])
       assert.ok(
         cluster.node(replica).store.units.every(({ log }) => !log.hasMember(4 as ReplicaId)),
@@ -211,11 +211,11 @@ describe('five stores', () => {
   });
 
   it('wait five minutes for a store that went down with the old list', async () => {
-    const cluster = await allButThirdKnowFourth();
+    const cluster = await createStaleListCluster();
     cluster.kill(3);
     await cluster.advance(290_000);
-    assert.equal(withFourth(cluster, 1, 2), 0);
-    await cluster.until(() => withFourth(cluster, 1, 2) > 0, SETTLED_MS);
+    assert.equal(countShardsWithFourth(cluster, 1, 2), 0);
+    await cluster.until(() => countShardsWithFourth(cluster, 1, 2) > 0, SETTLED_MS);
     await sendToAll(cluster, 2);
   });
 
@@ -224,9 +224,9 @@ describe('five stores', () => {
     await sendToAll(cluster, 1);
     await restart(cluster, 1, 3);
     await cluster.advance(30_000);
-    assert.ok(withFourth(cluster, 1) > 0, 'while it answers it stays');
+    assert.ok(countShardsWithFourth(cluster, 1) > 0, 'while it answers it stays');
     cluster.kill(4);
-    await cluster.until(() => withFourth(cluster, 1) === 0, SETTLED_MS);
+    await cluster.until(() => countShardsWithFourth(cluster, 1) === 0, SETTLED_MS);
     assert.ok(cluster.getLeaders().includes(1));
     await sendToAll(cluster, 2);
   });

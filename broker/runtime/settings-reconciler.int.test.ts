@@ -6,7 +6,7 @@ import { TestNode } from './testing/test-node.ts';
 const LIMITS = { shards: 4 } as const;
 
 /** Returns the distinct group size limits across all shards on all stores. */
-function limits(nodes: readonly TestNode[]): number[] {
+function getGroupLimits(nodes: readonly TestNode[]): number[] {
   const all = nodes.flatMap(({ store }) =>
     store.units.map(({ machine }) => machine.settings.membersMax),
   );
@@ -35,22 +35,22 @@ describe('settings from the configuration', () => {
     }
     await Promise.all(cluster.nodes.map((node) => node.until(node.store.recover())));
     await cluster.advance(3000);
-    const [first, ...others] = limits(cluster.nodes);
+    const [first, ...others] = getGroupLimits(cluster.nodes);
     assert.deepEqual(others, []);
     await restartAll(cluster, [300, 301, 302]);
-    assert.deepEqual(limits(cluster.nodes), [first]);
+    assert.deepEqual(getGroupLimits(cluster.nodes), [first]);
   });
 
   it('are adopted by all shards when one node’s configuration changes', async () => {
     const cluster = await TestCluster.create(3, { limits: LIMITS });
     await cluster.advance(3000);
     await restart(cluster, 2, 700);
-    assert.deepEqual(limits(cluster.nodes), [700]);
+    assert.deepEqual(getGroupLimits(cluster.nodes), [700]);
     // The other nodes' config files still say 500, which does not count as a change.
     await restartAll(cluster, [500, 700, 500]);
-    assert.deepEqual(limits(cluster.nodes), [700]);
+    assert.deepEqual(getGroupLimits(cluster.nodes), [700]);
     await restart(cluster, 3, 200);
-    assert.deepEqual(limits(cluster.nodes), [200]);
+    assert.deepEqual(getGroupLimits(cluster.nodes), [200]);
   });
 
   it('follow an operator’s changes at runtime, regardless of which node leads the first shard', async () => {
@@ -59,7 +59,7 @@ describe('settings from the configuration', () => {
     for (const [i, { store }] of cluster.nodes.entries()) {
       Object.assign(store.options.settings, { membersMax: 900 + i });
       await cluster.advance(3000);
-      assert.deepEqual(limits(cluster.nodes), [900 + i]);
+      assert.deepEqual(getGroupLimits(cluster.nodes), [900 + i]);
     }
   });
 
@@ -69,7 +69,7 @@ describe('settings from the configuration', () => {
       node.membersMax = membersMax;
       await node.restart();
       await node.time.advance(20);
-      assert.deepEqual(limits([node]), [membersMax]);
+      assert.deepEqual(getGroupLimits([node]), [membersMax]);
       await node.time.advance(3000);
     }
   });

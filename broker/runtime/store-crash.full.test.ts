@@ -18,7 +18,7 @@ const PAIRS = 5;
 const IN_FLIGHT_MAX = 8;
 const ALL = { from: 1, through: 1e9, limit: 1e9, newest: false };
 
-interface Sent {
+interface SentMessage {
   readonly clientSeq: number;
   readonly kind: 'message' | 'delete';
   readonly text: string;
@@ -27,22 +27,22 @@ interface Sent {
   sequence: number;
 }
 
-interface Talk {
+interface TestChat {
   readonly from: Uint8Array;
   readonly to: Uint8Array;
   readonly conversation: Uint8Array;
   readonly outbox: Uint8Array;
-  readonly sent: Sent[];
+  readonly sent: SentMessage[];
   readThrough: number;
 }
 
-class History {
+class CrashSimulation {
   readonly node: TestNode;
   readonly random: () => number;
-  readonly talks: Talk[];
+  readonly talks: TestChat[];
   gateway!: TestGateway;
-  #pending = new Map<number, Sent>();
-  #marks = new Map<number, { readonly talk: Talk; readonly through: number }>();
+  #pending = new Map<number, SentMessage>();
+  #marks = new Map<number, { readonly conversation: TestChat; readonly through: number }>();
 
   constructor(node: TestNode, seed: number) {
     this.node = node;
@@ -63,33 +63,33 @@ class History {
     );
     this.#pending.clear();
     this.#marks.clear();
-    for (const talk of this.talks)
-      for (const sent of talk.sent) if (sent.sequence === 0) this.#submit(talk, sent);
+    for (const chat of this.talks)
+      for (const sent of chat.sent) if (sent.sequence === 0) this.#submit(chat, sent);
   }
 
   act(): void {
-    const talk = this.talks[Math.floor(this.random() * PAIRS)];
-    assert.ok(talk !== undefined);
-    const known = talk.sent.filter(({ sequence }) => sequence > 0);
+    const conversation = this.talks[Math.floor(this.random() * PAIRS)];
+    assert.ok(conversation !== undefined);
+    const known = conversation.sent.filter(({ sequence }) => sequence > 0);
     if (this.random() < 0.15 && known.length > 0) {
       const through = known[Math.floor(this.random() * known.length)]?.sequence ?? 1;
       const request = this.gateway.command(
-        buildMarkCommand(talk.conversation, talk.to, { read: through }),
+        buildMarkCommand(conversation.conversation, conversation.to, { read: through }),
       );
-      this.#marks.set(request, { talk, through });
+      this.#marks.set(request, { conversation, through });
       return;
     }
-    if (talk.sent.length - known.length >= IN_FLIGHT_MAX) return;
-    const clientSeq = talk.sent.length + 1;
+    if (conversation.sent.length - known.length >= IN_FLIGHT_MAX) return;
+    const clientSeq = conversation.sent.length + 1;
     const messages = known.filter(({ kind }) => kind === 'message');
     const victim =
       this.random() < 0.1 ? messages[Math.floor(this.random() * messages.length)] : undefined;
-    const sent: Sent =
+    const sent: SentMessage =
       victim === undefined
         ? { clientSeq, kind: 'message', text: `m${clientSeq}`, target: 0, sequence: 0 }
         : { clientSeq, kind: 'delete', text: '', target: victim.sequence, sequence: 0 };
-    talk.sent.push(sent);
-    this.#submit(talk, sent);
+    conversation.sent.push(sent);
+    this.#submit(conversation, sent);
   }
 
   /** Records the acknowledgements received. */
@@ -103,13 +103,13 @@ class History {
       }
       const mark = this.#marks.get(record.request);
       if (mark !== undefined && record.kind === RECORD.commit)
-        mark.talk.readThrough = Math.max(mark.talk.readThrough, mark.through);
+        mark.conversation.readThrough = Math.max(mark.conversation.readThrough, mark.through);
     }
   }
 
   async check(): Promise<void> {
-    for (const talk of this.talks) {
-      const rows = await this.node.until(this.node.store.reads.readRows(talk.conversation, ALL));
+    for (const chat of this.talks) {
+      const rows = await this.node.until(this.node.store.reads.readRows(chat.conversation, ALL));
       const bySequence = new Map(rows.map((row) => [row.sequence, row]));
       assert.deepEqual(
         [...bySequence.keys()],
@@ -117,11 +117,11 @@ class History {
       );
       const deleted = new Set<number>();
       let last = 0;
-      for (const sent of talk.sent) {
+      for (const sent of chat.sent) {
         if (sent.sequence === 0) continue;
-        const standing = bySequence.get(sent.sequence);
-        assert.ok(standing !== undefined, `acknowledged ${sent.text} is lost`);
-        const row = new RowView(standing.row);
+        const current = bySequence.get(sent.sequence);
+        assert.ok(current !== undefined, `acknowledged ${sent.text} is lost`);
+        const row = new RowView(current.row);
         if (sent.kind === 'delete') {
           // Deleting an already deleted message returns the row of the first delete.
           deleted.add(sent.target);
@@ -131,31 +131,30 @@ class History {
         assert.ok(sent.sequence > last, 'order of the outbox');
         last = sent.sequence;
       }
-      for (const sent of talk.sent) {
-        const standing = bySequence.get(sent.sequence);
-        if (standing === undefined || sent.kind === 'delete') continue;
-        const row = new RowView(standing.row);
+      for (const sent of chat.sent) {
+        const current = bySequence.get(sent.sequence);
+        if (current === undefined || sent.kind === 'delete') continue;
+        const row = new RowView(current.row);
         if (deleted.has(sent.sequence)) {
-          assert.ok(decodeOverlay(standing.overlay).deleted && row.has(ROW_FLAG.redacted));
+          assert.ok(decodeOverlay(current.overlay).deleted && row.has(ROW_FLAG.redacted));
           assert.equal(row.body.length, 0);
-        } else if (!decodeOverlay(standing.overlay).deleted)
-          assert.equal(text(row.body), sent.text);
+        } else if (!decodeOverlay(current.overlay).deleted) assert.equal(text(row.body), sent.text);
       }
-      await this.#checkCounts(talk, rows.length);
+      await this.#checkCounts(chat, rows.length);
     }
   }
 
-  async #checkCounts(talk: Talk, head: number): Promise<void> {
+  async #checkCounts(chat: TestChat, head: number): Promise<void> {
     const { reads } = this.node.store;
-    const view = await this.node.until(reads.loadConversation(talk.conversation));
+    const view = await this.node.until(reads.loadConversation(chat.conversation));
     if (view === undefined) {
       assert.equal(head, 0);
       return;
     }
-    const me = view.me(talk.to);
-    assert.ok(me !== undefined && me.readThrough >= talk.readThrough);
+    const me = view.me(chat.to);
+    assert.ok(me !== undefined && me.readThrough >= chat.readThrough);
     const { readThrough, unreadCount } = me;
-    const rows = await this.node.until(reads.readRows(talk.conversation, ALL));
+    const rows = await this.node.until(reads.readRows(chat.conversation, ALL));
     const unread = rows.filter(
       ({ row, sequence, overlay }) =>
         sequence > readThrough &&
@@ -165,8 +164,8 @@ class History {
     assert.equal(unreadCount, unread.length);
   }
 
-  #submit(talk: Talk, sent: Sent): void {
-    const { from, to, conversation, outbox } = talk;
+  #submit(chat: TestChat, sent: SentMessage): void {
+    const { from, to, conversation, outbox } = chat;
     const { clientSeq, target } = sent;
     const request = this.gateway.command(
       buildSendCommand({
@@ -186,7 +185,7 @@ class History {
   }
 }
 
-async function run(seed: number): Promise<void> {
+async function runSimulation(seed: number): Promise<void> {
   const limits = {
     flushIntervalMs: 200,
     hotTailBytesMax: 20_000,
@@ -194,7 +193,7 @@ async function run(seed: number): Promise<void> {
     residentBytesMax: 2000,
   };
   const node = new TestNode({ seed, limits });
-  const history = new History(node, seed);
+  const history = new CrashSimulation(node, seed);
   for (let life = 0; life < 8; life++) {
     await node.start();
     history.connect();
@@ -235,7 +234,7 @@ describe('a store that loses power at any turn', () => {
     it(`keeps acknowledged sends exactly once and in order (R138, R139, R144; seeds ${first}–${first + 5})`, async () => {
       for (let seed = first; seed < first + 6; seed++) {
         try {
-          await run(seed);
+          await runSimulation(seed);
         } catch (error) {
           throw new assert.AssertionError({
             message: `seed ${seed}: ${String(error)}`,

@@ -11,13 +11,13 @@ import { ALL_ROWS, ANA, BO, CEM, DIRECT, buildMessage, sendMany } from './testin
 import { type TestGateway, decodeRowRecord } from './testing/test-gateway.ts';
 import { TestNode } from './testing/test-node.ts';
 
-function sequences(gateway: TestGateway): number[] {
+function getSequences(gateway: TestGateway): number[] {
   return gateway
     .getRecords(RECORD.row)
     .map((record) => new RowView(decodeRowRecord(record).row).sequence);
 }
 
-function bodies(rows: readonly CurrentRow[]): string[] {
+function getBodies(rows: readonly CurrentRow[]): string[] {
   return rows.map(({ row }) => text(new RowView(row).body));
 }
 
@@ -36,12 +36,12 @@ describe('a store with a power, disk or shard failure', () => {
         requests.map((request) => gateway.expectCommit(request).sequence),
         expected,
       );
-      assert.deepEqual(sequences(gateway), expected);
+      assert.deepEqual(getSequences(gateway), expected);
       if (round % 2 === 1) await node.waitForFlush();
       await node.restart();
       const rows = await node.until(node.store.reads.readRows(DIRECT, ALL_ROWS));
       assert.deepEqual(
-        bodies(rows),
+        getBodies(rows),
         Array.from({ length: sent }, (_, i) => `hello ${i + 1}`),
       );
     }
@@ -200,17 +200,17 @@ describe('a store with a power, disk or shard failure', () => {
     gateway.got.length = 0;
     syncs.release();
     await node.time.advance(1000);
-    const told = (kind: number): number =>
+    const countRecords = (kind: number): number =>
       gateway.got.filter((record) => record.kind === kind && record.shard === place).length;
     assert.equal(unit.machine.view(DIRECT)?.head, 2);
-    assert.equal(told(RECORD.progress), 0);
+    assert.equal(countRecords(RECORD.progress), 0);
     await assert.rejects(node.until(node.store.reads.loadConversation(DIRECT)), {
       reason: 'NOT_LEADER',
     });
     unit.shard.onLeadershipChange(leaderTerm);
     unit.log.append([buildMessage(3)]);
     await node.time.advance(1000);
-    assert.deepEqual([told(RECORD.resync), told(RECORD.progress)], [1, 1]);
+    assert.deepEqual([countRecords(RECORD.resync), countRecords(RECORD.progress)], [1, 1]);
   });
 
   it('reports an unknown outcome, never a rejection, if leadership is lost first (CONTRACT 12)', async () => {

@@ -17,7 +17,7 @@ import {
 import { ALL_ROWS, ANA, DIRECT, buildMessage, sendMany } from './testing/test-commands.ts';
 import { TestNode } from './testing/test-node.ts';
 
-function bodies(rows: readonly CurrentRow[]): string[] {
+function getBodies(rows: readonly CurrentRow[]): string[] {
   return rows.map(({ row }) => text(new RowView(row).body));
 }
 
@@ -141,7 +141,7 @@ describe('an overloaded store', () => {
     for (const peer of peers) {
       const to = directConversationRaw(ANA, peer);
       const rows = await node.until(node.store.reads.readRows(to, ALL_ROWS));
-      assert.deepEqual(bodies(rows), ['hello 1', 'hello 2', 'hello 3', 'hello 4']);
+      assert.deepEqual(getBodies(rows), ['hello 1', 'hello 2', 'hello 3', 'hello 4']);
     }
   });
 

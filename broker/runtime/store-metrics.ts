@@ -105,8 +105,15 @@ function rejectionMetrics({ refused }: StoreBudget): MetricSample[] {
 }
 
 function peerMetrics(counts: PeerCounts): MetricSample[] {
-  const { sentBytes, receivedBytes, underWay, lacking, linksDown, refusedFrames, differences } =
-    counts;
+  const {
+    sentBytes,
+    receivedBytes,
+    underWay: inFlight,
+    lacking,
+    linksDown,
+    refusedFrames,
+    differences,
+  } = counts;
   return [
     counter(
       'state_sent_bytes_total',
@@ -121,7 +128,7 @@ function peerMetrics(counts: PeerCounts): MetricSample[] {
     gauge(
       'state_transfers',
       'Shards with a transfer of on-disk log or state in progress.',
-      underWay,
+      inFlight,
     ),
     gauge('shards_lacking', 'Shards waiting for state from another store.', lacking),
     gauge('peer_links_down', 'Unreachable peer stores.', linksDown),

@@ -25,7 +25,7 @@ function byNumber(a: number, b: number): number {
   return a - b;
 }
 
-function sequences(gateway: TestGateway): number[] {
+function getSequences(gateway: TestGateway): number[] {
   return gateway
     .getRecords(RECORD.row)
     .map((record) => new RowView(decodeRowRecord(record).row).sequence);
@@ -38,7 +38,7 @@ const ALL_THREE = [
 ] as const;
 
 /** Ana creates a group with Bo and Cem. */
-function makeGroup(gateway: TestGateway): Uint8Array {
+function setUpGroup(gateway: TestGateway): Uint8Array {
   const requestId = testId(1, 6);
   gateway.command(createGroup(requestId, [BO, CEM]));
   return groupConversationRaw(ANA, requestId);
@@ -49,7 +49,7 @@ describe('pushes from a store to its gateways', () => {
     const node = await TestNode.create();
     const gateway = node.connectGateway();
     gateway.addRoutes(ALL_THREE);
-    const conversation = makeGroup(gateway);
+    const conversation = setUpGroup(gateway);
     await node.time.settle();
     gateway.got.length = 0;
     gateway.command(removeMember(conversation, CEM));
@@ -97,9 +97,9 @@ describe('pushes from a store to its gateways', () => {
     );
     await node.time.settle();
     assert.ok(gateway.expectCommit(request).sequence > 0);
-    const [told] = gateway.getRecords(RECORD.account);
-    assert.equal(told?.handle, 11);
-    assert.deepEqual(decodeAccountEvent(told?.payload ?? new Uint8Array(0)).session, session);
+    const [pushed] = gateway.getRecords(RECORD.account);
+    assert.equal(pushed?.handle, 11);
+    assert.deepEqual(decodeAccountEvent(pushed?.payload ?? new Uint8Array(0)).session, session);
   });
 
   it('send typing indicators to the other members without logging them (CONTRACT 51)', async () => {
@@ -133,7 +133,7 @@ describe('pushes from a store to its gateways', () => {
     const stalled = node.stall(0);
     gateway.command(buildMessage(1));
     await node.time.advance(250);
-    assert.deepEqual(sequences(gateway), []);
+    assert.deepEqual(getSequences(gateway), []);
     stalled.resume();
     await node.time.advance(250);
     assert.deepEqual(
@@ -144,7 +144,7 @@ describe('pushes from a store to its gateways', () => {
     assert.ok(kinds.indexOf(RECORD.resync) < kinds.indexOf(RECORD.progress));
     gateway.command(buildMessage(2));
     await node.time.settle();
-    assert.deepEqual(sequences(gateway), [2]);
+    assert.deepEqual(getSequences(gateway), [2]);
   });
 
   it('send delivery and read counts to authors in groups once per second', async () => {
@@ -154,7 +154,7 @@ describe('pushes from a store to its gateways', () => {
       [11, ANA],
       [12, BO],
     ]);
-    const conversation = makeGroup(gateway);
+    const conversation = setUpGroup(gateway);
     gateway.command(buildMessage(1, { to: conversation }));
     await node.time.settle();
     gateway.command(buildMarkCommand(conversation, BO, { delivered: 2 }));
@@ -162,8 +162,8 @@ describe('pushes from a store to its gateways', () => {
     const counts = gateway.getRecords(RECORD.receipts).flatMap(({ payload }) => {
       const input = new ByteReader(payload);
       const handles = readHandles(input);
-      const said = decodeReceipts(input);
-      return said.is === 'counts' ? [{ handles, items: said.items }] : [];
+      const decoded = decodeReceipts(input);
+      return decoded.is === 'counts' ? [{ handles, items: decoded.items }] : [];
     });
     assert.deepEqual(counts, [
       { handles: [11], items: [{ sequence: 2, of: 2, queued: 1, delivered: 1, read: 0 }] },
@@ -187,8 +187,8 @@ describe('pushes from a store to its gateways', () => {
     const peers = gateway.getRecords(RECORD.receipts).flatMap(({ payload }) => {
       const input = new ByteReader(payload);
       readHandles(input);
-      const said = decodeReceipts(input);
-      return said.is === 'peer' ? [[said.deliveredThrough, said.readThrough]] : [];
+      const decoded = decodeReceipts(input);
+      return decoded.is === 'peer' ? [[decoded.deliveredThrough, decoded.readThrough]] : [];
     });
     assert.deepEqual(peers, [[1, 0]]);
   });
@@ -197,7 +197,7 @@ describe('pushes from a store to its gateways', () => {
     const node = await TestNode.create();
     const gateway = node.connectGateway();
     gateway.addRoutes(ALL_THREE);
-    const conversation = makeGroup(gateway);
+    const conversation = setUpGroup(gateway);
     gateway.command(buildMessage(1, { to: conversation, mentions: [CEM] }));
     await node.time.settle();
     gateway.command(buildMarkCommand(conversation, BO, { read: 2 }));
@@ -209,8 +209,10 @@ describe('pushes from a store to its gateways', () => {
     const counts = gateway.getRecords(RECORD.receipts).flatMap(({ payload }) => {
       const input = new ByteReader(payload);
       const handles = readHandles(input);
-      const said = decodeReceipts(input);
-      return said.is === 'me' ? [[handles, said.unreadCount, said.mentionCount, said.head]] : [];
+      const decoded = decodeReceipts(input);
+      return decoded.is === 'me'
+        ? [[handles, decoded.unreadCount, decoded.mentionCount, decoded.head]]
+        : [];
     });
     assert.deepEqual(counts, [
       [[11], 0, 0, 3],
@@ -222,16 +224,16 @@ describe('pushes from a store to its gateways', () => {
     const node = await TestNode.create({ limits: { groupHeadsMembersMin: 3 } });
     const gateway = node.connectGateway();
     gateway.addRoutes(ALL_THREE);
-    const conversation = makeGroup(gateway);
+    const conversation = setUpGroup(gateway);
     gateway.command(buildMessage(1, { to: conversation }));
     await node.time.settle();
     assert.ok(gateway.getRecords(RECORD.row).every(({ flags }) => flags === 1));
     gateway.got.length = 0;
     gateway.command(buildMessage(2, { to: conversation, mentions: [CEM] }));
     await node.time.settle();
-    const told = gateway.got.filter(({ kind }) => kind !== RECORD.commit);
+    const pushed = gateway.got.filter(({ kind }) => kind !== RECORD.commit);
     assert.deepEqual(
-      told.map(({ kind, handle }) => [kind, handle]),
+      pushed.map(({ kind, handle }) => [kind, handle]),
       [
         [RECORD.conversation, 13],
         [RECORD.row, 0],
@@ -265,10 +267,10 @@ describe('pushes from a store to its gateways', () => {
     const gateway = node.connectGateway();
     gateway.addRoutes([[12, BO]], true);
     await node.until(starting);
-    assert.deepEqual(sequences(gateway), []);
+    assert.deepEqual(getSequences(gateway), []);
     assert.deepEqual(gateway.getRecords(RECORD.conversation), []);
     sendMany(gateway, 6, 1);
     await node.time.settle();
-    assert.deepEqual(sequences(gateway), [6]);
+    assert.deepEqual(getSequences(gateway), [6]);
   });
 });

@@ -22,17 +22,17 @@ import {
 import { readHandles } from './testing/test-gateway.ts';
 import { TestNode } from './testing/test-node.ts';
 
-function bodies(rows: readonly CurrentRow[]): string[] {
+function getBodies(rows: readonly CurrentRow[]): string[] {
   return rows.map(({ row }) => text(new RowView(row).body));
 }
 
-function unread(node: TestNode, user: Uint8Array): Promise<number | undefined> {
+function readUnreadCount(node: TestNode, user: Uint8Array): Promise<number | undefined> {
   return node.until(
     node.store.reads.loadConversation(DIRECT).then((view) => view?.me(user)?.unreadCount),
   );
 }
 
-function storedBytes(node: TestNode): string {
+function getStoredBytes(node: TestNode): string {
   return [...node.medium.getContents().values()]
     .map((value) => Buffer.from(value).toString('latin1'))
     .join('');
@@ -71,7 +71,7 @@ describe('store reads', () => {
       return { handles: readHandles(input), said: decodeReceipts(input) };
     });
     assert.deepEqual(
-      receipts.map(({ handles, said }) => [handles, said.is]),
+      receipts.map(({ handles, said: decoded }) => [handles, decoded.is]),
       [
         [[12], 'me'],
         [[11], 'peer'],
@@ -81,15 +81,15 @@ describe('store reads', () => {
     assert.ok(mine?.said.is === 'me');
     assert.deepEqual([mine.said.unreadCount, mine.said.readThrough, mine.said.head], [18, 12, 30]);
     await node.restart();
-    assert.equal(await unread(node, BO), 18);
+    assert.equal(await readUnreadCount(node, BO), 18);
     await node.waitForFlush();
     await node.restart();
-    assert.equal(await unread(node, BO), 18);
-    assert.equal(await unread(node, ANA), 0);
+    assert.equal(await readUnreadCount(node, BO), 18);
+    assert.equal(await readUnreadCount(node, ANA), 0);
     const again = node.connectGateway();
     again.command(buildMarkCommand(DIRECT, BO, { read: 20 }));
     await node.time.settle();
-    assert.equal(await unread(node, BO), 10);
+    assert.equal(await readUnreadCount(node, BO), 10);
   });
 
   it('find no deleted body in the stored blocks or in any response (CONTRACT 36)', async () => {
@@ -98,12 +98,12 @@ describe('store reads', () => {
     gateway.command(buildMessage(1, { text: 'the-secret-one' }));
     gateway.command(buildMessage(2, { text: 'harmless' }));
     await node.waitForFlush();
-    assert.ok(storedBytes(node).includes('the-secret-one'));
+    assert.ok(getStoredBytes(node).includes('the-secret-one'));
     gateway.command(
       buildMessage(3, { bodyKind: BODY_KIND.edit, target: 1, text: 'the-secret-edit', flags: 0 }),
     );
     await node.waitForFlush();
-    assert.ok(storedBytes(node).includes('the-secret-edit'));
+    assert.ok(getStoredBytes(node).includes('the-secret-edit'));
     const gone = gateway.command(
       buildMessage(4, { bodyKind: BODY_KIND.delete, target: 1, text: '' }),
     );
@@ -111,7 +111,7 @@ describe('store reads', () => {
     assert.equal(gateway.expectCommit(gone).sequence, 4);
     const check = async (): Promise<void> => {
       const rows = await node.until(node.store.reads.readRows(DIRECT, ALL_ROWS));
-      assert.deepEqual(bodies(rows), ['', 'harmless', '', '']);
+      assert.deepEqual(getBodies(rows), ['', 'harmless', '', '']);
       assert.ok(new RowView(rows[0]?.row ?? new Uint8Array(0)).has(ROW_FLAG.redacted));
       assert.ok(decodeOverlay(rows[0]?.overlay ?? new Uint8Array(0)).deleted);
       const changed = await node.until(
@@ -126,8 +126,8 @@ describe('store reads', () => {
     await node.time.settle();
     await node.waitForFlush();
     await check();
-    assert.ok(!storedBytes(node).includes('the-secret'));
-    assert.ok(storedBytes(node).includes('harmless'));
+    assert.ok(!getStoredBytes(node).includes('the-secret'));
+    assert.ok(getStoredBytes(node).includes('harmless'));
     await node.restart();
     await check();
     // Old files still contain the text, which is recorded by a marker stored with the state.
@@ -174,7 +174,7 @@ describe('store reads', () => {
     gateway.command(buildMarkCommand(DIRECT, BO, { read: 1 }));
     await node.time.settle();
     const ids = new Uint8Array([...others.flatMap(({ to }) => [...to]), ...DIRECT]);
-    const ask = async (sinceIndex: number): Promise<number> => {
+    const countChanges = async (sinceIndex: number): Promise<number> => {
       const question = { shard, sinceIndex, conversations: ids, user: ANA };
       const answer = await node.until(node.store.reads.findChangedConversations(question));
       assert.equal(answer.changed.length / 16, answer.timesMs.length);
@@ -187,9 +187,9 @@ describe('store reads', () => {
         await node.waitForFlush();
         await node.restart();
       }
-      assert.equal(await ask(since), 2);
-      assert.equal(await ask(0), others.length + 1);
-      assert.equal(await ask(node.store.reads.getAppliedIndex(shard)), 0);
+      assert.equal(await countChanges(since), 2);
+      assert.equal(await countChanges(0), others.length + 1);
+      assert.equal(await countChanges(node.store.reads.getAppliedIndex(shard)), 0);
     }
   });
 
@@ -205,11 +205,11 @@ describe('store reads', () => {
     }
     const readAll = async (): Promise<void> => {
       const rows = await node.until(node.store.reads.readRows(DIRECT, ALL_ROWS));
-      assert.deepEqual(bodies(rows), expected);
+      assert.deepEqual(getBodies(rows), expected);
       const page = await node.until(
         node.store.reads.readMessages(DIRECT, { from: 1, through: 60, limit: 50, newest: true }),
       );
-      assert.deepEqual(bodies(page), expected.slice(10, 60));
+      assert.deepEqual(getBodies(page), expected.slice(10, 60));
       const at = new RowView(rows[41]?.row ?? new Uint8Array(0)).timeMs;
       assert.equal(await node.until(node.store.reads.findSequenceAt(DIRECT, at)), 42);
     };
@@ -244,7 +244,7 @@ describe('store reads', () => {
     assert.equal(view?.buckets.length, 2);
     const rows = await node.until(node.store.reads.readRows(DIRECT, ALL_ROWS));
     assert.deepEqual(
-      bodies(rows),
+      getBodies(rows),
       Array.from({ length: 12 }, (_, i) => `hello ${i + 1}`),
     );
     const times = rows.map(({ row }) => new RowView(row).timeMs);

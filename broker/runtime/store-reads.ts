@@ -181,10 +181,10 @@ export class LocalStoreReads implements StoreReads {
     let bytes = 0;
     let reached = above;
     for (const { target, changeSequence } of changes.slice(0, limit)) {
-      const standing = await this.#readCurrentRows(extent, target, target);
-      bytes += standing.reduce((sum, row) => sum + getRowBytes(row), 0);
+      const current = await this.#readCurrentRows(extent, target, target);
+      bytes += current.reduce((sum, row) => sum + getRowBytes(row), 0);
       if (rows.length > 0 && bytes > bytesMax) return { rows, through: reached, isWhole: false };
-      rows.push(...standing);
+      rows.push(...current);
       reached = changeSequence;
     }
     return { rows, through: reached, isWhole: isWhole && changes.length <= limit };
@@ -455,8 +455,8 @@ function clamp(extent: Extent, range: RowRange): { from: number; through: number
 }
 
 /** Adds the row to the results if it is a message, even a deleted one. Other rows are skipped. */
-function collectMessage(found: CurrentRow[], standing: CurrentRow | undefined): void {
-  if (standing === undefined) return;
-  const row = new RowView(standing.row);
-  if (row.bodyKind === BODY_KIND.message || row.has(ROW_FLAG.countable)) found.push(standing);
+function collectMessage(found: CurrentRow[], current: CurrentRow | undefined): void {
+  if (current === undefined) return;
+  const row = new RowView(current.row);
+  if (row.bodyKind === BODY_KIND.message || row.has(ROW_FLAG.countable)) found.push(current);
 }

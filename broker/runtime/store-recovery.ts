@@ -182,7 +182,7 @@ export function restoreShard(
  */
 function withReplaced(recovery: WalRecovery, found: readonly StoredShard[]): WalRecovery {
   const shards = new Map(recovery.shards);
-  const carried = new Map(recovery.tail.carried.map((one) => [one.shard, one]));
+  const carriedOver = new Map(recovery.tail.carried.map((one) => [one.shard, one]));
   for (const [number, { applied, replaced }] of found.entries()) {
     const shard = number as ShardId;
     const remains = shards.get(shard);
@@ -190,11 +190,17 @@ function withReplaced(recovery: WalRecovery, found: readonly StoredShard[]): Wal
     const { index, term } = applied.at;
     if (remains !== undefined) shards.set(shard, { ...remains, log: [] });
     if (replaced.index === 0) continue;
-    const hardState = carried.get(number)?.hardState;
+    const hardState = carriedOver.get(number)?.hardState;
     const snapshot = { index, term, payload: EMPTY };
-    carried.set(number, { shard: number, lastIndex: index, lastTerm: term, hardState, snapshot });
+    carriedOver.set(number, {
+      shard: number,
+      lastIndex: index,
+      lastTerm: term,
+      hardState,
+      snapshot,
+    });
   }
-  return { ...recovery, shards, tail: { ...recovery.tail, carried: [...carried.values()] } };
+  return { ...recovery, shards, tail: { ...recovery.tail, carried: [...carriedOver.values()] } };
 }
 
 /** Returns true if the log has already been reset to start after the received state. */

@@ -24,7 +24,7 @@ function byNumber(a: number, b: number): number {
   return a - b;
 }
 
-function unread(node: TestNode, user: Uint8Array): Promise<number | undefined> {
+function readUnreadCount(node: TestNode, user: Uint8Array): Promise<number | undefined> {
   return node.until(
     node.store.reads.loadConversation(DIRECT).then((view) => view?.me(user)?.unreadCount),
   );
@@ -49,8 +49,8 @@ describe('a single-node store', () => {
     assert.deepEqual(handles.toSorted(byNumber), [11, 12]);
     assert.equal(text(new RowView(bytes).body), 'hello 1');
     const kinds = gateway.got.map(({ kind }) => kind);
-    const told = gateway.getRecords(RECORD.conversation).map(({ handle }) => handle);
-    assert.deepEqual(told.toSorted(byNumber), [11, 12]);
+    const notified = gateway.getRecords(RECORD.conversation).map(({ handle }) => handle);
+    assert.deepEqual(notified.toSorted(byNumber), [11, 12]);
     assert.ok(kinds.lastIndexOf(RECORD.conversation) < kinds.indexOf(RECORD.row));
   });
 
@@ -102,7 +102,7 @@ describe('a single-node store', () => {
       [0, 1, 2, 4].map((i) => cold.expectCommit(requests[i] ?? 0).sequence),
       [4, 5, 6, 7],
     );
-    assert.equal(await unread(node, BO), 3);
+    assert.equal(await readUnreadCount(node, BO), 3);
   });
 
   it('never decreases stamps, whatever the clock does, even across a restart', async () => {

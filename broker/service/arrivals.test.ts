@@ -19,11 +19,11 @@ import { createQueryHandler } from './query-service.ts';
 const PHONE = testId(7, 7);
 const NO_PLACE = { index: 0, count: 0 };
 
-async function placeOf(arrivals: Arrivals, reads: StoreReads): Promise<Arrival> {
-  const asked = { user: ANA, device: PHONE, ...NO_PLACE };
+async function assignPosition(arrivals: Arrivals, reads: StoreReads): Promise<Arrival> {
+  const connection = { user: ANA, device: PHONE, ...NO_PLACE };
   const { response } = await arrivals.assignPositions(
     { reads, caller: { user: ANA, device: PHONE } },
-    { connections: [asked] },
+    { connections: [connection] },
   );
   const [place] = 'places' in response ? (response.places ?? []) : [];
   const { index = 0, count = 0 } = place as Partial<Arrival>;
@@ -34,21 +34,21 @@ describe('device connection order', () => {
   it('increases with each connection and keeps increasing under a new leader', async () => {
     const cluster = await TestCluster.create(3, { limits: { shards: 4 } });
     const shard = cluster.node(1).store.map.getShard(ANA);
-    const ask = async (arrivals: Arrivals): Promise<Arrival> => {
+    const queryPosition = async (arrivals: Arrivals): Promise<Arrival> => {
       const { store } = cluster.node(cluster.getLeaders()[shard] ?? 0);
-      const answer = placeOf(arrivals, store.reads);
+      const answer = assignPosition(arrivals, store.reads);
       let isThere = false;
       void answer.then(() => (isThere = true));
       await cluster.until(() => isThere);
       return answer;
     };
     const before = new Arrivals(cluster.node(1).time);
-    const [first, second] = [await ask(before), await ask(before)];
+    const [first, second] = [await queryPosition(before), await queryPosition(before)];
     assert.equal(second.index, first.index);
     assert.ok(second.count > first.count);
     cluster.kill(cluster.getLeaders()[shard] ?? 0);
     await cluster.until(() => cluster.getLeaders()[shard] !== undefined);
-    assert.ok((await ask(new Arrivals(cluster.node(2).time))).index > second.index);
+    assert.ok((await queryPosition(new Arrivals(cluster.node(2).time))).index > second.index);
   });
 
   it('is reported to the user’s other gateways, but not to those that never requested it', async () => {
@@ -61,17 +61,17 @@ describe('device connection order', () => {
     for (const gateway of [one, other, older]) gateway.addRoutes([[11, ANA]]);
     elsewhere.addRoutes([[12, BO]]);
     const query = getCodec(ArrivalsQuerySchema);
-    const ask = (gateway: TestGateway, place: Arrival): number => {
+    const queryPosition = (gateway: TestGateway, place: Arrival): number => {
       const connections = [{ user: ANA, device: PHONE, ...place }];
       return gateway.query(QUERY['Link.Arrivals'], ANA, query.encode({ connections }));
     };
-    ask(other, NO_PLACE);
-    ask(elsewhere, NO_PLACE);
-    ask(one, { index: 5, count: 6 });
+    queryPosition(other, NO_PLACE);
+    queryPosition(elsewhere, NO_PLACE);
+    queryPosition(one, { index: 5, count: 6 });
     await node.time.settle();
-    const [told] = other.getRecords(RECORD.arrival);
-    assert.equal(told?.handle, 11);
-    const arrival = decodeArrival(told?.payload ?? new Uint8Array());
+    const [pushed] = other.getRecords(RECORD.arrival);
+    assert.equal(pushed?.handle, 11);
+    const arrival = decodeArrival(pushed?.payload ?? new Uint8Array());
     assert.deepEqual({ ...arrival }, { device: PHONE, index: 5, count: 6 });
     assert.deepEqual(older.getRecords(RECORD.arrival), []);
     assert.deepEqual(elsewhere.getRecords(RECORD.arrival), []);

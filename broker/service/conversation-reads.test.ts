@@ -28,7 +28,7 @@ import { queryStore } from './testing/query-store.ts';
 /** The maximum number of group members in a TestNode. */
 const FULL = 500;
 const REQUEST: Uint8Array = testId(1, 6);
-const CREW: Uint8Array = groupConversationRaw(ANA, REQUEST);
+const GROUP: Uint8Array = groupConversationRaw(ANA, REQUEST);
 const FITS = {
   method: 'Link.Fits',
   request: FitsQuerySchema,
@@ -40,7 +40,7 @@ const VIEWS = {
   response: ViewsAnswerSchema,
 } as const;
 
-function users(from: number, count: number): Uint8Array[] {
+function createUserIds(from: number, count: number): Uint8Array[] {
   return Array.from({ length: count }, (_, i) => testId(from + i));
 }
 
@@ -67,8 +67,8 @@ function queryCapacity(
 describe('the group size check', () => {
   it('checks a new group against its limit, and skips a creation if the group already exists', async () => {
     const node = await TestNode.create();
-    const create = { raw: CREW, caller: ANA, creates: true };
-    const some = users(10, FULL - 1);
+    const create = { raw: GROUP, caller: ANA, creates: true };
+    const some = createUserIds(10, FULL - 1);
     assert.equal(await queryCapacity(node, { ...create, users: some }), undefined);
     const many = [...some, BO];
     assert.equal(await queryCapacity(node, { ...create, users: many }), 'GROUP_FULL');
@@ -80,19 +80,19 @@ describe('the group size check', () => {
   it('counts only users who are not yet members, and reveals the result only to members', async () => {
     const node = await TestNode.create();
     const gateway = node.connectGateway();
-    const crew = users(10, FULL - 11);
+    const members = createUserIds(10, FULL - 11);
     const left = testId(9_000);
-    gateway.command(createGroup(REQUEST, [...crew, BO, left]));
-    gateway.command(removeMember(CREW, left));
+    gateway.command(createGroup(REQUEST, [...members, BO, left]));
+    gateway.command(removeMember(GROUP, left));
     await node.time.settle();
-    const add = { raw: CREW, caller: ANA, creates: false };
-    const fit = [...crew, ...users(1_000, 8), left];
+    const add = { raw: GROUP, caller: ANA, creates: false };
+    const fit = [...members, ...createUserIds(1_000, 8), left];
     assert.equal(await queryCapacity(node, { ...add, users: fit }), undefined);
     assert.equal(
       await queryCapacity(node, { ...add, users: [...fit, testId(1_008)] }),
       'GROUP_FULL',
     );
-    const stranger = { ...add, caller: testId(9_999), users: users(1_000, FULL) };
+    const stranger = { ...add, caller: testId(9_999), users: createUserIds(1_000, FULL) };
     assert.equal(await queryCapacity(node, stranger), 'CONVERSATION_UNKNOWN');
     assert.equal(await queryCapacity(node, { ...stranger, caller: left }), 'NOT_A_MEMBER');
   });
@@ -100,17 +100,17 @@ describe('the group size check', () => {
   it('defers to the log if the log has another reason to reject the users, or no reason', async () => {
     const node = await TestNode.create();
     const gateway = node.connectGateway();
-    gateway.command(createGroup(REQUEST, [BO, ...users(10, FULL - 2)]));
+    gateway.command(createGroup(REQUEST, [BO, ...createUserIds(10, FULL - 2)]));
     await node.time.settle();
-    const add = { raw: CREW, caller: ANA, creates: false, users: users(1_000, 60) };
+    const add = { raw: GROUP, caller: ANA, creates: false, users: createUserIds(1_000, 60) };
     assert.equal(await queryCapacity(node, add), 'GROUP_FULL');
-    assert.equal(await queryCapacity(node, { ...add, users: users(10, 60) }), undefined);
+    assert.equal(await queryCapacity(node, { ...add, users: createUserIds(10, 60) }), undefined);
     assert.equal(await queryCapacity(node, { ...add, ifVersion: 99 }), undefined);
     assert.equal(await queryCapacity(node, { ...add, caller: BO }), undefined);
     const close = {
       kind: COMMAND_KIND.closeConversation,
       timeMs: 0,
-      key: CREW,
+      key: GROUP,
       caller: ANA,
     } as const;
     gateway.command(encodeCommand(close));
@@ -122,7 +122,7 @@ describe('the group size check', () => {
     const node = await TestNode.create();
     node.connectGateway().command(buildMessage(1));
     await node.time.settle();
-    const add = { raw: DIRECT, caller: ANA, creates: false, users: users(10, 3) };
+    const add = { raw: DIRECT, caller: ANA, creates: false, users: createUserIds(10, 3) };
     assert.equal(await queryCapacity(node, add), undefined);
   });
 });
@@ -134,7 +134,7 @@ describe('conversation views', () => {
     const body = getCodec(ContentSchema).encode({
       message: { text: { body: 'x'.repeat(60_000) } },
     });
-    const peers = users(100, 20);
+    const peers = createUserIds(100, 20);
     const raws = peers.map((peer) => directConversationRaw(ANA, peer));
     for (const [i, peer] of peers.entries())
       gateway.command(

@@ -31,7 +31,7 @@ const SHARD: number = getSlot(DIRECT) % TEST_LIMITS.shards;
 const MESSAGES = 1 << BODY_KIND.message;
 const contents = getCodec(ContentSchema);
 
-function sequences({ rows, places }: Plain<LoggedAnswer>): readonly number[] {
+function getSequences({ rows, places }: Plain<LoggedAnswer>): readonly number[] {
   let at = 0;
   return places.map(() => {
     const row = new RowView(rows, at);
@@ -40,7 +40,7 @@ function sequences({ rows, places }: Plain<LoggedAnswer>): readonly number[] {
   });
 }
 
-const numbers = (from: number, through: number): readonly number[] =>
+const range = (from: number, through: number): readonly number[] =>
   Array.from({ length: through - from + 1 }, (_, i) => from + i);
 
 describe('shard log reads for other services', () => {
@@ -56,23 +56,23 @@ describe('shard log reads for other services', () => {
     const gateway = node.connectGateway();
     const found: number[] = [];
     let after = 0;
-    const look = async (): Promise<void> => {
+    const poll = async (): Promise<void> => {
       const answer = await logged(node, after);
-      found.push(...sequences(answer));
+      found.push(...getSequences(answer));
       after = answer.through;
     };
     for (let round = 0; round < 6; round++) {
       sendMany(gateway, 1 + round * 5, 2);
       await node.time.settle();
-      if (round % 2 === 0) await look();
+      if (round % 2 === 0) await poll();
       sendMany(gateway, 3 + round * 5, 3);
       await node.time.settle();
       if (round % 3 !== 0) await node.waitForFlush();
-      if (round % 3 === 1) await look();
+      if (round % 3 === 1) await poll();
     }
-    await look();
-    assert.deepEqual(found, numbers(1, 30));
-    assert.deepEqual(sequences(await logged(node, 0)), numbers(1, 30), 'again from the first on');
+    await poll();
+    assert.deepEqual(found, range(1, 30));
+    assert.deepEqual(getSequences(await logged(node, 0)), range(1, 30), 'again from the first on');
   });
 
   it('page through a busy shard without gaps', async () => {
@@ -88,10 +88,10 @@ describe('shard log reads for other services', () => {
     let pages = 0;
     for (let after = 0, hasMore = true; hasMore; pages++) {
       const answer = await logged(node, after);
-      found.push(...sequences(answer));
+      found.push(...getSequences(answer));
       ({ through: after, hasMore } = answer);
     }
-    assert.deepEqual(found, numbers(1, count));
+    assert.deepEqual(found, range(1, count));
     assert.ok(pages > 2, `${pages} pages`);
   });
 
@@ -107,7 +107,7 @@ describe('shard log reads for other services', () => {
     assert.equal(places.length, 1);
     assert.equal(new RowView(rows).body.length, 0);
     const deletions = await logged(node, 0, { kinds: 1 << BODY_KIND.delete });
-    assert.deepEqual(sequences(deletions), [2]);
+    assert.deepEqual(getSequences(deletions), [2]);
   });
 
   it('report read markers, but not beyond the rows returned', async () => {
@@ -133,8 +133,8 @@ describe('shard log reads for other services', () => {
     sendMany(node.connectGateway(), 1, 3);
     await node.time.settle();
     const answer = await logged(node, 1e9, { epoch: 77 });
-    assert.deepEqual(sequences(answer), [1, 2, 3], 'what the other epoch had there is gone');
-    assert.deepEqual(sequences(await logged(node, 1e9, { epoch: answer.epoch })), []);
+    assert.deepEqual(getSequences(answer), [1, 2, 3], 'what the other epoch had there is gone');
+    assert.deepEqual(getSequences(await logged(node, 1e9, { epoch: answer.epoch })), []);
   });
 
   it('identify groups, and are available only to the server itself', async () => {

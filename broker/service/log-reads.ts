@@ -116,20 +116,20 @@ class LogResponseBuilder {
     for (const { raw, from, through } of all) {
       const range = { from, through, limit: through - from + 1, newest: false };
       const bySequence = new Map<number, Uint8Array>();
-      for (const standing of await this.#reads.readRows(raw, range))
-        bySequence.set(standing.sequence, await this.#getVisibleRow(raw, standing));
+      for (const current of await this.#reads.readRows(raw, range))
+        bySequence.set(current.sequence, await this.#getVisibleRow(raw, current));
       found.set(raw, bySequence);
     }
     return found;
   }
 
   /** If a message is deleted, the text of its edits is also removed. */
-  async #getVisibleRow(raw: Uint8Array, standing: CurrentRow): Promise<Uint8Array> {
-    const row = new RowView(standing.row);
+  async #getVisibleRow(raw: Uint8Array, current: CurrentRow): Promise<Uint8Array> {
+    const row = new RowView(current.row);
     const target =
       row.bodyKind === BODY_KIND.edit ? await readRow(this.#reads, raw, row.target) : undefined;
-    const isGone = isErased(standing) || (target !== undefined && isErased(target));
-    return isGone ? redactRow(standing.row) : standing.row;
+    const isGone = isErased(current) || (target !== undefined && isErased(target));
+    return isGone ? redactRow(current.row) : current.row;
   }
 
   async #getPosition(raw: Uint8Array): Promise<number> {

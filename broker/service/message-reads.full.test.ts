@@ -44,28 +44,32 @@ const EPOCH = 1_700_000_000;
 /** The last edited message that still fits in a page. */
 const LAST_OF_PAGE: number = Math.floor(PAGE_BYTES_MAX / LARGE);
 const contents = getCodec(ContentSchema);
-const text = (bytes: number): { text: { body: string } } => ({ text: { body: 'x'.repeat(bytes) } });
+const createText = (bytes: number): { text: { body: string } } => ({
+  text: { body: 'x'.repeat(bytes) },
+});
 
 /** Ana sends Bo messages of the given size, then edits each one to be `edited` bytes long. */
-async function talk(bytes: number, edited = 0, limits = {}): Promise<TestNode> {
+async function setUpMessages(bytes: number, edited = 0, limits = {}): Promise<TestNode> {
   const node = await TestNode.create({ limits });
   const gateway = node.connectGateway();
-  const message = contents.encode({ message: text(bytes) });
+  const message = contents.encode({ message: createText(bytes) });
   for (let n = 1; n <= COUNT; n++) gateway.command(buildMessage(n, { body: message }));
   await node.time.settle();
   for (let n = 1; n <= COUNT && edited > 0; n++) {
-    gateway.command(editOf(n, COUNT + n, edited));
+    gateway.command(buildEdit(n, COUNT + n, edited));
     await node.time.settle();
   }
   return node;
 }
 
-function editOf(target: number, clientSeq: number, bytes: number): Uint8Array {
-  const body = contents.encode({ edit: { target: { sequence: target }, message: text(bytes) } });
+function buildEdit(target: number, clientSeq: number, bytes: number): Uint8Array {
+  const body = contents.encode({
+    edit: { target: { sequence: target }, message: createText(bytes) },
+  });
   return buildMessage(clientSeq, { bodyKind: BODY_KIND.edit, target, body });
 }
 
-const sequences = (page: Pick<Plain<ListMessagesResponse>, 'messages'>): number[] =>
+const getSequences = (page: Pick<Plain<ListMessagesResponse>, 'messages'>): number[] =>
   page.messages.map(({ sequence }) => sequence);
 
 const range = (from: number, through: number): number[] =>
@@ -73,12 +77,12 @@ const range = (from: number, through: number): number[] =>
 
 describe('pages of large messages', () => {
   it('stop short of the requested count, report that, and continue on the next page', async () => {
-    const node = await talk(LARGE);
+    const node = await setUpMessages(LARGE);
     const within = Math.floor(PAGE_BYTES_MAX / LARGE);
     const newest = await queryStore(node, BO, LIST, { conversationId, limit: PAGE_MAX });
-    assert.deepEqual(sequences(newest), range(COUNT - within + 1, COUNT));
+    assert.deepEqual(getSequences(newest), range(COUNT - within + 1, COUNT));
     assert.deepEqual([newest.cut, newest.head, newest.first], [true, COUNT, 1]);
-    let seen = sequences(newest);
+    let seen = getSequences(newest);
     for (let isCut = true; isCut; ) {
       const [before] = seen;
       const page = await queryStore(node, BO, LIST, {
@@ -88,7 +92,7 @@ describe('pages of large messages', () => {
       });
       isCut = page.cut;
       assert.ok(page.messages.length > 0);
-      seen = [...sequences(page), ...seen];
+      seen = [...getSequences(page), ...seen];
     }
     assert.deepEqual(seen, range(1, COUNT));
     let upwards = [1];
@@ -96,18 +100,18 @@ describe('pages of large messages', () => {
       const after = upwards.at(-1) ?? 0;
       const page = await queryStore(node, BO, LIST, { conversationId, after, limit: 200 });
       isCut = page.cut;
-      upwards = [...upwards, ...sequences(page)];
+      upwards = [...upwards, ...getSequences(page)];
     }
     assert.deepEqual(upwards, range(1, COUNT));
     const around = await queryStore(node, BO, LIST, { conversationId, around: 20, limit: 200 });
     assert.ok(around.cut && around.messages.length <= within);
-    const found = sequences(around);
+    const found = getSequences(around);
     assert.deepEqual(found, range(found[0] ?? 0, found.at(-1) ?? 0));
     assert.ok(found.includes(20) && found.includes(21));
   });
 
   it('return every message from the first one when an export starts with `after` 0', async () => {
-    const node = await talk(10);
+    const node = await setUpMessages(10);
     const seen: number[] = [];
     for (;;) {
       const page = await queryStore(node, BO, LIST, {
@@ -116,11 +120,11 @@ describe('pages of large messages', () => {
         limit: 7,
       });
       if (page.messages.length === 0) break;
-      seen.push(...sequences(page));
+      seen.push(...getSequences(page));
     }
     assert.deepEqual(seen, range(1, COUNT));
     const page = async (place: object): Promise<number[]> =>
-      sequences(await queryStore(node, BO, LIST, { conversationId, limit: 7, ...place }));
+      getSequences(await queryStore(node, BO, LIST, { conversationId, limit: 7, ...place }));
     assert.deepEqual(await page({ around: 0 }), range(1, 7));
     assert.deepEqual(await page({ atTimeMs: 0 }), range(1, 7));
     assert.deepEqual(await page({ before: 0 }), []);
@@ -129,13 +133,13 @@ describe('pages of large messages', () => {
   });
 
   it('are complete when below the size limit', async () => {
-    const node = await talk(1_000);
+    const node = await setUpMessages(1_000);
     const page = await queryStore(node, BO, LIST, { conversationId, limit: PAGE_MAX });
     assert.deepEqual([page.messages.length, page.cut], [COUNT, false]);
   });
 
   it('end at their cursor when they contain rows', async () => {
-    const node = await talk(LARGE);
+    const node = await setUpMessages(LARGE);
     const seen: number[] = [];
     for (let sequence = 0; sequence < COUNT; ) {
       const cursor = { epoch: EPOCH, sequence };
@@ -149,27 +153,27 @@ describe('pages of large messages', () => {
   });
 
   it('start at the first row for a cursor without an epoch or sequence', async () => {
-    const node = await talk(10);
+    const node = await setUpMessages(10);
     const cursor = { epoch: 0, sequence: 0 };
     const { rows } = await queryStore(node, BO, ROWS, { conversationId, cursor, limit: 1 });
     assert.equal(rows[0]?.sequence, 1);
     assert.deepEqual(
-      sequences(await queryStore(node, BO, SYNC, { conversationId, cursor })),
+      getSequences(await queryStore(node, BO, SYNC, { conversationId, cursor })),
       range(1, COUNT),
     );
   });
 
   it('leave the remainder as a gap in a sync', async () => {
-    const node = await talk(LARGE);
+    const node = await setUpMessages(LARGE);
     const sync = await queryStore(node, BO, SYNC, { conversationId, limit: PAGE_MAX });
-    const [oldest] = sequences(sync);
+    const [oldest] = getSequences(sync);
     assert.ok(sync.messages.length * LARGE <= PAGE_BYTES_MAX);
     assert.deepEqual([sync.hole?.after, sync.hole?.before], [0, oldest]);
     assert.equal(sync.cursor?.sequence, COUNT);
   });
 
   it('report each changed message once in a sync, page by page', async () => {
-    const node = await talk(10, LARGE);
+    const node = await setUpMessages(10, LARGE);
     const cursor = { epoch: EPOCH, sequence: COUNT };
     const changed: number[] = [];
     let pageToken = '';
@@ -186,7 +190,7 @@ describe('pages of large messages', () => {
     // With caches this small, every row is read from disk.
     const limits = { blockCacheBytesMax: 1000, hotTailBytesMax: 1000 };
     for (let steps = 0; steps < 16; steps++) {
-      const node = await talk(10, LARGE, limits);
+      const node = await setUpMessages(10, LARGE, limits);
       await node.waitForFlush();
       await node.restart();
       const gateway = node.connectGateway();
@@ -195,21 +199,21 @@ describe('pages of large messages', () => {
       // Release disk reads one at a time, so that the edit lands between two of them.
       let release = node.holdState();
       for (let step = 0; step < 30; step++) {
-        if (step === steps) gateway.command(editOf(LAST_OF_PAGE, COUNT + COUNT + 1, LARGE));
+        if (step === steps) gateway.command(buildEdit(LAST_OF_PAGE, COUNT + COUNT + 1, LARGE));
         await node.time.settle();
         release();
         release = node.holdState();
       }
       release();
-      const told = new Set<number>();
+      const reported = new Set<number>();
       for (let page = await first; ; ) {
-        for (const { sequence } of page.changed) told.add(sequence);
+        for (const { sequence } of page.changed) reported.add(sequence);
         if (page.nextPageToken === '') break;
         const pageToken = page.nextPageToken;
         page = await queryStore(node, BO, SYNC, { conversationId, cursor, pageToken });
       }
       assert.deepEqual(
-        [...told].sort((a, b) => a - b),
+        [...reported].sort((a, b) => a - b),
         range(1, COUNT),
         `after ${steps} looks`,
       );
@@ -217,7 +221,7 @@ describe('pages of large messages', () => {
   });
 
   it('read at most one more changed row than fits in a page', async () => {
-    const node = await talk(10, LARGE);
+    const node = await setUpMessages(10, LARGE);
     const range = { above: COUNT, through: COUNT, limit: 256, bytesMax: 3 * LARGE };
     const { rows, through, isWhole } = await node.until(node.store.reads.changed(DIRECT, range));
     assert.deepEqual([rows.length, through, isWhole], [2, COUNT + 2, false]);

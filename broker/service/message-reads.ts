@@ -359,8 +359,8 @@ export async function listReceipts(
   const readable = await openReadable(context, request.conversationId);
   if (readable === undefined)
     throw new ParleyError('MESSAGE_UNKNOWN', 'the conversation has no messages yet');
-  const standing = await readMessage(context.reads, readable, request.sequence);
-  const sender = new RowView(standing.row).sender;
+  const current = await readMessage(context.reads, readable, request.sequence);
+  const sender = new RowView(current.row).sender;
   // Fetch the view again, because the await above invalidated it.
   const view = await context.reads.loadConversation(readable.raw);
   if (view === undefined) throw unknownConversationError();

@@ -17,7 +17,7 @@ const contents = getCodec(ContentSchema);
 const READER = { raw: new Uint8Array(randomBytes(16)), slot: 9 };
 const ZERO = new Uint8Array(16);
 
-function standing(
+function createCurrentRow(
   sequence: number,
   text: string,
   more: { flags?: number; deleted?: boolean; server?: boolean; reactions?: Uint8Array } = {},
@@ -48,7 +48,7 @@ function standing(
   return { sequence, row, overlay };
 }
 
-function reacted(...by: readonly (readonly [emoji: string, slot: number])[]): Uint8Array {
+function buildReactions(...by: readonly (readonly [emoji: string, slot: number])[]): Uint8Array {
   let part = new Uint8Array(0) as Uint8Array;
   for (const [emoji, slot] of by) {
     const next = changeReactions(part, { emoji: utf8(emoji), slot, isRemoved: false });
@@ -60,7 +60,7 @@ function reacted(...by: readonly (readonly [emoji: string, slot: number])[]): Ui
 
 describe('message pages from the hand-written encoder', () => {
   it('hide the sending device of an end-to-end encrypted row from members', () => {
-    const rows = [standing(1, 'kept'), standing(2, 'gone', { deleted: true })];
+    const rows = [createCurrentRow(1, 'kept'), createCurrentRow(2, 'gone', { deleted: true })];
     for (const { row } of rows) row[ROW_AT.bodyKind] = BODY_KIND.sealed;
     const hasDevice = (slot: number): boolean[] =>
       pages
@@ -76,16 +76,18 @@ describe('message pages from the hand-written encoder', () => {
 
   it('match the codec’s output byte for byte', () => {
     const rows = [
-      standing(1, 'short'),
-      standing(130, ''),
-      standing(70_000, 'é'.repeat(3000)),
-      standing(2 ** 40 - 1, 'x'.repeat(20_000)),
-      standing(5, 'gone', { deleted: true }),
-      standing(6, 'bot', { flags: 0 }),
-      standing(7, 'redacted', { flags: ROW_FLAG.redacted | ROW_FLAG.outbox }),
-      standing(9, 'popular', { reactions: reacted(['👍🏽', 3], ['👍🏽', 9], ['é', 4000]) }),
-      standing(10, 'no more', { reactions: reacted() }),
-      standing(8, 'made by the server', { flags: ROW_FLAG.server, server: true }),
+      createCurrentRow(1, 'short'),
+      createCurrentRow(130, ''),
+      createCurrentRow(70_000, 'é'.repeat(3000)),
+      createCurrentRow(2 ** 40 - 1, 'x'.repeat(20_000)),
+      createCurrentRow(5, 'gone', { deleted: true }),
+      createCurrentRow(6, 'bot', { flags: 0 }),
+      createCurrentRow(7, 'redacted', { flags: ROW_FLAG.redacted | ROW_FLAG.outbox }),
+      createCurrentRow(9, 'popular', {
+        reactions: buildReactions(['👍🏽', 3], ['👍🏽', 9], ['é', 4000]),
+      }),
+      createCurrentRow(10, 'no more', { reactions: buildReactions() }),
+      createCurrentRow(8, 'made by the server', { flags: ROW_FLAG.server, server: true }),
     ];
     const messages = rows.map((row) => renderMessage(READER, row));
     const theirs = pages.encode({ messages, head: 9 });

@@ -67,12 +67,12 @@ export function encodeMessages(
 ): Uint8Array {
   const heads = rows.length * (HEAD_BYTES_MAX - ROW_FIXED_BYTES) + HEAD_BYTES_MAX;
   const out = new PageWriter(rows.reduce((sum, { row }) => sum + row.length, heads + rest.length));
-  for (const standing of rows) {
-    const overlay = standing.overlay.length === 0 ? NO_OVERLAY : decodeOverlay(standing.overlay);
+  for (const current of rows) {
+    const overlay = current.overlay.length === 0 ? NO_OVERLAY : decodeOverlay(current.overlay);
     // Edited and deleted messages are rare, so they use the general codec.
     const isPlain = !overlay.deleted && overlay.editCount === 0;
-    if (isPlain) out.message(field, reader, new RowView(standing.row), overlay);
-    else out.bytes(field, encodeMessage(reader, standing));
+    if (isPlain) out.message(field, reader, new RowView(current.row), overlay);
+    else out.bytes(field, encodeMessage(reader, current));
   }
   out.raw(rest);
   return out.finish();

@@ -32,7 +32,7 @@ const STORED = {
   request: StoredQuerySchema,
   response: StoredAnswerSchema,
 } as const;
-const STANDING = {
+const STANDING_QUERY = {
   method: 'Link.Standing',
   request: StandingQuerySchema,
   response: StandingAnswerSchema,
@@ -40,11 +40,11 @@ const STANDING = {
 const SHARD: number = getSlot(DIRECT) % TEST_LIMITS.shards;
 const contents = getCodec(ContentSchema);
 
-const standing = (
+const queryCurrentMessages = (
   node: TestNode,
   { through, changesThrough }: { through: number; changesThrough: number },
 ): Promise<Plain<StandingAnswer>> =>
-  queryStore(node, NO_ID, STANDING, { conversation: DIRECT, through, changesThrough });
+  queryStore(node, NO_ID, STANDING_QUERY, { conversation: DIRECT, through, changesThrough });
 
 /** Returns the text of each message, or undefined if the message was deleted. */
 function getTexts({ messages }: Plain<StandingAnswer>): Record<number, string | undefined> {
@@ -123,10 +123,10 @@ describe('a reader that keeps a copy outside the broker', () => {
       );
     for (let n = 1; n <= count; n++) write(n);
     await node.time.settle();
-    const first = await standing(node, { through: 0, changesThrough: 0 });
+    const first = await queryCurrentMessages(node, { through: 0, changesThrough: 0 });
     assert.deepEqual([first.messages.length, first.hasMore], [PAGE_MAX, true]);
     assert.equal(first.members.length, 2);
-    const second = await standing(node, first);
+    const second = await queryCurrentMessages(node, first);
     assert.deepEqual([second.messages.length, second.hasMore, second.through], [50, false, count]);
     const message = { text: { body: 'other' } };
     const body = contents.encode({ edit: { target: { sequence: 7 }, message } });
@@ -138,13 +138,13 @@ describe('a reader that keeps a copy outside the broker', () => {
     );
     write(count + 3);
     await node.time.settle();
-    const third = await standing(node, second);
+    const third = await queryCurrentMessages(node, second);
     assert.deepEqual(getTexts(third), {
       7: 'other',
       9: undefined,
       [count + 3]: `hello ${count + 3}`,
     });
-    assert.deepEqual(getTexts(await standing(node, third)), {});
+    assert.deepEqual(getTexts(await queryCurrentMessages(node, third)), {});
   });
 
   it('must be the server itself, not a signed-in user', async () => {
@@ -154,6 +154,6 @@ describe('a reader that keeps a copy outside the broker', () => {
     const refused = { reason: 'PROTOCOL_UNSUPPORTED' };
     await assert.rejects(queryStore(node, ANA, JOURNAL, { shard: SHARD }), refused);
     await assert.rejects(queryStore(node, ANA, STORED, { shard: SHARD }), refused);
-    await assert.rejects(queryStore(node, ANA, STANDING, { conversation: DIRECT }), refused);
+    await assert.rejects(queryStore(node, ANA, STANDING_QUERY, { conversation: DIRECT }), refused);
   });
 });

@@ -26,9 +26,9 @@ export async function listReactions(
   const question = ['reactions', context.caller.user, readable.raw, sequence, emoji] as const;
   const from =
     pageToken === '' ? 0 : new ByteReader(decodePageToken(pageToken, question, PLACE_BYTES)).u32();
-  const standing = await readMessage(context.reads, readable, sequence);
+  const current = await readMessage(context.reads, readable, sequence);
   const limit = clampPageSize(request.pageSize);
-  const { rest } = decodeOverlay(standing.overlay);
+  const { rest } = decodeOverlay(current.overlay);
   const found = listReactors(rest, { from, limit: limit + 1, emoji });
   const next = found[limit];
   // Fetch the view again, because the await above invalidated it.

@@ -29,7 +29,7 @@ const messageCodec = getCodec(MessageSchema);
 const NOTIFY = ['all', 'mentions', 'none'] as const;
 
 /** The body kinds that appear in a timeline. All other kinds modify earlier rows. */
-const STANDING: ReadonlySet<BodyKind> = new Set([
+const TIMELINE_KINDS: ReadonlySet<BodyKind> = new Set([
   BODY_KIND.message,
   BODY_KIND.sealed,
   BODY_KIND.created,
@@ -38,13 +38,13 @@ const STANDING: ReadonlySet<BodyKind> = new Set([
 ]);
 
 export function isTimelineRow(row: RowView): boolean {
-  return STANDING.has(row.bodyKind);
+  return TIMELINE_KINDS.has(row.bodyKind);
 }
 
 /** Whether the row's body was deleted. */
-export function isErased(standing: CurrentRow): boolean {
-  if (standing.overlay.length > 0 && decodeOverlay(standing.overlay).deleted) return true;
-  return new RowView(standing.row).has(ROW_FLAG.redacted);
+export function isErased(current: CurrentRow): boolean {
+  if (current.overlay.length > 0 && decodeOverlay(current.overlay).deleted) return true;
+  return new RowView(current.row).has(ROW_FLAG.redacted);
 }
 
 /**
@@ -58,10 +58,9 @@ function getErasedBody(row: RowView): Uint8Array | undefined {
 }
 
 /** Renders a row as it was appended, omitting the body if it has since been deleted. */
-export function renderRow(standing: CurrentRow): Fields<Row> {
-  const row = new RowView(standing.row);
-  const body =
-    isErased(standing) || row.body.length === 0 ? getErasedBody(row) : getLoggedBody(row);
+export function renderRow(current: CurrentRow): Fields<Row> {
+  const row = new RowView(current.row);
+  const body = isErased(current) || row.body.length === 0 ? getErasedBody(row) : getLoggedBody(row);
   return { ...renderBaseFields(row), body };
 }
 
@@ -86,11 +85,11 @@ export interface Reader {
 }
 
 /** Renders a message with its edits, deletion and reactions applied. */
-export function renderMessage(reader: Reader, standing: CurrentRow): Fields<Message> {
-  const row = new RowView(standing.row);
+export function renderMessage(reader: Reader, current: CurrentRow): Fields<Message> {
+  const row = new RowView(current.row);
   const messageId = encodeId('msg', messageIdRaw(row.timeMs, row.sequence, reader.raw));
   const base = { ...renderBaseFields(row, reader.slot < 0), messageId };
-  if (standing.overlay.length === 0) {
+  if (current.overlay.length === 0) {
     const deleted = row.has(ROW_FLAG.redacted);
     return {
       ...base,
@@ -99,7 +98,7 @@ export function renderMessage(reader: Reader, standing: CurrentRow): Fields<Mess
       changeSequence: row.sequence,
     };
   }
-  const overlay = decodeOverlay(standing.overlay);
+  const overlay = decodeOverlay(current.overlay);
   const shared = {
     ...base,
     changeSequence: overlay.changeSequence,
@@ -120,8 +119,8 @@ export function renderMessage(reader: Reader, standing: CurrentRow): Fields<Mess
   };
 }
 
-export function encodeMessage(reader: Reader, standing: CurrentRow): Uint8Array {
-  return messageCodec.encode(renderMessage(reader, standing));
+export function encodeMessage(reader: Reader, current: CurrentRow): Uint8Array {
+  return messageCodec.encode(renderMessage(reader, current));
 }
 
 /** Renders the conversation as one user sees it. `last` is its newest message, if that was loaded. */

@@ -53,11 +53,11 @@ export async function syncConversation(
     limit: CHANGED_PAGE,
     bytesMax: PAGE_BYTES_MAX,
   });
-  const standing = found.rows.filter(
+  const visibleRows = found.rows.filter(
     (row) => row.sequence >= readable.first && isVisible(readable, row),
   );
   const shared = {
-    changed: standing.map((row) => renderMessage(readable, row)),
+    changed: visibleRows.map((row) => renderMessage(readable, row)),
     nextPageToken: found.isWhole ? '' : encodePageToken(question, encodePosition(found.through)),
   };
   if (!page.first) return { response: shared, index: readable.index };

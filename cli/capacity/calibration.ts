@@ -46,7 +46,7 @@ export async function calibrate(
 ): Promise<Runs> {
   const { groupMembers } = DEFAULT_USAGE;
   const flushIntervalMs = CONFIG_TABLE.flushIntervalMs.default;
-  const runsOf = (nodes: number, hasSearch: boolean, steps: readonly Step[]): Promise<Run[]> =>
+  const runSteps = (nodes: number, hasSearch: boolean, steps: readonly Step[]): Promise<Run[]> =>
     withTrial(context, { nodes, hasSearch, groupMembers, flushIntervalMs }, async (run) => {
       await run(WARMING);
       const runs: Run[] = [];
@@ -64,12 +64,12 @@ export async function calibrate(
   const runs: Run[] = [];
   for (const [i, name] of ['one node', 'two nodes', 'three nodes'].entries()) {
     print(`Measuring ${name}.`);
-    runs.push(...(await runsOf(i + 1, false, STEPS)));
+    runs.push(...(await runSteps(i + 1, false, STEPS)));
   }
   const isHeldBack = runs.some((run) => !run.isPaced && computeUtilization(run) < FULL_SHARE_MIN);
   if (isHeldBack)
     print('Other load or a slow disk slowed the nodes down, so these costs are unreliable.');
   const machine = `${describeMachine()}${isHeldBack ? ' (unreliable: slowed by other load or the disk)' : ''}`;
   print('Measuring search.');
-  return { machine, runs, withSearch: await runsOf(1, true, SEARCHED) };
+  return { machine, runs, withSearch: await runSteps(1, true, SEARCHED) };
 }

@@ -50,7 +50,7 @@ const QUESTION: PlanRequest = {
   costs: COSTS,
 };
 
-function near(value: number, wanted: number, share = 1e-9): void {
+function assertNear(value: number, wanted: number, share = 1e-9): void {
   assert.ok(Math.abs(value - wanted) <= wanted * share, `${value} is not near ${wanted}`);
 }
 
@@ -63,20 +63,20 @@ describe('simulated cluster traffic', () => {
       const mix = { groupShare: 0.5, groupMembers, marks: 2 };
       const { stores, deliveries } = simulateTraffic({ nodes, shards, replicas: 3 }, mix, seed);
       const sum = (of: (store: (typeof stores)[number]) => number): number => sumBy(stores, of);
-      near(
+      assertNear(
         sum(({ led }) => led.messages),
         1,
       );
-      near(
+      assertNear(
         sum(({ led }) => led.marks),
         groupMembers,
       );
       // The first shard is on every node.
-      near(
+      assertNear(
         sum(({ held }) => held.messages),
         (3 * (shards - 1) + nodes) / shards,
       );
-      near(deliveries, (2 + groupMembers) / 2);
+      assertNear(deliveries, (2 + groupMembers) / 2);
     }
   });
 
@@ -84,7 +84,7 @@ describe('simulated cluster traffic', () => {
     for (const nodes of [1, 3, 30, 1000]) {
       const mix = { groupShare: 1, groupMembers: 20, marks: 0 };
       const { stores } = simulateTraffic({ nodes, shards: 16, replicas: 3 }, mix);
-      near(
+      assertNear(
         sumBy(stores, ({ rows }) => rows),
         nodes * (1 - (1 - 1 / nodes) ** 20),
         0.03,
@@ -110,7 +110,7 @@ describe('simulated cluster traffic', () => {
 });
 
 describe('fitting costs to benchmark runs', () => {
-  function runOf(
+  function createRun(
     nodes: number,
     messagesPerSecond: number,
     mix: MessageMix,
@@ -136,11 +136,11 @@ describe('fitting costs to benchmark runs', () => {
 
   function madeUpRuns(): Runs {
     const runs = [1, 2, 3].flatMap((nodes) => [
-      ...[0, 300, 6000].map((rate) => runOf(nodes, rate, DIRECTS)),
-      runOf(nodes, 2000, { ...DIRECTS, marks: 1 }),
-      runOf(nodes, 400, { ...DIRECTS, groupShare: 1 }),
+      ...[0, 300, 6000].map((rate) => createRun(nodes, rate, DIRECTS)),
+      createRun(nodes, 2000, { ...DIRECTS, marks: 1 }),
+      createRun(nodes, 400, { ...DIRECTS, groupShare: 1 }),
     ]);
-    const withSearch = [0, 500].map((rate) => runOf(1, rate, DIRECTS, true));
+    const withSearch = [0, 500].map((rate) => createRun(1, rate, DIRECTS, true));
     return { machine: 'made up', runs, withSearch };
   }
 
@@ -153,8 +153,8 @@ describe('fitting costs to benchmark runs', () => {
   it('finds costs that predict a larger cluster than the ones measured', () => {
     const costs = fitCosts(madeUpRuns());
     assert.deepEqual([costs.gatherMs, costs.fullGatherMs, costs.furtherNodeMs], [2, 16, 2]);
-    const asked = { ...QUESTION, users: 2e6, nodes: 8, habits: DEFAULT_USAGE };
-    near(planCapacity({ ...asked, costs }).nodeCores, planCapacity(asked).nodeCores, 0.05);
+    const query = { ...QUESTION, users: 2e6, nodes: 8, habits: DEFAULT_USAGE };
+    assertNear(planCapacity({ ...query, costs }).nodeCores, planCapacity(query).nodeCores, 0.05);
   });
 
   it('reproduces the bundled costs from the bundled runs', () => {
@@ -177,12 +177,12 @@ describe('fitting costs to benchmark runs', () => {
 describe('a capacity plan', () => {
   it('uses the fewest nodes that suffice, and fits exactly as many users as it reports', () => {
     assert.equal(planCapacity(QUESTION).nodes, 1);
-    const asked = { ...QUESTION, users: 25e6 };
-    const { nodes, fits, usersMax } = planCapacity(asked);
+    const query = { ...QUESTION, users: 25e6 };
+    const { nodes, fits, usersMax } = planCapacity(query);
     assert.ok(fits && nodes > 3);
-    assert.equal(planCapacity({ ...asked, nodes: nodes - 1 }).fits, false);
-    assert.equal(planCapacity({ ...asked, nodes, users: usersMax }).fits, true);
-    assert.equal(planCapacity({ ...asked, nodes, users: usersMax + 1 }).fits, false);
+    assert.equal(planCapacity({ ...query, nodes: nodes - 1 }).fits, false);
+    assert.equal(planCapacity({ ...query, nodes, users: usersMax }).fits, true);
+    assert.equal(planCapacity({ ...query, nodes, users: usersMax + 1 }).fits, false);
   });
 
   it('gains nothing from more cores when a thread is saturated, and scales less than tenfold with ten times the nodes', () => {
@@ -221,10 +221,10 @@ describe('a capacity plan', () => {
   });
 
   it('sizes disks for every replica with headroom, and needs more nodes for small disks', () => {
-    const asked = { ...QUESTION, users: 1e6 };
+    const query = { ...QUESTION, users: 1e6 };
     const stored = 1e6 * 40 * 365 * 330;
-    near(planCapacity({ ...asked, nodes: 3 }).diskBytes, stored / 0.7, 0.001);
-    const plan = planCapacity({ ...asked, machine: { ...asked.machine, diskBytes: 2e12 } });
+    assertNear(planCapacity({ ...query, nodes: 3 }).diskBytes, stored / 0.7, 0.001);
+    const plan = planCapacity({ ...query, machine: { ...query.machine, diskBytes: 2e12 } });
     assert.deepEqual([plan.fits, plan.limit], [true, 'disk']);
     assert.ok(plan.nodes * 2e12 > (3 * stored) / 0.7);
   });
@@ -233,7 +233,7 @@ describe('a capacity plan', () => {
     const p99 = (users: number, roundTripMs = 0): number | null =>
       planCapacity({ ...QUESTION, users, nodes: 3, machine: { ...QUESTION.machine, roundTripMs } })
         .p99Ms;
-    near((p99(1000, 10) ?? 0) - (p99(1000) ?? 0), 20, 0.02);
+    assertNear((p99(1000, 10) ?? 0) - (p99(1000) ?? 0), 20, 0.02);
     assert.ok((p99(5e6) ?? 0) > (p99(1000) ?? Infinity));
     assert.equal(p99(1e9), null);
   });
@@ -247,8 +247,8 @@ describe('a capacity plan', () => {
         users: 86_400,
         habits: { ...habits, messagesEach: perSecond },
       });
-    near(at(1).p99Ms ?? 0, 2 * COSTS.p99Ms.calm, 0.15);
-    near(at(at(1).messagesPerSecondMax).p99Ms ?? 0, 2 * COSTS.p99Ms.full, 0.02);
+    assertNear(at(1).p99Ms ?? 0, 2 * COSTS.p99Ms.calm, 0.15);
+    assertNear(at(at(1).messagesPerSecondMax).p99Ms ?? 0, 2 * COSTS.p99Ms.full, 0.02);
   });
 });
 
@@ -277,22 +277,22 @@ describe('measuring a machine', () => {
       const tried = await rampUp((rate) =>
         Promise.resolve(triedAt(rate, 0.7 * (rate / most) ** 0.5)),
       );
-      const { carried, limit, users } = computeCapacity(tried, MACHINE, DEFAULT_USAGE);
-      const rate = carried?.messagesPerSecond ?? 0;
+      const { carried: sustained, limit, users } = computeCapacity(tried, MACHINE, DEFAULT_USAGE);
+      const rate = sustained?.messagesPerSecond ?? 0;
       assert.ok(rate <= most && rate > most * 0.85, `${rate} of ${most}`);
       assert.equal(limit, 'store');
-      near(users, (rate * 86_400) / 3 / 40, 0.0001);
+      assertNear(users, (rate * 86_400) / 3 / 40, 0.0001);
     }
   });
 
   it('reports zero users when all messages are late', async () => {
     const tried = await rampUp((rate) => Promise.resolve(triedAt(rate, 0.1, 900)));
-    const { carried, limit, users } = computeCapacity(tried, MACHINE, DEFAULT_USAGE);
-    assert.deepEqual([carried, limit, users], [null, 'delay', 0]);
+    const { carried: sustained, limit, users } = computeCapacity(tried, MACHINE, DEFAULT_USAGE);
+    assert.deepEqual([sustained, limit, users], [null, 'delay', 0]);
   });
 
   it('identifies any other resource that is scarcer', () => {
-    const limitOf = (facts: Partial<MachineInfo>): readonly unknown[] => {
+    const getLimit = (facts: Partial<MachineInfo>): readonly unknown[] => {
       const { limit, users } = computeCapacity(
         [triedAt(1000, 0.5)],
         { ...MACHINE, ...facts },
@@ -300,10 +300,10 @@ describe('measuring a machine', () => {
       );
       return [limit, users];
     };
-    assert.deepEqual(limitOf({}), ['trial', 720_000]);
-    assert.deepEqual(limitOf({ connectionsMax: 1000 }), ['connections', 5000]);
-    assert.deepEqual(limitOf({ openFilesMax: 1024 }), ['files', 120]);
-    assert.deepEqual(limitOf({ diskFreeBytes: 1e9 }), ['disk', 0]);
-    assert.equal(limitOf({ memoryBytes: 1.6e9 })[0], 'memory');
+    assert.deepEqual(getLimit({}), ['trial', 720_000]);
+    assert.deepEqual(getLimit({ connectionsMax: 1000 }), ['connections', 5000]);
+    assert.deepEqual(getLimit({ openFilesMax: 1024 }), ['files', 120]);
+    assert.deepEqual(getLimit({ diskFreeBytes: 1e9 }), ['disk', 0]);
+    assert.equal(getLimit({ memoryBytes: 1.6e9 })[0], 'memory');
   });
 });

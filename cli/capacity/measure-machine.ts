@@ -127,16 +127,16 @@ export async function rampUp(
   step: (perSecond: number) => Promise<StepResult>,
 ): Promise<StepResult[]> {
   const tried: StepResult[] = [];
-  let [carried, tooMuch, next] = [0, Infinity, FIRST_RATE];
-  while (tried.length < STEPS_MAX && carried * CLOSE_ENOUGH < tooMuch) {
+  let [sustained, tooMuch, next] = [0, Infinity, FIRST_RATE];
+  while (tried.length < STEPS_MAX && sustained * CLOSE_ENOUGH < tooMuch) {
     const one = await step(next);
     tried.push(one);
-    if (one.used <= 1) carried = next;
+    if (one.used <= 1) sustained = next;
     else tooMuch = next;
     // The cost per message drops as the rate rises, so we can increase the rate by more than the remaining headroom
     // suggests.
     const growth = Math.min(GROWTH_MAX, Math.max(CLOSE_ENOUGH, one.used ** -2));
-    next = Math.ceil(tooMuch === Infinity ? next * growth : (carried + tooMuch) / 2);
+    next = Math.ceil(tooMuch === Infinity ? next * growth : (sustained + tooMuch) / 2);
   }
   return tried;
 }
@@ -146,14 +146,14 @@ export function computeCapacity(
   machine: MachineInfo,
   habits: UsageProfile,
 ): MachineCapacity {
-  const carried = tried.findLast(({ used }) => used <= 1) ?? null;
+  const sustained = tried.findLast(({ used }) => used <= 1) ?? null;
   const { onlineShare } = habits;
   const onlineBytes = (SIZES.connectionBytes + SIZES.routeBytes) / UTILIZATION_MAX;
   const diskBytes = (machine.diskFreeBytes - LOG_BYTES) * UTILIZATION_MAX;
   const each: readonly (readonly [MachineLimit, number])[] = [
     [
       tried.findLast(({ used }) => used > 1)?.limit ?? 'trial',
-      (carried?.messagesPerSecond ?? 0) / peakRatePerUser(habits),
+      (sustained?.messagesPerSecond ?? 0) / peakRatePerUser(habits),
     ],
     ['connections', machine.connectionsMax / onlineShare],
     ['files', (machine.openFilesMax - OWN_FILES) / onlineShare],
@@ -163,5 +163,5 @@ export function computeCapacity(
   const limits = each
     .map(([limit, users]) => ({ limit, users: Math.max(0, Math.floor(users)) }))
     .toSorted((a, b) => a.users - b.users);
-  return { ...(limits[0] as (typeof limits)[number]), limits, carried, tried, machine };
+  return { ...(limits[0] as (typeof limits)[number]), limits, carried: sustained, tried, machine };
 }

@@ -49,7 +49,7 @@ export interface Traffic {
  * The number of simulated users, equal to the size of the largest group. Users are assigned to gateways at random, so
  * adding more would not change the averages.
  */
-const PEOPLE = 10_000;
+const USERS = 10_000;
 /** The maximum number of member lookups. With large groups, fewer slots are sampled, with the same number from each shard. */
 const LOOKUPS_MAX = 200_000;
 const NOTHING = new Uint8Array(0);
@@ -70,7 +70,7 @@ export function simulateTraffic(shape: Topology, mix: MessageMix, seed = 1): Tra
   const leaders = new ShardLeaders(shape.shards, shape.nodes);
   for (const [shard, [first = 1]] of places.entries()) leaders.setLeader(shard, first - 1, 1);
   const stores = nodes.map(createIdleStore);
-  const people = new SimulatedUsers(shape.nodes, seed);
+  const users = new SimulatedUsers(shape.nodes, seed);
   const kinds = [
     { kind: 'direct', members: 2, share: 1 - mix.groupShare },
     { kind: 'group', members: mix.groupMembers, share: mix.groupShare },
@@ -84,7 +84,7 @@ export function simulateTraffic(shape: Topology, mix: MessageMix, seed = 1): Tra
     for (let slot = 0; slot < slots; slot++) {
       const shard = map.getSlotShard(slot);
       const leader = stores[leaders.get(shard)] as StoreTraffic;
-      const written = people.simulateMessage(kind, members);
+      const written = users.simulateMessage(kind, members);
       leader.rows += weight * written.rows;
       leader.receipts += entries.marks * written.receipts;
       deliveries += weight * written.deliveries;
@@ -147,10 +147,10 @@ class SimulatedUsers {
   #next = 0;
 
   constructor(gateways: number, seed: number) {
-    const outputLength = PEOPLE * ID_BYTES;
-    const chance = createHash('shake256', { outputLength }).update(String(seed)).digest();
-    this.#ids = Array.from({ length: PEOPLE }, (_, i) =>
-      chance.subarray(i * ID_BYTES, (i + 1) * ID_BYTES),
+    const outputLength = USERS * ID_BYTES;
+    const randomBytes = createHash('shake256', { outputLength }).update(String(seed)).digest();
+    this.#ids = Array.from({ length: USERS }, (_, i) =>
+      randomBytes.subarray(i * ID_BYTES, (i + 1) * ID_BYTES),
     );
     this.#out = new SlabWriter(
       (slab) => {
@@ -169,7 +169,7 @@ class SimulatedUsers {
     });
     const routes = new Routes();
     for (const [i, id] of this.#ids.entries())
-      routes.add(outlets[chance.readUInt32LE(i * ID_BYTES) % gateways] as Outlet, i + 1, id);
+      routes.add(outlets[randomBytes.readUInt32LE(i * ID_BYTES) % gateways] as Outlet, i + 1, id);
     this.#planner = new Planner({ routes, render: () => undefined, headsMembersMin: Infinity });
   }
 
@@ -177,7 +177,7 @@ class SimulatedUsers {
   simulateMessage(kind: ConversationView['kind'], memberCount: number): FanOutCounts {
     const members = Array.from(
       { length: memberCount },
-      () => this.#ids[this.#next++ % PEOPLE] as Uint8Array,
+      () => this.#ids[this.#next++ % USERS] as Uint8Array,
     );
     const [sender = NOTHING, reader = NOTHING] = members;
     // These are the only conversation fields that the planner needs to handle a row and a marker.

@@ -161,14 +161,14 @@ export class TrialNodes {
     for (let reading = 0; reading < READINGS_MAX; reading++) {
       const signal = AbortSignal.timeout(ANSWER_MS_MAX);
       const lines = (await (await fetch(`${url}/metrics`, { signal })).text()).split('\n');
-      const valueOf = (name: string): number =>
+      const getMetric = (name: string): number =>
         Number(lines.find((line) => line.startsWith(`${name} `))?.slice(name.length));
       const ofThread = (thread: string): number =>
         thread === 'nodes' && this.shape.nodes === 1
           ? 0
-          : valueOf(`${THREAD_TIME}{thread="${thread}"}`);
-      const rest = valueOf('parley_process_process_cpu_seconds_total') - sumBy(THREADS, ofThread);
-      const syncs = valueOf('parley_store_frames_total');
+          : getMetric(`${THREAD_TIME}{thread="${thread}"}`);
+      const rest = getMetric('parley_process_process_cpu_seconds_total') - sumBy(THREADS, ofThread);
+      const syncs = getMetric('parley_store_frames_total');
       if (!Number.isNaN(rest + syncs))
         return { cpu: { ...mapParts(ofThread), rest, database: 0 }, syncs };
     }

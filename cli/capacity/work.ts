@@ -74,15 +74,16 @@ export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number):
   const nodes = stores.length;
   const gathered = (records: number): number => records / (1 + (records * gatherMs) / 1000);
   // The traffic between a store and one gateway. Users are spread evenly, so it is the same for all gateways.
-  const rowsOf = ({ led, rows }: StoreTraffic): number => (rate * (led.messages + rows)) / nodes;
-  const marksOf = (store: StoreTraffic): number =>
+  const getRowRate = ({ led, rows }: StoreTraffic): number =>
+    (rate * (led.messages + rows)) / nodes;
+  const getMarkerRate = (store: StoreTraffic): number =>
     (rate * (store.led.marks + store.receipts)) / nodes;
-  const recordsOf = (store: StoreTraffic): number =>
-    store.led.messages === 0 ? 0 : rowsOf(store) + marksOf(store) + PROGRESS_PER_SECOND;
+  const getRecordRate = (store: StoreTraffic): number =>
+    store.led.messages === 0 ? 0 : getRowRate(store) + getMarkerRate(store) + PROGRESS_PER_SECOND;
   const pings = (demand.connections / nodes) * (1000 / CONFIG_TABLE.pingIntervalMs.default);
-  const [rows, marks] = [sumBy(stores, rowsOf), sumBy(stores, marksOf)];
-  const records = sumBy(stores, recordsOf);
-  const slabs = sumBy(stores, (store) => gathered(recordsOf(store)));
+  const [rows, marks] = [sumBy(stores, getRowRate), sumBy(stores, getMarkerRate)];
+  const records = sumBy(stores, getRecordRate);
+  const slabs = sumBy(stores, (store) => gathered(getRecordRate(store)));
   const gateway = {
     seconds: 1,
     turns: gathered(records + pings),
@@ -102,7 +103,7 @@ export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number):
     const peerSlabs = sumBy(raft, gathered) + clocks;
     const copies = (rate * sumBy(peers, (one) => one.messages)) / 2;
     const markCopies = (rate * sumBy(peers, (one) => one.marks)) / 2;
-    const own = recordsOf(store);
+    const own = getRecordRate(store);
     const turns = gathered(nodes * own + peerRecords);
     // Cross-node traffic, both between this gateway and other stores and between this store and other gateways.
     const crossing = (all: number, ofStore: number): number => all + (nodes - 2) * ofStore;
@@ -110,8 +111,8 @@ export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number):
       seconds: 1,
       turns: gathered(crossing(records, own) + peerRecords),
       slabs: crossing(slabs, gathered(own)) + peerSlabs,
-      messages: crossing(rows, rowsOf(store)) + 2 * copies,
-      marks: crossing(marks, marksOf(store)) + 2 * markCopies,
+      messages: crossing(rows, getRowRate(store)) + 2 * copies,
+      marks: crossing(marks, getMarkerRate(store)) + 2 * markCopies,
     };
     return {
       gateway,

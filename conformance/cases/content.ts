@@ -32,8 +32,8 @@ export const CONTENT: readonly Case[] = [
   {
     number: 14,
     title: '8,000 code points -> accepted; 8,001 -> BAD_TEXT; 65 KiB -> PAYLOAD_TOO_LARGE',
-    async run(stage) {
-      const ann = await one(stage.getUsers(1));
+    async run(fixture) {
+      const ann = await one(fixture.getUsers(1));
       const { conversationId: to } = await ann.createGroup([]);
       // Each emoji is two UTF-16 units and four bytes.
       await ann.sendText(to, '🙂'.repeat(8000));
@@ -46,23 +46,23 @@ export const CONTENT: readonly Case[] = [
   {
     number: 15,
     title: 'lone surrogate, U+0000 -> BAD_TEXT; ZWJ, RTL, NFD -> byte-identical',
-    async run(stage) {
-      const ann = await one(stage.getUsers(1));
+    async run(fixture) {
+      const ann = await one(fixture.getUsers(1));
       const { conversationId: to } = await ann.createGroup([]);
       const texts = ['👩‍👩‍👧', 'שלום abc', 'e\u0301 é', '\u202eback'];
       for (const text of texts) await ann.sendText(to, text);
       assert.deepEqual(await readBodies(ann, to), texts);
       assert.equal(await expectSendRejected(ann, to, textBody('a\u0000b')), 'BAD_TEXT');
       // Protobuf libraries replace a lone surrogate before sending.
-      if (stage.transport.isJson)
+      if (fixture.transport.isJson)
         assert.equal(await expectSendRejected(ann, to, textBody('a\ud800b')), 'BAD_TEXT');
     },
   },
   {
     number: 16,
     title: 'unknown field -> UNKNOWN_FIELD with its path, no row written',
-    async run(stage) {
-      const ann = await one(stage.getUsers(1));
+    async run(fixture) {
+      const ann = await one(fixture.getUsers(1));
       const { conversationId: to } = await ann.createGroup([]);
       const sent = {
         to,
@@ -72,7 +72,7 @@ export const CONTENT: readonly Case[] = [
       };
       const { reason, metadata } = await ann.refusal(send, sent);
       assert.equal(reason, 'UNKNOWN_FIELD');
-      assert.match(metadata['path'] ?? '', stage.transport.isJson ? /unheardOf$/ : /4000/);
+      assert.match(metadata['path'] ?? '', fixture.transport.isJson ? /unheardOf$/ : /4000/);
       assert.equal((await readRows(ann, to)).length, 1);
     },
   },
@@ -80,9 +80,9 @@ export const CONTENT: readonly Case[] = [
     number: 33,
     title:
       'one edit, one deletion and 50 reactions to a third message while offline -> 3 entries in changed[]',
-    async run(stage) {
-      stage.requireFeatures('edit', 'delete', 'reactions');
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      fixture.requireFeatures('edit', 'delete', 'reactions');
+      const [ann, bob] = await two(fixture.getUsers(2));
       const { conversationId, epoch } = await ann.createGroup([bob]);
       for (const n of range(2, 4)) await ann.sendText(conversationId, `text ${n}`);
       await ann.sendBody(conversationId, edit(2, 'edited'));
@@ -100,9 +100,9 @@ export const CONTENT: readonly Case[] = [
   {
     number: 34,
     title: 'a change and a page applied in either order -> same state',
-    async run(stage) {
-      stage.requireFeatures('edit', 'delete');
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      fixture.requireFeatures('edit', 'delete');
+      const [ann, bob] = await two(fixture.getUsers(2));
       const { conversationId, epoch } = await ann.createGroup([bob]);
       for (const n of range(2, 5)) await ann.sendText(conversationId, `text ${n}`);
       const early = await bob.call(list, { conversationId });
@@ -131,9 +131,9 @@ export const CONTENT: readonly Case[] = [
     title:
       'edit by another user -> ROLE_REQUIRED; too late -> EDIT_WINDOW_PASSED; after deletion -> TARGET_DELETED',
     untried: 'the late edit, because the edit window is 48 hours',
-    async run(stage) {
-      stage.requireFeatures('edit', 'delete');
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      fixture.requireFeatures('edit', 'delete');
+      const [ann, bob] = await two(fixture.getUsers(2));
       const { conversationId: to } = await ann.createGroup([bob]);
       const { sequence } = await ann.sendText(to, 'first');
       assert.equal(await expectSendRejected(bob, to, edit(sequence, 'x')), 'ROLE_REQUIRED');
@@ -147,14 +147,14 @@ export const CONTENT: readonly Case[] = [
     number: 36,
     title: 'message deleted -> removed from List, Search and media; sequence kept',
     untried: 'the attachments of the message',
-    async run(stage) {
-      stage.requireFeatures('delete');
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      fixture.requireFeatures('delete');
+      const [ann, bob] = await two(fixture.getUsers(2));
       const { conversationId: to } = await ann.createGroup([bob]);
       const { sequence } = await ann.sendText(to, 'secret');
       await ann.sendText(to, 'after it');
       await ann.sendBody(to, remove(sequence));
-      if (stage.hasFeature('search'))
+      if (fixture.hasFeature('search'))
         assert.deepEqual(
           (await bob.call(search, { query: 'secret', conversationId: to })).hits,
           [],
@@ -171,9 +171,9 @@ export const CONTENT: readonly Case[] = [
   {
     number: 37,
     title: 'same reaction sent twice -> one row, same sequence',
-    async run(stage) {
-      stage.requireFeatures('reactions');
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      fixture.requireFeatures('reactions');
+      const [ann, bob] = await two(fixture.getUsers(2));
       const { conversationId: to } = await ann.createGroup([bob]);
       const { sequence } = await ann.sendText(to, 'hello');
       const first = await bob.sendBody(to, reaction(sequence, '👍'));
@@ -193,8 +193,8 @@ export const CONTENT: readonly Case[] = [
   {
     number: 56,
     title: 'stale If-Match -> 412, unchanged; matching If-None-Match -> 304',
-    async run(stage) {
-      const [ann] = await two(stage.getUsers(2));
+    async run(fixture) {
+      const [ann] = await two(fixture.getUsers(2));
       const { conversationId, etag } = await ann.createGroup([]);
       const rename = (name: string, ifMatch: string): Json => ({
         conversationId,
@@ -205,12 +205,12 @@ export const CONTENT: readonly Case[] = [
       assert.equal(await ann.expectRejection(update, rename('newer', etag)), 'VERSION_CONFLICT');
       assert.equal((await ann.call(get, { conversationId })).name, 'new');
       const me = await ann.call(updateMe, { user: { privacy: { reads: 'all' } } });
-      if (stage.transport.name !== 'REST') return;
+      if (fixture.transport.name !== 'REST') return;
       const conditional = { token: ann.token, headers: { 'if-none-match': `"${me.etag}"` } };
-      assert.equal((await stage.http({ line: 'GET /v1/users/me', ...conditional })).status, 304);
+      assert.equal((await fixture.http({ line: 'GET /v1/users/me', ...conditional })).status, 304);
       const stale = { token: ann.token, headers: { 'if-match': '"stale"' }, body: { name: 'x' } };
       const line = `PATCH /v1/conversations/${conversationId}`;
-      assert.equal((await stage.http({ line, ...stale })).status, 412);
+      assert.equal((await fixture.http({ line, ...stale })).status, 412);
     },
   },
 ];

@@ -38,9 +38,9 @@ export const ENCRYPTED: readonly Case[] = [
   {
     number: 53,
     title: 'two MLS commits in one epoch -> MLS_EPOCH_CONFLICT for one',
-    async run(stage) {
-      stage.requireFeatures('encryption');
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      fixture.requireFeatures('encryption');
+      const [ann, bob] = await two(fixture.getUsers(2));
       const to = await createEncryptedDirect(ann, bob);
       const racing = await Promise.allSettled(
         [ann, bob].map((each) => each.sendBody(to, commitBody(1))),
@@ -64,9 +64,9 @@ export const ENCRYPTED: readonly Case[] = [
     title:
       'plaintext in an MLS conversation -> ENCRYPTION_MISMATCH; notifications contain no text or name',
     untried: 'notification content, which goes to the push providers and not to clients',
-    async run(stage) {
-      stage.requireFeatures('encryption');
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      fixture.requireFeatures('encryption');
+      const [ann, bob] = await two(fixture.getUsers(2));
       const to = await createEncryptedDirect(ann, bob);
       const plain = { to, clientMessageId: randomUUID(), body: textBody('read me') };
       assert.equal(await bob.expectRejection(send, plain), 'ENCRYPTION_MISMATCH');

@@ -60,9 +60,9 @@ export const GROUPS: readonly Case[] = [
   {
     number: 50,
     title: 'two users accept an invitation with usesMax 1 -> only one joins',
-    async run(stage) {
-      stage.requireFeatures('invites');
-      const [ann, bob, cid] = await three(stage.getUsers(3));
+    async run(fixture) {
+      fixture.requireFeatures('invites');
+      const [ann, bob, cid] = await three(fixture.getUsers(3));
       const { conversationId } = await ann.createGroup([]);
       const { code } = await ann.call(createInvite, { conversationId, usesMax: 1 });
       const racing = await Promise.allSettled(
@@ -80,9 +80,9 @@ export const GROUPS: readonly Case[] = [
     number: 63,
     title:
       'guest joins by link -> access to that group only, otherwise SCOPE_REQUIRED; link revoked -> signed out',
-    async run(stage) {
-      stage.requireFeatures('invites', 'guests');
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      fixture.requireFeatures('invites', 'guests');
+      const [ann, bob] = await two(fixture.getUsers(2));
       const { conversationId } = await ann.createGroup([bob]);
       const { code, inviteId } = await ann.call(createInvite, { conversationId });
       const seen = await ann.call(getInvite, { code });
@@ -90,7 +90,10 @@ export const GROUPS: readonly Case[] = [
       const guestRequest = { inviteCode: code, displayName: 'Dora', requestId: randomUUID() };
       const { tokens, user } = await ann.call(AuthService.method.createGuest, guestRequest);
       assert.equal(user?.kind, 'guest');
-      const guest = stage.createClient(stage.transport, { ...ann.account, ...tokens } as Account);
+      const guest = fixture.createClient(fixture.transport, {
+        ...ann.account,
+        ...tokens,
+      } as Account);
       await guest.sendText(conversationId, 'hello from outside');
       const listed = await guest.call(listConversations);
       assert.deepEqual(
@@ -108,7 +111,7 @@ export const GROUPS: readonly Case[] = [
       assert.equal(members.find(({ userId }) => userId === guest.userId)?.role, 'guest');
       await ann.call(revokeInvite, { conversationId, inviteId });
       assert.equal((await ann.call(get, { conversationId })).memberCount, 2);
-      const again = stage.createClient(stage.transport, guest.account);
+      const again = fixture.createClient(fixture.transport, guest.account);
       // Gateways learn of the revocation within two seconds.
       while (
         !/SESSION_REVOKED/.test(await again.expectRejection(get, { conversationId }).catch(String))
@@ -120,9 +123,9 @@ export const GROUPS: readonly Case[] = [
     number: 64,
     title:
       'user hides or clears messages -> omitted from all responses to that user; others unaffected',
-    async run(stage) {
-      stage.requireFeatures('hide');
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      fixture.requireFeatures('hide');
+      const [ann, bob] = await two(fixture.getUsers(2));
       const { conversationId } = await ann.createGroup([bob]);
       for (const n of range(2, 5)) await ann.sendText(conversationId, `line ${n}`);
       await bob.call(setMyState, { conversationId, hide: [5, 3] });
@@ -154,10 +157,10 @@ export const GROUPS: readonly Case[] = [
   {
     number: 65,
     title: 'feature disabled -> FEATURE_DISABLED, and not listed in features',
-    async run(stage) {
-      const off = Object.keys(SWITCHED).filter((name) => !stage.hasFeature(name));
+    async run(fixture) {
+      const off = Object.keys(SWITCHED).filter((name) => !fixture.hasFeature(name));
       if (off.length === 0) throw new PrerequisiteError('a server with a disabled feature');
-      const ann = await one(stage.getUsers(1));
+      const ann = await one(fixture.getUsers(1));
       const { conversationId } = await ann.sendText(`direct:${ann.userId}`, 'a note');
       await ann.sendText(conversationId, 'another');
       const results = await Promise.all(

@@ -51,18 +51,18 @@ export const LIFECYCLE: readonly Case[] = [
   {
     number: 20,
     title: 'no hello within 5 s -> 4007',
-    async run(stage) {
-      requireOpenWithoutHello(stage);
-      const ann = await one(stage.getUsers(1));
+    async run(fixture) {
+      requireOpenWithoutHello(fixture);
+      const ann = await one(fixture.getUsers(1));
       assertClosedWith(await ann.open(undefined).waitForClose(HELLO_MS_MAX), 'HELLO_TIMEOUT', 4007);
     },
   },
   {
     number: 21,
     title: 'invalid frame, or frame before hello -> 4500',
-    async run(stage) {
-      requireOpenWithoutHello(stage);
-      const ann = await one(stage.getUsers(1));
+    async run(fixture) {
+      requireOpenWithoutHello(fixture);
+      const ann = await one(fixture.getUsers(1));
       const { conversationId: to } = await ann.createGroup([]);
       const early = ann.open({ send: { to, clientMessageId: randomUUID(), body: textBody('x') } });
       assertClosedWith(await early.waitForClose(), 'MALFORMED', 4500);
@@ -74,9 +74,9 @@ export const LIFECYCLE: readonly Case[] = [
   {
     number: 22,
     title: 'expired token -> 4005; refreshed -> resumes',
-    async run(stage) {
-      stage.requireLive();
-      const [ann, bob] = await two(stage.createUsers(2));
+    async run(fixture) {
+      fixture.requireLive();
+      const [ann, bob] = await two(fixture.createUsers(2));
       const { expiresInMs, refreshToken } = ann.account;
       if (expiresInMs > TOKEN_MS_MAX)
         throw new PrerequisiteError(
@@ -88,11 +88,11 @@ export const LIFECYCLE: readonly Case[] = [
       assertClosedWith(await live.waitForClose(expiresInMs + 5000), 'TOKEN_EXPIRED', 4005);
       const late = ann.open({ hello: { token: ann.token } });
       assertClosedWith(await late.waitForClose(), 'TOKEN_EXPIRED', 4005);
-      const writer = await stage.addDevice(bob);
+      const writer = await fixture.addDevice(bob);
       await writer.sendText(conversationId, 'missed');
       const rest =
-        stage.server.transports.find(({ call }) => call !== undefined) ?? stage.transport;
-      const { tokens } = await stage
+        fixture.server.transports.find(({ call }) => call !== undefined) ?? fixture.transport;
+      const { tokens } = await fixture
         .createClient(rest, ann.account)
         .call(refresh, { refreshToken });
       ann.token = tokens?.accessToken ?? '';
@@ -103,9 +103,9 @@ export const LIFECYCLE: readonly Case[] = [
   {
     number: 23,
     title: 'device connects twice -> first connection closed with 4505',
-    async run(stage) {
-      stage.requireLive();
-      const ann = await one(stage.getUsers(1));
+    async run(fixture) {
+      fixture.requireLive();
+      const ann = await one(fixture.getUsers(1));
       const first = await ann.online();
       // Sync first, like a real client. If two connections to different nodes are opened at the same time, their order
       // is undefined.
@@ -119,10 +119,10 @@ export const LIFECYCLE: readonly Case[] = [
     number: 24,
     title:
       "message sent -> sender's other device gets the body, the sending device a stub, both without gaps",
-    async run(stage) {
-      stage.requireLive();
-      const [ann, bob] = await two(stage.getUsers(2));
-      const laptop = await stage.addDevice(ann);
+    async run(fixture) {
+      fixture.requireLive();
+      const [ann, bob] = await two(fixture.getUsers(2));
+      const laptop = await fixture.addDevice(ann);
       const { conversationId } = await ann.createGroup([bob]);
       const [phone, other] = [await ann.online(), await laptop.online()];
       for (const n of range(2, 4)) await phone.sendText(conversationId, `text ${n}`);
@@ -139,31 +139,31 @@ export const LIFECYCLE: readonly Case[] = [
     number: 25,
     title: 'node dies -> resume on another node, nothing lost or duplicated',
     untried: 'the node failure: the case closes the connection and resumes on the other node',
-    async run(stage) {
-      stage.requireLive();
-      const there = stage.getRemoteTransport();
-      await checkResume(stage, (ann) => stage.createClient(there, ann.account));
+    async run(fixture) {
+      fixture.requireLive();
+      const there = fixture.getRemoteTransport();
+      await checkResume(fixture, (ann) => fixture.createClient(there, ann.account));
     },
   },
   {
     number: 26,
     title: 'switch between WebSocket, long-poll and Stream under traffic -> same result',
-    async run(stage) {
-      stage.requireLive();
-      const all = stage.server.transports.filter(({ open }) => open !== undefined);
-      const next = all[(all.indexOf(stage.transport) + 1) % all.length] ?? stage.transport;
-      await checkResume(stage, (ann) => stage.createClient(next, ann.account));
+    async run(fixture) {
+      fixture.requireLive();
+      const all = fixture.server.transports.filter(({ open }) => open !== undefined);
+      const next = all[(all.indexOf(fixture.transport) + 1) % all.length] ?? fixture.transport;
+      await checkResume(fixture, (ann) => fixture.createClient(next, ann.account));
     },
   },
   {
     number: 27,
     title: 'poll response lost, retried with the same `after` -> same frames',
-    async run(stage) {
-      if (stage.transport.name !== 'long-poll')
+    async run(fixture) {
+      if (fixture.transport.name !== 'long-poll')
         throw new UnsupportedTransportError('this transport pushes frames without polling');
-      const ann = await one(stage.getUsers(1));
+      const ann = await one(fixture.getUsers(1));
       const post = async (path: string, body: Json): Promise<Json> =>
-        (await stage.http({ line: `POST /v1/session:${path}`, token: ann.token, body })).body;
+        (await fixture.http({ line: `POST /v1/session:${path}`, token: ann.token, body })).body;
       const opened = await post('open', { id: 1, hello: {} });
       const { connectionId } = opened['ready'] as Json;
       const poll = async (after: number): Promise<PollResponse> =>
@@ -182,9 +182,9 @@ export const LIFECYCLE: readonly Case[] = [
     title: 'resume after 31 days -> resumed:false, gap, full list',
     untried:
       'the 31-day wait: the case uses an unreadable token, which the server treats the same way',
-    async run(stage) {
-      stage.requireLive();
-      const ann = await one(stage.getUsers(1));
+    async run(fixture) {
+      fixture.requireLive();
+      const ann = await one(fixture.getUsers(1));
       const live = await ann.online({ resume: { syncToken: 'AAAA', cursors: [] } });
       const ready = live.frames.find((frame) => frame.ready !== undefined)?.ready;
       assert.equal(ready?.resumed, false);
@@ -194,9 +194,9 @@ export const LIFECYCLE: readonly Case[] = [
   {
     number: 29,
     title: '1,000 messages missed -> gap; SyncConversation fills it',
-    async run(stage) {
-      stage.requireLive();
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      fixture.requireLive();
+      const [ann, bob] = await two(fixture.getUsers(2));
       const before = await bob.online();
       const { conversationId, epoch } = await ann.createGroup([bob]);
       await before.waitForRow(conversationId, 1);
@@ -227,19 +227,19 @@ export const LIFECYCLE: readonly Case[] = [
   {
     number: 32,
     title: 'session revoked -> 4502 within 2 s, then 401',
-    async run(stage) {
-      const [ann] = await two(stage.getUsers(2));
-      const lost = await stage.addDevice(ann);
-      const live = stage.transport.open === undefined ? undefined : await lost.online();
+    async run(fixture) {
+      const [ann] = await two(fixture.getUsers(2));
+      const lost = await fixture.addDevice(ann);
+      const live = fixture.transport.open === undefined ? undefined : await lost.online();
       await ann.call(revokeSession, { sessionId: lost.account.sessionId });
       const soon = sleep(SOON_MS);
       if (live !== undefined)
         assertClosedWith(await live.waitForClose(SOON_MS), 'SESSION_REVOKED', 4502);
       // Other nodes may learn of the revocation later than the node that held the connection.
       await soon;
-      const { status, body } = await stage.http({ line: 'GET /v1/users/me', token: lost.token });
+      const { status, body } = await fixture.http({ line: 'GET /v1/users/me', token: lost.token });
       assert.deepEqual([status, body['reason']], [401, 'SESSION_REVOKED']);
-      if (stage.transport.call !== undefined)
+      if (fixture.transport.call !== undefined)
         assert.equal(await lost.expectRejection(getUser, { userId: 'me' }), 'SESSION_REVOKED');
     },
   },

@@ -41,14 +41,14 @@ export const MEMBERS: readonly Case[] = [
   {
     number: 43,
     title: 'read on phone -> laptop shows 0 unread, live and after a restart',
-    async run(stage) {
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      const [ann, bob] = await two(fixture.getUsers(2));
       const group = await bob.createGroup([ann]);
       const { conversationId } = group;
       await bob.sendText(conversationId, 'one');
       const { sequence } = await bob.sendText(conversationId, 'two');
-      const laptop = await stage.addDevice(ann);
-      const live = stage.transport.open === undefined ? undefined : await laptop.online();
+      const laptop = await fixture.addDevice(ann);
+      const live = fixture.transport.open === undefined ? undefined : await laptop.online();
       assert.equal((await getMarkers(laptop, group))[2], 2);
       await reportMarker(ann, 'read', group, sequence);
       await live?.waitFor(
@@ -56,7 +56,7 @@ export const MEMBERS: readonly Case[] = [
           receipts?.conversationId === conversationId && receipts.me?.readThrough === sequence,
         "the user's own read marker",
       );
-      const restarted = await stage.addDevice(ann);
+      const restarted = await fixture.addDevice(ann);
       for (const device of [laptop, restarted])
         assert.deepEqual(await getMarkers(device, group), [sequence, sequence, 0]);
     },
@@ -65,9 +65,9 @@ export const MEMBERS: readonly Case[] = [
     number: 44,
     title:
       'offline peer connects, then opens the chat -> stored, delivered and read receipts arrive live',
-    async run(stage) {
-      stage.requireLive();
-      const [ann, bob] = await two(stage.createUsers(2));
+    async run(fixture) {
+      fixture.requireLive();
+      const [ann, bob] = await two(fixture.createUsers(2));
       const live = await ann.online();
       const { commit } = await live.sendText(`direct:${bob.userId}`, 'hi');
       assert.ok(commit !== undefined);
@@ -87,8 +87,8 @@ export const MEMBERS: readonly Case[] = [
   {
     number: 45,
     title: 'older receipt -> marker does not decrease; receipt above head -> clamped',
-    async run(stage) {
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      const [ann, bob] = await two(fixture.getUsers(2));
       const group = await bob.createGroup([ann]);
       for (const n of range(2, 5)) await bob.sendText(group.conversationId, `text ${n}`);
       await reportMarker(ann, 'read', group, 4);
@@ -103,9 +103,9 @@ export const MEMBERS: readonly Case[] = [
     title: '50 members, 30 online -> exact receipt counts',
     untried:
       'the full size: the case uses 6 members, of whom 3 have read the message and one more has received it',
-    async run(stage) {
-      stage.requireFeatures('receipts');
-      const [ann, ...others] = await stage.getUsers(6);
+    async run(fixture) {
+      fixture.requireFeatures('receipts');
+      const [ann, ...others] = await fixture.getUsers(6);
       assert.ok(ann !== undefined);
       const group = await ann.createGroup(others);
       const { conversationId } = group;
@@ -122,9 +122,9 @@ export const MEMBERS: readonly Case[] = [
     title: 'read receipts hidden -> neither side sees them',
     untried:
       'hiding read receipts before reading anything in the conversation: the setting applies from the next marker',
-    async run(stage) {
-      stage.requireFeatures('receipts');
-      const [ann, bob] = await two(stage.createUsers(2));
+    async run(fixture) {
+      fixture.requireFeatures('receipts');
+      const [ann, bob] = await two(fixture.createUsers(2));
       await ann.call(updateMe, { user: { privacy: { reads: 'none' } } });
       const group = await ann.createGroup([bob]);
       const { conversationId } = group;
@@ -142,14 +142,14 @@ export const MEMBERS: readonly Case[] = [
   {
     number: 48,
     title: '500th member joins; 501st -> GROUP_FULL; two race for the last place -> one joins',
-    async run(stage) {
-      const ann = await one(stage.getUsers(1));
+    async run(fixture) {
+      const ann = await one(fixture.getUsers(1));
       const { conversationId, membersMax } = await ann.createGroup([]);
       if (membersMax > GROUP_MAX)
         throw new PrerequisiteError(
           `a group size limit of at most ${GROUP_MAX}; the server's is ${membersMax}`,
         );
-      const others = await stage.getUsers(membersMax);
+      const others = await fixture.getUsers(membersMax);
       const ids = others.map(({ userId }) => userId);
       await ann.call(addMembers, { conversationId, userIds: ids.slice(2) });
       const racing = await Promise.allSettled(
@@ -165,10 +165,10 @@ export const MEMBERS: readonly Case[] = [
   {
     number: 49,
     title: 'member removed under traffic -> receives nothing after that row; send -> NOT_A_MEMBER',
-    async run(stage) {
-      const [ann, bob, cid] = await three(stage.getUsers(3));
+    async run(fixture) {
+      const [ann, bob, cid] = await three(fixture.getUsers(3));
       const { conversationId } = await ann.createGroup([bob, cid]);
-      const live = stage.transport.open === undefined ? undefined : await bob.online();
+      const live = fixture.transport.open === undefined ? undefined : await bob.online();
       const write = async (): Promise<void> => {
         for (const n of range(1, 40)) await cid.sendText(conversationId, `text ${n}`);
       };
@@ -188,10 +188,10 @@ export const MEMBERS: readonly Case[] = [
   {
     number: 51,
     title: 'typing -> sent only to focused clients, expires within 6 s',
-    async run(stage) {
-      stage.requireFeatures('typing');
-      stage.requireLive();
-      const [ann, bob, cid] = await three(stage.getUsers(3));
+    async run(fixture) {
+      fixture.requireFeatures('typing');
+      fixture.requireLive();
+      const [ann, bob, cid] = await three(fixture.getUsers(3));
       const { conversationId } = await ann.createGroup([bob, cid]);
       const [a, b, c] = [await ann.online(), await bob.online(), await cid.online()];
       await b.request({ focus: { conversations: [conversationId] } });

@@ -39,11 +39,11 @@ export const ORDER: readonly Case[] = [
   {
     number: 17,
     title: '8 senders x 100 messages -> pushes, List and ListRows agree on 1..n',
-    async run(stage) {
-      const [owner, ...senders] = await stage.getUsers(1 + SENDERS);
+    async run(fixture) {
+      const [owner, ...senders] = await fixture.getUsers(1 + SENDERS);
       assert.ok(owner !== undefined);
       const { conversationId } = await owner.createGroup(senders);
-      const live = stage.transport.open === undefined ? undefined : await owner.online();
+      const live = fixture.transport.open === undefined ? undefined : await owner.online();
       const texts = new Map<number, string>();
       await Promise.all(
         senders.map(async (sender, i) => {
@@ -73,12 +73,12 @@ export const ORDER: readonly Case[] = [
   {
     number: 18,
     title: 'A commits, then B sends -> higher sequence, time does not decrease',
-    async run(stage) {
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      const [ann, bob] = await two(fixture.getUsers(2));
       const { conversationId: to } = await ann.createGroup([bob]);
       let last = await ann.sendText(to, 'first');
-      for (const speaker of [bob, ann, bob, ann]) {
-        const next = await speaker.sendText(to, 'next');
+      for (const sender of [bob, ann, bob, ann]) {
+        const next = await sender.sendText(to, 'next');
         assert.ok(next.sequence > last.sequence && next.timeMs >= last.timeMs);
         last = next;
       }
@@ -87,11 +87,11 @@ export const ORDER: readonly Case[] = [
   {
     number: 19,
     title: 'commit, then read on another node -> visible',
-    async run(stage) {
-      const there = stage.getRemoteTransport();
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      const there = fixture.getRemoteTransport();
+      const [ann, bob] = await two(fixture.getUsers(2));
       const { conversationId } = await ann.createGroup([bob]);
-      const reader = stage.createClient(there, bob.account);
+      const reader = fixture.createClient(there, bob.account);
       for (const n of range(1, 10)) {
         await ann.sendText(conversationId, `text ${n}`);
         assert.equal((await readBodies(reader, conversationId)).length, n);
@@ -102,8 +102,8 @@ export const ORDER: readonly Case[] = [
     number: 38,
     title: '3 of 10,000 conversations changed -> exactly these are returned',
     untried: 'the full size: the case uses 25 conversations',
-    async run(stage) {
-      const ann = await one(stage.getUsers(1));
+    async run(fixture) {
+      const ann = await one(fixture.getUsers(1));
       const groups = await Promise.all(range(1, 25).map(() => ann.createGroup([])));
       const all = await listAll(ann, '');
       for (const { conversationId } of groups) assert.ok(all.ids.includes(conversationId));
@@ -117,8 +117,8 @@ export const ORDER: readonly Case[] = [
   {
     number: 39,
     title: 'conversation changed while paging -> included in the next delta',
-    async run(stage) {
-      const ann = await one(stage.getUsers(1));
+    async run(fixture) {
+      const ann = await one(fixture.getUsers(1));
       const groups: string[] = [];
       for (let n = 0; n < 12; n++) groups.push((await ann.createGroup([])).conversationId);
       const [oldest = '', newest = ''] = [groups[0], groups.at(-1)];
@@ -137,8 +137,8 @@ export const ORDER: readonly Case[] = [
   {
     number: 40,
     title: 'List around, before, after or at a time -> no gap or overlap',
-    async run(stage) {
-      const ann = await one(stage.getUsers(1));
+    async run(fixture) {
+      const ann = await one(fixture.getUsers(1));
       const { conversationId } = await ann.createGroup([]);
       const times = new Map<number, number>();
       for (const n of range(2, 21))
@@ -163,8 +163,8 @@ export const ORDER: readonly Case[] = [
     number: 41,
     title: 'joined at 500 with from_join -> 1-499 invisible everywhere',
     untried: 'the full size: the member joins at 6',
-    async run(stage) {
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      const [ann, bob] = await two(fixture.getUsers(2));
       const { conversationId } = await ann.createGroup([], { settings: { history: 'from_join' } });
       for (const n of range(2, 5)) await ann.sendText(conversationId, `old ${n}`);
       await ann.call(addMembers, { conversationId, userIds: [bob.userId] });
@@ -185,8 +185,8 @@ export const ORDER: readonly Case[] = [
   {
     number: 42,
     title: 'cursor from another epoch -> CURSOR_TRUNCATED with epoch and first',
-    async run(stage) {
-      const ann = await one(stage.getUsers(1));
+    async run(fixture) {
+      const ann = await one(fixture.getUsers(1));
       const { conversationId, epoch } = await ann.createGroup([]);
       const cursor = { epoch: epoch - 1, sequence: 1 };
       for (const method of [listRows, syncConversation]) {

@@ -10,10 +10,10 @@ export const PRESENCE: readonly Case[] = [
   {
     number: 52,
     title: 'client killed -> offline within 62 s; connected -> online within 2 s',
-    async run(stage) {
-      stage.requireLive();
-      stage.requireFeatures('presence');
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      fixture.requireLive();
+      fixture.requireFeatures('presence');
+      const [ann, bob] = await two(fixture.getUsers(2));
       const watcher = await bob.online();
       await watcher.sendText(`direct:${ann.userId}`, 'are you there?');
       await watcher.request({ focus: { users: [ann.userId] } });

@@ -25,11 +25,11 @@ export const REQUESTS: readonly Case[] = [
     number: 55,
     title: 'each alias -> documented body that matches the resource',
     untried: 'the notification aliases, which are only for services',
-    async run(stage) {
-      stage.requireHttp('the plain API is only available over HTTP');
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      fixture.requireHttp('the plain API is only available over HTTP');
+      const [ann, bob] = await two(fixture.getUsers(2));
       const request = async (line: string, body?: Json): Promise<Json> => {
-        const reply = await stage.http({ line, token: ann.token, ...(body && { body }) });
+        const reply = await fixture.http({ line, token: ann.token, ...(body && { body }) });
         assert.ok(reply.status < 300, `${line}: ${reply.status} ${JSON.stringify(reply.body)}`);
         return reply.body;
       };
@@ -58,7 +58,7 @@ export const REQUESTS: readonly Case[] = [
       assert.equal(await bob.expectRejection(get, { conversationId: id }), 'NOT_A_MEMBER');
       assert.ok(Array.isArray((await request('GET /conversations'))['conversations']));
       assert.ok(Array.isArray((await request('GET /get-messages'))['messages']));
-      if (!stage.hasFeature('profiles')) return;
+      if (!fixture.hasFeature('profiles')) return;
       await request('POST /update-status', { status_text: 'plain' });
       assert.equal((await request('GET /get-status'))['status_text'], 'plain');
     },
@@ -66,11 +66,11 @@ export const REQUESTS: readonly Case[] = [
   {
     number: 57,
     title: '601st call in 60 s -> 429 with Retry-After; later calls succeed',
-    async run(stage) {
-      stage.requireHttp('the rate limit and its headers are specific to HTTP');
-      const ann = await one(stage.createUsers(1));
+    async run(fixture) {
+      fixture.requireHttp('the rate limit and its headers are specific to HTTP');
+      const ann = await one(fixture.createUsers(1));
       const request = { line: 'GET /v1/users/me', token: ann.token };
-      const policy = (await stage.http(request)).headers.get('ratelimit-policy') ?? '';
+      const policy = (await fixture.http(request)).headers.get('ratelimit-policy') ?? '';
       const limit = Number(/q=(\d+)/.exec(policy)?.[1]);
       assert.ok(limit > 0, `RateLimit-Policy is ${policy}`);
       if (limit > REQUESTS_MAX)
@@ -79,7 +79,7 @@ export const REQUESTS: readonly Case[] = [
         );
       for (let attempts = 1; attempts < 2 * limit; attempts += AT_ONCE) {
         const replies = await Promise.all(
-          Array.from({ length: AT_ONCE }, () => stage.http(request)),
+          Array.from({ length: AT_ONCE }, () => fixture.http(request)),
         );
         const refused = replies.find(({ status }) => status === 429);
         if (refused === undefined) {
@@ -91,8 +91,8 @@ export const REQUESTS: readonly Case[] = [
         assert.ok(seconds > 0 && seconds <= 60);
         await sleep(seconds * 1000);
         // The token may have expired by now, so get a new one. This does not affect the rate limit, which is per user.
-        const { token } = await stage.addDevice(ann);
-        assert.equal((await stage.http({ ...request, token })).status, 200);
+        const { token } = await fixture.addDevice(ann);
+        assert.equal((await fixture.http({ ...request, token })).status, 200);
         return;
       }
       assert.fail(`none of ${2 * limit} requests was rate limited`);
@@ -102,9 +102,9 @@ export const REQUESTS: readonly Case[] = [
     number: 58,
     title:
       'refresh response lost -> old token works until its successor is used; reuse after that -> family revoked',
-    async run(stage) {
-      const ann = await one(stage.getUsers(1));
-      const { account } = await stage.addDevice(ann);
+    async run(fixture) {
+      const ann = await one(fixture.getUsers(1));
+      const { account } = await fixture.addDevice(ann);
       const { refreshToken } = account;
       const renew = (token: string) => ann.call(refresh, { refreshToken: token });
       const [first, again] = [await renew(refreshToken), await renew(refreshToken)];
@@ -115,10 +115,10 @@ export const REQUESTS: readonly Case[] = [
       const token = next.tokens?.accessToken ?? '';
       // Other nodes learn of the revocation within two seconds.
       const until = performance.now() + REVOKED_MS_MAX;
-      let { status } = await stage.http({ line, token });
+      let { status } = await fixture.http({ line, token });
       while (status !== 401 && performance.now() < until) {
         await sleep(50);
-        ({ status } = await stage.http({ line, token }));
+        ({ status } = await fixture.http({ line, token }));
       }
       assert.equal(status, 401);
     },
@@ -127,8 +127,8 @@ export const REQUESTS: readonly Case[] = [
     number: 61,
     title: 'each error reason -> same on all transports',
     untried: 'reasons that other cases cover, and reasons for server failures',
-    async run(stage) {
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      const [ann, bob] = await two(fixture.getUsers(2));
       const { conversationId: to, epoch } = await ann.createGroup([bob]);
       const { userId } = ann;
       const clientMessageId = randomUUID();

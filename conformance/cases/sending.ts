@@ -39,8 +39,8 @@ export const SENDING: readonly Case[] = [
     number: 1,
     title:
       'both users send the first message at once -> computed conversation ID, both rows, one order',
-    async run(stage) {
-      const [ann, bob] = await two(stage.createUsers(2));
+    async run(fixture) {
+      const [ann, bob] = await two(fixture.createUsers(2));
       const [a, b] = await Promise.all([
         ann.sendText(`direct:${bob.userId}`, 'from ann'),
         bob.sendText(`direct:${ann.userId}`, 'from bob'),
@@ -58,8 +58,8 @@ export const SENDING: readonly Case[] = [
   {
     number: 2,
     title: 'group created twice with one requestId -> one conversation',
-    async run(stage) {
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      const [ann, bob] = await two(fixture.getUsers(2));
       const requestId = randomUUID();
       const groups = await Promise.all([0, 1].map(() => ann.createGroup([bob], { requestId })));
       const id = computeGroupId(ann, requestId);
@@ -73,8 +73,8 @@ export const SENDING: readonly Case[] = [
   {
     number: 3,
     title: 'messages queued for a group created offline -> sent in order after creation',
-    async run(stage) {
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      const [ann, bob] = await two(fixture.getUsers(2));
       const [requestId, outboxId] = [randomUUID(), randomUUID()];
       const id = computeGroupId(ann, requestId);
       assert.equal(
@@ -89,8 +89,8 @@ export const SENDING: readonly Case[] = [
   {
     number: 4,
     title: 'non-member requests a real and a random conversation -> same response',
-    async run(stage) {
-      const [ann, eve] = await two(stage.getUsers(2));
+    async run(fixture) {
+      const [ann, eve] = await two(fixture.getUsers(2));
       const { conversationId } = await ann.createGroup([]);
       const random = computeGroupId(ann, randomUUID());
       const probe = async (id: string): Promise<unknown[]> => {
@@ -120,12 +120,12 @@ export const SENDING: readonly Case[] = [
   {
     number: 6,
     title: 'clientSeq repeated on another connection -> same sequence, replayed',
-    async run(stage) {
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      const [ann, bob] = await two(fixture.getUsers(2));
       const { conversationId } = await ann.createGroup([bob]);
       const sent = buildNthSend(conversationId, randomUUID(), 1);
       const first = await ann.call(send, sent);
-      if (stage.transport.open !== undefined) await ann.online();
+      if (fixture.transport.open !== undefined) await ann.online();
       const again = await ann.call(send, sent);
       assert.deepEqual({ ...again, queued: 0 }, { ...first, queued: 0, replayed: true });
       assert.deepEqual(await readBodies(bob, conversationId), ['text 1']);
@@ -134,9 +134,9 @@ export const SENDING: readonly Case[] = [
   {
     number: 7,
     title: 'Idempotency-Key repeated -> one row, Idempotent-Replayed',
-    async run(stage) {
-      stage.requireHttp('Idempotency-Key is an HTTP header');
-      const ann = await one(stage.getUsers(1));
+    async run(fixture) {
+      fixture.requireHttp('Idempotency-Key is an HTTP header');
+      const ann = await one(fixture.getUsers(1));
       const { conversationId } = await ann.createGroup([]);
       const request = {
         line: `POST /v1/conversations/${conversationId}/messages`,
@@ -144,7 +144,7 @@ export const SENDING: readonly Case[] = [
         body: { body: textBody('once') },
         headers: { 'idempotency-key': randomUUID() },
       };
-      const [first, again] = [await stage.http(request), await stage.http(request)];
+      const [first, again] = [await fixture.http(request), await fixture.http(request)];
       assert.deepEqual([first.status, first.headers.get('idempotent-replayed')], [201, null]);
       assert.equal(again.headers.get('idempotent-replayed'), 'true');
       assert.equal(again.body['sequence'], first.body['sequence']);
@@ -154,8 +154,8 @@ export const SENDING: readonly Case[] = [
   {
     number: 8,
     title: 'same clientSeq with different content -> IDEMPOTENCY_CONFLICT',
-    async run(stage) {
-      const ann = await one(stage.getUsers(1));
+    async run(fixture) {
+      const ann = await one(fixture.getUsers(1));
       const { conversationId } = await ann.createGroup([]);
       const sent = buildNthSend(conversationId, randomUUID(), 1);
       await ann.call(send, sent);
@@ -167,8 +167,8 @@ export const SENDING: readonly Case[] = [
   {
     number: 9,
     title: '`after` 2 while 2 is missing -> OUT_OF_ORDER; 2 then 3 -> accepted in order',
-    async run(stage) {
-      const ann = await one(stage.getUsers(1));
+    async run(fixture) {
+      const ann = await one(fixture.getUsers(1));
       const { conversationId } = await ann.createGroup([]);
       const outboxId = randomUUID();
       await ann.call(send, buildNthSend(conversationId, outboxId, 1));
@@ -184,9 +184,9 @@ export const SENDING: readonly Case[] = [
   {
     number: 10,
     title: 'first send of a pipeline rejected -> the rest OUT_OF_ORDER, accepted when resent',
-    async run(stage) {
-      stage.requireLive();
-      const ann = await one(stage.getUsers(1));
+    async run(fixture) {
+      fixture.requireLive();
+      const ann = await one(fixture.getUsers(1));
       const { conversationId } = await ann.createGroup([]);
       const outboxId = randomUUID();
       const live = await ann.online();
@@ -205,8 +205,8 @@ export const SENDING: readonly Case[] = [
   {
     number: 11,
     title: 'restored phone reuses a clientSeq -> IDEMPOTENCY_CONFLICT or TOO_OLD',
-    async run(stage) {
-      const ann = await one(stage.getUsers(1));
+    async run(fixture) {
+      const ann = await one(fixture.getUsers(1));
       const { conversationId } = await ann.createGroup([]);
       const outboxId = randomUUID();
       for (let n = 1; n <= 40; n++) await ann.call(send, buildNthSend(conversationId, outboxId, n));
@@ -222,11 +222,11 @@ export const SENDING: readonly Case[] = [
     number: 12,
     title:
       'disconnect before the commit arrives, then retry (even after removal) -> original commit',
-    async run(stage) {
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      const [ann, bob] = await two(fixture.getUsers(2));
       const { conversationId } = await ann.createGroup([bob]);
       const sent = buildNthSend(conversationId, randomUUID(), 1);
-      if (stage.transport.open === undefined) await bob.call(send, sent);
+      if (fixture.transport.open === undefined) await bob.call(send, sent);
       else {
         // Do not wait for the commit. Drop the connection as soon as the other members have received the row.
         const [live, reader] = [await bob.online(), await ann.online()];
@@ -245,13 +245,13 @@ export const SENDING: readonly Case[] = [
   {
     number: 13,
     title: "another user's sender_id -> SENDER_MISMATCH",
-    async run(stage) {
-      stage.requireHttp('sender_id is a field of the plain API');
-      const [ann, bob] = await two(stage.getUsers(2));
+    async run(fixture) {
+      fixture.requireHttp('sender_id is a field of the plain API');
+      const [ann, bob] = await two(fixture.getUsers(2));
       const { conversationId } = await ann.createGroup([bob]);
       const post = async (sender_id: string): Promise<unknown> => {
         const body = { sender_id, group_id: conversationId, content: 'x' };
-        const { status, body: response } = await stage.http({
+        const { status, body: response } = await fixture.http({
           line: 'POST /messages',
           token: ann.token,
           body,

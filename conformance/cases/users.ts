@@ -57,9 +57,9 @@ export const USERS: readonly Case[] = [
     number: 66,
     title:
       'one user blocks the other in a DM -> BLOCKED both ways, except deletions; unblocked -> both can send',
-    async run(stage) {
-      requireFeatures(stage, 'contacts');
-      const [ann, bob] = await two(stage.createUsers(2));
+    async run(fixture) {
+      requireFeatures(fixture, 'contacts');
+      const [ann, bob] = await two(fixture.createUsers(2));
       const [toAnn, toBob] = [`direct:${ann.userId}`, `direct:${bob.userId}`];
       await setContactState(ann, bob, 'blocked');
       assert.equal(
@@ -85,10 +85,10 @@ export const USERS: readonly Case[] = [
   {
     number: 67,
     title: 'blocked user -> sees no typing, sees the blocker as offline, gets no new receipts',
-    async run(stage) {
-      stage.requireLive();
-      requireFeatures(stage, 'contacts', 'presence', 'typing');
-      const [ann, bob] = await two(stage.createUsers(2));
+    async run(fixture) {
+      fixture.requireLive();
+      requireFeatures(fixture, 'contacts', 'presence', 'typing');
+      const [ann, bob] = await two(fixture.createUsers(2));
       const [atAnn, atBob] = [await ann.online(), await bob.online()];
       const [toAnn, toBob] = [`direct:${ann.userId}`, `direct:${bob.userId}`];
       const { commit } = await atBob.sendText(toAnn, 'hello?');
@@ -114,17 +114,17 @@ export const USERS: readonly Case[] = [
     number: 68,
     title:
       'contact set on one device -> the other is notified; an offline device fetches the changes',
-    async run(stage) {
-      requireFeatures(stage, 'contacts');
-      const [ann, bob, cid] = await three(stage.createUsers(3));
-      const laptop = await stage.addDevice(ann);
+    async run(fixture) {
+      requireFeatures(fixture, 'contacts');
+      const [ann, bob, cid] = await three(fixture.createUsers(3));
+      const laptop = await fixture.addDevice(ann);
       await setContactState(ann, bob, 'friend');
       const first = await laptop.call(listContacts);
       assert.deepEqual(
         first.contacts.map(({ userId, state }) => [userId, state]),
         [[bob.userId, 'friend']],
       );
-      const live = stage.transport.open === undefined ? undefined : await laptop.online();
+      const live = fixture.transport.open === undefined ? undefined : await laptop.online();
       await setContactState(ann, cid, 'blocked');
       await setContactState(ann, bob, 'none');
       await live?.waitFor(
@@ -141,9 +141,9 @@ export const USERS: readonly Case[] = [
     number: 69,
     title:
       'last seen limited to contacts -> visible to friends, but not to strangers or blocked users',
-    async run(stage) {
-      requireFeatures(stage, 'contacts');
-      const [ann, bob, cid] = await three(stage.createUsers(3));
+    async run(fixture) {
+      requireFeatures(fixture, 'contacts');
+      const [ann, bob, cid] = await three(fixture.createUsers(3));
       await ann.call(updateMe, { user: { privacy: { lastSeen: 'contacts' } } });
       await setContactState(ann, bob, 'friend');
       await ann.call(get, { userId: 'me' });
@@ -161,10 +161,10 @@ export const USERS: readonly Case[] = [
     number: 70,
     title:
       'name changed -> clients watching the user are notified within seconds and read the new name',
-    async run(stage) {
-      stage.requireLive();
-      requireFeatures(stage, 'presence', 'profiles');
-      const [ann, bob] = await two(stage.createUsers(2));
+    async run(fixture) {
+      fixture.requireLive();
+      requireFeatures(fixture, 'presence', 'profiles');
+      const [ann, bob] = await two(fixture.createUsers(2));
       const watcher = await bob.online();
       await watcher.sendText(`direct:${ann.userId}`, 'who are you?');
       await watcher.request({ focus: { users: [ann.userId] } });
@@ -190,9 +190,9 @@ export const USERS: readonly Case[] = [
     number: 71,
     title:
       'message reported twice with one requestId -> same report; own, deleted or unreadable messages rejected',
-    async run(stage) {
-      requireFeatures(stage, 'reports');
-      const [ann, bob, cid] = await three(stage.getUsers(3));
+    async run(fixture) {
+      requireFeatures(fixture, 'reports');
+      const [ann, bob, cid] = await three(fixture.getUsers(3));
       const { conversationId } = await ann.createGroup([bob]);
       const bad = await bob.sendText(conversationId, 'buy this');
       const own = await ann.sendText(conversationId, 'no');

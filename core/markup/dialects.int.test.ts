@@ -5,22 +5,22 @@ import { convertMarkdown, convertMrkdwn, type NameResolver } from './dialects.ts
 import { EmojiNames } from './emoji-names.ts';
 import { splitText, type FormattedText } from './text-writer.ts';
 
-const PEOPLE = new Map([
+const USERS = new Map([
   ['U1', 'Ana Maria'],
   ['bob.k', 'Bob'],
 ]);
-const NAMES: NameResolver = { getUserName: (key) => PEOPLE.get(key), emoji: new EmojiNames() };
+const NAMES: NameResolver = { getUserName: (key) => USERS.get(key), emoji: new EmojiNames() };
 
 /** Returns the body and the format of each span. */
 function summarize({ body, entities }: FormattedText): readonly string[] {
-  const formats = entities.map(({ type, offset, length, person, url }) =>
-    [type, body.slice(offset, offset + length), person ?? url ?? ''].join('|'),
+  const formats = entities.map(({ type, offset, length, person: user, url }) =>
+    [type, body.slice(offset, offset + length), user ?? url ?? ''].join('|'),
   );
   return [body, ...formats];
 }
 
 /** Returns true if the text does not contain lone surrogates. */
-function isWhole(text: string): boolean {
+function isWellFormed(text: string): boolean {
   return !/\p{Surrogate}/u.test(text);
 }
 
@@ -109,10 +109,10 @@ describe('text from other chat apps', () => {
           const parts = splitText(whole, max);
           assert.equal(parts.map(({ body }) => body).join(''), whole.body);
           for (const { body, entities } of [whole, ...parts]) {
-            assert.ok(isWhole(body));
+            assert.ok(isWellFormed(body));
             for (const { offset, length } of entities) {
               assert.ok(offset >= 0 && length > 0 && offset + length <= body.length);
-              assert.ok(isWhole(body.slice(offset, offset + length)));
+              assert.ok(isWellFormed(body.slice(offset, offset + length)));
             }
           }
         }

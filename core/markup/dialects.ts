@@ -109,11 +109,11 @@ export class DialectWriter {
     if (writeLabel !== undefined && url !== '') out.write(` (${url})`);
   }
 
-  user(person: string, label = ''): void {
-    const name = this.#names.getUserName(person);
-    const write = (): void => this.#out.write(this.#formatMention(person, label));
+  user(user: string, label = ''): void {
+    const name = this.#names.getUserName(user);
+    const write = (): void => this.#out.write(this.#formatMention(user, label));
     if (name === undefined) write();
-    else this.#out.within({ type: 'mention', person }, write);
+    else this.#out.within({ type: 'mention', person: user }, write);
   }
 
   channel(key: string, label = ''): void {
@@ -125,9 +125,9 @@ export class DialectWriter {
     else this.#out.within({ type: 'mention_all' }, () => this.#out.write('@all'));
   }
 
-  #formatMention(person: string, label: string): string {
-    const name = this.#names.getUserName(person) ?? '';
-    return `@${name || label.replace(/^@/, '') || person}`;
+  #formatMention(user: string, label: string): string {
+    const name = this.#names.getUserName(user) ?? '';
+    return `@${name || label.replace(/^@/, '') || user}`;
   }
 
   #scan(text: string, tokenAt: (at: number) => Token | undefined): void {
@@ -236,12 +236,12 @@ export class DialectWriter {
   #mentionAt(line: string, at: number): Token | undefined {
     const written = matchAt(AT_NAME, line, at)?.[1]?.toLowerCase();
     if (written === undefined) return undefined;
-    const person = [written, written.replace(/[._-]+$/, '')].find(
+    const user = [written, written.replace(/[._-]+$/, '')].find(
       (name) => this.#names.getUserName(name) !== undefined,
     );
-    return person === undefined
+    return user === undefined
       ? undefined
-      : { length: person.length + 1, write: () => this.user(person) };
+      : { length: user.length + 1, write: () => this.user(user) };
   }
 
   /** Trailing punctuation is not part of the URL, except for a closing parenthesis that matches an opening one in the URL. */

@@ -115,9 +115,9 @@ function sliceEntities({ entities }: FormattedText, from: number, to: number): T
 /** A large number of links can exceed the message size limit even if their labels are short. */
 function computeFittingLength(entities: readonly TextEntity[], max: number): number {
   let bytes = 0;
-  for (const { offset, url = '', person } of entities) {
+  for (const { offset, url = '', person: user } of entities) {
     bytes += ENTITY_OVERHEAD_BYTES + Buffer.byteLength(url);
-    if (person !== undefined) bytes += USER_ID_BYTES;
+    if (user !== undefined) bytes += USER_ID_BYTES;
     if (bytes > ENTITY_BYTES_MAX && offset > 1) return offset;
   }
   return max;

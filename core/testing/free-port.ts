@@ -15,11 +15,11 @@ let turn = 0;
 
 /** Returns a port on 127.0.0.1 that is currently unused. */
 export async function findFreePort(): Promise<number> {
-  block ??= takeBlock();
+  block ??= claimBlock();
   const first = await block;
   for (let tries = 1; tries < BLOCK; tries++) {
     const port = first + 1 + (turn++ % (BLOCK - 1));
-    const server = await listening(port);
+    const server = await tryListen(port);
     if (server === undefined) continue;
     await new Promise((done) => server.close(done));
     return port;
@@ -28,13 +28,13 @@ export async function findFreePort(): Promise<number> {
 }
 
 /** A process claims a block by listening on its first port. */
-async function takeBlock(): Promise<number> {
+async function claimBlock(): Promise<number> {
   for (let first = FIRST; first < END; first += BLOCK)
-    if ((await listening(first))?.unref() !== undefined) return first;
+    if ((await tryListen(first))?.unref() !== undefined) return first;
   throw new TypeError(`no block of ports is free from ${FIRST} to ${END}`);
 }
 
-function listening(port: number): Promise<Server | undefined> {
+function tryListen(port: number): Promise<Server | undefined> {
   const server = createServer();
   return new Promise((done) => {
     server.once('error', () => done(undefined)).listen(port, '127.0.0.1', () => done(server));

@@ -1,6 +1,6 @@
 import type { Clock, Timer, Timers } from '../clock.ts';
 
-interface Waiting {
+interface PendingTimer {
   atMs: number;
   readonly fire: () => void;
   readonly periodMs: number | undefined;
@@ -11,7 +11,7 @@ export class VirtualTime implements Clock, Timers {
   readonly #startMs: number;
   #nowMs = 0;
   readonly #soon: (() => void)[] = [];
-  readonly #timers = new Set<Waiting>();
+  readonly #timers = new Set<PendingTimer>();
   /** Added to the wall clock to simulate clock skew. */
   wallOffsetMs = 0;
 
@@ -99,7 +99,7 @@ export class VirtualTime implements Clock, Timers {
     for (let fire = this.#soon.shift(); fire !== undefined; fire = this.#soon.shift()) fire();
   }
 
-  #add(timer: Waiting): Timer {
+  #add(timer: PendingTimer): Timer {
     this.#timers.add(timer);
     return { cancel: () => void this.#timers.delete(timer) };
   }

@@ -6,7 +6,7 @@ process.on('uncaughtException', ({ message }) => {
   console.error(message);
   process.exit(1);
 });
-async function person(username) {
+async function user(username) {
   const auth = createAuth({ url });
   const me = await auth.signUp({ username, password: 'correct horse' });
   const more = { store: memoryStore(), transports: [await nodeWebSocket()] };
@@ -14,7 +14,7 @@ async function person(username) {
   await client.start();
   return { client, id: me.userId };
 }
-const [ana, bob] = [await person('ana'), await person('bob')];
+const [ana, bob] = [await user('ana'), await user('bob')];
 const chat = bob.client.direct(ana.id).timeline();
 const newest = () => chat.get().rows.at(-1)?.content?.text.body;
 chat.subscribe(() => newest() && console.log('bob sees', newest()));

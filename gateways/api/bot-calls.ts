@@ -99,7 +99,7 @@ interface CallContext {
 
 function* notifyBot(
   notification: BotNotification,
-  { address, caller, surroundings }: CallContext,
+  { address, caller, surroundings: context }: CallContext,
 ): Routine<void> {
   const bot = createBotCaller(notification.bot);
   yield* requireBotMember(bot, address);
@@ -112,7 +112,7 @@ function* notifyBot(
     body: buildEventContent(notification),
   };
   // Enable all features here, because disabling a feature for users does not restrict what the server itself can write.
-  const send = prepareSend(request, bot, { ...surroundings, features: FEATURES });
+  const send = prepareSend(request, bot, { ...context, features: FEATURES });
   yield* runCommand(send.command());
 }
 

@@ -19,7 +19,7 @@ function check(json: object): ContentFacts {
   return checkContent(contents.fromJson(json));
 }
 
-function reasonOf(json: object): string {
+function getRejection(json: object): string {
   try {
     check(json);
     return 'accepted';
@@ -222,7 +222,7 @@ const REFUSED: readonly [string, object, string][] = [
 describe('content', () => {
   for (const [what, json, reason] of REFUSED)
     it(`rejects ${what}: ${reason.split(' ')[0] ?? ''}`, () =>
-      assert.equal(reasonOf(json), reason));
+      assert.equal(getRejection(json), reason));
 
   it('accepts 8,000 code points, joined emoji, bidi text and composed letters (cases 14, 15)', () => {
     for (const body of [
@@ -233,7 +233,7 @@ describe('content', () => {
       'tab\tline\n',
       'a\u007f\u0085\u202e',
     ])
-      assert.equal(reasonOf(text(body)), 'accepted');
+      assert.equal(getRejection(text(body)), 'accepted');
   });
   it('marks a message as counted, and reports whether it is silent or mentions everyone', () => {
     const facts = check({
@@ -259,11 +259,11 @@ describe('content', () => {
   });
   it('accepts links to any other destination', () => {
     for (const url of ['https://a.example/javascript:x', 'a.example', 'mailto:a@b', 'database:x'])
-      assert.equal(reasonOf(entity({ type: 'link', url })), 'accepted', url);
+      assert.equal(getRejection(entity({ type: 'link', url })), 'accepted', url);
   });
   it('allows entities to border surrogate pairs and the end of the text', () => {
-    assert.equal(reasonOf(entity({ offset: 2, length: 4 })), 'accepted');
-    assert.equal(reasonOf(entity({ offset: 6, length: 2 })), 'accepted');
+    assert.equal(getRejection(entity({ offset: 2, length: 4 })), 'accepted');
+    assert.equal(getRejection(entity({ offset: 6, length: 2 })), 'accepted');
   });
   it('accepts sequences or the sender’s own outbox numbers as targets', () => {
     assert.deepEqual([check({ delete: TARGET }).target, check({ delete: TARGET }).flags], [4, 0]);
@@ -275,7 +275,7 @@ describe('content', () => {
     assert.deepEqual(check({ message }).mediaIds, [MEDIA]);
     assert.deepEqual(check({ edit: { target: { sequence: 1 }, message } }).mediaIds, [MEDIA]);
     assert.equal(
-      reasonOf({ edit: { target: { clientSeq: 1 }, message } }),
+      getRejection({ edit: { target: { clientSeq: 1 }, message } }),
       'BAD_FIELD body.edit.target',
     );
   });
@@ -305,7 +305,7 @@ describe('content', () => {
       [{ ...commit, expireAfterMs: 9 }, 'BAD_FIELD body.sealed.expireAfterMs'],
       [{ ...commit, mediaIds: [MEDIA] }, 'BAD_FIELD body.sealed.mediaIds'],
     ];
-    for (const [each, reason] of refused) assert.equal(reasonOf({ sealed: each }), reason);
+    for (const [each, reason] of refused) assert.equal(getRejection({ sealed: each }), reason);
   });
   it('rejects unknown fields earlier, with their path (case 16)', () => {
     assert.throws(() => check({ message: { text: { body: 'x', size: 1 } } }), {

@@ -9,13 +9,13 @@ import { createCaller, ScriptedProtocol } from '../testing/scripted-protocol.ts'
 import { createGroup } from './conversation-calls.ts';
 import { MEMBERS_UNCHECKED_MAX } from './limits.ts';
 
-function userIds(count: number): string[] {
+function createUserIds(count: number): string[] {
   return Array.from({ length: count }, () => encodeId('usr', newRawId(30)));
 }
 
 /** Returns the calls that add `count` members to a group. */
-function calls(count: number): { method: string; request: object }[] {
-  const users = userIds(count);
+function createAddCalls(count: number): { method: string; request: object }[] {
+  const users = createUserIds(count);
   return [
     {
       method: 'Conversations.Create',
@@ -27,13 +27,13 @@ function calls(count: number): { method: string; request: object }[] {
 
 /** Returns the request that the call is waiting on. */
 function getPendingRequest(script: ScriptedProtocol): string {
-  const [ask] = script.running[0]?.asks ?? [];
-  return ask?.ask === 'query' ? ask.method : (ask?.ask ?? '');
+  const [request] = script.running[0]?.asks ?? [];
+  return request?.ask === 'query' ? request.method : (request?.ask ?? '');
 }
 
 describe('many members in one call', () => {
   it('are looked up after the store confirms that there is room', () => {
-    for (const call of calls(MEMBERS_UNCHECKED_MAX + 1)) {
+    for (const call of createAddCalls(MEMBERS_UNCHECKED_MAX + 1)) {
       const script = new ScriptedProtocol().connect();
       script.request({ call });
       assert.equal(getPendingRequest(script), 'Link.Fits');
@@ -46,16 +46,16 @@ describe('many members in one call', () => {
         assert.equal(getPendingRequest(script), 'Conversations.Get');
         script.running[0]?.respond({ encryption: 'none' });
       }
-      const [ask] = script.running[0]?.asks ?? [];
-      assert.ok(ask?.ask === 'command');
-      const command = decodeCommand(ask.bytes);
+      const [request] = script.running[0]?.asks ?? [];
+      assert.ok(request?.ask === 'command');
+      const command = decodeCommand(request.bytes);
       const users = 'users' in command ? command.users : 'members' in command && command.members;
       assert.equal(users && users.length, MEMBERS_UNCHECKED_MAX + 1);
     }
   });
 
   it('are rejected without any lookup if there are too many', () => {
-    for (const call of calls(9_999)) {
+    for (const call of createAddCalls(9_999)) {
       const script = new ScriptedProtocol().connect();
       script.request({ call });
       assert.equal(getPendingRequest(script), 'Link.Fits');
@@ -68,7 +68,7 @@ describe('many members in one call', () => {
   });
 
   it('cannot be used to bypass a block', () => {
-    for (const call of calls(1)) {
+    for (const call of createAddCalls(1)) {
       const script = new ScriptedProtocol().connect();
       script.request({ call });
       script.running[0]?.respond([]);
@@ -81,7 +81,7 @@ describe('many members in one call', () => {
   });
 
   it('are looked up immediately if there are only a few, since the log validates them anyway', () => {
-    for (const call of calls(MEMBERS_UNCHECKED_MAX)) {
+    for (const call of createAddCalls(MEMBERS_UNCHECKED_MAX)) {
       const script = new ScriptedProtocol().connect();
       script.request({ call });
       assert.equal(getPendingRequest(script), 'unknown-users');
@@ -90,24 +90,24 @@ describe('many members in one call', () => {
 });
 
 describe('an encrypted group', () => {
-  const reasonOf = (script: ScriptedProtocol): string | undefined => {
+  const getReason = (script: ScriptedProtocol): string | undefined => {
     const { error } = script.findReply(script.lastId) ?? {};
     return error instanceof Uint8Array ? 'bytes' : error?.reason;
   };
-  const usersAsked = (script: ScriptedProtocol): readonly string[] => {
-    const [ask] = script.running[0]?.asks ?? [];
-    assert.ok(ask?.ask === 'identity' && ask.method === 'Keys.Get');
-    return (ask.request as { readonly userIds: readonly string[] }).userIds;
+  const getQueriedUsers = (script: ScriptedProtocol): readonly string[] => {
+    const [request] = script.running[0]?.asks ?? [];
+    assert.ok(request?.ask === 'identity' && request.method === 'Keys.Get');
+    return (request.request as { readonly userIds: readonly string[] }).userIds;
   };
   const create = (name = ''): ScriptedProtocol => {
     const script = new ScriptedProtocol().connect();
-    const request = { requestId: randomUUID(), name, encryption: 'mls', members: userIds(1) };
+    const request = { requestId: randomUUID(), name, encryption: 'mls', members: createUserIds(1) };
     script.request({ call: { method: 'Conversations.Create', request } });
     return script;
   };
 
   it('is created without a name, with only human members, and only if all replicas support it', () => {
-    assert.equal(reasonOf(create('crew')), 'ENCRYPTION_MISMATCH');
+    assert.equal(getReason(create('crew')), 'ENCRYPTION_MISMATCH');
     const script = create();
     for (const expected of ['unknown-users', 'blocked']) {
       assert.equal(getPendingRequest(script), expected);
@@ -115,11 +115,11 @@ describe('an encrypted group', () => {
     }
     assert.equal(getPendingRequest(script), 'identity');
     script.running[0]?.respond({ users: [{ kind: 'person' }, { kind: 'person' }] });
-    script.running[0]?.respond({ accounts: usersAsked(script).map((userId) => ({ userId })) });
+    script.running[0]?.respond({ accounts: getQueriedUsers(script).map((userId) => ({ userId })) });
     assert.equal(getPendingRequest(script), 'Link.Level');
     script.running[0]?.respond({});
-    const [ask] = script.running[0]?.asks ?? [];
-    const command = ask?.ask === 'command' ? decodeCommand(ask.bytes) : undefined;
+    const [request] = script.running[0]?.asks ?? [];
+    const command = request?.ask === 'command' ? decodeCommand(request.bytes) : undefined;
     assert.equal(command !== undefined && 'isSealed' in command && command.isSealed, true);
   });
 
@@ -132,9 +132,9 @@ describe('an encrypted group', () => {
   it('rejects users without keys, who would make it impossible to send there', () => {
     const script = create();
     for (const answer of [[], [], { users: [] }]) script.running[0]?.respond(answer);
-    const [own = ''] = usersAsked(script);
+    const [own = ''] = getQueriedUsers(script);
     script.running[0]?.respond({ accounts: [{ userId: own }] });
-    assert.equal(reasonOf(script), 'KEYS_EXHAUSTED');
+    assert.equal(getReason(script), 'KEYS_EXHAUSTED');
   });
 
   it('rejects guests, and bots without keys', () => {
@@ -142,11 +142,11 @@ describe('an encrypted group', () => {
     const bots = { users: [{ kind: 'person' }, { kind: 'bot', userId: 'usr_x' }] };
     const script = create();
     for (const answer of [[], [], guests]) script.running[0]?.respond(answer);
-    assert.equal(reasonOf(script), 'ENCRYPTION_MISMATCH');
-    const request = { conversationId: ID, userIds: userIds(1) };
+    assert.equal(getReason(script), 'ENCRYPTION_MISMATCH');
+    const request = { conversationId: ID, userIds: createUserIds(1) };
     script.request({ call: { method: 'Conversations.AddMembers', request } });
     for (const answer of [[], [], { encryption: 'mls' }, bots, { accounts: [] }])
       script.running[0]?.respond(answer);
-    assert.equal(reasonOf(script), 'ENCRYPTION_MISMATCH');
+    assert.equal(getReason(script), 'ENCRYPTION_MISMATCH');
   });
 });

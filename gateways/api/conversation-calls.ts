@@ -70,12 +70,12 @@ const CONVERSATION_FIELDS = [
 export function* createGroup(
   request: Plain<requests.CreateConversationRequest>,
   caller: Caller,
-  surroundings: Pick<GatewayContext, 'features'>,
+  context: Pick<GatewayContext, 'features'>,
 ): Routine<WriteResult> {
   const requestId = decodeUuid(request.requestId);
   if (requestId === undefined || isZero(requestId))
     throw new ParleyError('BAD_ID', 'requestId must be a UUID', { field: 'requestId' });
-  const isSealed = wantsEncryption(request, surroundings);
+  const isSealed = wantsEncryption(request, context);
   const name = isSealed ? '' : normalizeName(request.name, 'name');
   const members = parseUsers(request.members, 'members').filter(
     (user) => compareBytes(user, caller.user) !== 0,

@@ -6,7 +6,7 @@ import { METHODS } from './method-names.ts';
 import { FEATURES, checkTypingEnabled, assertFeatureEnabled, findContentVeto } from './features.ts';
 
 const contents = getCodec(ContentSchema);
-const without = (...off: string[]): { features: readonly string[] } => ({
+const withoutFeatures = (...off: string[]): { features: readonly string[] } => ({
   features: FEATURES.filter((name) => !off.includes(name)),
 });
 
@@ -26,12 +26,12 @@ describe('features that the operator disabled', () => {
     ];
     for (const [feature, json] of cases) {
       const content = contents.fromJson(json);
-      assert.equal(findContentVeto(content, without(feature)), 'FEATURE_DISABLED', feature);
+      assert.equal(findContentVeto(content, withoutFeatures(feature)), 'FEATURE_DISABLED', feature);
       const others = FEATURES.filter((name) => name !== feature);
-      assert.equal(findContentVeto(content, without(...others)), undefined, feature);
+      assert.equal(findContentVeto(content, withoutFeatures(...others)), undefined, feature);
     }
     assert.equal(
-      findContentVeto(contents.fromJson({ message: text }), without(...FEATURES)),
+      findContentVeto(contents.fromJson({ message: text }), withoutFeatures(...FEATURES)),
       undefined,
     );
   });
@@ -41,7 +41,7 @@ describe('features that the operator disabled', () => {
     const [first, next] = [0, 3].map((mlsEpoch) =>
       findContentVeto(
         contents.fromJson({ sealed: { ...sealed, mlsEpoch } }),
-        without('encryption', 'optionalEncryption'),
+        withoutFeatures('encryption', 'optionalEncryption'),
       ),
     );
     assert.deepEqual([first, next], ['ENCRYPTION_MISMATCH', undefined]);
@@ -49,7 +49,7 @@ describe('features that the operator disabled', () => {
 
   it('still let users choose what others see of them when profiles are off', () => {
     const update = (user: object, updateMask: string[] = []): void =>
-      assertFeatureEnabled('Users.UpdateMe', { user, updateMask }, without('profiles'));
+      assertFeatureEnabled('Users.UpdateMe', { user, updateMask }, withoutFeatures('profiles'));
     assert.throws(() => update({ displayName: 'Ann' }), { reason: 'FEATURE_DISABLED' });
     assert.throws(() => update({}, ['pictureMediaId']), { reason: 'FEATURE_DISABLED' });
     assert.doesNotThrow(() => update({ privacy: { reads: 'none' } }, ['privacy.reads']));
@@ -63,18 +63,20 @@ describe('features that the operator disabled', () => {
     assert.equal(ofKeys.length, 5);
     for (const method of ofKeys) {
       assert.throws(
-        () => assertFeatureEnabled(method, {}, without('encryption', 'optionalEncryption')),
+        () => assertFeatureEnabled(method, {}, withoutFeatures('encryption', 'optionalEncryption')),
         {
           reason: 'FEATURE_DISABLED',
         },
       );
-      assert.doesNotThrow(() => assertFeatureEnabled(method, {}, without()));
+      assert.doesNotThrow(() => assertFeatureEnabled(method, {}, withoutFeatures()));
     }
   });
 
   it('drop typing indicators silently unless the client requests a response', () => {
-    assert.equal(checkTypingEnabled(without(), 0), true);
-    assert.equal(checkTypingEnabled(without('typing'), 0), false);
-    assert.throws(() => checkTypingEnabled(without('typing'), 7), { reason: 'FEATURE_DISABLED' });
+    assert.equal(checkTypingEnabled(withoutFeatures(), 0), true);
+    assert.equal(checkTypingEnabled(withoutFeatures('typing'), 0), false);
+    assert.throws(() => checkTypingEnabled(withoutFeatures('typing'), 7), {
+      reason: 'FEATURE_DISABLED',
+    });
   });
 });

@@ -37,18 +37,18 @@ describe('invitations and guests', () => {
 
   it('show the name and member count on a link’s page, up to 20 times a minute per address', async () => {
     const { code } = await invite();
-    const look = (address: string): Promise<Reply> =>
+    const fetchInvite = (address: string): Promise<Reply> =>
       fixture.request(`GET /v1/invites/${code}`, { headers: { 'x-forwarded-for': address } });
-    assert.deepEqual((await look('198.51.100.1')).json, { name: 'group', memberCount: 1 });
-    for (let i = 1; i < 20; i++) assert.equal((await look('198.51.100.1')).status, 200);
-    assert.equal((await look('198.51.100.1')).json['reason'], 'RATE_LIMITED');
-    assert.equal((await look('198.51.100.2')).status, 200);
+    assert.deepEqual((await fetchInvite('198.51.100.1')).json, { name: 'group', memberCount: 1 });
+    for (let i = 1; i < 20; i++) assert.equal((await fetchInvite('198.51.100.1')).status, 200);
+    assert.equal((await fetchInvite('198.51.100.1')).json['reason'], 'RATE_LIMITED');
+    assert.equal((await fetchInvite('198.51.100.2')).status, 200);
   });
 
   it('let a guest read and send there, and reject anything that needs an account', async () => {
     const { code } = await invite();
     const { accessToken: token } = await guest(code);
-    const ask = async (line: string, body?: object): Promise<unknown> => {
+    const request = async (line: string, body?: object): Promise<unknown> => {
       const { json } = await fixture.request(line, {
         token,
         ...(body === undefined ? {} : { body }),
@@ -56,13 +56,13 @@ describe('invitations and guests', () => {
       return json['reason'];
     };
     const message = { body: { message: { text: { body: 'hello' } } } };
-    assert.equal(await ask(`POST /v1/conversations/${group}/messages`, message), undefined);
-    assert.equal(await ask(`GET /v1/conversations/${group}/messages`), undefined);
+    assert.equal(await request(`POST /v1/conversations/${group}/messages`, message), undefined);
+    assert.equal(await request(`GET /v1/conversations/${group}/messages`), undefined);
     const refused = [
-      await ask(`POST /v1/conversations/direct:${bob.userId}/messages`, message),
-      await ask('POST /v1/conversations', { name: 'mine', requestId: crypto.randomUUID() }),
-      await ask(`POST /v1/conversations/${group}/invites`, {}),
-      await ask('GET /v1/users?query=user'),
+      await request(`POST /v1/conversations/direct:${bob.userId}/messages`, message),
+      await request('POST /v1/conversations', { name: 'mine', requestId: crypto.randomUUID() }),
+      await request(`POST /v1/conversations/${group}/invites`, {}),
+      await request('GET /v1/users?query=user'),
     ];
     assert.deepEqual(new Set(refused), new Set(['SCOPE_REQUIRED']));
   });
@@ -108,8 +108,8 @@ describe('data that older replicas cannot read', () => {
   it('is kept out of their log by checking with the leader first', () => {
     const script = new ScriptedProtocol().connect();
     script.request({ call: { ...call, request } });
-    const [ask] = script.running[0]?.asks ?? [];
-    assert.equal(ask?.ask === 'query' && ask.method, 'Link.Level');
+    const [sendRequest] = script.running[0]?.asks ?? [];
+    assert.equal(sendRequest?.ask === 'query' && sendRequest.method, 'Link.Level');
     script.running[0]?.reject(new ParleyError('PROTOCOL_UNSUPPORTED', 'no such query'));
     assert.deepEqual(script.running, []);
     const { error } = script.findReply(script.lastId) ?? {};

@@ -15,8 +15,8 @@ describe('files in messages', () => {
   let file = '';
 
   before(async () => {
-    const people = await fixture.createUsers(3);
-    [ann, bob, cyd] = people as [TestUser, TestUser, TestUser];
+    const users = await fixture.createUsers(3);
+    [ann, bob, cyd] = users as [TestUser, TestUser, TestUser];
   });
   beforeEach(() => {
     file = encodeId('med', newRawId(Date.now()));
@@ -76,7 +76,7 @@ describe('files in messages', () => {
 
   it('include the link preview and its image with the message', async () => {
     const url = 'https://harbour.example/';
-    const say = async (card: object): Promise<unknown> => {
+    const sendPreview = async (card: object): Promise<unknown> => {
       const { json } = await fixture.request(
         `POST /v1/conversations/direct:${bob.userId}/messages`,
         {
@@ -95,7 +95,7 @@ describe('files in messages', () => {
       { url, title: 'Tides' },
       { url, title: 'Tides', picture: { mediaId: file } },
     ])
-      assert.deepEqual(await say(card), { message: { text: { body: url }, card } });
+      assert.deepEqual(await sendPreview(card), { message: { text: { body: url }, card } });
     assert.deepEqual(fixture.running.media.named.at(-1)?.mediaIds, [file]);
   });
 

@@ -6,7 +6,8 @@ import { normalizeContent } from './normalize-content.ts';
 import { checkContent } from './content.ts';
 
 const contents = getCodec(ContentSchema);
-const kept = (json: object): object => contents.toJson(normalizeContent(contents.fromJson(json)));
+const normalizeJson = (json: object): object =>
+  contents.toJson(normalizeContent(contents.fromJson(json)));
 
 describe('pasted text', () => {
   it('is sent with its line breaks when it comes from Windows or an old Mac', () => {
@@ -16,8 +17,8 @@ describe('pasted text', () => {
     });
     const target = { sequence: 1 };
     for (const end of ['\r\n', '\r', '\v', '\f']) {
-      assert.deepEqual(kept({ message: message(end) }), { message: message('\n') });
-      const edit = kept({ edit: { target, message: message(end) } });
+      assert.deepEqual(normalizeJson({ message: message(end) }), { message: message('\n') });
+      const edit = normalizeJson({ edit: { target, message: message(end) } });
       assert.deepEqual(edit, { edit: { target, message: message('\n') } });
       checkContent(contents.fromJson(edit));
     }

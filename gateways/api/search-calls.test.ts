@@ -11,7 +11,7 @@ import type { RoutineRequest, Routine } from './routine.ts';
 import { searchMessages, type SearchRequest } from './search-calls.ts';
 
 /** Returns a UUID of the given version. */
-function raw(n: number, version: 7 | 8): Uint8Array {
+function createRawId(n: number, version: 7 | 8): Uint8Array {
   const bytes = new Uint8Array(16).fill(n);
   bytes[6] = version << 4;
   bytes[8] = 0x80;
@@ -19,8 +19,8 @@ function raw(n: number, version: 7 | 8): Uint8Array {
 }
 
 const HASHES = new TokenHashes(new Uint8Array(32));
-const CALLER = { user: raw(7, 7), userId: encodeId('usr', raw(7, 7)) } as Caller;
-const [ANN, BOB] = [8, 9].map((n) => encodeId('usr', raw(n, 7)));
+const CALLER = { user: createRawId(7, 7), userId: encodeId('usr', createRawId(7, 7)) } as Caller;
+const [ANN, BOB] = [8, 9].map((n) => encodeId('usr', createRawId(n, 7)));
 const EMPTY: SearchRequest = {
   query: '',
   conversationId: '',
@@ -42,7 +42,7 @@ interface StoredMessage {
 }
 
 /** A fake store that holds the caller's conversations, and a search index that may be stale. */
-class World {
+class SearchFixture {
   readonly #messages = new Map<string, StoredMessage[]>();
   readonly #parts: (SearchPart & { readonly hashes: ReadonlySet<number> })[] = [];
   readonly left = new Set<string>();
@@ -57,13 +57,13 @@ class World {
     const content = { message: { text: { body: text }, attachments: [], fallback: '' } };
     this.#timeMs += 1000;
     const sequence = messages.length + 1;
-    const told = { sequence, timeMs: this.#timeMs, senderUserId, deleted: false, content };
-    messages.push(told);
-    return told;
+    const stored = { sequence, timeMs: this.#timeMs, senderUserId, deleted: false, content };
+    messages.push(stored);
+    return stored;
   }
 
   id(n: number): string {
-    return encodeId('cnv', raw(n, 8));
+    return encodeId('cnv', createRawId(n, 8));
   }
 
   index(rows = 4): void {
@@ -106,7 +106,7 @@ class World {
     while (step.done !== true) {
       let answers: unknown[] | ParleyError;
       try {
-        answers = step.value.map((ask) => this.#answer(ask));
+        answers = step.value.map((routineRequest) => this.#answer(routineRequest));
       } catch (error) {
         answers = error as ParleyError;
       }
@@ -115,9 +115,9 @@ class World {
     return step.value;
   }
 
-  #answer(ask: RoutineRequest): unknown {
-    if (ask.ask === 'search') {
-      const { query, labels, after, limit } = ask.wanted;
+  #answer(request: RoutineRequest): unknown {
+    if (request.ask === 'search') {
+      const { query, labels, after, limit } = request.wanted;
       const terms = HASHES.hashQuery(query, labels);
       const from = this.#parts.findIndex(
         (part) => part.first === after?.first && part.lastTimeMs === after.lastTimeMs,
@@ -129,11 +129,11 @@ class World {
         )
         .slice(0, limit);
     }
-    assert.equal(ask.ask, 'query');
-    if (ask.method === 'Link.Directory') return { open: this.open };
-    if (ask.method === 'Conversations.Get')
+    assert.equal(request.ask, 'query');
+    if (request.method === 'Link.Directory') return { open: this.open };
+    if (request.method === 'Conversations.Get')
       return { encryption: this.encryption, encryptedFrom: 0 };
-    const { conversationId, after, limit } = ask.request as {
+    const { conversationId, after, limit } = request.request as {
       conversationId: string;
       after: number;
       limit: number;
@@ -146,19 +146,19 @@ class World {
 
 describe('Messages.Search', () => {
   it('finds current content and returns its position and surrounding text', () => {
-    const world = new World();
-    world.addMessage(1, 'the meeting is at ten');
-    const gone = world.addMessage(1, 'no meeting today');
-    const changed = world.addMessage(2, 'meeting room 4');
-    world.addMessage(3, 'another meeting');
-    world.index();
+    const fixture = new SearchFixture();
+    fixture.addMessage(1, 'the meeting is at ten');
+    const gone = fixture.addMessage(1, 'no meeting today');
+    const changed = fixture.addMessage(2, 'meeting room 4');
+    fixture.addMessage(3, 'another meeting');
+    fixture.index();
     gone.deleted = true;
     changed.content = { message: { text: { body: 'room 4' }, attachments: [], fallback: '' } };
-    world.left.add(world.id(3));
-    const { response } = world.search({ query: 'MEET' });
+    fixture.left.add(fixture.id(3));
+    const { response } = fixture.search({ query: 'MEET' });
     assert.deepEqual(response.hits, [
       {
-        conversationId: world.id(1),
+        conversationId: fixture.id(1),
         sequence: 1,
         senderUserId: ANN,
         timeMs: 1_001_000,
@@ -169,21 +169,21 @@ describe('Messages.Search', () => {
   });
 
   it('rejects a search in an encrypted conversation, because the server cannot read it', () => {
-    const world = new World();
-    world.open = raw(1, 8);
-    const request = { query: 'meeting', conversationId: world.id(1) };
-    assert.deepEqual(world.search(request).response.hits, []);
-    world.encryption = 'mls';
-    assert.throws(() => world.search(request), { reason: 'ENCRYPTED_NO_SEARCH' });
-    world.open = new Uint8Array(0);
-    assert.deepEqual(world.search(request).response.hits, [], 'nobody else learns of it');
+    const fixture = new SearchFixture();
+    fixture.open = createRawId(1, 8);
+    const request = { query: 'meeting', conversationId: fixture.id(1) };
+    assert.deepEqual(fixture.search(request).response.hits, []);
+    fixture.encryption = 'mls';
+    assert.throws(() => fixture.search(request), { reason: 'ENCRYPTED_NO_SEARCH' });
+    fixture.open = new Uint8Array(0);
+    assert.deepEqual(fixture.search(request).response.hits, [], 'nobody else learns of it');
   });
 
   it('trims long texts around the match at word boundaries, never inside a character', () => {
-    const world = new World();
-    world.addMessage(1, `${'🎉 was '.repeat(60)}needle ${'🎉🎉🎉'.repeat(100)}`);
-    world.index();
-    const [hit] = world.search({ query: 'needle' }).response.hits;
+    const fixture = new SearchFixture();
+    fixture.addMessage(1, `${'🎉 was '.repeat(60)}needle ${'🎉🎉🎉'.repeat(100)}`);
+    fixture.index();
+    const [hit] = fixture.search({ query: 'needle' }).response.hits;
     assert.ok(hit && hit.snippet.length <= 160 && !/[\uD800-\uDFFF]/u.test(hit.snippet));
     const { offset = 0, length = 0 } = hit.highlights[0] ?? {};
     assert.equal(hit.snippet.slice(offset, offset + length), 'needle');
@@ -193,47 +193,47 @@ describe('Messages.Search', () => {
     const random = seededRandom(3).unit;
     const words = ['alpha', 'beta', 'gamma', 'delta', '会議', 'été'];
     for (let turn = 0; turn < 40; turn++) {
-      const world = new World();
-      const said: string[] = [];
+      const fixture = new SearchFixture();
+      const texts: string[] = [];
       for (let n = 0; n < 60; n++) {
         const text = words.filter(() => random() < 0.3).join(' ') + ` ${n}`;
         const sender = random() < 0.5 ? ANN : BOB;
-        world.addMessage(1 + Math.floor(random() * 3), text, sender);
-        if (text.includes('alpha') && text.includes('été') && sender === BOB) said.push(text);
+        fixture.addMessage(1 + Math.floor(random() * 3), text, sender);
+        if (text.includes('alpha') && text.includes('été') && sender === BOB) texts.push(text);
       }
-      world.index(1 + Math.floor(random() * 7));
+      fixture.index(1 + Math.floor(random() * 7));
       const request = { query: 'ete alpha', senderUserId: BOB ?? '' };
       const pageSize = 1 + Math.floor(random() * 5);
-      assert.deepEqual(world.found({ ...request, pageSize }).toSorted(), said.toSorted());
-      const newest = world.search({ ...request, pageSize: 100 }).response.hits;
+      assert.deepEqual(fixture.found({ ...request, pageSize }).toSorted(), texts.toSorted());
+      const newest = fixture.search({ ...request, pageSize: 100 }).response.hits;
       assert.deepEqual(
         newest.map(({ snippet }) => snippet),
-        said.toReversed(),
+        texts.toReversed(),
       );
     }
   });
 
   it('continues through more parts than one index lookup returns or one call reads', () => {
-    const world = new World();
-    for (let n = 0; n < 300; n++) world.addMessage(1, n % 50 === 0 ? `garden ${n}` : 'gardening');
-    for (let n = 0; n < 300; n++) world.addMessage(2, 'gardez');
-    world.index(1);
-    assert.equal(world.found({ query: 'garden', pageSize: 100 }).length, 300);
-    assert.equal(world.found({ query: 'gardening', pageSize: 100 }).length, 294);
+    const fixture = new SearchFixture();
+    for (let n = 0; n < 300; n++) fixture.addMessage(1, n % 50 === 0 ? `garden ${n}` : 'gardening');
+    for (let n = 0; n < 300; n++) fixture.addMessage(2, 'gardez');
+    fixture.index(1);
+    assert.equal(fixture.found({ query: 'garden', pageSize: 100 }).length, 300);
+    assert.equal(fixture.found({ query: 'gardening', pageSize: 100 }).length, 294);
   });
 
   it('returns a page token after 1 MiB of text, or less for a long query, and loses no match', () => {
-    const world = new World();
+    const fixture = new SearchFixture();
     const matching = [20, 19, 18, 4, 3, 1];
-    const messages = Array.from({ length: 20 }, () => world.addMessage(1, 'needle'));
-    world.index(64);
+    const messages = Array.from({ length: 20 }, () => fixture.addMessage(1, 'needle'));
+    fixture.index(64);
     for (const message of messages) {
       const body = (matching.includes(message.sequence) ? 'needle' : '').padEnd(64_000);
       message.content = { message: { text: { body }, attachments: [], fallback: '' } };
     }
     const sequences = (request: Partial<SearchRequest>): number[] =>
-      world.search({ query: 'needle', ...request }).response.hits.map(({ sequence }) => sequence);
-    const { hits, nextPageToken: pageToken } = world.search({ query: 'needle' }).response;
+      fixture.search({ query: 'needle', ...request }).response.hits.map(({ sequence }) => sequence);
+    const { hits, nextPageToken: pageToken } = fixture.search({ query: 'needle' }).response;
     assert.equal(hits.length, 4);
     assert.deepEqual(sequences({ pageToken }), [3, 1]);
     assert.deepEqual(sequences({ query: 'needle '.repeat(57) }), [20, 19]);
@@ -241,28 +241,28 @@ describe('Messages.Search', () => {
   });
 
   it('finds a link entity by its kind and by its URL', () => {
-    const world = new World();
+    const fixture = new SearchFixture();
     const entities = [
       { type: 'link', offset: 0, length: 12, url: 'https://wiki.example/onboarding' },
     ];
     const text = { body: 'the handbook', entities };
-    world.addMessage(1, '').content = { message: { text, attachments: [], fallback: '' } };
-    world.addMessage(1, 'a printed handbook');
-    world.index();
-    assert.deepEqual(world.found({ kind: 'link' }), ['the handbook']);
-    assert.deepEqual(world.found({ kind: 'link', query: 'handbook' }), ['the handbook']);
-    assert.deepEqual(world.found({ query: 'onboarding' }), [
+    fixture.addMessage(1, '').content = { message: { text, attachments: [], fallback: '' } };
+    fixture.addMessage(1, 'a printed handbook');
+    fixture.index();
+    assert.deepEqual(fixture.found({ kind: 'link' }), ['the handbook']);
+    assert.deepEqual(fixture.found({ kind: 'link', query: 'handbook' }), ['the handbook']);
+    assert.deepEqual(fixture.found({ query: 'onboarding' }), [
       'the handbook\nhttps://wiki.example/onboarding',
     ]);
   });
 
   it('ranks the exact phrase first when sorting by best match', () => {
-    const world = new World();
-    world.addMessage(1, 'red car');
-    world.addMessage(1, 'a car that is not red');
-    world.addMessage(1, 'redder cars');
-    world.index();
-    const { response } = world.search({ query: 'red car', order: 'best' });
+    const fixture = new SearchFixture();
+    fixture.addMessage(1, 'red car');
+    fixture.addMessage(1, 'a car that is not red');
+    fixture.addMessage(1, 'redder cars');
+    fixture.index();
+    const { response } = fixture.search({ query: 'red car', order: 'best' });
     assert.deepEqual(
       response.hits.map(({ snippet }) => snippet),
       ['red car', 'a car that is not red', 'redder cars'],
@@ -270,17 +270,17 @@ describe('Messages.Search', () => {
   });
 
   it('rejects an empty query and a page token from another search', () => {
-    const world = new World();
-    for (let n = 0; n < 9; n++) world.addMessage(1, `word ${n}`);
-    world.index();
+    const fixture = new SearchFixture();
+    for (let n = 0; n < 9; n++) fixture.addMessage(1, `word ${n}`);
+    fixture.index();
     const refused = (request: Partial<SearchRequest>, reason: string): void => {
-      assert.throws(() => world.search(request), { reason });
+      assert.throws(() => fixture.search(request), { reason });
     };
     refused({ query: '...' }, 'BAD_FIELD');
     refused({ query: 'a', kind: 'song' }, 'UNKNOWN_FIELD');
     refused({ query: 'a', order: 'oldest' }, 'UNKNOWN_FIELD');
     refused({ query: 'x'.repeat(401) }, 'BAD_FIELD');
-    const { nextPageToken: pageToken } = world.search({ query: 'word', pageSize: 2 }).response;
+    const { nextPageToken: pageToken } = fixture.search({ query: 'word', pageSize: 2 }).response;
     refused({ query: 'other', pageToken }, 'BAD_PAGE_TOKEN');
     refused({ query: 'word', pageToken: 'AAAA' }, 'BAD_PAGE_TOKEN');
   });

@@ -41,15 +41,14 @@ const PLAINTEXT_REJECTED =
 export function* checkSend(
   send: PreparedSend,
   caller: Caller,
-  surroundings: Pick<GatewayContext, 'judgesMessages'>,
+  context: Pick<GatewayContext, 'judgesMessages'>,
 ): Routine<SendDecision> {
   if (send.commit !== undefined) yield* requireKeyUpdate(send.commit);
   const veto = yield* findVeto(send, caller);
   if (veto === undefined && send.isVariantReaction)
     return { changed: yield* findStoredReaction(send, caller) };
   const message = send.content?.message ?? send.content?.edit?.message;
-  if (veto !== undefined || message === undefined || !isModerated(caller, surroundings))
-    return { veto };
+  if (veto !== undefined || message === undefined || !isModerated(caller, context)) return { veto };
   const shown: ModeratedMessage = {
     kind: send.content?.message === undefined ? 'edit' : 'message',
     conversationId: send.conversationId,
@@ -120,7 +119,7 @@ export function* notifySender(
   {
     commit,
     caller,
-    surroundings,
+    surroundings: context,
   }: {
     readonly commit: Commit;
     readonly caller: Caller;
@@ -142,7 +141,7 @@ export function* notifySender(
   };
   const request = { to: conversationId, outboxId: '', clientSeq: 0, after: 0, body };
   const edit = prepareSend({ ...request, clientMessageId: '' }, caller, {
-    ...surroundings,
+    ...context,
     features: FEATURES,
   });
   yield* runCommand(edit.command());

@@ -63,28 +63,28 @@ export interface PreparedSend {
 export function prepareSend(
   request: SendRequest,
   caller: Caller,
-  surroundings: Pick<GatewayContext, 'encodeContent' | 'hashPayload' | 'newUuid' | 'features'>,
+  context: Pick<GatewayContext, 'encodeContent' | 'hashPayload' | 'newUuid' | 'features'>,
 ): PreparedSend {
   const address = parseAddress(request.to, caller.user, 'to');
   const content = request.body === undefined ? undefined : normalizeContent(request.body);
   // Re-encode the decoded content, so that the same content always produces the same bytes, regardless of the format
   // (JSON or protobuf) or library that the client used. Retries are detected by hashing these bytes.
-  const body = content === undefined ? undefined : surroundings.encodeContent(content);
+  const body = content === undefined ? undefined : context.encodeContent(content);
   if (body !== undefined && body.length > CONTENT_BYTES_MAX) checkSize(body, content);
   const facts = checkContent(content);
   if (content !== undefined) authorizeContent(content, caller);
   authorizeGuestSend(caller, address.peer);
-  const off = content === undefined ? undefined : findContentVeto(content, surroundings);
+  const off = content === undefined ? undefined : findContentVeto(content, context);
   const outbox = request.outboxId === '' ? undefined : parseUuid(request.outboxId, 'outboxId');
   checkClientSeq(request, outbox !== undefined);
   const origin = content?.message?.origin;
   if (origin !== undefined) assertCanImport(caller, outbox);
   const clientMessageId =
     request.clientMessageId === '' && outbox === undefined
-      ? surroundings.newUuid()
+      ? context.newUuid()
       : parseUuid(request.clientMessageId, 'clientMessageId');
   const bytes = body ?? new Uint8Array(0);
-  const hash = surroundings.hashPayload(clientMessageId, bytes);
+  const hash = context.hashPayload(clientMessageId, bytes);
   const { conversation, conversationId, peer } = address;
   const canonical = canonicalizeReaction(content);
   return {
@@ -102,7 +102,7 @@ export function prepareSend(
     isVariantReaction: canonical !== undefined,
     command: (veto = off, changed = canonical) => {
       const finalFacts = changed === undefined ? facts : checkContent(changed);
-      const written = changed === undefined ? bytes : surroundings.encodeContent(changed);
+      const written = changed === undefined ? bytes : context.encodeContent(changed);
       const command = encodeSend({
         timeMs: 0,
         key: conversation,

@@ -104,7 +104,7 @@ describe('Connect', () => {
   it('explains what is wrong with a malformed request', async () => {
     const [ann] = (await fixture.createUsers(1)) as [TestUser];
     const path = 'POST /parley.client.v1.MessagesService/Send';
-    const asked = async (body: unknown, type = 'application/json'): Promise<unknown[]> => {
+    const post = async (body: unknown, type = 'application/json'): Promise<unknown[]> => {
       const { json } = await fixture.request(path, {
         token: ann.token,
         body,
@@ -112,17 +112,17 @@ describe('Connect', () => {
       });
       return [json['reason'], json['message']];
     };
-    assert.deepEqual(await asked({ to: 'x', bodi: {} }), [
+    assert.deepEqual(await post({ to: 'x', bodi: {} }), [
       'UNKNOWN_FIELD',
       'bodi is not supported by this version',
     ]);
-    assert.deepEqual(await asked('{"to":}'), [
+    assert.deepEqual(await post('{"to":}'), [
       'MALFORMED',
       'the body is not valid JSON: line 1, column 7: unexpected token',
     ]);
-    assert.equal((await asked('\xff\xff\xff', 'application/proto'))[0], 'MALFORMED');
-    assert.equal((await asked('{}', 'text/plain'))[0], 'MEDIA_TYPE');
-    assert.equal((await asked(`{"to":"${'x'.repeat(300_000)}"}`))[0], 'PAYLOAD_TOO_LARGE');
+    assert.equal((await post('\xff\xff\xff', 'application/proto'))[0], 'MALFORMED');
+    assert.equal((await post('{}', 'text/plain'))[0], 'MEDIA_TYPE');
+    assert.equal((await post(`{"to":"${'x'.repeat(300_000)}"}`))[0], 'PAYLOAD_TOO_LARGE');
   });
 
   it('accepts GET for read-only methods and returns 405 for the others', async () => {
@@ -137,16 +137,16 @@ describe('Connect', () => {
 
   it('fails with DEADLINE when the client’s deadline passes', async () => {
     const [ann] = (await fixture.createUsers(1)) as [TestUser];
-    const ask = async (method: string, body: object, timeoutMs: number): Promise<Reply> =>
+    const callMethod = async (method: string, body: object, timeoutMs: number): Promise<Reply> =>
       fixture.request(`POST /parley.client.v1.SessionService/${method}`, {
         token: ann.token,
         body,
         headers: { 'connect-timeout-ms': String(timeoutMs) },
       });
-    const { json } = await ask('Open', { hello: {} }, 10_000);
+    const { json } = await callMethod('Open', { hello: {} }, 10_000);
     const { connectionId } = json['ready'] as { connectionId: string };
     const poll = (after: unknown): Promise<Reply> =>
-      ask('Poll', { connectionId, waitMs: 5000, after }, 200);
+      callMethod('Poll', { connectionId, waitMs: 5000, after }, 200);
     let polled = await poll(0);
     // The first frames arrive immediately.
     while (polled.status === 200) polled = await poll(polled.json['last']);

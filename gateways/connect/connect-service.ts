@@ -117,17 +117,17 @@ export class ConnectService implements HttpService {
     const types = { input: encoding.type, output: encoding.type };
     const router = createConnectRouter(this.#routerOptions());
     const { descriptor } = method;
-    const callOf = (context: HandlerContext): ServedCall => {
-      const passage = getRequestState(context);
-      passage.isReached = true;
-      return { encoding, passage, signal: context.signal };
+    const createCall = (context: HandlerContext): ServedCall => {
+      const state = getRequestState(context);
+      state.isReached = true;
+      return { encoding, passage: state, signal: context.signal };
     };
     switch (method.kind) {
       case 'unary':
         router.rpc(
           { ...descriptor, ...types, methodKind: method.kind },
           async (request, context) => {
-            const call = callOf(context);
+            const call = createCall(context);
             return withDeadline(method.handle(request, call), context).catch((error: unknown) => {
               throw this.#reject(call, error);
             });
@@ -136,13 +136,13 @@ export class ConnectService implements HttpService {
         break;
       case 'server_streaming':
         router.rpc({ ...descriptor, ...types, methodKind: method.kind }, (request, context) => {
-          const call = callOf(context);
+          const call = createCall(context);
           return this.#mapErrors(call, method.handle(request, call));
         });
         break;
       case 'bidi_streaming':
         router.rpc({ ...descriptor, ...types, methodKind: method.kind }, (requests, context) => {
-          const call = callOf(context);
+          const call = createCall(context);
           return this.#mapErrors(call, method.handle(requests, call));
         });
         break;
@@ -161,11 +161,11 @@ export class ConnectService implements HttpService {
   }
 
   /** Converts the error to the library's format. Errors that the edge sends itself are logged by the edge. */
-  #reject({ passage }: ServedCall, thrown: unknown): ConnectError {
-    const error = passage.reject(thrown);
-    const { refusal: rejection, exchange } = passage;
-    this.#countRejection(passage);
-    if (rejection?.reason === 'INVARIANT' && !passage.isPlain)
+  #reject({ passage: state }: ServedCall, thrown: unknown): ConnectError {
+    const error = state.reject(thrown);
+    const { refusal: rejection, exchange } = state;
+    this.#countRejection(state);
+    if (rejection?.reason === 'INVARIANT' && !state.isPlain)
       this.#options.log.error('a request failed', {
         requestId: exchange.requestId,
         cause: String(rejection.cause),
@@ -203,9 +203,9 @@ export class ConnectService implements HttpService {
           address: exchange.address,
         };
     } catch (error) {
-      const refusal = state.reject(error);
+      const rejectionError = state.reject(error);
       this.#countRejection(state);
-      throw refusal;
+      throw rejectionError;
     }
   }
 
@@ -221,9 +221,9 @@ const NOTHING: AsyncIterable<Uint8Array> = {
 };
 
 function getRequestState(context: HandlerContext): RequestState {
-  const passage = context.values.get(RequestState.KEY);
-  invariant(passage !== undefined, 'connect.passage-given', {});
-  return passage;
+  const state = context.values.get(RequestState.KEY);
+  invariant(state !== undefined, 'connect.passage-given', {});
+  return state;
 }
 
 /** Rejects requests that do not match any of the protocols. */

@@ -28,9 +28,9 @@ export interface Encoding {
   readonly format: Format;
   readonly type: DescMessage;
   /** Returns the message as received: a JSON value or protobuf bytes. */
-  unwrap(carried: Message): unknown;
+  unwrap(wrapped: Message): unknown;
   /** Propagates any errors thrown by the codec. */
-  read(codec: Codec<Message>, carried: Message): object;
+  read(codec: Codec<Message>, wrapped: Message): object;
   /** `message` can be either an object or its protobuf encoding. */
   write(codec: Codec<Message>, message: object): Message;
   /** Wraps an already encoded message: JSON text or protobuf bytes. */
@@ -40,8 +40,8 @@ export interface Encoding {
 export const PROTOBUF: Encoding = {
   format: 'proto',
   type: EmptySchema,
-  unwrap: (carried) => toBinary(EmptySchema, carried as Empty),
-  read: (codec, carried) => codec.decode(toBinary(EmptySchema, carried as Empty)),
+  unwrap: (wrapped) => toBinary(EmptySchema, wrapped as Empty),
+  read: (codec, wrapped) => codec.decode(toBinary(EmptySchema, wrapped as Empty)),
   write: (codec, message) => fromBinary(EmptySchema, codec.encode(message)),
   wrap: (encoded) => fromBinary(EmptySchema, encoded),
 };
@@ -49,8 +49,8 @@ export const PROTOBUF: Encoding = {
 export const JSON_TEXT: Encoding = {
   format: 'json',
   type: StringValueSchema,
-  unwrap: (carried) => parseJsonObject((carried as StringValue).value),
-  read: (codec, carried) => codec.fromJson(parseJsonObject((carried as StringValue).value)),
+  unwrap: (wrapped) => parseJsonObject((wrapped as StringValue).value),
+  read: (codec, wrapped) => codec.fromJson(parseJsonObject((wrapped as StringValue).value)),
   write: (codec, message) => wrapText(JSON.stringify(codec.toJson(message))),
   wrap: (encoded) => wrapText(encoded.toString()),
 };

@@ -15,14 +15,14 @@ export function createOperatorMethods(operators: OperatorPort): readonly ServedM
       kind: 'unary',
       descriptor,
       admits: 'services',
-      handle: async (carried, { encoding, passage }) => {
+      handle: async (wrapped, { encoding, passage: state }) => {
         let request: Uint8Array;
         try {
-          request = input.encode(encoding.read(input, carried));
+          request = input.encode(encoding.read(input, wrapped));
         } catch (error) {
           throw toDecodeError(error);
         }
-        const { caller, serviceToken = '', address } = passage.context;
+        const { caller, serviceToken = '', address } = state.context;
         const { userId = '', sessionId = '' } = caller ?? {};
         const call = { method: descriptor.name, request, address, userId, sessionId, serviceToken };
         return encoding.write(output, output.decode(await operators.handleOperatorCall(call)));

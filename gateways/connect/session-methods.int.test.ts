@@ -15,13 +15,13 @@ import type { TestUser } from '../testing/fake-identity.ts';
 
 type Frame = MessageInitShape<typeof ClientFrameSchema>;
 
-const sendTo = (id: number, { userId }: TestUser, body: string): Frame => ({
+const createSendFrame = (id: number, { userId }: TestUser, body: string): Frame => ({
   id: BigInt(id),
   send: { to: `direct:${userId}`, body: { message: { text: { body } } } },
 });
 
 /** Reads frames from a stream until one matches `isWanted`. */
-async function until(
+async function readUntil(
   frames: AsyncIterator<ServerFrame>,
   isWanted: (frame: ServerFrame) => boolean,
 ): Promise<ServerFrame> {
@@ -38,7 +38,7 @@ for (const protocol of CLIENT_PROTOCOLS)
     let session: Http2SessionManager;
     let ann: TestUser;
     let bob: TestUser;
-    const clientOf = (user: TestUser): Client<typeof SessionService> =>
+    const createSessionClient = (user: TestUser): Client<typeof SessionService> =>
       createClient(SessionService, protocol.createTransport(fixture.url, user.token, session));
     before(async () => {
       [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
@@ -51,16 +51,16 @@ for (const protocol of CLIENT_PROTOCOLS)
 
     it('delivers frames on a stream and accepts them through Submit', async () => {
       const gone = new AbortController();
-      const stream = clientOf(bob).stream({ hello: {} }, { signal: gone.signal });
+      const stream = createSessionClient(bob).stream({ hello: {} }, { signal: gone.signal });
       const frames = stream[Symbol.asyncIterator]();
-      const { ready } = await until(frames, (frame) => frame.ready !== undefined);
+      const { ready } = await readUntil(frames, (frame) => frame.ready !== undefined);
       assert.equal(ready?.userId, bob.userId);
-      const sender = clientOf(ann);
+      const sender = createSessionClient(ann);
       const opened = await sender.open({ id: 1n, hello: {} });
       const connectionId = opened.ready?.connectionId ?? '';
       const submitted = await sender.submit({
         connectionId,
-        frames: [sendTo(5, bob, 'one'), sendTo(6, bob, 'two')],
+        frames: [createSendFrame(5, bob, 'one'), createSendFrame(6, bob, 'two')],
       });
       assert.deepEqual(
         submitted.frames.map(({ id, commit }) => [id, commit?.sequence]),
@@ -69,7 +69,7 @@ for (const protocol of CLIENT_PROTOCOLS)
           [6n, 2n],
         ],
       );
-      const { rows } = await until(frames, (frame) => frame.rows !== undefined);
+      const { rows } = await readUntil(frames, (frame) => frame.rows !== undefined);
       assert.equal(rows?.items[0]?.rows[0]?.body?.message?.text?.body, 'one');
       const polled = await sender.poll({ connectionId, waitMs: 1000n });
       assert.equal(polled.last, BigInt(polled.frames.length));
@@ -78,9 +78,9 @@ for (const protocol of CLIENT_PROTOCOLS)
 
     it('rejects a stream the same way as a call', async () => {
       const stranger = { ...ann, token: 'none' };
-      const stream = clientOf(stranger).stream({ hello: {} })[Symbol.asyncIterator]();
+      const stream = createSessionClient(stranger).stream({ hello: {} })[Symbol.asyncIterator]();
       assert.equal((await captureRejection(stream.next())).reason, 'TOKEN_INVALID');
-      const poll = clientOf(ann).poll({ connectionId: 'con_1' });
+      const poll = createSessionClient(ann).poll({ connectionId: 'con_1' });
       assert.equal((await captureRejection(poll)).reason, 'CONNECTION_UNKNOWN');
     });
   });
@@ -101,15 +101,15 @@ describe('a bidirectional stream', () => {
 
   for (const protocol of CLIENT_PROTOCOLS.filter(({ name }) => !name.includes('1.1')))
     it(`carries the same exchange as a WebSocket over ${protocol.name}`, async () => {
-      const up = new Upstream();
+      const up = new RequestStream();
       const transport = protocol.createTransport(fixture.url, ann.token, session);
       const stream = createClient(SessionService, transport).connect(up.frames());
       const frames = stream[Symbol.asyncIterator]();
       up.send({ id: 1n, hello: {} });
-      const first = await until(frames, () => true);
+      const first = await readUntil(frames, () => true);
       assert.equal(first.ready?.userId, ann.userId);
-      up.send(sendTo(2, bob, 'hi'));
-      const { commit } = await until(frames, ({ id }) => id === 2n);
+      up.send(createSendFrame(2, bob, 'hi'));
+      const { commit } = await readUntil(frames, ({ id }) => id === 2n);
       assert.match(commit?.conversationId ?? '', /^cnv_/);
       // The server ends the stream while the client's side is still open.
       up.send({ bye: {} });
@@ -133,7 +133,7 @@ describe('a bidirectional stream', () => {
 
   it('reports that it requires HTTP/2', async () => {
     const transport = createConnectTransport({ baseUrl: fixture.url, httpVersion: '1.1' });
-    const up = new Upstream();
+    const up = new RequestStream();
     up.send({ id: 1n, hello: {} });
     up.end();
     const stream = createClient(SessionService, transport).connect(up.frames());
@@ -145,7 +145,7 @@ describe('a bidirectional stream', () => {
 });
 
 /** A client's request stream, which yields frames as they are sent. */
-class Upstream {
+class RequestStream {
   readonly #waiting: Frame[] = [];
   #isOver = false;
   #wake: () => void = () => undefined;

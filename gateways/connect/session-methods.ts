@@ -78,19 +78,19 @@ function toInput(message: Message, { encoding }: ServedCall): messages.RawMessag
   return { format: encoding.format, message: encoding.unwrap(message) };
 }
 
-function toPeer({ encoding, passage }: ServedCall): SessionPeer {
-  const { address, request } = passage.exchange;
+function toPeer({ encoding, passage: state }: ServedCall): SessionPeer {
+  const { address, request } = state.exchange;
   return { format: encoding.format, address, token: readBearer(request) };
 }
 
 /** A stream also ends when the client's timeout expires. */
-function toReader({ signal, passage }: ServedCall): ResponseReader {
-  const { request } = passage.exchange;
+function toReader({ signal, passage: state }: ServedCall): ResponseReader {
+  const { request } = state.exchange;
   return { signal, abort: () => request.abort(), onFinished: (done) => request.onFinished(done) };
 }
 
-function toClaim(connectionId: string, { encoding, passage }: ServedCall): SessionClaim {
-  const { request, address } = passage.exchange;
+function toClaim(connectionId: string, { encoding, passage: state }: ServedCall): SessionClaim {
+  const { request, address } = state.exchange;
   return { connectionId, format: encoding.format, address, token: readBearer(request) };
 }
 

@@ -36,18 +36,18 @@ export function createTopicMethods(calls: UnaryCalls): readonly ServedMethod[] {
 
 async function* subscribe(
   calls: UnaryCalls,
-  carried: Message,
-  { encoding, passage, signal }: ServedCall,
+  wrapped: Message,
+  { encoding, passage: state, signal }: ServedCall,
 ): AsyncIterable<Message> {
-  let asked: Plain<SubscribeTopicRequest>;
+  let subscribeRequest: Plain<SubscribeTopicRequest>;
   try {
-    asked = encoding.read(requestCodec, carried) as Plain<SubscribeTopicRequest>;
+    subscribeRequest = encoding.read(requestCodec, wrapped) as Plain<SubscribeTopicRequest>;
   } catch (error) {
     throw toDecodeError(error);
   }
   const read = async (after: string): Promise<Plain<ReadTopicResponse>> => {
-    const request = { ...asked, after, waitMs: WAIT_MS };
-    const { response } = await calls.run('Topics.Read', request, passage.context);
+    const request = { ...subscribeRequest, after, waitMs: WAIT_MS };
+    const { response } = await calls.run('Topics.Read', request, state.context);
     return response as Plain<ReadTopicResponse>;
   };
   let next = read('');

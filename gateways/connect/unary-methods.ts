@@ -9,14 +9,14 @@ export function createUnaryMethods(calls: UnaryCalls): readonly ServedMethod[] {
     kind: 'unary',
     descriptor,
     admits: getAccessLevel(name),
-    handle: async (carried, { encoding, passage }) => {
+    handle: async (wrapped, { encoding, passage: state }) => {
       let request: object;
       try {
-        request = encoding.read(input, carried);
+        request = encoding.read(input, wrapped);
       } catch (error) {
         throw toDecodeError(error);
       }
-      const { response } = await calls.run(name, request, passage.context);
+      const { response } = await calls.run(name, request, state.context);
       return encoding.write(output, response as object);
     },
   }));

@@ -14,12 +14,12 @@ import { Subscriptions } from './subscribe.ts';
 const EPOCH = 7;
 const RAW = new Uint8Array(16).fill(0x83);
 
-type Answer = (outcome: ParleyError | { bytes: Uint8Array }) => void;
+type ReadCallback = (outcome: ParleyError | { bytes: Uint8Array }) => void;
 
 /** A subscriber that lets the test decide when each read completes. */
-class Script extends EventEmitter {
-  readonly said: { rows?: { rows: { sequence: number }[] }; caughtUp?: boolean }[] = [];
-  readonly reads: { readonly from: number | undefined; readonly answer: Answer }[] = [];
+class ScriptedSubscriber extends EventEmitter {
+  readonly responses: { rows?: { rows: { sequence: number }[] }; caughtUp?: boolean }[] = [];
+  readonly reads: { readonly from: number | undefined; readonly answer: ReadCallback }[] = [];
   readonly subscriptions: Subscriptions;
   readonly request: object;
   cancelled = false;
@@ -29,7 +29,7 @@ class Script extends EventEmitter {
     this.request = { conversations };
     const link = {
       subscribe: () => undefined,
-      query: (_address: object, bytes: Uint8Array, answer: Answer) => {
+      query: (_address: object, bytes: Uint8Array, answer: ReadCallback) => {
         const { cursor } = getCodec(ListRowsRequestSchema).decode(bytes);
         this.reads.push({ from: cursor?.sequence, answer });
       },
@@ -38,8 +38,8 @@ class Script extends EventEmitter {
     this.subscriptions.open(this as never);
   }
 
-  write(said: object): boolean {
-    this.said.push(said);
+  write(response: object): boolean {
+    this.responses.push(response);
     return true;
   }
 
@@ -66,31 +66,34 @@ class Script extends EventEmitter {
   }
 
   get rows(): number[] {
-    return this.said.flatMap(({ rows }) => rows?.rows.map(({ sequence }) => sequence) ?? []);
+    return this.responses.flatMap(({ rows }) => rows?.rows.map(({ sequence }) => sequence) ?? []);
   }
 
   get isCaughtUp(): boolean {
-    return this.said.some(({ caughtUp }) => caughtUp === true);
+    return this.responses.some(({ caughtUp }) => caughtUp === true);
   }
 }
 
 const conversationId = encodeId('cnv', RAW);
-const from = (sequence: number): object => ({ conversationId, cursor: { epoch: EPOCH, sequence } });
+const requestFrom = (sequence: number): object => ({
+  conversationId,
+  cursor: { epoch: EPOCH, sequence },
+});
 
 describe('a service subscription', () => {
   it('reads from its cursor, reports once that it has caught up, and follows pushes', () => {
-    const script = new Script([from(2)]);
+    const script = new ScriptedSubscriber([requestFrom(2)]);
     script.log(4);
     assert.deepEqual(script.rows, [3, 4]);
     assert.ok(script.isCaughtUp);
     script.push(5);
     script.log(5);
     assert.deepEqual(script.rows, [3, 4, 5]);
-    assert.equal(script.said.filter(({ caughtUp }) => caughtUp).length, 1);
+    assert.equal(script.responses.filter(({ caughtUp }) => caughtUp).length, 1);
   });
 
   it('emits an error, because a destroyed stream never ends for its caller', () => {
-    const script = new Script([from(1)]);
+    const script = new ScriptedSubscriber([requestFrom(1)]);
     const rejections: Error[] = [];
     script.on('error', (error: Error) => rejections.push(error));
     script.reads[0]?.answer(new ParleyError('SCOPE_REQUIRED', 'not yours', {}));
@@ -99,14 +102,14 @@ describe('a service subscription', () => {
   });
 
   it('treats sequence 0 without an epoch as the first row, not as an invalid cursor', () => {
-    const script = new Script([{ conversationId, cursor: { sequence: 0 } }]);
+    const script = new ScriptedSubscriber([{ conversationId, cursor: { sequence: 0 } }]);
     assert.equal(script.reads[0]?.from, undefined);
     script.log(2);
     assert.deepEqual(script.rows, [1, 2]);
   });
 
   it('delivers a row that is pushed while an empty page is being read', () => {
-    const script = new Script([from(4)]);
+    const script = new ScriptedSubscriber([requestFrom(4)]);
     script.push(5);
     script.log(4);
     script.log(5);
@@ -115,7 +118,7 @@ describe('a service subscription', () => {
   });
 
   it('does not let an empty conversation keep others from catching up', () => {
-    const script = new Script([{ conversationId }]);
+    const script = new ScriptedSubscriber([{ conversationId }]);
     script.unknown();
     assert.ok(script.isCaughtUp);
     script.push(1);
@@ -124,14 +127,14 @@ describe('a service subscription', () => {
   });
 
   it('reads a conversation’s first row that was pushed while the conversation was still unknown', () => {
-    const script = new Script([{ conversationId }]);
+    const script = new ScriptedSubscriber([{ conversationId }]);
     script.push(1);
     script.unknown();
     script.log(1);
     assert.deepEqual(script.rows, [1]);
   });
   it('follows nothing if the caller disconnected before the subscription started', () => {
-    const script = new Script([{ conversationId: encodeId('cnv', RAW) }]);
+    const script = new ScriptedSubscriber([{ conversationId: encodeId('cnv', RAW) }]);
     assert.equal(script.subscriptions.count, 1);
     script.emit('cancelled');
     assert.equal(script.subscriptions.count, 0);

@@ -6,10 +6,10 @@ import { TokenStreams } from './token-streams.ts';
 
 describe('service streams', () => {
   it('end when their token is revoked, but not while it cannot be validated', async () => {
-    const asked: string[] = [];
+    const requests: string[] = [];
     const verdicts = new Map<string, ParleyError>();
     const streams = new TokenStreams((token) => {
-      asked.push(token);
+      requests.push(token);
       return Promise.resolve(verdicts.get(token));
     });
     const ended: string[] = [];
@@ -23,7 +23,7 @@ describe('service streams', () => {
     };
     const [, , c] = [open('a'), open('a'), open('b')];
     await streams.check();
-    assert.deepEqual([asked, ended], [['a', 'b'], []], 'each token is looked up once');
+    assert.deepEqual([requests, ended], [['a', 'b'], []], 'each token is looked up once');
     verdicts.set('a', new ParleyError('TOKEN_INVALID', 'revoked'));
     verdicts.set('b', new ParleyError('BACKEND_UNAVAILABLE', 'away'));
     await streams.check();

@@ -63,7 +63,7 @@ describe('HTTP/2 on the edge port', () => {
   });
 
   it('recognizes a preface that arrives byte by byte, and a method that starts like one', async () => {
-    for (const [said, answered] of [
+    for (const [sent, answered] of [
       ['PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0', /^0000..04/],
       [
         'PROPFIND /v1/meta HTTP/1.1\r\nhost: a\r\n\r\n',
@@ -71,12 +71,12 @@ describe('HTTP/2 on the edge port', () => {
       ],
     ] as const) {
       const peer = connect(Number(new URL(fixture.url).port), '127.0.0.1').setNoDelay();
-      for (const byte of said.slice(0, 5)) {
+      for (const byte of sent.slice(0, 5)) {
         peer.write(byte);
         await new Promise((done) => setTimeout(done, 5));
       }
       const first = once(peer, 'data') as Promise<[Buffer]>;
-      peer.write(said.slice(5));
+      peer.write(sent.slice(5));
       assert.match((await first)[0].toString('hex'), answered);
       peer.destroy();
     }
@@ -106,7 +106,7 @@ describe('streams on the edge port', () => {
       return {
         status: 200,
         headers: { 'content-type': 'application/grpc' },
-        body: one(Buffer.concat(chunks)),
+        body: yieldOnce(Buffer.concat(chunks)),
         trailers: () => ({ 'grpc-status': path === '/a.B/Fail' ? '5' : '0' }),
       };
     });
@@ -132,10 +132,10 @@ describe('streams on the edge port', () => {
         yield Buffer.alloc(64 * 1024);
       }
     }
-    const port = await serve((asked) => {
-      request = asked;
+    const port = await serve((incoming) => {
+      request = incoming;
       // Create the signal before the client disconnects, as the protocols do.
-      assert.ok(!asked.signal.aborted);
+      assert.ok(!incoming.signal.aborted);
       return Promise.resolve({ status: 200, body: endless() });
     });
     for (const version of ['1.1', '2'] as const) {
@@ -156,11 +156,11 @@ describe('streams on the edge port', () => {
   });
 });
 
-async function* one(message: Buffer): AsyncGenerator<Uint8Array> {
+async function* yieldOnce(message: Buffer): AsyncGenerator<Uint8Array> {
   yield message;
 }
 
-interface Answered {
+interface TestResponse {
   readonly status: number;
   readonly headers: Record<string, unknown>;
   readonly text: string;
@@ -171,7 +171,7 @@ async function sendRequest(
   session: ClientHttp2Session,
   headers: Record<string, string>,
   body?: string | Buffer,
-): Promise<Answered> {
+): Promise<TestResponse> {
   const stream = session.request(headers, { endStream: body === undefined });
   const answered = once(stream, 'response') as Promise<[Record<string, unknown>]>;
   if (body !== undefined) stream.end(body);

@@ -68,11 +68,11 @@ describe('TLS on the edge port (R114)', () => {
     assert.equal(headers[':status'], 200);
     assert.equal(session.alpnProtocol, 'h2');
     session.destroy();
-    const asked = httpsRequest(`${fixture.url}/v1/meta`, {
+    const request = httpsRequest(`${fixture.url}/v1/meta`, {
       rejectUnauthorized: false,
       agent: false,
     });
-    const [answer] = (await once(asked.end(), 'response')) as [{ statusCode: number }];
+    const [answer] = (await once(request.end(), 'response')) as [{ statusCode: number }];
     assert.equal(answer.statusCode, 200);
     const url = `${fixture.url.replace('http', 'ws')}/v1/ws`;
     const socket = new WebSocket(url, 'parley.v1.json', { rejectUnauthorized: false });

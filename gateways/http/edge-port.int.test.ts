@@ -14,7 +14,7 @@ describe('requests that offer another protocol', () => {
 
   it('are served as HTTP/1.1 for a Java client: reads, writes with a body and unknown paths', async () => {
     await fixture.open();
-    const peer = await connected(fixture.url);
+    const peer = await openSocket(fixture.url);
     const meta = await exchange(peer, `GET /v1/meta HTTP/1.1\r\nHost: a\r\n${H2C}\r\n`);
     assert.match(meta, /^HTTP\/1\.1 200 [\s\S]*"featureLevel"/);
     assert.match(meta, /^keep-alive: timeout=65\r$/im, 'longer than a load balancer’s minute');
@@ -33,9 +33,9 @@ describe('requests that offer another protocol', () => {
   it('can reuse one connection, which closes on request', async () => {
     await fixture.open();
     const warnings: Error[] = [];
-    const hear = (warning: Error): void => void warnings.push(warning);
-    process.on('warning', hear);
-    const peer = await connected(fixture.url);
+    const onWarning = (warning: Error): void => void warnings.push(warning);
+    process.on('warning', onWarning);
+    const peer = await openSocket(fixture.url);
     for (let i = 0; i < 50; i++)
       await exchange(peer, `GET /v1/meta HTTP/1.1\r\nHost: a\r\n${H2C}\r\n`);
     const last = H2C.replace('Upgrade,', 'close, Upgrade,');
@@ -45,12 +45,12 @@ describe('requests that offer another protocol', () => {
       /connection: close/i,
     );
     await ended;
-    process.off('warning', hear);
+    process.off('warning', onWarning);
     assert.deepEqual(warnings, [], 'no listener is left behind');
   });
 });
 
-async function connected(url: string): Promise<Socket> {
+async function openSocket(url: string): Promise<Socket> {
   const peer = connect(Number(new URL(url).port), '127.0.0.1');
   await once(peer, 'connect');
   return peer;

@@ -24,10 +24,10 @@ describe('a response and its client', () => {
     server.close();
   });
 
-  async function ask(path = '/'): Promise<IncomingMessage> {
+  async function sendRequest(path = '/'): Promise<IncomingMessage> {
     const { port } = server.address() as AddressInfo;
-    const asked = once(get({ host: '127.0.0.1', port, path, agent }), 'response');
-    return ((await asked) as [IncomingMessage])[0];
+    const responded = once(get({ host: '127.0.0.1', port, path, agent }), 'response');
+    return ((await responded) as [IncomingMessage])[0];
   }
 
   it('is routed by a path whose colons and unreserved characters are decoded', async () => {
@@ -39,18 +39,18 @@ describe('a response and its client', () => {
       '/a/%2e%2E/b': '/b',
     };
     for (const [sent, routed] of Object.entries(paths))
-      assert.equal(await text(await ask(sent)), routed);
+      assert.equal(await text(await sendRequest(sent)), routed);
   });
 
   it('can be aborted when the client does not read the stream', async () => {
     let request: HttpRequest | undefined;
     let isOver = false;
-    answer = (asked) => {
-      request = asked;
-      asked.onFinished(() => (isOver = true));
-      return { status: 200, body: endless() };
+    answer = (responded) => {
+      request = responded;
+      responded.onFinished(() => (isOver = true));
+      return { status: 200, body: generateEndlessBody() };
     };
-    const response = await ask();
+    const response = await sendRequest();
     assert.equal(isOver, false);
     request?.abort();
     await assert.rejects(text(response), /aborted/);
@@ -60,14 +60,14 @@ describe('a response and its client', () => {
   it('does not affect the next response on the connection when aborted after delivery', async () => {
     let first: HttpRequest | undefined;
     const taken: string[] = [];
-    answer = (asked) => {
+    answer = (responded) => {
       first?.abort();
-      first ??= asked;
-      asked.onFinished(() => taken.push('taken'));
+      first ??= responded;
+      responded.onFinished(() => taken.push('taken'));
       return { status: 200, body: 'whole' };
     };
-    assert.equal(await text(await ask()), 'whole');
-    assert.equal(await text(await ask()), 'whole');
+    assert.equal(await text(await sendRequest()), 'whole');
+    assert.equal(await text(await sendRequest()), 'whole');
     assert.equal(taken.length, 2);
   });
 });
@@ -79,7 +79,7 @@ describe('an HTTP/2 client that disconnects', () => {
       createListener((request) => {
         request.signal.addEventListener('abort', () => left.push(request.path));
         const isStream = request.path === '/stream';
-        return Promise.resolve({ status: 200, body: isStream ? endless() : 'whole' });
+        return Promise.resolve({ status: 200, body: isStream ? generateEndlessBody() : 'whole' });
       }),
     );
     server.listen(0, '127.0.0.1');
@@ -96,7 +96,7 @@ describe('an HTTP/2 client that disconnects', () => {
   });
 });
 
-async function* endless(): AsyncIterable<Uint8Array> {
+async function* generateEndlessBody(): AsyncIterable<Uint8Array> {
   for (;;) {
     yield Buffer.alloc(65_536);
     await new Promise(setImmediate);

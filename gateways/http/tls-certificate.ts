@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
-import { getErrorCode, messageOf, ParleyError } from '../../core/errors.ts';
+import { getErrorCode, toErrorMessage, ParleyError } from '../../core/errors.ts';
 import { gauge, type Logger, type Metered, type MetricSample } from '../../core/observe.ts';
 
 export interface CertificateFiles {
@@ -91,7 +91,7 @@ export class TlsCertificate implements Metered {
       this.#failedReloads++;
       if (this.#failedReloads === 2)
         this.#log.warn('cannot reload the TLS certificate: keeping the previous one', {
-          cause: messageOf(error),
+          cause: toErrorMessage(error),
         });
       return;
     }
@@ -132,7 +132,7 @@ function readPems({ settings, certFile, keyFile, caFile, validate }: Certificate
   try {
     createSecureContext(found);
   } catch (cause) {
-    const why = messageOf(cause);
+    const why = toErrorMessage(cause);
     throw certificateError(
       `${certFile} and ${keyFile} are not a valid certificate and key pair: ${why}`,
       cause,

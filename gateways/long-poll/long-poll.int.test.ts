@@ -5,7 +5,7 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { HttpFixture, type Reply } from '../testing/http-fixture.ts';
 import type { TestUser } from '../testing/fake-identity.ts';
 
-interface Frames {
+interface PollResponse {
   readonly frames: readonly Readonly<Record<string, unknown>>[];
   readonly last: number;
 }
@@ -27,7 +27,7 @@ describe('long-polling', () => {
       token: user.token,
       body: { connectionId, frames },
     });
-  const framesOf = ({ json }: Reply): Frames => json as unknown as Frames;
+  const toPollResponse = ({ json }: Reply): PollResponse => json as unknown as PollResponse;
 
   it('resends a lost response until the next poll acknowledges it (case 27)', async () => {
     const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
@@ -37,15 +37,15 @@ describe('long-polling', () => {
     await waitFor(async () =>
       (await poll(bob, { connectionId, waitMs: 1000 })).text.includes('"hi"'),
     );
-    const first = framesOf(await poll(bob, { connectionId, waitMs: 1000 }));
+    const first = toPollResponse(await poll(bob, { connectionId, waitMs: 1000 }));
     assert.ok(first.last > 0);
     assert.equal(first.last, first.frames.length);
-    const again = framesOf(await poll(bob, { connectionId, waitMs: 1000 }));
+    const again = toPollResponse(await poll(bob, { connectionId, waitMs: 1000 }));
     assert.deepEqual(again.frames.slice(0, first.last), first.frames);
     const { last } = again;
     const next = poll(bob, { connectionId, after: last, waitMs: 5000 });
     await fixture.sendDirect(ann, bob, 'there');
-    const { frames } = framesOf(await next);
+    const { frames } = toPollResponse(await next);
     assert.match(JSON.stringify(frames), /"there"/);
     assert.doesNotMatch(JSON.stringify(frames), /"hi"/);
     const refused = await poll(bob, { connectionId, after: last - 1 });
@@ -58,11 +58,11 @@ describe('long-polling', () => {
     // After this, the gateway is connected to its store and does not send any unrelated frames.
     await fixture.sendDirect(ann, bob, 'before');
     const connectionId = await open(bob);
-    const { last: after } = framesOf(await poll(bob, { connectionId, waitMs: 100 }));
+    const { last: after } = toPollResponse(await poll(bob, { connectionId, waitMs: 100 }));
     const older = poll(bob, { connectionId, after, waitMs: 25_000 });
     await new Promise((resolve) => setTimeout(resolve, 20));
     const newer = poll(bob, { connectionId, after, waitMs: 25_000 });
-    assert.deepEqual(framesOf(await older), { frames: [], last: after });
+    assert.deepEqual(toPollResponse(await older), { frames: [], last: after });
     await fixture.sendDirect(ann, bob, 'hi');
     assert.match((await newer).text, /"hi"/);
   });
@@ -74,7 +74,9 @@ describe('long-polling', () => {
     const to = `direct:${bob.userId}`;
     const sends = Array.from({ length: 20 }, (_, i) => ({ id: i + 1, send: { to, body } }));
     const bad = { id: 77, send: { to, body, colour: 'red' } };
-    const { frames } = framesOf(await submit(ann, connectionId, [...sends, bad, { typing: {} }]));
+    const { frames } = toPollResponse(
+      await submit(ann, connectionId, [...sends, bad, { typing: {} }]),
+    );
     const commits = frames.filter((frame) => frame['commit'] !== undefined);
     assert.deepEqual(
       commits.map((frame) => frame['id']),
@@ -92,10 +94,10 @@ describe('long-polling', () => {
     await fixture.sendDirect(ann, bob, 'before');
     const { broker, identity } = fixture.running;
     const connectionId = await open(ann);
-    const { last: after } = framesOf(await poll(ann, { connectionId, waitMs: 100 }));
+    const { last: after } = toPollResponse(await poll(ann, { connectionId, waitMs: 100 }));
     const waiting = poll(ann, { connectionId, after, waitMs: 25_000 });
     await broker.revoke(ann.user, ann.session);
-    const { frames } = framesOf(await waiting);
+    const { frames } = toPollResponse(await waiting);
     assert.deepEqual(frames.at(-1), { close: { code: 4502, reason: 'SESSION_REVOKED' } });
     identity.refused.set(ann.token, new ParleyError('SESSION_REVOKED', 'signed out'));
     for (const refused of [
@@ -148,14 +150,14 @@ describe('long-polling', () => {
     await waitFor(
       async () => {
         fixture.aheadMs += 30_000;
-        ({ last: after } = framesOf(await poll(bob, { connectionId, after, waitMs: 100 })));
+        ({ last: after } = toPollResponse(await poll(bob, { connectionId, after, waitMs: 100 })));
         return fixture.aheadMs >= 360_000 && gateway.connectionCount <= 1;
       },
       'the silent connection to end',
       { intervalMs: 0 },
     );
     assert.equal(gateway.connectionCount, 1);
-    const { frames, last } = framesOf(await poll(ann, { connectionId: silent }));
+    const { frames, last } = toPollResponse(await poll(ann, { connectionId: silent }));
     assert.deepEqual(frames.at(-1), { close: { code: 4003, reason: 'PING_TIMEOUT' } });
     const gone = await poll(ann, { connectionId: silent, after: last });
     assert.equal(gone.json['reason'], 'CONNECTION_UNKNOWN');
@@ -169,11 +171,11 @@ describe('long-polling', () => {
     // This token is newer and is never renewed, so by the time its connection closes, the first token has expired too.
     await open(identity.person('bob', 60_000));
     const fresh = { ...identity.issueToken(short), user: short.user };
-    const { last: after } = framesOf(await poll(fresh, { connectionId, waitMs: 10 }));
+    const { last: after } = toPollResponse(await poll(fresh, { connectionId, waitMs: 10 }));
     fixture.aheadMs += 61_000;
     await waitFor(() => gateway.connectionCount < 2, 'the other connection to end');
     assert.equal((await poll(fresh, { connectionId, after })).status, 200);
-    const { frames } = framesOf(await submit(fresh, connectionId, [{ id: 1, ping: {} }]));
+    const { frames } = toPollResponse(await submit(fresh, connectionId, [{ id: 1, ping: {} }]));
     assert.deepEqual(frames, [{ id: 1, pong: {} }]);
   });
 });

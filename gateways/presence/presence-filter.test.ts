@@ -19,13 +19,13 @@ class Fixture {
   ann: Omit<UserPresence, 'userId'> = { status: 'online', lastSeenTimeMs: 0 };
   known: Omit<Relationship, 'user'> | undefined;
   isAway = false;
-  readonly told: string[] = [];
+  readonly notified: string[] = [];
   readonly watchers = new Set<Watcher>();
   readonly bob = {
-    onPresence: (people: readonly VisiblePresence[]) => {
-      for (const { status, lastSeenTimeMs, ...more } of people) {
+    onPresence: (users: readonly VisiblePresence[]) => {
+      for (const { status, lastSeenTimeMs, ...more } of users) {
         assert.deepEqual(Object.keys(more), ['userId']);
-        this.told.push(`${status} ${lastSeenTimeMs}`);
+        this.notified.push(`${status} ${lastSeenTimeMs}`);
       }
     },
   };
@@ -71,33 +71,33 @@ describe('presence visibility (R050, R051)', () => {
     fixture = new Fixture();
     assert.notEqual(hex(ANN), hex(BOB));
   });
-  const watch = async (isAnew = false): Promise<void> => {
-    fixture.shown.watch(fixture.bob, BOB, [ANN], isAnew);
+  const watch = async (isReset = false): Promise<void> => {
+    fixture.shown.watch(fixture.bob, BOB, [ANN], isReset);
     await fixture.time.advance(0);
   };
 
   it('shows a blocked viewer an offline user and no later changes', async () => {
     await watch();
     await fixture.are({ isBlocked: true, isFriend: false });
-    assert.deepEqual(fixture.told, ['online 0', 'offline 0']);
+    assert.deepEqual(fixture.notified, ['online 0', 'offline 0']);
     await fixture.is({ status: 'busy', lastSeenTimeMs: 0 });
     await fixture.is({ status: 'offline', lastSeenTimeMs: SEEN_MS });
     await fixture.is({ status: 'online', lastSeenTimeMs: 0 });
-    assert.equal(fixture.told.length, 2, 'not even a frame that says the same');
+    assert.equal(fixture.notified.length, 2, 'not even a frame that says the same');
     await fixture.are(undefined);
-    assert.deepEqual(fixture.told.slice(2), ['online 0']);
+    assert.deepEqual(fixture.notified.slice(2), ['online 0']);
   });
 
   it('shows a friends-only user as online to friends', async () => {
     fixture.ann = { status: 'online', lastSeenTimeMs: 0, friendsOnly: true };
     await watch();
-    assert.deepEqual(fixture.told, ['offline 0']);
+    assert.deepEqual(fixture.notified, ['offline 0']);
     await fixture.are({ isBlocked: false, isFriend: true });
     await fixture.is({ status: 'offline', lastSeenTimeMs: SEEN_MS, friendsOnly: true });
-    assert.deepEqual(fixture.told.slice(1), ['online 0', `offline ${SEEN_MS}`]);
+    assert.deepEqual(fixture.notified.slice(1), ['online 0', `offline ${SEEN_MS}`]);
     let read: readonly VisiblePresence[] = [];
     fixture.known = undefined;
-    fixture.shown.read(BOB, [ANN], (people) => (read = people));
+    fixture.shown.read(BOB, [ANN], (users) => (read = users));
     await fixture.time.advance(0);
     assert.deepEqual(
       read.map(({ status, lastSeenTimeMs }) => [status, lastSeenTimeMs]),
@@ -108,11 +108,11 @@ describe('presence visibility (R050, R051)', () => {
   it('shows no user until the visibility rules are known', async () => {
     fixture.isAway = true;
     await watch();
-    assert.deepEqual(fixture.told, []);
+    assert.deepEqual(fixture.notified, []);
     fixture.isAway = false;
     fixture.known = { isBlocked: true, isFriend: false };
     await fixture.time.advance(6_000);
-    assert.deepEqual(fixture.told, ['offline 0']);
+    assert.deepEqual(fixture.notified, ['offline 0']);
   });
 
   it('resends a user’s presence when a client watches that user again', async () => {
@@ -120,22 +120,22 @@ describe('presence visibility (R050, R051)', () => {
     fixture.shown.watch(fixture.bob, BOB, [newRawId(3)]);
     await fixture.time.advance(0);
     await watch();
-    assert.deepEqual(fixture.told, ['online 0', 'online 0']);
+    assert.deepEqual(fixture.notified, ['online 0', 'online 0']);
     // This time, resubscribe so quickly that the watch on the user is never dropped.
     fixture.shown.watch(fixture.bob, BOB, [newRawId(3)]);
     await watch();
-    assert.deepEqual(fixture.told, ['online 0', 'online 0', 'online 0']);
+    assert.deepEqual(fixture.notified, ['online 0', 'online 0', 'online 0']);
   });
 
   it('resends everything to a client that missed an update, and nothing to a disconnected client', async () => {
     await watch();
     await watch();
-    assert.deepEqual(fixture.told, ['online 0']);
+    assert.deepEqual(fixture.notified, ['online 0']);
     await watch(true);
-    assert.deepEqual(fixture.told, ['online 0', 'online 0']);
+    assert.deepEqual(fixture.notified, ['online 0', 'online 0']);
     fixture.shown.watch(fixture.bob, BOB, []);
     assert.equal(fixture.watchers.size, 0);
     await fixture.are({ isBlocked: true, isFriend: false });
-    assert.equal(fixture.told.length, 2);
+    assert.equal(fixture.notified.length, 2);
   });
 });

@@ -19,7 +19,7 @@ interface PresenceFilterDependencies {
 
 /** The recipient of a `View`'s updates. */
 interface Viewer {
-  onPresence(people: readonly VisiblePresence[]): void;
+  onPresence(users: readonly VisiblePresence[]): void;
 }
 
 const AGAIN_MS = 5_000;
@@ -159,14 +159,14 @@ class View implements Watcher {
     retainOnly(this.#relationships, users);
   }
 
-  onPresence(people: readonly UserPresence[]): void {
-    for (const person of people) this.#unfiltered.set(person.userId, person);
-    this.#sendChanges(people);
+  onPresence(users: readonly UserPresence[]): void {
+    for (const user of users) this.#unfiltered.set(user.userId, user);
+    this.#sendChanges(users);
   }
 
-  #sendChanges(people: readonly UserPresence[]): void {
-    const changes = people
-      .map((person) => applyVisibility(this.#relationships.get(person.userId), person))
+  #sendChanges(users: readonly UserPresence[]): void {
+    const changes = users
+      .map((user) => applyVisibility(this.#relationships.get(user.userId), user))
       .filter((shown) => !isSame(this.#sent.get(shown.userId), shown));
     for (const shown of changes) this.#sent.set(shown.userId, shown);
     if (changes.length > 0) this.client.onPresence(changes);
@@ -180,11 +180,11 @@ function retainOnly(byUser: Map<string, unknown>, users: readonly Uint8Array[]):
 
 function applyVisibility(
   acquaintance: Relationship | undefined,
-  { friendsOnly, ...person }: UserPresence,
+  { friendsOnly, ...user }: UserPresence,
 ): VisiblePresence {
   const isOpen = friendsOnly !== true || acquaintance?.isFriend === true;
-  if (isOpen && acquaintance?.isBlocked !== true) return person;
-  return { ...person, status: 'offline', lastSeenTimeMs: 0 };
+  if (isOpen && acquaintance?.isBlocked !== true) return user;
+  return { ...user, status: 'offline', lastSeenTimeMs: 0 };
 }
 
 function isSame(before: VisiblePresence | undefined, now: VisiblePresence): boolean {

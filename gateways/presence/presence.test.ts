@@ -19,19 +19,19 @@ const BOB = newRawId(2);
 const SHARDS = 4;
 const SEEN_MS = 1_600_000_000_000;
 
-function shardOf(user: Uint8Array): number {
+function getShard(user: Uint8Array): number {
   return getSlot(user) % SHARDS;
 }
 
 class Watcher {
-  readonly heard: VisiblePresence[] = [];
+  readonly received: VisiblePresence[] = [];
   frames = 0;
-  onPresence(people: readonly VisiblePresence[]): void {
+  onPresence(users: readonly VisiblePresence[]): void {
     this.frames++;
-    this.heard.push(...people);
+    this.received.push(...users);
   }
   get last(): string {
-    return this.heard.at(-1)?.status ?? '';
+    return this.received.at(-1)?.status ?? '';
   }
 }
 
@@ -49,16 +49,16 @@ class Cluster {
     return new PresenceTracker(this.time);
   }
 
-  leaderOf(shard: number): number {
+  getLeader(shard: number): number {
     return this.apart.get(shard) ?? this.leader;
   }
 
   gateway(server: string): Presence {
     const query: Stores['query'] = ({ key }, bytes, done) => {
       this.questions++;
-      const asked = this.leaderOf(shardOf(key));
+      const target = this.getLeader(getShard(key));
       this.time.soon(() => {
-        const board = this.boards[asked];
+        const board = this.boards[target];
         if (board === undefined) return done(new ParleyError('PROTOCOL_UNSUPPORTED', 'old'));
         const question = input.decode(bytes) as unknown as Plain<PresenceQuery>;
         const answer = output.encode(board.respond(question) as Uint8Array);
@@ -66,7 +66,7 @@ class Cluster {
       });
     };
     const presence = new Presence({
-      stores: { query, getShardLeader: (shard) => this.leaderOf(shard) },
+      stores: { query, getShardLeader: (shard) => this.getLeader(shard) },
       identity: {
         getPresenceSettings: (users) =>
           Promise.resolve(users.flatMap((user) => this.accounts.get(hex(user)) ?? [])),
@@ -99,10 +99,10 @@ describe('presence (R050, R053, R054, R055)', () => {
     far.watch(bob, [ANN]);
     await cluster.time.advance(600);
     const userId = encodeId('usr', ANN);
-    assert.deepEqual(bob.heard, [{ userId, status: 'offline', lastSeenTimeMs: SEEN_MS }]);
+    assert.deepEqual(bob.received, [{ userId, status: 'offline', lastSeenTimeMs: SEEN_MS }]);
     near.onUserConnect(ANN);
     await cluster.time.advance(1_900);
-    assert.deepEqual(bob.heard.at(-1), { userId, status: 'online', lastSeenTimeMs: 0 });
+    assert.deepEqual(bob.received.at(-1), { userId, status: 'online', lastSeenTimeMs: 0 });
     cluster.set(ANN, 'busy', 2);
     far.onStatusChange(ANN);
     await cluster.time.advance(1_900);
@@ -110,7 +110,7 @@ describe('presence (R050, R053, R054, R055)', () => {
     near.left(ANN, 0, true);
     await cluster.time.advance(1_900);
     assert.equal(bob.last, 'offline');
-    assert.ok((bob.heard.at(-1)?.lastSeenTimeMs ?? 0) > SEEN_MS);
+    assert.ok((bob.received.at(-1)?.lastSeenTimeMs ?? 0) > SEEN_MS);
     assert.equal(bob.frames, 4, 'nothing is told twice');
   });
 
@@ -142,13 +142,13 @@ describe('presence (R050, R053, R054, R055)', () => {
     far.watch(bob, [ANN]);
     near.onUserConnect(ANN);
     await cluster.time.advance(2_000);
-    const told = bob.heard.length;
+    const receivedCount = bob.received.length;
     cluster.leader = 1;
     await cluster.time.advance(3_000);
     cluster.boards[1] = cluster.board();
     for (const gateway of [near, far]) gateway.onStoreConnect(1);
     await cluster.time.advance(3_000);
-    assert.equal(bob.heard.length, told);
+    assert.equal(bob.received.length, receivedCount);
     near.left(ANN, 0, true);
     await cluster.time.advance(2_000);
     assert.equal(bob.last, 'offline');
@@ -158,17 +158,17 @@ describe('presence (R050, R053, R054, R055)', () => {
     const { cluster, near, far, bob } = createFixture();
     // This user's heartbeats make the gateway keep querying the previous leader.
     let other = BOB;
-    while (shardOf(other) === shardOf(ANN)) other = newRawId(2);
+    while (getShard(other) === getShard(ANN)) other = newRawId(2);
     cluster.set(other, 'online', 1);
     far.onUserConnect(other);
     far.watch(bob, [ANN]);
     near.onUserConnect(ANN);
     await cluster.time.advance(2_000);
-    const told = bob.heard.length;
-    cluster.apart.set(shardOf(ANN), 1);
+    const receivedCount = bob.received.length;
+    cluster.apart.set(getShard(ANN), 1);
     await cluster.time.advance(180_000);
     assert.equal(bob.last, 'online');
-    assert.equal(bob.heard.length, told);
+    assert.equal(bob.received.length, receivedCount);
   });
 
   it('shows an invisible user as offline, regardless of later connects and disconnects', async () => {
@@ -180,17 +180,17 @@ describe('presence (R050, R053, R054, R055)', () => {
     near.onStatusChange(ANN);
     await cluster.time.advance(2_000);
     assert.equal(bob.last, 'offline');
-    const told = bob.frames;
+    const receivedCount = bob.frames;
     near.left(ANN, 0, true);
     await cluster.time.advance(2_000);
     near.onUserConnect(ANN);
     await cluster.time.advance(70_000);
-    assert.equal(bob.frames, told);
+    assert.equal(bob.frames, receivedCount);
     const late = new Watcher();
     far.watch(late, [ANN]);
     await cluster.time.advance(600);
     assert.deepEqual(
-      late.heard.map(({ status, lastSeenTimeMs }) => [status, lastSeenTimeMs]),
+      late.received.map(({ status, lastSeenTimeMs }) => [status, lastSeenTimeMs]),
       [['offline', SEEN_MS]],
     );
   });
@@ -204,7 +204,7 @@ describe('presence (R050, R053, R054, R055)', () => {
     near.left(ANN, 0, true);
     await cluster.time.advance(2_000);
     assert.deepEqual(
-      bob.heard.map(({ status, lastSeenTimeMs }) => [status, lastSeenTimeMs]),
+      bob.received.map(({ status, lastSeenTimeMs }) => [status, lastSeenTimeMs]),
       [['offline', 0]],
     );
   });
@@ -225,11 +225,11 @@ describe('presence (R050, R053, R054, R055)', () => {
     const { cluster, near, far } = createFixture();
     near.onUserConnect(ANN);
     await cluster.time.advance(2_000);
-    let people: readonly VisiblePresence[] = [];
-    far.read([ANN, BOB], (found) => (people = found));
+    let users: readonly VisiblePresence[] = [];
+    far.read([ANN, BOB], (found) => (users = found));
     await cluster.time.advance(6_000);
     assert.deepEqual(
-      people.map(({ status }) => status),
+      users.map(({ status }) => status),
       ['online'],
     );
     near.stop();

@@ -31,14 +31,14 @@ describe('users visible to a client (case 50)', () => {
     return client;
   }
 
-  function statusesOf({ userId }: TestUser, frames: readonly ReceivedFrame[]): string[] {
+  function getStatuses({ userId }: TestUser, frames: readonly ReceivedFrame[]): string[] {
     return frames
       .flatMap((frame) => frame.presence?.users ?? [])
       .filter((user) => user.userId === userId)
       .map(({ status }) => status);
   }
 
-  const isOf =
+  const hasStatus =
     ({ userId }: TestUser, status: string) =>
     (frame: ReceivedFrame): boolean =>
       frame.presence?.users.some((user) => user.userId === userId && user.status === status) ===
@@ -48,15 +48,15 @@ describe('users visible to a client (case 50)', () => {
     const [hers, his] = [await connect(0, ann), await connect(1, bob)];
     const focus = { conversations: [`direct:${ann.userId}`], users: [ann.userId] };
     await his.request({ focus });
-    const asked = await his.call('Presence.Get', { userIds: [ann.userId] });
-    assert.deepEqual(asked.result?.response, {});
-    assert.deepEqual(statusesOf(ann, his.frames), []);
+    const response = await his.call('Presence.Get', { userIds: [ann.userId] });
+    assert.deepEqual(response.result?.response, {});
+    assert.deepEqual(getStatuses(ann, his.frames), []);
     await hers.sendText(`direct:${bob.userId}`, 'hello');
-    await his.waitFor(isOf(ann, 'online'));
+    await his.waitFor(hasStatus(ann, 'online'));
     await hers.call('Presence.Set', { status: 'busy' });
-    await his.waitFor(isOf(ann, 'busy'));
+    await his.waitFor(hasStatus(ann, 'busy'));
     hers.sendFrame({ bye: {} });
-    await his.waitFor(isOf(ann, 'offline'));
+    await his.waitFor(hasStatus(ann, 'offline'));
   });
 
   it('include a group’s members while the group is in focus and the client is a member', async () => {
@@ -67,15 +67,15 @@ describe('users visible to a client (case 50)', () => {
     const [his, others] = [await connect(1, bob), await connect(1, cyd)];
     await connect(0, ann);
     const userIds = [ann.userId];
-    const ask = async (client: TestClient, request: object): Promise<unknown> => {
+    const query = async (client: TestClient, request: object): Promise<unknown> => {
       const { result } = await client.call('Presence.Get', request);
       const { users = [] } = (result?.response ?? {}) as { users?: { status: string }[] };
       return users[0]?.status;
     };
     await his.request({ focus: { conversations, users: userIds } });
-    await his.waitFor(isOf(ann, 'online'));
-    assert.equal(await ask(his, { userIds, conversations }), 'online');
-    assert.equal(await ask(his, { userIds }), undefined);
-    assert.equal(await ask(others, { userIds, conversations }), undefined);
+    await his.waitFor(hasStatus(ann, 'online'));
+    assert.equal(await query(his, { userIds, conversations }), 'online');
+    assert.equal(await query(his, { userIds }), undefined);
+    assert.equal(await query(others, { userIds, conversations }), undefined);
   });
 });

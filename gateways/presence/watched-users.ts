@@ -16,7 +16,7 @@ export interface UserPresence extends VisiblePresence {
 }
 
 export interface Watcher {
-  onPresence(people: readonly UserPresence[]): void;
+  onPresence(users: readonly UserPresence[]): void;
 }
 
 interface WatchedUser {
@@ -160,7 +160,7 @@ export class WatchedUsers {
   flush(): void {
     const pending = this.#pending;
     this.#pending = new Map();
-    for (const [watcher, people] of pending) watcher.onPresence([...people.values()]);
+    for (const [watcher, users] of pending) watcher.onPresence([...users.values()]);
   }
 
   #update(
@@ -187,8 +187,8 @@ export class WatchedUsers {
   }
 
   #enqueue(watcher: Watcher, shown: UserPresence): void {
-    const people = this.#pending.get(watcher) ?? new Map<string, UserPresence>();
-    this.#pending.set(watcher, people.set(shown.userId, shown));
+    const users = this.#pending.get(watcher) ?? new Map<string, UserPresence>();
+    this.#pending.set(watcher, users.set(shown.userId, shown));
   }
 
   #unwatch(watcher: Watcher, key: string): void {

@@ -192,13 +192,13 @@ describe('client protocol: connection lifecycle', () => {
     assert.equal(script.closed, 4001);
   });
   it('moves only the connections that were already notified when a drain is cancelled', () => {
-    const [told, other] = [new ScriptedProtocol().connect(), new ScriptedProtocol().connect()];
-    told.run((protocol) => protocol.drain(0, told.nowMs));
+    const [drained, other] = [new ScriptedProtocol().connect(), new ScriptedProtocol().connect()];
+    drained.run((protocol) => protocol.drain(0, drained.nowMs));
     other.run((protocol) => protocol.drain(50, other.nowMs));
-    for (const script of [told, other]) {
+    for (const script of [drained, other]) {
       script.run((protocol) => protocol.cancelDrain());
       script.advance(6000);
     }
-    assert.deepEqual([told.closed, other.closed], [4001, 0]);
+    assert.deepEqual([drained.closed, other.closed], [4001, 0]);
   });
 });

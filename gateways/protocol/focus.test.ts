@@ -9,11 +9,11 @@ import { Focus } from './focus.ts';
 
 const ANN = newRawId(1);
 
-function focused(): { focus: Focus; answer(outcome: unknown): void; effects: Effect[] } {
+function createFixture(): { focus: Focus; answer(outcome: unknown): void; effects: Effect[] } {
   const effects: Effect[] = [];
-  const surroundings = { features: ['presence'], shardCount: 4 } as unknown as GatewayContext;
+  const context = { features: ['presence'], shardCount: 4 } as unknown as GatewayContext;
   const emit = (effect: Effect): void => void effects.push(effect);
-  const focus = new Focus({ surroundings, caller: createCaller(), emit });
+  const focus = new Focus({ surroundings: context, caller: createCaller(), emit });
   const answer = (outcome: unknown): void => {
     const effect = effects.shift();
     assert.ok(effect?.is === 'run');
@@ -25,7 +25,7 @@ function focused(): { focus: Focus; answer(outcome: unknown): void; effects: Eff
 
 describe('users in focus', () => {
   it('are rechecked once a shard has a leader, if the earlier check failed', () => {
-    const { focus, answer, effects } = focused();
+    const { focus, answer, effects } = createFixture();
     answer(new ParleyError('SHARD_UNAVAILABLE', 'nobody leads'));
     assert.equal(effects.length, 0);
     focus.resync();
@@ -36,7 +36,7 @@ describe('users in focus', () => {
   });
 
   it('are rechecked if the client’s visibility changed in the meantime', () => {
-    const { focus, answer, effects } = focused();
+    const { focus, answer, effects } = createFixture();
     focus.check();
     focus.check();
     assert.equal(effects.length, 1);
@@ -46,7 +46,7 @@ describe('users in focus', () => {
   });
 
   it('are all resent if the focus changed faster than it could be checked', () => {
-    const { focus, answer, effects } = focused();
+    const { focus, answer, effects } = createFixture();
     focus.set({ conversations: [], users: [] });
     focus.set({ conversations: [], users: [encodeId('usr', ANN)] });
     answer([ANN]);
@@ -55,7 +55,7 @@ describe('users in focus', () => {
   });
 
   it('are all resent to a client that missed changes', () => {
-    const { focus, answer, effects } = focused();
+    const { focus, answer, effects } = createFixture();
     answer([ANN]);
     effects.length = 0;
     focus.caughtUp();

@@ -39,12 +39,12 @@ export class Focus {
 
   /** Replaces the focus. Throws BAD_ID or BAD_FIELD. */
   set(frame: ClientFrame['focus']): void {
-    const { caller, surroundings } = this.#options;
+    const { caller, surroundings: context } = this.#options;
     const { conversations, users } = frame ?? NOTHING;
     const ids = parseConversations(conversations, caller, 'focus.conversations');
     const people = parseUsers(users, 'focus.users');
     this.#conversations = new Set(ids);
-    this.#users = surroundings.features.includes('presence') ? people : [];
+    this.#users = context.features.includes('presence') ? people : [];
     // The result of the check for the previous focus will be discarded, so resend presence for all users. Otherwise,
     // the client would never get presence again for the users that it dropped when it set that focus.
     if (this.#isChecking) this.#hasMissed = true;
@@ -59,11 +59,11 @@ export class Focus {
       return;
     }
     this.#isChecking = true;
-    const { caller, surroundings, emit } = this.#options;
+    const { caller, surroundings: context, emit } = this.#options;
     const among = { users: this.#users, conversations: [...this.#conversations] };
     emit({
       is: 'run',
-      routine: findVisibleUsers(among, caller, surroundings),
+      routine: findVisibleUsers(among, caller, context),
       done: (outcome) => this.#onChecked(outcome as readonly Uint8Array[] | ParleyError),
     });
   }

@@ -44,9 +44,9 @@ describe('client protocol: resume', () => {
     assert.deepEqual(script.kinds, ['ready']);
     script.positions[shard] = 50;
     script.running[0]?.respond(directory([CONVERSATION]));
-    const [ask] = script.running[0]?.asks ?? [];
-    assert.ok(ask?.ask === 'query' && ask.method === 'Link.Changed');
-    const { shards } = ask.request as { shards: { sinceIndex: number }[] };
+    const [request] = script.running[0]?.asks ?? [];
+    assert.ok(request?.ask === 'query' && request.method === 'Link.Changed');
+    const { shards } = request.request as { shards: { sinceIndex: number }[] };
     assert.deepEqual(
       shards.map((one) => one.sinceIndex),
       [[5, 0, 7, 0][shard]],
@@ -234,10 +234,10 @@ describe('client protocol: resume', () => {
       script.running[0]?.respond(directory([CONVERSATION]));
       script.running[0]?.respond(changed(40));
       script.running[0]?.respond({ conversations: [{ conversationId: ID }], recent: [] });
-      const told = script.frames.flatMap(({ caughtUp }) =>
+      const caughtUpFrames = script.frames.flatMap(({ caughtUp }) =>
         caughtUp === undefined || caughtUp instanceof Uint8Array ? [] : [caughtUp],
       );
-      const token = decodeSyncToken(told[0]?.syncToken ?? '', script.caller.user);
+      const token = decodeSyncToken(caughtUpFrames[0]?.syncToken ?? '', script.caller.user);
       assert.equal(token?.position.indexes[shard], 40);
       if (isHole) script.running[0]?.respond(directory([]));
       else script.run((protocol) => protocol.onBackpressure(0));
@@ -333,10 +333,10 @@ describe('client protocol: resume', () => {
     script.connect({ resume: { syncToken: script.createResumeToken() } });
     script.running[0]?.respond(directory([], { left }));
     script.running[0]?.respond({ conversations: [], recent: [], answered: 2 });
-    const [ask] = script.running[0]?.asks ?? [];
-    assert.ok(ask?.ask === 'query' && ask.method === 'Link.Views');
+    const [request] = script.running[0]?.asks ?? [];
+    assert.ok(request?.ask === 'query' && request.method === 'Link.Views');
     assert.deepEqual(
-      Buffer.from((ask.request as { conversations: Uint8Array }).conversations),
+      Buffer.from((request.request as { conversations: Uint8Array }).conversations),
       Buffer.from(others[2] ?? []),
     );
     script.running[0]?.respond({ conversations: [{ conversationId: ids[2] }], recent: [] });
@@ -356,9 +356,9 @@ describe('client protocol: resume', () => {
       const times = { askedAtIndex: 40, changeTimeMs: [9, 8, 7] };
       const all = { shard, changed: Buffer.concat(own), ...times };
       script.running[0]?.respond({ shards: [all] });
-      const [ask] = script.running[0]?.asks ?? [];
-      assert.ok(ask?.ask === 'query' && ask.method === 'Link.Views');
-      return (ask.request as { conversations: Uint8Array }).conversations;
+      const [request] = script.running[0]?.asks ?? [];
+      assert.ok(request?.ask === 'query' && request.method === 'Link.Views');
+      return (request.request as { conversations: Uint8Array }).conversations;
     };
     const page = (): { nextPageToken: string; syncToken: string } => {
       const listed = script.effects.findLast((effect) => effect.is === 'result');

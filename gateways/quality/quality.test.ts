@@ -23,16 +23,19 @@ class VirtualClock {
 let clock: VirtualClock;
 let quality: QualityMetrics;
 
-function at(ms: number): void {
+function advanceTo(ms: number): void {
   clock.ms = ms;
   quality.endLoopIteration();
 }
 
-function pass(ms: number): void {
-  at(clock.ms + ms);
+function advanceBy(ms: number): void {
+  advanceTo(clock.ms + ms);
 }
 
-function value(name: string, labels: Readonly<Record<string, string>> = {}): number | undefined {
+function getMetric(
+  name: string,
+  labels: Readonly<Record<string, string>> = {},
+): number | undefined {
   const wanted = JSON.stringify(labels);
   return quality
     .metrics()
@@ -41,8 +44,8 @@ function value(name: string, labels: Readonly<Record<string, string>> = {}): num
 }
 
 /** Returns the number of deliveries that took at most `le` seconds. */
-function within(to: string, le: string): number | undefined {
-  return value('parley_gateway_delivery_seconds_bucket', { to, le });
+function countWithin(to: string, le: string): number | undefined {
+  return getMetric('parley_gateway_delivery_seconds_bucket', { to, le });
 }
 
 function recipient(more: Partial<Recipient> = {}): Recipient {
@@ -52,7 +55,7 @@ function recipient(more: Partial<Recipient> = {}): Recipient {
 /** Delivers a row that is timestamped with the current time and arrives `afterMs` later. */
 function deliver(sequence: number, afterMs: number, to: readonly Recipient[]): void {
   const row = { sequence, timeMs: clock.nowMs() };
-  pass(afterMs);
+  advanceBy(afterMs);
   if (quality.beginFanOut(CONVERSATION, row)) for (const one of to) quality.recordPush(one);
   quality.arrived(CONVERSATION, row, to.length);
 }
@@ -70,60 +73,64 @@ describe('quality of service', () => {
 
   it('measures message latency to the log, the gateway and the device (R220)', () => {
     const commit = { sequence: 1, timeMs: START_MS, queued: 0, replayed: false };
-    at(40);
+    advanceTo(40);
     quality.committed(CONVERSATION, commit, 0, 1);
-    at(2000);
+    advanceTo(2000);
     quality.committed(CONVERSATION, { ...commit, sequence: 2 }, 1000, 2);
     quality.committed(CONVERSATION, { ...commit, replayed: true }, 0, 1);
     assert.deepEqual(
-      [within('log', '0.025'), within('log', '0.05'), within('log', '1')],
+      [countWithin('log', '0.025'), countWithin('log', '0.05'), countWithin('log', '1')],
       [0, 1, 2],
     );
-    assert.equal(value('parley_gateway_delivery_seconds_sum', { to: 'log' }), 1.04);
+    assert.equal(getMetric('parley_gateway_delivery_seconds_sum', { to: 'log' }), 1.04);
 
     const phone = recipient();
     deliver(3, 8, [phone]);
-    pass(22);
+    advanceBy(22);
     acknowledge(phone, 3);
-    assert.deepEqual([within('gateway', '0.005'), within('gateway', '0.01')], [0, 1]);
-    assert.deepEqual([within('device', '0.025'), within('device', '0.05')], [0, 1]);
+    assert.deepEqual([countWithin('gateway', '0.005'), countWithin('gateway', '0.01')], [0, 1]);
+    assert.deepEqual([countWithin('device', '0.025'), countWithin('device', '0.05')], [0, 1]);
   });
 
   it('treats a timestamp from a node whose clock is ahead as the current time', () => {
     quality.arrived(CONVERSATION, { sequence: 1, timeMs: clock.nowMs() + 300 }, 1);
-    assert.equal(within('gateway', '0.001'), 1);
+    assert.equal(countWithin('gateway', '0.001'), 1);
   });
 
   it('measures the delivery rate as the share of acknowledging devices that did so in time (R221)', () => {
     const outcome = (is: string): number | undefined =>
-      value('parley_gateway_checked_deliveries_total', { outcome: is });
+      getMetric('parley_gateway_checked_deliveries_total', { outcome: is });
     const [phone, mute, script] = [recipient(), recipient(), recipient()];
     deliver(1, 5, [phone, mute, script]);
     acknowledge(phone, 1);
     acknowledge(mute, 9, OTHER);
     assert.deepEqual([outcome('acknowledged'), outcome('overdue')], [1, 0]);
-    pass(OVERDUE_MS);
+    advanceBy(OVERDUE_MS);
     // `script` only listens and has never acknowledged anything, so it is not counted as overdue.
     assert.deepEqual([outcome('acknowledged'), outcome('overdue')], [1, 1]);
     const gone = recipient({ acknowledges: true, isOver: true });
     deliver(2, 5, [gone]);
-    pass(OVERDUE_MS);
+    advanceBy(OVERDUE_MS);
     assert.equal(outcome('overdue'), 1, 'it gets the message when it is back');
   });
 
   it('measures connected time against the outages that clients report (R222)', () => {
     quality.recordConnect(0);
-    at(10_000);
+    advanceTo(10_000);
     quality.recordConnect(clock.ms);
-    at(30_000);
+    advanceTo(30_000);
     quality.left(0, clock.ms);
     quality.outage(2500);
     quality.outage(-5);
-    at(40_000);
-    assert.equal(value('parley_gateway_connected_seconds_total'), 60);
-    assert.equal(value('parley_gateway_outage_seconds_total'), 2.5);
+    advanceTo(40_000);
+    assert.equal(getMetric('parley_gateway_connected_seconds_total'), 60);
+    assert.equal(getMetric('parley_gateway_outage_seconds_total'), 2.5);
     quality.outage(86_400_000);
-    assert.equal(value('parley_gateway_outage_seconds_total'), 602.5, 'it was away, not cut off');
+    assert.equal(
+      getMetric('parley_gateway_outage_seconds_total'),
+      602.5,
+      'it was away, not cut off',
+    );
   });
 
   it('counts syncs, losses and rejections by reason (R223, R224, R225)', () => {
@@ -133,12 +140,12 @@ describe('quality of service', () => {
     quality.onLostMessages(3);
     for (const reason of ['RATE_LIMITED', 'RATE_LIMITED', 'OVERLOADED'])
       quality.recordRejection(reason);
-    assert.equal(value('parley_gateway_sync_seconds_bucket', { le: '0.5' }), 1);
-    assert.equal(value('parley_gateway_sync_seconds_bucket', { le: '2' }), 2);
-    assert.equal(value('parley_gateway_missed_pushes_total'), 2);
-    assert.equal(value('parley_gateway_lost_messages_total'), 3);
-    assert.equal(value('parley_gateway_refusals_total', { reason: 'RATE_LIMITED' }), 2);
-    assert.equal(value('parley_gateway_refusals_total', { reason: 'OVERLOADED' }), 1);
+    assert.equal(getMetric('parley_gateway_sync_seconds_bucket', { le: '0.5' }), 1);
+    assert.equal(getMetric('parley_gateway_sync_seconds_bucket', { le: '2' }), 2);
+    assert.equal(getMetric('parley_gateway_missed_pushes_total'), 2);
+    assert.equal(getMetric('parley_gateway_lost_messages_total'), 3);
+    assert.equal(getMetric('parley_gateway_refusals_total', { reason: 'RATE_LIMITED' }), 2);
+    assert.equal(getMetric('parley_gateway_refusals_total', { reason: 'OVERLOADED' }), 1);
   });
 
   it('samples ten rows per second on a busy gateway, and at most 16 devices per row', () => {
@@ -146,15 +153,18 @@ describe('quality of service', () => {
     for (let i = 1; i <= 200; i++) deliver(i, 10, all);
     for (const one of all) acknowledge(one, 200);
     // 20 rows are sampled in 2 s. A device is not sampled again until it acknowledges.
-    assert.equal(value('parley_gateway_checked_deliveries_total', { outcome: 'acknowledged' }), 40);
-    assert.equal(value('parley_gateway_delivery_seconds_count', { to: 'gateway' }), 200);
+    assert.equal(
+      getMetric('parley_gateway_checked_deliveries_total', { outcome: 'acknowledged' }),
+      40,
+    );
+    assert.equal(getMetric('parley_gateway_delivery_seconds_count', { to: 'gateway' }), 200);
   });
 
   it('reports an event loop stall once, and records it for latency diagnosis', () => {
     quality.recordLoopDelay(12);
     quality.recordLoopDelay(800);
-    assert.equal(value('parley_gateway_loop_delay_longest_ms'), 800);
-    assert.equal(value('parley_gateway_loop_delay_longest_ms'), 0);
+    assert.equal(getMetric('parley_gateway_loop_delay_longest_ms'), 800);
+    assert.equal(getMetric('parley_gateway_loop_delay_longest_ms'), 0);
     const slow = { what: 'gateway', endTimeMs: START_MS, tookMs: 800 };
     assert.deepEqual(quality.slow.findBetween(START_MS - 900, START_MS - 700), [slow]);
     assert.deepEqual(quality.slow.findBetween(START_MS + 1, START_MS + 2), []);

@@ -15,17 +15,17 @@ function hop(kind: Hop['kind'], sequence: number, timeMs: number, more: Partial<
 describe('recent hops', () => {
   it('traces one message, including when each device first received it', () => {
     const hops = new RecentHops();
-    const told = [
+    const recorded = [
       hop('committed', 7, 100, { count: 2 }),
       hop('arrived', 7, 101, { count: 3 }),
       hop('acknowledged', 7, 120, { device: PHONE }),
       hop('acknowledged', 9, 150, { device: LAPTOP }),
     ];
-    for (const one of told) hops.add({ ...one, conversation: CONVERSATION });
+    for (const one of recorded) hops.add({ ...one, conversation: CONVERSATION });
     hops.add({ ...hop('acknowledged', 8, 130, { device: PHONE }), conversation: CONVERSATION });
     hops.add({ ...hop('arrived', 8, 102), conversation: CONVERSATION });
     hops.add({ ...hop('arrived', 7, 103), conversation: newRawId(4) });
-    assert.deepEqual(hops.find(CONVERSATION, 7), told);
+    assert.deepEqual(hops.find(CONVERSATION, 7), recorded);
     assert.equal(hops.completeSinceMs(90), 90);
   });
 

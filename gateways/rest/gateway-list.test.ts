@@ -6,7 +6,7 @@ function gateway(url: string, rest: Partial<GatewayAddress> = {}): GatewayAddres
   return { url, region: '', load: 0, draining: false, ...rest };
 }
 
-function order(gateways: readonly GatewayAddress[], region = ''): string {
+function getRanking(gateways: readonly GatewayAddress[], region = ''): string {
   return rankGateways(gateways, region)
     .map(({ url }) => url)
     .join('');
@@ -16,13 +16,13 @@ describe('gateway list for clients', () => {
   it('puts the least loaded gateway first and a draining gateway last', () => {
     const draining = gateway('d', { draining: true });
     assert.equal(
-      order([draining, gateway('b', { load: 0.4 }), gateway('a', { load: 0.1 })]),
+      getRanking([draining, gateway('b', { load: 0.4 }), gateway('a', { load: 0.1 })]),
       'abd',
     );
   });
 
   it('keeps the queried gateway, which is listed first, ahead in a tie', () => {
-    assert.equal(order([gateway('b'), gateway('a'), gateway('c')]), 'bac');
+    assert.equal(getRanking([gateway('b'), gateway('a'), gateway('c')]), 'bac');
   });
 
   it('puts gateways in the requested region first regardless of load, unless they are draining', () => {
@@ -31,9 +31,9 @@ describe('gateway list for clients', () => {
       gateway('e', { region: 'eu', load: 0.9 }),
       gateway('f', { region: 'eu', draining: true }),
     ];
-    assert.equal(order(all, 'eu'), 'eaf');
-    assert.equal(order(all), 'aef');
-    assert.equal(order(all, 'us'), 'aef');
+    assert.equal(getRanking(all, 'eu'), 'eaf');
+    assert.equal(getRanking(all), 'aef');
+    assert.equal(getRanking(all, 'us'), 'aef');
   });
 
   it('merges nodes behind one URL into one gateway, which is draining only when all of them are', () => {

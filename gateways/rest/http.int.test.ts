@@ -9,13 +9,13 @@ import type { TestUser } from '../testing/fake-identity.ts';
 const fixture = new ListeningFixture();
 
 /** Sends a raw GET, for headers and paths that fetch would modify. */
-async function raw(
+async function rawGet(
   path: string,
   headers: Readonly<Record<string, string>> = {},
 ): Promise<{ status: number; headers: IncomingMessage['headers']; json: Record<string, unknown> }> {
   const { port } = new URL(fixture.url);
-  const asked = httpRequest({ port, path, headers }).end();
-  const [response] = (await once(asked, 'response')) as [IncomingMessage];
+  const request = httpRequest({ port, path, headers }).end();
+  const [response] = (await once(request, 'response')) as [IncomingMessage];
   let text = '';
   for await (const chunk of response) text += String(chunk);
   const json = JSON.parse(text) as Record<string, unknown>;
@@ -68,8 +68,8 @@ describe('REST: HTTP interoperability', () => {
   it('serves the same paths when the base URL ends in a slash', async () => {
     await fixture.createUsers(0);
     for (const path of ['//v1/meta', '/v1//meta', 'http://chat.example//v1/meta?a=//b'])
-      assert.equal((await raw(path)).json['featureLevel'], 1, path);
-    assert.equal((await raw('//v1/conversations')).status, 401);
+      assert.equal((await rawGet(path)).json['featureLevel'], 1, path);
+    assert.equal((await rawGet('//v1/conversations')).status, 401);
   });
 
   it('accepts a body with a byte order mark, and reports the position of a JSON syntax error', async () => {
@@ -141,7 +141,7 @@ describe('REST: HTTP interoperability', () => {
     const key = { 'sec-websocket-key': 'AAAAAAAAAAAAAAAAAAAAAA==', 'sec-websocket-version': '13' };
     const headers = { ...key, connection: 'Upgrade', upgrade: 'websocket' };
     for (const path of ['/ws', '/', '/v1/meta']) {
-      const refused = await raw(path, headers);
+      const refused = await rawGet(path, headers);
       assert.equal(refused.status, 404, path);
       assert.match(String(refused.json['message']), /\/v1\/ws/);
     }
@@ -149,36 +149,36 @@ describe('REST: HTTP interoperability', () => {
 
   it('reports a proxy that strips WebSocket headers to the caller, and logs it once', async () => {
     await fixture.createUsers(0);
-    const plain = await raw('/v1/ws');
+    const plain = await rawGet('/v1/ws');
     assert.deepEqual([plain.status, plain.headers.upgrade], [426, 'websocket']);
     assert.equal(plain.json['metadata'], undefined);
     for (let i = 0; i < 3; i++) {
-      const lost = await raw('/v1/ws', { 'sec-websocket-key': 'AAAAAAAAAAAAAAAAAAAAAA==' });
+      const lost = await rawGet('/v1/ws', { 'sec-websocket-key': 'AAAAAAAAAAAAAAAAAAAAAA==' });
       assert.equal(lost.status, 426);
     }
-    const { mend } = (await raw('/v1/ws')).json['metadata'] as { mend: string };
-    assert.match(mend, /proxy .* Upgrade and Connection/);
+    const { mend: fix } = (await rawGet('/v1/ws')).json['metadata'] as { mend: string };
+    assert.match(fix, /proxy .* Upgrade and Connection/);
     assert.equal(fixture.warnings.length, 1);
   });
 
   it('reports a proxy that hides the Host header to the page and once in the log, naming the setting', async () => {
     await fixture.createUsers(0);
     const headers = { origin: 'https://chat.example', host: 'backend' };
-    const mendFor = async (more: object): Promise<string> => {
-      const { status, json } = await raw('/v1/meta', { ...headers, ...more });
+    const fetchFix = async (more: object): Promise<string> => {
+      const { status, json } = await rawGet('/v1/meta', { ...headers, ...more });
       assert.deepEqual([status, json['reason']], [403, 'ORIGIN_DENIED']);
       return (json['metadata'] as { mend: string }).mend;
     };
-    const own = await mendFor({ 'sec-fetch-site': 'same-origin' });
+    const own = await fetchFix({ 'sec-fetch-site': 'same-origin' });
     assert.match(own, /^set PARLEY_PUBLIC_URL=https:\/\/chat\.example, /);
-    const foreign = await mendFor({ 'sec-fetch-site': 'cross-site' });
+    const foreign = await fetchFix({ 'sec-fetch-site': 'cross-site' });
     assert.match(foreign, /^set PARLEY_ALLOWED_ORIGINS=https:\/\/chat\.example /);
-    assert.match(await mendFor({}), /PARLEY_PUBLIC_URL=.*PARLEY_ALLOWED_ORIGINS=/);
+    assert.match(await fetchFix({}), /PARLEY_PUBLIC_URL=.*PARLEY_ALLOWED_ORIGINS=/);
     assert.equal(fixture.warnings.length, 1, 'once a cause');
-    const words = await mendFor({ origin: 'x; rm -rf /srv # and start again' });
+    const words = await fetchFix({ origin: 'x; rm -rf /srv # and start again' });
     assert.doesNotMatch(words, /rm/, 'nobody is advised to run what a stranger wrote');
-    assert.match(await mendFor({ origin: 'capacitor://localhost' }), /=capacitor:\/\/localhost /);
-    for (let i = 0; i < 50; i++) await mendFor({ origin: `https://${i}.example` });
+    assert.match(await fetchFix({ origin: 'capacitor://localhost' }), /=capacitor:\/\/localhost /);
+    for (let i = 0; i < 50; i++) await fetchFix({ origin: `https://${i}.example` });
     assert.ok(fixture.warnings.length <= 20, 'whoever sends the header fills no disk');
   });
 

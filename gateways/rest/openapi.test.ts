@@ -62,16 +62,16 @@ describe('/v1/openapi.json', () => {
     const { valid, errors } = await new Validator().validate(json);
     assert.ok(valid, JSON.stringify(errors));
     const paths = json['paths'] as Record<string, Record<string, Operation>>;
-    const headersOf = (path: string, verb: string): string[] =>
+    const getHeaders = (path: string, verb: string): string[] =>
       (paths[path]?.[verb]?.parameters ?? [])
         .filter((one) => one.in === 'header')
         .map(({ name }) => name);
     const message = '/v1/conversations/{conversationId}/messages/{sequence}';
-    assert.deepEqual(headersOf(message, 'patch'), ['Idempotency-Key']);
-    assert.deepEqual(headersOf('/v1/conversations', 'post'), ['Idempotency-Key']);
-    assert.deepEqual(headersOf('/v1/users/me', 'patch'), ['If-Match']);
-    assert.deepEqual(headersOf('/send-message', 'post'), ['Idempotency-Key']);
-    assert.deepEqual(headersOf('/v1/users/{userId}', 'get'), ['If-None-Match']);
-    assert.deepEqual(headersOf('/v1/conversations/{conversationId}', 'get'), []);
+    assert.deepEqual(getHeaders(message, 'patch'), ['Idempotency-Key']);
+    assert.deepEqual(getHeaders('/v1/conversations', 'post'), ['Idempotency-Key']);
+    assert.deepEqual(getHeaders('/v1/users/me', 'patch'), ['If-Match']);
+    assert.deepEqual(getHeaders('/send-message', 'post'), ['Idempotency-Key']);
+    assert.deepEqual(getHeaders('/v1/users/{userId}', 'get'), ['If-None-Match']);
+    assert.deepEqual(getHeaders('/v1/conversations/{conversationId}', 'get'), []);
   });
 });

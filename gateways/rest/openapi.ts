@@ -74,11 +74,11 @@ export function buildOpenApiDocument(
 
 function buildPlainOperation(route: PlainRoute): JsonObject {
   const { verb, path, fields, admits, takesKey } = route;
-  const schemaOf = (name: string): JsonObject => {
+  const getFieldSchema = (name: string): JsonObject => {
     const type = getFieldType(name);
     return type === 'array' ? { type, items: { type: 'string' } } : { type };
   };
-  const properties = Object.fromEntries(fields.map((name) => [name, schemaOf(name)]));
+  const properties = Object.fromEntries(fields.map((name) => [name, getFieldSchema(name)]));
   const example = getExampleFields(fields).map((name) => [
     name,
     getFieldType(name) === 'array' ? [] : '',
@@ -95,8 +95,10 @@ function buildPlainOperation(route: PlainRoute): JsonObject {
     tags: ['Plain'],
     security: admits === 'all' ? [] : [{ token: [] }],
     parameters: [
-      ...inPath.map((name) => ({ name, in: 'path', required: true, schema: schemaOf(name) })),
-      ...(isRead ? others.map((name) => ({ name, in: 'query', schema: schemaOf(name) })) : []),
+      ...inPath.map((name) => ({ name, in: 'path', required: true, schema: getFieldSchema(name) })),
+      ...(isRead
+        ? others.map((name) => ({ name, in: 'query', schema: getFieldSchema(name) }))
+        : []),
       ...(takesKey ? [toHeaderParameter('Idempotency-Key')] : []),
     ],
     ...(isRead ? {} : { requestBody: { content: buildPlainBodies(route, body) } }),

@@ -84,15 +84,15 @@ describe('REST', () => {
     const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
     const path = `POST /v1/conversations/direct:${bob.userId}/messages`;
     const headers = { 'idempotency-key': 'order 17' };
-    const ask = (body: string): ReturnType<typeof fixture.request> =>
+    const send = (body: string): ReturnType<typeof fixture.request> =>
       fixture.request(path, { token: ann.token, body: text(body), headers });
-    const first = await ask('hi');
+    const first = await send('hi');
     assert.equal(first.status, 201);
     assert.equal(first.headers.get('idempotent-replayed'), null);
-    const again = await ask('hi');
+    const again = await send('hi');
     assert.equal(again.json['sequence'], 1);
     assert.equal(again.headers.get('idempotent-replayed'), 'true');
-    const other = await ask('ho');
+    const other = await send('ho');
     assert.deepEqual([other.status, other.json['reason']], [409, 'IDEMPOTENCY_CONFLICT']);
     assert.equal(await fixture.getHeadSeq(`direct:${bob.userId}`, ann), 1);
     const tooLong = { 'idempotency-key': 'k'.repeat(129) };
@@ -170,8 +170,11 @@ describe('REST', () => {
     assert.equal((listed.json['members'] as unknown[]).length, 1);
     const gone = await fixture.request(`GET ${path}`, cid);
     assert.deepEqual([gone.status, gone.json['reason']], [403, 'NOT_A_MEMBER']);
-    const nobody = encodeId('usr', newRawId(Date.now()));
-    const unknown = await fixture.request(`POST ${path}`, { token, body: { userIds: [nobody] } });
+    const unknownUser = encodeId('usr', newRawId(Date.now()));
+    const unknown = await fixture.request(`POST ${path}`, {
+      token,
+      body: { userIds: [unknownUser] },
+    });
     assert.deepEqual([unknown.status, unknown.json['reason']], [404, 'USER_UNKNOWN']);
   });
 
@@ -185,14 +188,14 @@ describe('REST', () => {
       (await fixture.request(`PATCH ${message}`, { token, body: edit })).json['sequence'],
       2,
     );
-    const bodyOf = async (sequence: number): Promise<unknown> => {
+    const fetchBody = async (sequence: number): Promise<unknown> => {
       const { json } = await fixture.request(`GET /v1/conversations/${id}/rows`, ann);
       return (json['rows'] as { body: object }[])[sequence - 1]?.body;
     };
     const target = { sequence: 1 };
-    assert.deepEqual(await bodyOf(2), { edit: { target, ...edit } });
+    assert.deepEqual(await fetchBody(2), { edit: { target, ...edit } });
     assert.equal((await fixture.request(`DELETE ${message}`, { token })).json['sequence'], 3);
-    assert.deepEqual(await bodyOf(3), { delete: { target } });
+    assert.deepEqual(await fetchBody(3), { delete: { target } });
     // For reactions, this test only checks that the paths are routed correctly.
     const routes = new RouteTable();
     for (const [verb, op] of [
@@ -237,12 +240,12 @@ describe('REST', () => {
     const later = await fixture.request(`GET /v1/conversations?since=${token}`, ann);
     assert.equal((later.json['conversations'] as unknown[]).length, 1);
     const bob = identity.person('bob');
-    for (const asker of [
+    for (const caller of [
       { token: bob.token, query: `pageToken=${firstToken}` },
       { token: ann.token, query: `pageToken=${firstToken}&messages=3` },
       { token: ann.token, query: 'pageToken=nonsense' },
     ]) {
-      const refused = await fixture.request(`GET /v1/conversations?${asker.query}`, asker);
+      const refused = await fixture.request(`GET /v1/conversations?${caller.query}`, caller);
       assert.deepEqual([refused.status, refused.json['reason']], [400, 'BAD_PAGE_TOKEN']);
     }
     const stolen = await fixture.request(`GET /v1/conversations?since=${token}`, bob);
@@ -300,8 +303,8 @@ describe('REST', () => {
       const patched = await fixture.request('PATCH /v1/users/me', { token: ann.token, body });
       assert.equal(patched.json['message'], message, 'as the caller wrote it');
     }
-    const nobody = encodeId('usr', newRawId(Date.now()));
-    const lost = await fixture.request(`POST /v1/conversations/direct:${nobody}/messages`, {
+    const unknownUser = encodeId('usr', newRawId(Date.now()));
+    const lost = await fixture.request(`POST /v1/conversations/direct:${unknownUser}/messages`, {
       token: ann.token,
       body: text('x'),
     });
@@ -394,8 +397,11 @@ describe('REST', () => {
     const [ann] = (await fixture.createUsers(1)) as [TestUser];
     const { identity } = fixture.running;
     identity.isDown = true;
-    const away = await fixture.request('GET /v1/users/me', ann);
-    assert.deepEqual([away.status, away.json['reason']], [503, 'BACKEND_UNAVAILABLE']);
+    const unavailable = await fixture.request('GET /v1/users/me', ann);
+    assert.deepEqual(
+      [unavailable.status, unavailable.json['reason']],
+      [503, 'BACKEND_UNAVAILABLE'],
+    );
     identity.isDown = false;
     identity.refused.set(ann.token, new ParleyError('SESSION_REVOKED', 'signed out'));
     const revoked = await fixture.request('GET /v1/users/me', ann);
@@ -436,9 +442,9 @@ describe('REST', () => {
     await fixture.createUsers(1);
     for (const path of ['/messages', '/login', '/v1/auth/login']) {
       const headers = { origin: ALLOWED_ORIGIN, 'access-control-request-method': 'POST' };
-      const asked = await fixture.request(`OPTIONS ${path}`, { headers });
-      assert.equal(asked.status, 204, path);
-      assert.equal(asked.headers.get('access-control-allow-origin'), ALLOWED_ORIGIN);
+      const preflight = await fixture.request(`OPTIONS ${path}`, { headers });
+      assert.equal(preflight.status, 204, path);
+      assert.equal(preflight.headers.get('access-control-allow-origin'), ALLOWED_ORIGIN);
     }
     const foreign = await fixture.request('OPTIONS /messages', {
       headers: { origin: 'http://evil' },

@@ -65,8 +65,8 @@ export class RestService implements HttpService {
   constructor(options: RestOptions) {
     this.#options = options;
     this.#calls = new JsonCalls(options.runner, options.surroundings);
-    const { identity, surroundings, media } = options;
-    this.#plainApi = new PlainApi(this.#calls, identity, surroundings, media);
+    const { identity, surroundings: context, media } = options;
+    this.#plainApi = new PlainApi(this.#calls, identity, context, media);
   }
 
   getMethods(path: string): readonly string[] {
@@ -179,15 +179,15 @@ export class RestService implements HttpService {
   }
 
   async #serveMeta(request: HttpRequest): Promise<HttpResponse> {
-    const { identity, surroundings, webSocketUrl } = this.#options;
+    const { identity, surroundings: context, webSocketUrl } = this.#options;
     const signup = await identity.getSignupPolicy().catch(() => undefined);
     const signIn = await identity.getSignInMethods().catch(() => undefined);
     this.#webPushKey ??= await identity.webPushKey().catch(() => undefined);
     return jsonResponse(200, {
-      featureLevel: surroundings.featureLevel,
-      features: surroundings.features,
+      featureLevel: context.featureLevel,
+      features: context.features,
       webSocketUrl: webSocketUrl(getHeader(request, 'host')),
-      limits: getClientLimits(surroundings),
+      limits: getClientLimits(context),
       // If the identity service is unavailable, omit these fields and return the rest of the response.
       ...(signup === undefined ? {} : { signup }),
       ...(signIn === undefined ? {} : { signIn }),

@@ -40,26 +40,26 @@ describe('static files', () => {
 
   it('return 304 for an ETag weakened by a proxy or sent in a list', async () => {
     await fixture.open({}, join(dir, 'web'));
-    const ask = async (
+    const request = async (
       headers: Record<string, string>,
       line = 'GET /',
     ): Promise<[number, string, string | null]> => {
-      const { status, headers: said } = await fixture.request(line, { headers });
-      return [status, said.get('etag') ?? '', said.get('content-encoding')];
+      const { status, headers: responseHeaders } = await fixture.request(line, { headers });
+      return [status, responseHeaders.get('etag') ?? '', responseHeaders.get('content-encoding')];
     };
-    const [, zipped, encoding] = await ask({ 'accept-encoding': 'gzip' });
+    const [, zipped, encoding] = await request({ 'accept-encoding': 'gzip' });
     assert.equal(encoding, 'gzip');
     for (const known of [`W/${zipped}`, `"a", ${zipped}`, `"a,b" , W/${zipped}`, '*'])
-      assert.equal((await ask({ 'accept-encoding': 'gzip', 'if-none-match': known }))[0], 304);
+      assert.equal((await request({ 'accept-encoding': 'gzip', 'if-none-match': known }))[0], 304);
     for (const accepted of ['gzip;q=0', 'identity', 'br, gzip; q=0.0, *', '']) {
-      const [status, plain, none] = await ask({
+      const [status, plain, none] = await request({
         'accept-encoding': accepted,
         'if-none-match': zipped,
       });
       assert.deepEqual([status, none], [200, null], accepted);
       assert.notEqual(plain, zipped, 'other bytes have another etag');
     }
-    assert.equal((await ask({ 'accept-encoding': '*' }))[2], 'gzip');
+    assert.equal((await request({ 'accept-encoding': '*' }))[2], 'gzip');
   });
 
   it('are read-only', async () => {

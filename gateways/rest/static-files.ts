@@ -74,8 +74,8 @@ export class StaticFiles implements HttpPages {
       return page && this.#buildResponse(request, page, false);
     }
     // Any other URL that a user opens is a route in the single-page app.
-    const isForPeople = path === '/' || getHeader(request, 'accept').includes('text/html');
-    if (!isPage || !isForPeople) return undefined;
+    const isForUsers = path === '/' || getHeader(request, 'accept').includes('text/html');
+    if (!isPage || !isForUsers) return undefined;
     const page = await this.#load('index.html');
     return page && this.#buildResponse(request, page, false);
   }

@@ -68,7 +68,7 @@ describe('a session whose requests arrive at another gateway', () => {
       signal: new AbortController().signal,
       ...o,
     });
-  const reasonOf = async (refused: Promise<unknown>): Promise<string> =>
+  const getReason = async (refused: Promise<unknown>): Promise<string> =>
     refused.then(
       () => 'none',
       (error: unknown) => (error as ParleyError).reason,
@@ -84,17 +84,17 @@ describe('a session whose requests arrive at another gateway', () => {
 
   it('is rejected immediately when its gateway is gone', async () => {
     const claim = await open(transports, ann);
-    const connectionId = elsewhere(claim.connectionId);
-    assert.equal(await reasonOf(poll({ ...claim, connectionId })), 'CONNECTION_UNKNOWN');
+    const connectionId = toRemoteId(claim.connectionId);
+    assert.equal(await getReason(poll({ ...claim, connectionId })), 'CONNECTION_UNKNOWN');
   });
 
   it('opens few concurrent Links for many IDs that refer to nonexistent gateways', async () => {
     const claim = await open(transports, ann);
     const ids = Array.from({ length: 600 }, (_, i) =>
-      elsewhere(claim.connectionId, 3 + (i >> 8), i & 255),
+      toRemoteId(claim.connectionId, 3 + (i >> 8), i & 255),
     );
     const reasons = await Promise.all(
-      ids.map((connectionId) => reasonOf(poll({ ...claim, connectionId }))),
+      ids.map((connectionId) => getReason(poll({ ...claim, connectionId }))),
     );
     assert.deepEqual([...new Set(reasons)], ['CONNECTION_UNKNOWN']);
     assert.ok(second.links.length <= 255, `${second.links.length}`);
@@ -118,21 +118,21 @@ describe('a session whose requests arrive at another gateway', () => {
   it('rejects another device or an invalid token, as any gateway does', async () => {
     const claim = await open(transports, ann);
     const bob = running.identity.person('bob');
-    assert.equal(await reasonOf(poll({ ...claim, token: bob.token })), 'CONNECTION_UNKNOWN');
+    assert.equal(await getReason(poll({ ...claim, token: bob.token })), 'CONNECTION_UNKNOWN');
     const before = second.links.length;
-    assert.equal(await reasonOf(poll({ ...claim, token: 'none' })), 'TOKEN_INVALID');
+    assert.equal(await getReason(poll({ ...claim, token: 'none' })), 'TOKEN_INVALID');
     assert.equal(second.links.length, before);
-    const media = await reasonOf(poll({ ...claim, format: 'proto' }));
+    const media = await getReason(poll({ ...claim, format: 'proto' }));
     assert.equal(media, 'MEDIA_TYPE');
-    assert.equal(await reasonOf(poll(claim, { after: -1 })), 'BAD_FIELD');
-    assert.equal(await reasonOf(poll(claim, { after: 2 ** 60 })), 'BAD_FIELD');
+    assert.equal(await getReason(poll(claim, { after: -1 })), 'BAD_FIELD');
+    assert.equal(await getReason(poll(claim, { after: 2 ** 60 })), 'BAD_FIELD');
   });
 
   it("ends the poll at the session's gateway too when the client disconnects", async () => {
     const claim = await open(transports, ann);
     const after = await settled(claim);
     const gone = new AbortController();
-    const left = reasonOf(poll(claim, { after, signal: gone.signal }));
+    const left = getReason(poll(claim, { after, signal: gone.signal }));
     const ended: string[] = [];
     const guest = second.links[0];
     assert.ok(guest);
@@ -165,7 +165,7 @@ describe('a session whose requests arrive at another gateway', () => {
     assert.ok(link);
     link.isStalled = true;
     assert.equal(
-      await reasonOf(second.transports.sessions.submit(claim, [], createReader())),
+      await getReason(second.transports.sessions.submit(claim, [], createReader())),
       'OVERLOADED',
     );
     link.isStalled = false;
@@ -173,7 +173,7 @@ describe('a session whose requests arrive at another gateway', () => {
 });
 
 /** Returns the same ID, rewritten to point to a gateway that does not exist. */
-function elsewhere(connectionId: string, node = 3, gateway = 0): string {
+function toRemoteId(connectionId: string, node = 3, gateway = 0): string {
   const raw = decodeId('con', connectionId);
   assert.ok(raw);
   raw[14] = node;

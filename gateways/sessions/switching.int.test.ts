@@ -49,7 +49,7 @@ describe('a device that switches transport during traffic', () => {
       const cursors = [{ conversationId, epoch: EPOCH, sequence }];
       const { ready } = await reader.hello(bob.token, { resume: { syncToken, cursors } });
       assert.equal(ready?.resumed, turn > 0, `turn ${turn}`);
-      if (turn === 0) syncToken = await listedBy(reader);
+      if (turn === 0) syncToken = await fetchSyncToken(reader);
       await reader.waitForRow(conversationId, Math.max(sequence, written) + 3);
       const rows = reader.rows(conversationId).map((row) => row.sequence);
       seen.push(...rows);
@@ -98,10 +98,10 @@ describe('a device that switches transport during traffic', () => {
       inOrder,
       sends.map(({ clientSeq }) => clientSeq),
     );
-    assert.equal(await headOf(ann, to), sends.length);
+    assert.equal(await fetchHead(ann, to), sends.length);
   });
 
-  async function headOf(user: TestUser, conversationId: string): Promise<number> {
+  async function fetchHead(user: TestUser, conversationId: string): Promise<number> {
     const client = clientBy('WebSocket');
     await client.hello(user.token);
     const { result } = await client.call('Conversations.Get', { conversationId });
@@ -113,7 +113,7 @@ describe('a device that switches transport during traffic', () => {
 });
 
 /** Lists all conversations, as a new device would, and returns the sync token from the response. */
-async function listedBy(client: TestClient): Promise<string> {
+async function fetchSyncToken(client: TestClient): Promise<string> {
   const { result } = await client.call('Sync.ListConversations', {});
   const { output } = getMethod('Sync.ListConversations');
   const listed = output.decode(result?.response ?? new Uint8Array());

@@ -41,7 +41,7 @@ export function abuseSuite(fixture: TransportFixture): void {
     const { token } = fixture.running.identity.person('ann');
     const client = fixture.createClient();
     await client.hello(token);
-    const ended = await brokenFraming(fixture.port, fixture.format);
+    const ended = await sendMalformedFrame(fixture.port, fixture.format);
     assert.ok(ended === 'closed' || ended === 1002 || ended === 1007, String(ended));
     assert.notEqual((await client.request({ ping: {} })).pong, undefined);
   });
@@ -99,7 +99,7 @@ export function buildHandshake(port: number, format: Format): string {
 }
 
 /** Opens a raw socket and sends a frame with reserved bits set. */
-function brokenFraming(port: number, format: Format): Promise<number | 'closed'> {
+function sendMalformedFrame(port: number, format: Format): Promise<number | 'closed'> {
   return new Promise((resolve) => {
     const socket = connectTcp(port, '127.0.0.1');
     socket.on('error', () => resolve('closed'));

@@ -23,7 +23,7 @@ export const CLIENT_PROTOCOLS: readonly ClientProtocol[] = [
         baseUrl,
         httpVersion: '1.1',
         useBinaryFormat: false,
-        interceptors: [signed(token)],
+        interceptors: [createAuthInterceptor(token)],
       }),
   },
   {
@@ -36,18 +36,26 @@ export const CLIENT_PROTOCOLS: readonly ClientProtocol[] = [
         useBinaryFormat: true,
         useHttpGet: true,
         sendCompression: compressionGzip,
-        interceptors: [signed(token)],
+        interceptors: [createAuthInterceptor(token)],
       }),
   },
   {
     name: 'gRPC',
     createTransport: (baseUrl, token, sessionManager) =>
-      createGrpcTransport({ baseUrl, sessionManager, interceptors: [signed(token)] }),
+      createGrpcTransport({
+        baseUrl,
+        sessionManager,
+        interceptors: [createAuthInterceptor(token)],
+      }),
   },
   {
     name: 'gRPC-Web, HTTP/1.1',
     createTransport: (baseUrl, token) =>
-      createGrpcWebTransport({ baseUrl, httpVersion: '1.1', interceptors: [signed(token)] }),
+      createGrpcWebTransport({
+        baseUrl,
+        httpVersion: '1.1',
+        interceptors: [createAuthInterceptor(token)],
+      }),
   },
   {
     name: 'gRPC-Web, JSON, HTTP/2',
@@ -57,12 +65,12 @@ export const CLIENT_PROTOCOLS: readonly ClientProtocol[] = [
         httpVersion: '2',
         sessionManager,
         useBinaryFormat: false,
-        interceptors: [signed(token)],
+        interceptors: [createAuthInterceptor(token)],
       }),
   },
 ];
 
-function signed(token: string): Interceptor {
+function createAuthInterceptor(token: string): Interceptor {
   return (next) => (request) => {
     if (token !== '') request.header.set('authorization', `Bearer ${token}`);
     return next(request);
@@ -70,7 +78,7 @@ function signed(token: string): Interceptor {
 }
 
 /** Returns the error details that the server sent for this call. Throws if the call succeeds. */
-export async function captureRejection(call: Promise<unknown>): Promise<Refused> {
+export async function captureRejection(call: Promise<unknown>): Promise<Rejection> {
   const error = await call.then(
     () => {
       throw new Error('the call was not refused');
@@ -81,7 +89,7 @@ export async function captureRejection(call: Promise<unknown>): Promise<Refused>
   return { error, info, reason: info?.reason ?? `no reason: ${error.message}` };
 }
 
-interface Refused {
+interface Rejection {
   readonly error: ConnectError;
   readonly info: ErrorInfo | undefined;
   readonly reason: string;

@@ -37,7 +37,7 @@ export class FakeIdentity implements IdentityPort, TokenVerifier, HookVerifier {
   readonly #callers = new Map<string, Caller>();
   readonly refused: Map<string, ParleyError> = new Map();
   isDown: boolean = false;
-  lookUps: number = 0;
+  lookups: number = 0;
   /** The IDs of users whose `privacy.reads` is none. */
   readonly hiding: Set<string> = new Set();
   /** Relationships between users, keyed by the concatenated hex IDs of owner and contact. */
@@ -130,7 +130,7 @@ export class FakeIdentity implements IdentityPort, TokenVerifier, HookVerifier {
 
   async findUnknownUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
     await Promise.resolve();
-    this.lookUps++;
+    this.lookups++;
     return users.filter((user) => !this.#accounts.has(hex(user)));
   }
 
@@ -172,39 +172,41 @@ export class FakeIdentity implements IdentityPort, TokenVerifier, HookVerifier {
   async call(method: IdentityMethod, request: object, context: IdentityContext): Promise<object> {
     await Promise.resolve();
     this.addresses.push(context.address);
-    const asked = request as Record<string, unknown>;
+    const fields = request as Record<string, unknown>;
     switch (method) {
       case 'Auth.SignUp':
-        this.inviteCodes.push(asked['inviteCode']);
-        return this.#signIn(String(asked['username']), true);
+        this.inviteCodes.push(fields['inviteCode']);
+        return this.#signIn(String(fields['username']), true);
       case 'Auth.LogIn':
-        return this.#signIn(String(asked['username']), false);
+        return this.#signIn(String(fields['username']), false);
       case 'Auth.CreateGuest':
-        return this.#signedIn(this.guest(String(asked['displayName']), String(asked['requestId'])));
+        return this.#signedIn(
+          this.guest(String(fields['displayName']), String(fields['requestId'])),
+        );
       case 'Auth.Refresh':
-        return this.#refresh(String(asked['refreshToken']));
+        return this.#refresh(String(fields['refreshToken']));
       case 'Users.Get':
-        return this.#userOf(this.#account(String(asked['userId']), context.caller));
+        return this.#toUser(this.#account(String(fields['userId']), context.caller));
       case 'Users.UpdateMe':
-        return this.#update(asked, context);
+        return this.#update(fields, context);
       case 'Auth.ListSessions':
         return { sessions: [{ sessionId: context.caller?.sessionId ?? '', current: true }] };
       case 'Auth.RevokeSession':
         return {};
       case 'Bots.CreateHook':
-        return this.#hook(String(asked['name']), String(asked['conversationId']), context);
+        return this.#hook(String(fields['name']), String(fields['conversationId']), context);
       case 'Bots.ListHooks':
-        return { hooks: this.#hooksOf(String(asked['conversationId'])) };
+        return { hooks: this.#listHooks(String(fields['conversationId'])) };
       case 'Bots.RevokeHook':
         for (const [secret, { caller }] of this.#hooks)
-          if (caller.userId === asked['hookId']) this.#hooks.delete(secret);
+          if (caller.userId === fields['hookId']) this.#hooks.delete(secret);
         return {};
       case 'Keys.Claim':
         return { packages: [] };
       case 'Notify.Send':
         return { notificationId: '0f3c' };
       default:
-        return { users: [...this.#accounts.values()].map((account) => this.#userOf(account)) };
+        return { users: [...this.#accounts.values()].map((account) => this.#toUser(account)) };
     }
   }
 
@@ -259,7 +261,7 @@ export class FakeIdentity implements IdentityPort, TokenVerifier, HookVerifier {
     return { hookId: caller.userId, name, path: `/hooks/${secret}` };
   }
 
-  #hooksOf(conversationId: string): readonly object[] {
+  #listHooks(conversationId: string): readonly object[] {
     const hooks = [...this.#hooks.values()].filter(
       (hook) => hook.conversationId === conversationId,
     );
@@ -272,8 +274,8 @@ export class FakeIdentity implements IdentityPort, TokenVerifier, HookVerifier {
   #signIn(username: string, isNew: boolean): object {
     const known = [...this.#accounts.values()].find((account) => account.username === username);
     if (known === undefined && !isNew) throw new ParleyError('LOGIN_FAILED', 'wrong');
-    const person = known === undefined ? this.person(username) : this.addDevice(known.user);
-    return this.#signedIn(person);
+    const user = known === undefined ? this.person(username) : this.addDevice(known.user);
+    return this.#signedIn(user);
   }
 
   #refresh(refreshToken: string): object {
@@ -293,19 +295,19 @@ export class FakeIdentity implements IdentityPort, TokenVerifier, HookVerifier {
         deviceId,
         sessionId,
       },
-      user: this.#userOf(this.#account(userId, user)),
+      user: this.#toUser(this.#account(userId, user)),
     };
   }
 
-  #update(asked: Record<string, unknown>, context: IdentityContext): object {
+  #update(fields: Record<string, unknown>, context: IdentityContext): object {
     const account = this.#account('me', context.caller);
-    const ifMatch = String(asked['ifMatch']);
+    const ifMatch = String(fields['ifMatch']);
     if (!['', '*', String(account.version)].includes(ifMatch))
       throw new ParleyError('VERSION_CONFLICT', 'it changed since it was read');
-    const user = asked['user'] as { displayName?: string } | undefined;
+    const user = fields['user'] as { displayName?: string } | undefined;
     account.displayName = user?.displayName ?? account.displayName;
     account.version++;
-    return this.#userOf(account);
+    return this.#toUser(account);
   }
 
   #account(userId: string, caller: Caller | undefined): Account {
@@ -315,7 +317,7 @@ export class FakeIdentity implements IdentityPort, TokenVerifier, HookVerifier {
     return account;
   }
 
-  #userOf(account: Account): object {
+  #toUser(account: Account): object {
     const userId = encodeId('usr', account.user);
     const commands = this.commands.get(userId);
     return {

@@ -65,16 +65,16 @@ export class HttpFixture {
         { url: 'https://far.example', region: 'far', load: 0, draining: false },
       ],
     });
-    const { runner, surroundings } = gateway;
+    const { runner, surroundings: context } = gateway;
     const sessions = new Sessions({ gateway, verifier: identity, timers: REAL_TIMERS });
     const connect = new ConnectService({
-      ...{ runner, surroundings, admission, sessions, log },
+      ...{ runner, surroundings: context, admission, sessions, log },
       operators: {
         handleOperatorCall: () => Promise.reject(new TypeError('nobody operates this')),
       },
     });
     const hooks = new IncomingHooks({
-      ...{ calls: new JsonCalls(runner, surroundings), verifier: identity, admission },
+      ...{ calls: new JsonCalls(runner, context), verifier: identity, admission },
       tokens: gateway.rates.tokens,
       isEnabled: () => true,
     });
@@ -122,7 +122,7 @@ export class HttpFixture {
   /** `line` is the method and request target, such as `GET /v1/meta`. */
   async request(line: string, options: RequestOptions = {}): Promise<Reply> {
     const response = await this.edge.handle(buildRequest(line, options));
-    return replyOf(response, await textOf(response, line.startsWith('HEAD ')));
+    return toReply(response, await readBodyText(response, line.startsWith('HEAD ')));
   }
 
   async end(): Promise<void> {
@@ -130,13 +130,13 @@ export class HttpFixture {
   }
 }
 
-function replyOf({ status, headers }: HttpResponse, text: string): Reply {
+function toReply({ status, headers }: HttpResponse, text: string): Reply {
   const isJson = (headers?.['content-type'] ?? '').includes('json');
   const json = isJson && text !== '' ? (JSON.parse(text) as Record<string, unknown>) : {};
   return { status, headers: new Headers(headers), json, text };
 }
 
-async function textOf({ body }: HttpResponse, isHead: boolean): Promise<string> {
+async function readBodyText({ body }: HttpResponse, isHead: boolean): Promise<string> {
   if (body === undefined || isHead) return '';
   if (typeof body === 'string') return body;
   if (body instanceof Uint8Array) return Buffer.from(body).toString();

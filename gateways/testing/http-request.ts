@@ -34,13 +34,13 @@ export function buildRequest(line: string, options: RequestOptions = {}): HttpRe
     query: searchParams,
     headers: { host: 'parley', ...buildHeaders(options) },
     peerAddress: '127.0.0.1',
-    body: chunksOf(text === undefined ? [] : [Buffer.from(text)]),
+    body: toAsyncIterable(text === undefined ? [] : [Buffer.from(text)]),
     signal: options.signal ?? new AbortController().signal,
     onFinished: (done) => done(),
     abort: () => undefined,
   };
 }
 
-async function* chunksOf(chunks: readonly Uint8Array[]): AsyncIterable<Uint8Array> {
+async function* toAsyncIterable(chunks: readonly Uint8Array[]): AsyncIterable<Uint8Array> {
   yield* chunks;
 }

@@ -10,16 +10,16 @@ import type { TransportFixture } from './transport-fixture.ts';
 
 export function liveProtocolSuite(fixture: TransportFixture): void {
   liveConversationSuite(fixture);
-  excesses(fixture);
+  defineOverloadTests(fixture);
 }
 
 /** The same suite, excluding the tests for clients that send or read too much. */
 export function liveConversationSuite(fixture: TransportFixture): void {
-  conversations(fixture);
-  endings(fixture);
+  defineConversationTests(fixture);
+  defineCloseTests(fixture);
 }
 
-function conversations(fixture: TransportFixture): void {
+function defineConversationTests(fixture: TransportFixture): void {
   it('sends commits to the sender and rows to both users, omitting the body for the sender (case 24)', async () => {
     await fixture.open();
     const { identity } = fixture.running;
@@ -106,7 +106,7 @@ function conversations(fixture: TransportFixture): void {
     b.sendFrame({ bye: {} });
     assert.equal((await b.ended).code, 1000);
     for (const body of ['2', '3']) await a.sendText(`direct:${bob.userId}`, body);
-    const token = syncTokenOf(listed.result?.response);
+    const token = getSyncToken(listed.result?.response);
     const again = fixture.createClient();
     const ready = await again.hello(bob.token, {
       resume: {
@@ -147,7 +147,7 @@ function conversations(fixture: TransportFixture): void {
   });
 }
 
-function endings(fixture: TransportFixture): void {
+function defineCloseTests(fixture: TransportFixture): void {
   it('closes with 4005 for an expired token and 4501 for an unknown one, and resumes with a fresh one (case 22)', async () => {
     await fixture.open();
     const { identity } = fixture.running;
@@ -208,7 +208,7 @@ function endings(fixture: TransportFixture): void {
   });
 }
 
-function excesses(fixture: TransportFixture): void {
+function defineOverloadTests(fixture: TransportFixture): void {
   it('rejects a flood with RATE_LIMITED and then closes with 4008, without affecting other clients', async () => {
     await fixture.open({ frameRate: 10, frameBurst: 50 });
     const { identity } = fixture.running;
@@ -229,9 +229,9 @@ function excesses(fixture: TransportFixture): void {
     const { identity } = fixture.running;
     const ann = identity.person('ann');
     const reasons: string[] = [];
-    for (const person of [ann, ...[1, 2, 3].map(() => identity.addDevice(ann.user))]) {
+    for (const user of [ann, ...[1, 2, 3].map(() => identity.addDevice(ann.user))]) {
       const device = fixture.createClient();
-      await device.hello(person.token);
+      await device.hello(user.token);
       for (let i = 0; i < 41; i++) {
         const { error } = await device.sendText(`direct:${ann.userId}`, 'hi');
         if (error === undefined) continue;
@@ -261,12 +261,12 @@ function excesses(fixture: TransportFixture): void {
     const group = await broker.addGroup([ann.user, bob.user, cid.user]);
     const id = encodeId('cnv', group);
     const [a, b, c] = [fixture.createClient(), fixture.createClient(), fixture.createClient()];
-    for (const [client, person] of [
+    for (const [client, user] of [
       [a, ann],
       [b, bob],
       [c, cid],
     ] as const)
-      await client.hello(person.token);
+      await client.hello(user.token);
     b.socket.pause();
     const text = 'x'.repeat(7000);
     const count = 900;
@@ -279,18 +279,18 @@ function excesses(fixture: TransportFixture): void {
       Array.from({ length: count }, (_, i) => i + 2),
     );
     b.socket.resume();
-    const told = await Promise.race([
+    const received = await Promise.race([
       b.waitFor((frame) => frame.gap?.conversationId === id || frame.close?.code === 4002),
       b.ended,
     ]);
-    assert.notEqual(told, undefined);
+    assert.notEqual(received, undefined);
     const seen = b.rows(id).map((row) => row.sequence);
     assert.deepEqual(seen.slice(0, 5), [2, 3, 4, 5, 6]);
     assert.ok(seen.length < count);
   });
 }
 
-function syncTokenOf(response: unknown): string {
+function getSyncToken(response: unknown): string {
   if (!(response instanceof Uint8Array)) return (response as { syncToken: string }).syncToken;
   return getCodec(ListConversationsResponseSchema).decode(response).syncToken;
 }

@@ -16,7 +16,7 @@ const pollRequests = getCodec(PollRequestSchema);
 const submitRequests = getCodec(SubmitRequestSchema);
 const responses = getCodec(PollResponseSchema);
 
-interface Answer {
+interface PollResponse {
   readonly frames: readonly Buffer[];
   readonly last: number;
 }
@@ -70,7 +70,7 @@ export class PollSocket extends RequestSocket {
     }
   }
 
-  #answerIn(bytes: Buffer): Answer {
+  #answerIn(bytes: Buffer): PollResponse {
     if (this.format === 'proto') {
       const { frames, last } = responses.open(bytes);
       return { frames: frames.map((frame) => Buffer.from(frame)), last };

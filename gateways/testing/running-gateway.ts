@@ -44,7 +44,7 @@ export function runGatewayNode(
     clock = REAL_CLOCK,
     log = NOOP_LOGGER,
     features = FEATURES.filter((name) => name !== 'presence'),
-    judge,
+    judge: moderator,
   }: {
     readonly limits?: Partial<ConnectionLimits>;
     readonly clock?: Clock;
@@ -60,7 +60,7 @@ export function runGatewayNode(
     connectStores: [() => broker.connect()],
     identity,
     media,
-    judge,
+    judge: moderator,
     search: MATCH_ALL_INDEX,
     verifier: identity,
     clock,

@@ -38,7 +38,7 @@ export function createCaller(user: Uint8Array = newRawId(1), lifeMs: number = 60
 }
 
 /** A routine that is waiting for responses. */
-export interface Running {
+export interface PendingRoutine {
   readonly asks: readonly RoutineRequest[];
   respond(...answers: readonly unknown[]): void;
   reject(error: ParleyError): void;
@@ -49,7 +49,7 @@ export class ScriptedProtocol {
   readonly caller: Caller;
   readonly frames: ServerFrame[] = [];
   readonly effects: Effect[] = [];
-  readonly running: Running[] = [];
+  readonly running: PendingRoutine[] = [];
   readonly positions: number[] = [0, 0, 0, 0];
   readonly large: Set<string> = new Set();
   readonly seen: Map<string, number> = new Map();
@@ -62,7 +62,7 @@ export class ScriptedProtocol {
   constructor(
     limits: Partial<ConnectionLimits> = {},
     caller: Caller = createCaller(),
-    judgesMessages = false,
+    moderatesMessages = false,
   ) {
     this.caller = caller;
     const context: GatewayContext = {
@@ -70,7 +70,7 @@ export class ScriptedProtocol {
       featureLevel: 1,
       features: FEATURES,
       shardCount: 4,
-      judgesMessages,
+      judgesMessages: moderatesMessages,
       epoch: () => SCRIPT_EPOCH,
       wallMs: () => this.wallMs,
       feedPositions: () => this.positions,

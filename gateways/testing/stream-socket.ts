@@ -16,10 +16,10 @@ export class StreamSocket extends RequestSocket {
   }
 
   protected async begin({ id, hello }: Plain<ClientFrame>): Promise<void> {
-    const asked = { id, hello: hello ?? { token: '', push: '', features: [] } };
+    const request = { id, hello: hello ?? { token: '', push: '', features: [] } };
     const groups = await this.#sessions.stream(
-      asked,
-      peerOf(this.format),
+      request,
+      createPeer(this.format),
       createReader(this.signal),
     );
     await new Promise<void>((begun) => void this.#follow(groups, begun));
@@ -44,7 +44,7 @@ export class StreamSocket extends RequestSocket {
   }
 }
 
-function peerOf(format: Format): SessionPeer {
+function createPeer(format: Format): SessionPeer {
   return { format, address: '127.0.0.1', token: '' };
 }
 
@@ -84,7 +84,7 @@ export class DuplexSocket extends RequestSocket {
     this.connectionId = 'known to the server';
     const { format, signal } = this;
     const reader = createReader(signal);
-    for await (const frames of this.#sessions.connect(this.#frames(), peerOf(format), reader)) {
+    for await (const frames of this.#sessions.connect(this.#frames(), createPeer(format), reader)) {
       this.receive(frames);
       await this.waitUntilResumed();
     }

@@ -61,18 +61,18 @@ export class TestBroker {
       slowModeMs: 0,
     };
     const header = { kind: COMMAND_KIND.createGroup, timeMs: 0, key, caller };
-    await command({ ...header, requestId, name: 'group', members, settings });
+    await submitCommand({ ...header, requestId, name: 'group', members, settings });
     return key;
   }
 
   /** Signs a session out through the account log, which notifies the gateways. */
   async revoke(user: Uint8Array, session: Uint8Array): Promise<void> {
     const kind = COMMAND_KIND.accountSessionRevoked;
-    await command({ kind, timeMs: 0, key: user, caller: NO_ID, session });
+    await submitCommand({ kind, timeMs: 0, key: user, caller: NO_ID, session });
   }
 }
 
-function command(what: Parameters<typeof encodeCommand>[0]): Promise<void> {
+function submitCommand(what: Parameters<typeof encodeCommand>[0]): Promise<void> {
   return new Promise((resolve, reject) =>
     OWN_STORES.command(encodeCommand(what), (outcome) =>
       outcome instanceof ParleyError ? reject(outcome) : resolve(),

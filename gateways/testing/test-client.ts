@@ -16,14 +16,14 @@ const up = getCodec(ClientFrameSchema);
 const down = getCodec(ServerFrameSchema);
 
 export type ReceivedFrame = Plain<ServerFrame>;
-export type Up = Exclude<Sparse<ClientFrame>, Uint8Array>;
+export type OutgoingFrame = Exclude<Sparse<ClientFrame>, Uint8Array>;
 
 export interface CloseInfo {
   readonly code: number;
   readonly reason: string;
 }
 
-interface Wait {
+interface FrameWaiter {
   readonly wanted: (frame: ReceivedFrame) => boolean;
   readonly found: (frame: ReceivedFrame) => void;
 }
@@ -44,7 +44,7 @@ export class TestClient {
   readonly ended: Promise<CloseInfo>;
   readonly outboxId: string = randomUUID();
   readonly #format: Format;
-  readonly #waits: Wait[] = [];
+  readonly #waits: FrameWaiter[] = [];
   #lastId = 0;
   #clientSeq = 0;
 
@@ -83,7 +83,7 @@ export class TestClient {
   }
 
   /** Sends a frame with a unique ID and waits for its reply. */
-  request(frame: Up): Promise<ReceivedFrame> {
+  request(frame: OutgoingFrame): Promise<ReceivedFrame> {
     const id = ++this.#lastId;
     const reply = this.waitFor((answer) => answer.id === id);
     this.sendFrame({ ...frame, id });
@@ -113,7 +113,7 @@ export class TestClient {
     return this.request({ call: { method, request: bytes } });
   }
 
-  sendFrame(frame: Up): void {
+  sendFrame(frame: OutgoingFrame): void {
     if (this.#format === 'proto') this.sendRaw(addLengthPrefix(up.encode(frame)));
     else this.sendRaw(JSON.stringify(up.toJson(frame)));
   }
@@ -161,7 +161,7 @@ export class TestClient {
 
   #received(data: Buffer, isBinary: boolean): void {
     this.messageSizes.push(data.length);
-    for (const frame of isBinary ? protoFrames(data) : jsonFrames(data)) {
+    for (const frame of isBinary ? decodeProtoFrames(data) : parseJsonFrames(data)) {
       this.frames.push(frame);
       if (frame.ping !== undefined) this.sendFrame({ pong: {} });
       for (const wait of this.#waits.slice()) {
@@ -173,22 +173,22 @@ export class TestClient {
   }
 }
 
-function jsonFrames(data: Buffer): ReceivedFrame[] {
+function parseJsonFrames(data: Buffer): ReceivedFrame[] {
   const value: unknown = JSON.parse(data.toString());
-  return (Array.isArray(value) ? value : [value]).map((frame) => jsonFrame(frame as object));
+  return (Array.isArray(value) ? value : [value]).map((frame) => parseJsonFrame(frame as object));
 }
 
 /**
  * In JSON, a call's result is the method's response object itself. This function moves it to the field that would hold
  * its encoded bytes.
  */
-function jsonFrame(frame: object): ReceivedFrame {
+function parseJsonFrame(frame: object): ReceivedFrame {
   if (!('result' in frame)) return down.fromJson(frame);
   const { result, ...rest } = frame;
   return { ...down.fromJson(rest), result: { response: result } } as unknown as ReceivedFrame;
 }
 
-function protoFrames(data: Buffer): ReceivedFrame[] {
+function decodeProtoFrames(data: Buffer): ReceivedFrame[] {
   const frames: ReceivedFrame[] = [];
   for (let at = 0; at < data.length; ) {
     let length = 0;

@@ -3,7 +3,7 @@
  * The declarations are local so that the project compiles without the package.
  */
 import { createRequire } from 'node:module';
-import { messageOf } from '../../core/errors.ts';
+import { toErrorMessage } from '../../core/errors.ts';
 
 const PACKAGE = 'uWebSockets.js';
 
@@ -76,7 +76,7 @@ export function loadUws(from: string = import.meta.url): LoadedUws {
     if (!isInstalled && (error as NodeJS.ErrnoException).code === 'MODULE_NOT_FOUND')
       return { library: undefined, isInstalled, whyNot: `${PACKAGE} is not installed` };
     // The error message spans several lines, and the actual explanation may be on the last one.
-    const message = messageOf(error);
+    const message = toErrorMessage(error);
     const [, glibc] = /`(GLIBC_[\d.]+)' not found/.exec(message) ?? [];
     const whyNot =
       glibc === undefined

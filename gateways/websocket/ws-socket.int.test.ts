@@ -14,22 +14,22 @@ import { webSocketSuite } from './contract.ts';
 import type { Socket, SocketAcceptor, SocketEvents } from './socket.ts';
 import { WsTransport } from './ws-socket.ts';
 
-interface Listening {
+interface TestServer {
   readonly port: number;
   /** The server side of each WebSocket. */
   readonly streams: readonly Duplex[];
   stop(): Promise<void>;
 }
 
-async function listen(acceptor: SocketAcceptor, addresses: ClientAddresses): Promise<Listening> {
+async function listen(acceptor: SocketAcceptor, addresses: ClientAddresses): Promise<TestServer> {
   const streams: Duplex[] = [];
-  class ToldTransport extends WsTransport {
+  class RecordingTransport extends WsTransport {
     override upgrade(...[request, stream, head]: Parameters<WsTransport['upgrade']>): void {
       streams.push(stream);
       super.upgrade(request, stream, head);
     }
   }
-  const webSockets = new ToldTransport(acceptor, addresses);
+  const webSockets = new RecordingTransport(acceptor, addresses);
   const edge = new EdgePort({
     handle: () => Promise.resolve({ status: 200 }),
     webSockets,

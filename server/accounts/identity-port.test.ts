@@ -14,10 +14,10 @@ const caller = { ...ids, ...session, session: newRawId(1), scopes: ['chat'], exp
 const CLOCK = { nowMs: () => 1, monotonicMs: () => 1 };
 
 /** Returns the request that the service receives for this PATCH. */
-async function patched(path: string, body: object): Promise<unknown[]> {
-  const asked: unknown[][] = [];
+async function capturePatchRequest(path: string, body: object): Promise<unknown[]> {
+  const requests: unknown[][] = [];
   const keep = async (_caller: unknown, ...request: unknown[]): Promise<object> => {
-    asked.push(request);
+    requests.push(request);
     return {};
   };
   const service = { updateMe: keep, updateDevice: keep } as unknown as IdentityService;
@@ -26,7 +26,7 @@ async function patched(path: string, body: object): Promise<unknown[]> {
   const request = getMethod(method).input.fromJson(toRequest({ ...found.path, ...body }));
   const context = { caller, address: '' };
   await new IdentityGateway(service, CLOCK).call(method as IdentityMethod, request, context);
-  return asked[0] ?? assert.fail('nothing was asked');
+  return requests[0] ?? assert.fail('nothing was asked');
 }
 
 describe('the identity port for gateways', () => {
@@ -42,26 +42,38 @@ describe('the identity port for gateways', () => {
       [{ user: { privacy: { lastSeen: 'none' } }, updateMask: ['privacy'] }, { lastSeen: 'none' }],
     ];
     for (const [body, privacy] of cases)
-      assert.deepEqual((await patched(me, body))[0], { privacy }, JSON.stringify(body));
-    assert.deepEqual((await patched(me, { statusText: 'x' }))[0], { statusText: 'x' });
-    await assert.rejects(patched(me, { privacy: { seen: 'none' } }));
+      assert.deepEqual((await capturePatchRequest(me, body))[0], { privacy }, JSON.stringify(body));
+    assert.deepEqual((await capturePatchRequest(me, { statusText: 'x' }))[0], { statusText: 'x' });
+    await assert.rejects(capturePatchRequest(me, { privacy: { seen: 'none' } }));
   });
 
   it('treats If-Match: * as matching any version, for users and devices', async () => {
     const device = `/v1/devices/${caller.deviceId}`;
     const change = { name: 'x' };
-    assert.deepEqual((await patched(device, { ...change, ifMatch: '*' }))[2], undefined);
-    assert.deepEqual((await patched(device, { ...change, ifMatch: '"v2"' }))[2], 'v2');
+    assert.deepEqual(
+      (await capturePatchRequest(device, { ...change, ifMatch: '*' }))[2],
+      undefined,
+    );
+    assert.deepEqual((await capturePatchRequest(device, { ...change, ifMatch: '"v2"' }))[2], 'v2');
     const text = { statusText: 'x' };
-    assert.deepEqual((await patched('/v1/users/me', { ...text, ifMatch: '*' }))[1], undefined);
-    assert.deepEqual((await patched('/v1/users/me', { ...text, ifMatch: 'v2' }))[1], 'v2');
-    assert.deepEqual((await patched('/v1/users/me', { ...text, ifMatch: '""' }))[1], '');
+    assert.deepEqual(
+      (await capturePatchRequest('/v1/users/me', { ...text, ifMatch: '*' }))[1],
+      undefined,
+    );
+    assert.deepEqual(
+      (await capturePatchRequest('/v1/users/me', { ...text, ifMatch: 'v2' }))[1],
+      'v2',
+    );
+    assert.deepEqual(
+      (await capturePatchRequest('/v1/users/me', { ...text, ifMatch: '""' }))[1],
+      '',
+    );
   });
 
   it('tells gateways which users hide their read receipts', async () => {
     const [open, hidden] = [newRawId(1), newRawId(2)];
-    const findHidingReads = async (asked: readonly UserId[]): Promise<readonly UserId[]> =>
-      asked.filter((id) => id === encodeId('usr', hidden));
+    const findHidingReads = async (requests: readonly UserId[]): Promise<readonly UserId[]> =>
+      requests.filter((id) => id === encodeId('usr', hidden));
     const gateway = new IdentityGateway({ findHidingReads } as unknown as IdentityService, CLOCK);
     assert.deepEqual(await gateway.findHidingReads([open, hidden]), [hidden]);
   });

@@ -9,14 +9,14 @@ const NAMES = ['ann', 'bob', 'cid'];
 /** A fake accounts service that records the queries it receives. Each user's ID is the same as their name. */
 class Fixture {
   nowMs = 1;
-  readonly asked: string[] = [];
+  readonly requests: string[] = [];
   readonly names = new Map(NAMES.map((name) => [name, name]));
   /** Runs after the accounts are read and before the response is returned. */
   beforeAnswer: () => Promise<unknown> = () => Promise.resolve();
   readonly #identity = {
     getUsers: async (caller: Caller, ids: readonly string[]): Promise<readonly User[]> => {
       if (ids.length > 200) throw new ParleyError('BAD_FIELD', 'at most 200 ids at once');
-      this.asked.push(ids.join());
+      this.requests.push(ids.join());
       const users = ids.filter((id) => this.names.has(id)).map((id) => this.#user(id, caller));
       await this.beforeAnswer();
       return users;
@@ -69,10 +69,10 @@ describe('users displayed by many clients', () => {
       assert.equal(await fixture.seenBy('ann'), 'ann!,bob,cid');
       assert.equal(await fixture.seenBy('bob'), 'ann,bob!,cid');
     }
-    assert.deepEqual(fixture.asked, ['ann,bob,cid', 'ann,bob']);
+    assert.deepEqual(fixture.requests, ['ann,bob,cid', 'ann,bob']);
     fixture.nowMs += 30_000;
     await fixture.seenBy('ann');
-    assert.equal(fixture.asked.length, 3);
+    assert.equal(fixture.requests.length, 3);
   });
 
   it('show a new name immediately, even to a caller that asked during the change', async () => {

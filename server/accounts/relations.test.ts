@@ -10,12 +10,12 @@ const [ANN, BOB, CID] = [1, 2, 3].map((n) => newId('usr', n) as UserId) as [User
 describe('relationships between users who are viewing each other', () => {
   it('are fetched once, and again when either user changes them', async () => {
     const time = new VirtualTime();
-    const asked: (readonly UserId[])[] = [];
+    const queries: (readonly UserId[])[] = [];
     let isBlocked = false;
     const relations = new Relations(
       {
         getRelations: async (_viewer, userIds): Promise<readonly Relation[]> => {
-          asked.push(userIds);
+          queries.push(userIds);
           await Promise.resolve();
           return isBlocked ? [{ userId: BOB, isBlocked, isFriend: false }] : [];
         },
@@ -27,13 +27,13 @@ describe('relationships between users who are viewing each other', () => {
     isBlocked = true;
     relations.invalidate({ ownerId: BOB, userId: ANN });
     assert.deepEqual([await seen(), await seen()], [1, 1]);
-    assert.deepEqual(asked, [[BOB, CID], [BOB]]);
+    assert.deepEqual(queries, [[BOB, CID], [BOB]]);
     // A change happens while the response is in flight. The response may be stale, so it is not cached.
     relations.invalidate({ ownerId: ANN, userId: BOB });
     const late = seen();
     relations.invalidate({ ownerId: BOB, userId: ANN });
     await late;
     await seen();
-    assert.equal(asked.length, 4);
+    assert.equal(queries.length, 4);
   });
 });

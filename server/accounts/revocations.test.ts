@@ -7,7 +7,7 @@ import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { Revocation } from '../../services/identity/contract.ts';
 import { Revocations } from './revocations.ts';
 
-function revocation(): Revocation {
+function createRevocation(): Revocation {
   return {
     userId: newId('usr', 1) as UserId,
     sessionId: newId('ses', 1) as SessionId,
@@ -21,7 +21,7 @@ class Fixture {
   /** Sessions that another node has revoked and announced. */
   readonly elsewhere: Revocation[] = [];
   readonly refused = new Set<SessionId>();
-  refusals = 0;
+  rejections = 0;
   readonly logged = new Set<SessionId>();
   down: 'nothing' | 'gateway' | 'database' | 'log' = 'nothing';
   readonly clock = new VirtualTime();
@@ -46,7 +46,7 @@ class Fixture {
     tokenTtlMs: 600_000,
     rejectSessions: async (ended) => {
       this.#fail('gateway');
-      this.refusals += ended.length;
+      this.rejections += ended.length;
       for (const { sessionId } of ended) this.refused.add(sessionId);
     },
     append: async ({ sessionId }) => {
@@ -58,14 +58,14 @@ class Fixture {
   });
 
   end(): Revocation {
-    const one = revocation();
+    const one = createRevocation();
     this.rows.push(one);
     this.revocations.announce([one]);
     return one;
   }
 
   endElsewhere(): Revocation {
-    const one = { ...revocation(), timeMs: this.clock.nowMs() };
+    const one = { ...createRevocation(), timeMs: this.clock.nowMs() };
     this.elsewhere.push(one);
     return one;
   }
@@ -75,7 +75,7 @@ class Fixture {
   }
 }
 
-function settled(): Promise<void> {
+function settle(): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, 5));
 }
 
@@ -83,7 +83,7 @@ describe('revocations', () => {
   it('reject and announce a thousand sessions that end at once, without any failures', async () => {
     const fixture = new Fixture();
     for (let i = 0; i < 1000; i++) fixture.end();
-    await settled();
+    await settle();
     assert.deepEqual(
       [fixture.refused.size, fixture.logged.size, fixture.rows.length],
       [1000, 1000, 0],
@@ -94,11 +94,11 @@ describe('revocations', () => {
       const fixture = new Fixture();
       fixture.down = down;
       const { sessionId } = fixture.end();
-      await settled();
+      await settle();
       assert.equal(fixture.rows.length, 1, `${down}: it must not count as announced`);
       fixture.down = 'nothing';
       fixture.revocations.sweep();
-      await settled();
+      await settle();
       assert.ok(fixture.refused.has(sessionId) && fixture.logged.has(sessionId), down);
       assert.equal(fixture.rows.length, 0);
     }
@@ -106,14 +106,14 @@ describe('revocations', () => {
   it('reach the account log, which carries no reason, only after all nodes can report the reason', async () => {
     const fixture = new Fixture();
     const timeMs = fixture.clock.nowMs();
-    const suspended = { ...revocation(), timeMs, reason: 'ACCOUNT_SUSPENDED' } as const;
+    const suspended = { ...createRevocation(), timeMs, reason: 'ACCOUNT_SUSPENDED' } as const;
     fixture.rows.push(suspended);
     fixture.revocations.announce([suspended]);
-    await settled();
+    await settle();
     assert.deepEqual([fixture.refused.size, fixture.logged.size], [1, 0]);
     await fixture.clock.advance(3000);
     fixture.revocations.sweep();
-    await settled();
+    await settle();
     assert.deepEqual([fixture.logged.size, fixture.rows.length], [1, 0]);
   });
   it('from another node are enforced here once, at the next poll (case 32)', async () => {
@@ -123,23 +123,23 @@ describe('revocations', () => {
       const { sessionId } = fixture.endElsewhere();
       fixture.down = down;
       fixture.revocations.poll();
-      await settled();
+      await settle();
       fixture.down = 'nothing';
       fixture.revocations.poll();
-      await settled();
+      await settle();
       assert.ok(fixture.refused.has(sessionId), down);
     }
     await fixture.clock.advance(30_000);
     fixture.revocations.poll();
-    await settled();
+    await settle();
     assert.equal(fixture.refused.size, 3);
-    assert.equal(fixture.refusals, 3);
+    assert.equal(fixture.rejections, 3);
   });
   it('start no work after a stop', async () => {
     const fixture = new Fixture();
     await fixture.revocations.stop();
     fixture.end();
-    await settled();
+    await settle();
     assert.equal(fixture.rows.length, 1);
   });
 });

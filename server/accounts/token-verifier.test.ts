@@ -24,9 +24,9 @@ describe('the gateway token verifier', () => {
     ...{ userId: newUserId(1), deviceId: newDeviceId(1), sessionId: newSessionId(1) },
     ...{ scope: 'chat', conversationId: '', creatorId: '' },
   };
-  let asked = 0;
+  let requestCount = 0;
   const botSession = async (token: string): Promise<BotSession> => {
-    asked++;
+    requestCount++;
     if (token === 'pbt_good') return bot;
     throw new ParleyError('TOKEN_INVALID', 'not known');
   };
@@ -43,7 +43,7 @@ describe('the gateway token verifier', () => {
     };
   }
 
-  function tokenOf(nowMs: number, ttlMs: number): string {
+  function issueToken(nowMs: number, ttlMs: number): string {
     return issuer.issue({
       userId: newUserId(nowMs),
       deviceId: newDeviceId(nowMs),
@@ -57,7 +57,7 @@ describe('the gateway token verifier', () => {
   it('caps a token issued with a longer lifetime at the currently configured lifetime', async () => {
     const { time, verifier } = opened(MINUTE_MS);
     const issuedMs = time.nowMs();
-    const token = tokenOf(issuedMs, 10 * MINUTE_MS);
+    const token = issueToken(issuedMs, 10 * MINUTE_MS);
     assert.equal((await verifier.verify(token)).expiresAtMs, issuedMs + MINUTE_MS);
     time.advanceSync(MINUTE_MS - 1);
     await verifier.verify(token);
@@ -68,42 +68,42 @@ describe('the gateway token verifier', () => {
   it('never accepts a token beyond its own expiry', async () => {
     const { time, verifier } = opened(10 * MINUTE_MS);
     const issuedMs = time.nowMs();
-    const token = tokenOf(issuedMs, MINUTE_MS);
+    const token = issueToken(issuedMs, MINUTE_MS);
     assert.equal((await verifier.verify(token)).expiresAtMs, issuedMs + MINUTE_MS);
     time.advanceSync(MINUTE_MS);
     await assert.rejects(verifier.verify(token), { reason: 'TOKEN_EXPIRED' });
   });
 
   it('looks up a bot token once, again after the lifetime of a user token, and rejects it after revocation', async () => {
-    asked = 0;
+    requestCount = 0;
     const { time, verifier } = opened(MINUTE_MS);
     const [first] = await Promise.all([verifier.verify('pbt_good'), verifier.verify('pbt_good')]);
     assert.deepEqual([first.userId, first.scopes], [bot.userId, ['chat', 'bot']]);
-    assert.equal(asked, 1);
+    assert.equal(requestCount, 1);
     time.advanceSync(MINUTE_MS);
     await verifier.verify('pbt_good');
-    assert.equal(asked, 2);
+    assert.equal(requestCount, 2);
     verifier.revoke({ userId: bot.userId, sessionId: bot.sessionId, timeMs: time.nowMs() });
     await assert.rejects(verifier.verify('pbt_good'), { reason: 'SESSION_REVOKED' });
   });
 
   it('does not cache an unknown token, because it may be created a moment later', async () => {
-    asked = 0;
+    requestCount = 0;
     const { verifier } = opened(MINUTE_MS);
     for (let i = 0; i < 2; i++)
       await assert.rejects(verifier.verify('pbt_bad'), { reason: 'TOKEN_INVALID' });
-    assert.equal(asked, 2);
+    assert.equal(requestCount, 2);
   });
 
   it('limits concurrent lookups of invalid tokens, and serves bots again afterward', async () => {
-    asked = 0;
+    requestCount = 0;
     const { verifier } = opened(MINUTE_MS);
     const tries = Array.from({ length: 1000 }, (_, i) => verifier.verify(`pbt_${i}`));
     const reasons = (await Promise.allSettled(tries)).map((one) =>
       one.status === 'rejected' ? (one.reason as ParleyError).reason : '',
     );
     assert.deepEqual(new Set(reasons), new Set(['TOKEN_INVALID', 'OVERLOADED']));
-    assert.equal(asked, reasons.filter((reason) => reason === 'TOKEN_INVALID').length);
+    assert.equal(requestCount, reasons.filter((reason) => reason === 'TOKEN_INVALID').length);
     assert.equal((await verifier.verify('pbt_good')).userId, bot.userId);
   });
 });

@@ -17,11 +17,11 @@ class Fixture {
   readonly time = new VirtualTime();
   readonly contacts: ContactChange[] = [];
   readonly profiles: { userId: UserId; updateTimeMs: number }[] = [];
-  readonly told: string[] = [];
+  readonly notified: string[] = [];
   readonly commands: Uint8Array[] = [];
   settled = 0;
   isAway = false;
-  refusal: ParleyError | undefined;
+  rejection: ParleyError | undefined;
   readonly watch = new UserWatcher({
     identity: () => ({
       listEventsSince: async (timeMs) => {
@@ -35,12 +35,12 @@ class Fixture {
     stores: () => ({
       command: ((bytes, done) => {
         this.commands.push(bytes);
-        done(this.refusal ?? ({} as never));
+        done(this.rejection ?? ({} as never));
       }) as Stores['command'],
     }),
     notifyGateway: (events: UserEvents) => {
-      for (const { userId, state } of events.contacts) this.told.push(`${userId} ${state}`);
-      for (const { userId } of events.profiles) this.told.push(userId);
+      for (const { userId, state } of events.contacts) this.notified.push(`${userId} ${state}`);
+      for (const { userId } of events.profiles) this.notified.push(userId);
       return Promise.resolve();
     },
     clock: this.time,
@@ -67,10 +67,10 @@ describe('user updates', () => {
     fixture.set('friend', 30_000);
     fixture.profiles.push({ userId: BOB, updateTimeMs: fixture.time.nowMs() });
     for (let i = 0; i < 3; i++) await fixture.second();
-    assert.deepEqual(fixture.told, [`${BOB} friend`, BOB]);
+    assert.deepEqual(fixture.notified, [`${BOB} friend`, BOB]);
     fixture.set('none');
     for (let i = 0; i < 100; i++) await fixture.second();
-    assert.deepEqual(fixture.told.slice(2), [`${BOB} none`]);
+    assert.deepEqual(fixture.notified.slice(2), [`${BOB} none`]);
   });
 
   it('are delayed but not lost while the database is unavailable', async () => {
@@ -78,10 +78,10 @@ describe('user updates', () => {
     fixture.isAway = true;
     fixture.set('blocked');
     for (let i = 0; i < 300; i++) await fixture.second();
-    assert.deepEqual([fixture.told, fixture.settled], [[], 0]);
+    assert.deepEqual([fixture.notified, fixture.settled], [[], 0]);
     fixture.isAway = false;
     await fixture.second();
-    assert.deepEqual([fixture.told, fixture.settled], [[`${BOB} blocked`], 1]);
+    assert.deepEqual([fixture.notified, fixture.settled], [[`${BOB} blocked`], 1]);
   });
 
   it('send a block as a command to the direct conversation’s log, and return a rejection to the caller', async () => {
@@ -91,7 +91,7 @@ describe('user updates', () => {
     assert.ok(command.kind === COMMAND_KIND.setBlock && command.blocked);
     const [ann, bob] = [ANN, BOB].map((id) => parseId('usr', id, 'id')) as [Uint8Array, Uint8Array];
     assert.deepEqual(Buffer.from(command.key), Buffer.from(directConversationRaw(ann, bob)));
-    fixture.refusal = new ParleyError('SHARD_UNAVAILABLE', 'nobody leads');
+    fixture.rejection = new ParleyError('SHARD_UNAVAILABLE', 'nobody leads');
     await assert.rejects(fixture.watch.propagateContact(fixture.set('none')), /nobody leads/);
     await fixture.watch.stop();
   });

@@ -81,7 +81,7 @@ describe('admin authorization over HTTP', () => {
   let dispatcher: AdminDispatcher;
   let acts: AuditEvent[];
   let called: string[];
-  let isAuditAway: boolean;
+  let isAuditDown: boolean;
   let users: Map<
     string,
     { role: string; disableTimeMs?: number; username: string; userId: string }
@@ -91,7 +91,7 @@ describe('admin authorization over HTTP', () => {
     time = new VirtualTime();
     acts = [];
     called = [];
-    isAuditAway = false;
+    isAuditDown = false;
     users = new Map();
     const administration = {
       user: (named: string) => {
@@ -112,7 +112,7 @@ describe('admin authorization over HTTP', () => {
       audit: {
         enqueue: (act) => void acts.push(act),
         record: (act) => {
-          if (isAuditAway) return Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'away'));
+          if (isAuditDown) return Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'away'));
           acts.push(act);
           return Promise.resolve(`entry ${acts.length}`);
         },
@@ -122,13 +122,13 @@ describe('admin authorization over HTTP', () => {
     });
     operators = new OperatorAuthorizer({
       desk: dispatcher,
-      identity: () => ({ verifyServiceToken: (text) => Promise.resolve(tokenOf(text)) }),
+      identity: () => ({ verifyServiceToken: (text) => Promise.resolve(verifyToken(text)) }),
       administration: () => administration,
       clock: time,
     });
   });
 
-  function tokenOf(text: string): ServiceToken {
+  function verifyToken(text: string): ServiceToken {
     if (text === 'revoked') throw new ParleyError('TOKEN_INVALID', 'unknown or revoked');
     const scopes = text.split(' ') as unknown as ServiceToken['scopes'];
     return { tokenId: 'ci', name: 'CI', scopes, createTimeMs: 0 };
@@ -140,7 +140,11 @@ describe('admin authorization over HTTP', () => {
     return { userId, sessionId: newId('ses', time.nowMs()) };
   }
 
-  async function ask(method: string, caller: Partial<OperatorCall>, request = {}): Promise<string> {
+  async function callMethod(
+    method: string,
+    caller: Partial<OperatorCall>,
+    request = {},
+  ): Promise<string> {
     const descriptor = ADMIN_METHODS.find(({ name }) => name === method) ?? assert.fail(method);
     const blank = { address: '203.0.113.7', userId: '', sessionId: '', serviceToken: '' };
     const bytes = requestCodec(descriptor).encode(request);
@@ -157,13 +161,13 @@ describe('admin authorization over HTTP', () => {
     const user = person('');
     const former = person('admin', { disableTimeMs: 1 });
     for (const { name } of ADMIN_METHODS) {
-      assert.equal(await ask(name, user), 'ROLE_REQUIRED', name);
-      assert.equal(await ask(name, former), 'ROLE_REQUIRED', name);
-      assert.equal(await ask(name, { serviceToken: 'broker chat' }), 'SCOPE_REQUIRED', name);
-      assert.equal(await ask(name, { serviceToken: 'revoked' }), 'TOKEN_INVALID', name);
+      assert.equal(await callMethod(name, user), 'ROLE_REQUIRED', name);
+      assert.equal(await callMethod(name, former), 'ROLE_REQUIRED', name);
+      assert.equal(await callMethod(name, { serviceToken: 'broker chat' }), 'SCOPE_REQUIRED', name);
+      assert.equal(await callMethod(name, { serviceToken: 'revoked' }), 'TOKEN_INVALID', name);
       assert.deepEqual(called.splice(0), [], name);
-      assert.equal(await ask(name, fresh), 'done', name);
-      assert.equal(await ask(name, { serviceToken: 'admin' }), 'done', name);
+      assert.equal(await callMethod(name, fresh), 'done', name);
+      assert.equal(await callMethod(name, { serviceToken: 'admin' }), 'done', name);
       assert.equal(called.splice(0).length, 2, name);
     }
   });
@@ -171,36 +175,40 @@ describe('admin authorization over HTTP', () => {
   it('lets an account view and manage after 15 minutes, but not grant access', async () => {
     const admin = person('admin');
     await time.advance(15 * MINUTE);
-    assert.equal(await ask('SetUserRole', admin), 'done');
+    assert.equal(await callMethod('SetUserRole', admin), 'done');
     await time.advance(1);
     for (const { name } of ADMIN_METHODS)
-      assert.equal(await ask(name, admin), GRAVE.has(name) ? 'STEP_UP_REQUIRED' : 'done', name);
+      assert.equal(
+        await callMethod(name, admin),
+        GRAVE.has(name) ? 'STEP_UP_REQUIRED' : 'done',
+        name,
+      );
     const again = { ...admin, sessionId: newId('ses', time.nowMs()) };
-    for (const name of GRAVE) assert.equal(await ask(name, again), 'done', name);
+    for (const name of GRAVE) assert.equal(await callMethod(name, again), 'done', name);
   });
 
   it('R192 audits every call, including rejected ones, but skips a repeated read for ten minutes', async () => {
     for (const { name, localName } of ADMIN_METHODS) {
       const act = `admin.${localName.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
-      await ask(name, { serviceToken: 'chat' });
-      await ask(name, { serviceToken: 'admin' });
+      await callMethod(name, { serviceToken: 'chat' });
+      await callMethod(name, { serviceToken: 'admin' });
       const [refused, ...rest] = outcomes();
       assert.equal(refused, `${act} SCOPE_REQUIRED`);
       assert.equal(rest.at(-1), `${act} done`, name);
       acts = [];
     }
-    await ask('ListUsers', { serviceToken: 'admin' });
-    await ask('ListUsers', { serviceToken: 'admin' }, { search: 'ana' });
+    await callMethod('ListUsers', { serviceToken: 'admin' });
+    await callMethod('ListUsers', { serviceToken: 'admin' }, { search: 'ana' });
     assert.deepEqual(outcomes(), ['admin.list-users done'], 'another look');
     await time.advance(10 * MINUTE);
-    await ask('ListUsers', { serviceToken: 'admin' });
+    await callMethod('ListUsers', { serviceToken: 'admin' });
     assert.equal(acts.length, 2);
   });
 
   it('does nothing if the audit entry cannot be written, except for infrastructure-only operations', async () => {
-    isAuditAway = true;
+    isAuditDown = true;
     for (const { name } of ADMIN_METHODS) {
-      const isDone = (await ask(name, { serviceToken: 'admin' })) === 'done';
+      const isDone = (await callMethod(name, { serviceToken: 'admin' })) === 'done';
       assert.equal(isDone, MACHINE.has(name), name);
     }
     assert.ok(
@@ -212,7 +220,7 @@ describe('admin authorization over HTTP', () => {
     const admin = person('admin');
     const ana = person('');
     const named = users.get(ana.userId ?? '')?.username ?? '';
-    await ask('ResetPassword', admin, { user: named, password: 'correct horse battery' });
+    await callMethod('ResetPassword', admin, { user: named, password: 'correct horse battery' });
     assert.deepEqual(acts, [
       {
         act: 'admin.reset-password',
@@ -229,7 +237,7 @@ describe('admin authorization over HTTP', () => {
   it('writes an audit entry for each conversation that an import writes to', async () => {
     const admin = person('admin');
     for (const conversationId of ['cnv_a', 'cnv_b', 'cnv_a'])
-      await ask('ImportRows', admin, { conversationId });
+      await callMethod('ImportRows', admin, { conversationId });
     assert.deepEqual(
       acts.filter(({ outcome }) => outcome === 'begun').map(({ about }) => about),
       ['cnv_a', 'cnv_b'],
@@ -237,7 +245,7 @@ describe('admin authorization over HTTP', () => {
   });
 
   it("omits a new account's name from the audit entry, because erasure must remove the name", async () => {
-    await ask('CreateUser', person('admin'), { username: 'dora', displayName: 'Dora Pike' });
+    await callMethod('CreateUser', person('admin'), { username: 'dora', displayName: 'Dora Pike' });
     assert.deepEqual(outcomes(), ['admin.create-user begun', 'admin.create-user done']);
     assert.doesNotMatch(JSON.stringify(acts), /dora/i);
   });
@@ -248,7 +256,7 @@ describe('admin authorization over HTTP', () => {
       'https://KEY:hidden@s3.example.org/b?region=eu',
       'signup=closed',
     ];
-    await ask('SetSettings', person('admin'), { set });
+    await callMethod('SetSettings', person('admin'), { set });
     assert.deepEqual(acts[0]?.details, { set: ['PARLEY_SMTP_URL=…', '…', 'signup=closed'] });
   });
 
@@ -261,7 +269,7 @@ describe('admin authorization over HTTP', () => {
       'kafka://parley:hidden?x@one/chat': 'an invalid URL',
       'postgres://parley:hidden/x@db/chat': 'an invalid URL',
     };
-    for (const url of Object.keys(shown)) await ask('MoveLogs', admin, { url });
+    for (const url of Object.keys(shown)) await callMethod('MoveLogs', admin, { url });
     assert.deepEqual(
       acts.map(({ details }) => details),
       Object.values(shown).map((url) => ({ url })),
@@ -271,8 +279,8 @@ describe('admin authorization over HTTP', () => {
   it('does not let a non-operator flood the audit log with distinct requests', async () => {
     const user = person('');
     for (let i = 0; i < 20; i++) {
-      await ask('ListUsers', user, { search: `${i}` });
-      await ask('ResetPassword', user, { user: `somebody-${i}` });
+      await callMethod('ListUsers', user, { search: `${i}` });
+      await callMethod('ResetPassword', user, { user: `somebody-${i}` });
     }
     assert.deepEqual(
       acts.map(({ about, details }) => [about, details]),

@@ -86,7 +86,7 @@ describe('the admin command socket', () => {
   });
 
   it('replaces a socket left behind by a killed server', async () => {
-    await leaveSocket(place);
+    await createStaleSocket(place);
     assert.equal(await connections(place), 0, 'nobody answers behind it: no server runs');
     await serveIn(place);
     assert.equal(await connections(place), 7);
@@ -121,10 +121,10 @@ describe('the admin command socket', () => {
 
   it('returns an error with its reason and message', async () => {
     await serveIn(place);
-    const asked = withAdmin(defaultConfig({ dataDir: place }), (admin) =>
+    const request = withAdmin(defaultConfig({ dataDir: place }), (admin) =>
       admin.getUser({ user: 'ana' }),
     );
-    await assert.rejects(asked, (error: unknown) => {
+    await assert.rejects(request, (error: unknown) => {
       assert.ok(error instanceof ParleyError);
       assert.deepEqual([error.reason, error.message], ['USER_UNKNOWN', 'nobody: look']);
       return true;
@@ -133,7 +133,7 @@ describe('the admin command socket', () => {
 });
 
 /** Simulates SIGKILL: the socket file remains, but nothing listens on it. */
-async function leaveSocket(dataDir: string): Promise<void> {
+async function createStaleSocket(dataDir: string): Promise<void> {
   const socket = getAdminSocketPath(dataDir);
   const killed: Server = createServer();
   await new Promise<void>((done) => killed.listen(`${socket}.made`, done));

@@ -19,7 +19,7 @@ import { NODE_METHODS } from '../links/node-methods.ts';
 const LAST_FIELD_BEFORE = 15;
 
 /** Creates the service for node 1 of a two-node cluster, or for a standalone node. `answer` is the other node's response. */
-function service(
+function createService(
   answer: Uint8Array | ParleyError,
   isAlone = false,
   more: Partial<Config> = {},
@@ -68,7 +68,7 @@ function service(
 describe('cluster admin service', () => {
   it('uses the known fields when a newer node reports fields that this node cannot read', async () => {
     const unreachable = async (answer: number[]): Promise<string | undefined> => {
-      const { nodes = [] } = await service(Uint8Array.from(answer)).getCluster({});
+      const { nodes = [] } = await createService(Uint8Array.from(answer)).getCluster({});
       const [, other] = nodes;
       return other !== undefined && 'unreachable' in other ? other.unreachable : undefined;
     };
@@ -81,7 +81,7 @@ describe('cluster admin service', () => {
   it('sends reports that the previous version can read, so that it can find a node to drain to', async () => {
     const [getNode] = NODE_METHODS;
     assert.ok(getNode !== undefined);
-    const answer = await service(new Uint8Array()).handle(getNode.name, new Uint8Array());
+    const answer = await createService(new Uint8Array()).handle(getNode.name, new Uint8Array());
     const { state } = fromBinary(NodeReportSchema, answer);
     assert.ok(state !== undefined);
     const reader = new BinaryReader(toBinary(NodeStateSchema, state));
@@ -93,13 +93,13 @@ describe('cluster admin service', () => {
   });
 
   it('does not drain the last node that serves clients', async () => {
-    const away = new ParleyError('SHARD_UNAVAILABLE', 'nobody answers');
+    const unavailable = new ParleyError('SHARD_UNAVAILABLE', 'nobody answers');
     await assert.rejects(
-      async () => service(away).drainNode({ node: 1 }),
+      async () => createService(unavailable).drainNode({ node: 1 }),
       /no other node currently serves/,
     );
     await assert.rejects(
-      async () => service(away, true).drainNode({ node: 1 }),
+      async () => createService(unavailable, true).drainNode({ node: 1 }),
       /no other node currently serves/,
     );
   });
@@ -109,41 +109,45 @@ describe('cluster admin service', () => {
     const state = { notReady: [], drained: false, roles };
     const broker = getCodec(NodeReportSchema).encode({ state });
     const gateway: Partial<Config> = { roles: ['gateway'], clusterNodes: ['2=127.0.0.1:2'] };
-    const asked = service(broker, false, { ...gateway, clusterGateways: ['1=127.0.0.1:1'] });
+    const queried = createService(broker, false, {
+      ...gateway,
+      clusterGateways: ['1=127.0.0.1:1'],
+    });
     await assert.rejects(
-      async () => asked.drainNode({ node: 1 }),
+      async () => queried.drainNode({ node: 1 }),
       /no other node currently serves clients, so node 1/,
     );
     const both = getCodec(NodeReportSchema).encode({ state: { ...state, roles: [] } });
-    const other = service(both, false, { ...gateway, clusterGateways: ['1=127.0.0.1:1'] });
+    const other = createService(both, false, { ...gateway, clusterGateways: ['1=127.0.0.1:1'] });
     assert.deepEqual(await other.drainNode({ node: 1 }), { changed: true });
   });
 
   it('delays a new feature level for nodes that do not support it or do not respond', async () => {
-    const levelOf = (level: number): Uint8Array => getCodec(FeatureLevelSchema).encode({ level });
+    const encodeLevel = (level: number): Uint8Array =>
+      getCodec(FeatureLevelSchema).encode({ level });
     const old = new ParleyError('PROTOCOL_UNSUPPORTED', 'no method GetFeatureLevel');
-    const asked = [levelOf(FEATURE_LEVEL_MAX), levelOf(FEATURE_LEVEL_MAX - 1), old];
-    const known = asked.map((answer) => service(answer).haveAllReached(FEATURE_LEVEL_MAX));
+    const queried = [encodeLevel(FEATURE_LEVEL_MAX), encodeLevel(FEATURE_LEVEL_MAX - 1), old];
+    const known = queried.map((answer) => createService(answer).haveAllReached(FEATURE_LEVEL_MAX));
     assert.deepEqual(await Promise.all(known), [true, false, false]);
   });
 
   it('delays a new feature level while a node holds the upgrade, even a standalone node', async () => {
     const other = getCodec(FeatureLevelSchema).encode({ level: FEATURE_LEVEL_MAX });
     for (const isAlone of [false, true]) {
-      const held = service(other, isAlone, {}, FEATURE_LEVEL_MAX - 1);
+      const held = createService(other, isAlone, {}, FEATURE_LEVEL_MAX - 1);
       assert.deepEqual(await held.getFeatureLevel({}), { level: FEATURE_LEVEL_MAX - 1 });
       assert.equal(await held.haveAllReached(FEATURE_LEVEL_MAX), false);
     }
   });
 
   it('does not advertise an address that the operator has not configured', async () => {
-    const urlOf = async (more: Partial<Config>): Promise<string | undefined> => {
-      const { state } = await service(new Uint8Array(), true, more).getNode({});
+    const getUrl = async (more: Partial<Config>): Promise<string | undefined> => {
+      const { state } = await createService(new Uint8Array(), true, more).getNode({});
       return state !== undefined && 'gatewayUrl' in state ? state.gatewayUrl : undefined;
     };
-    assert.equal(await urlOf({ host: '0.0.0.0' }), '');
-    assert.equal(await urlOf({ publicUrl: 'https://chat.example' }), 'https://chat.example');
+    assert.equal(await getUrl({ host: '0.0.0.0' }), '');
+    assert.equal(await getUrl({ publicUrl: 'https://chat.example' }), 'https://chat.example');
     const own = { publicUrl: 'https://chat.example', gatewayUrl: 'https://gw1.example' };
-    assert.equal(await urlOf(own), 'https://gw1.example');
+    assert.equal(await getUrl(own), 'https://gw1.example');
   });
 });

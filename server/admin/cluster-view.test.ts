@@ -26,8 +26,12 @@ function nodeResult(
 
 describe('the cluster as one node sees it', () => {
   it("is assembled from each leader's report, including information about unresponsive nodes", () => {
-    const away = { ...nodeResult(3, []), answer: 'no response from host-3' };
-    const { nodes, shards } = buildClusterView([nodeResult(1, [0, 1]), nodeResult(2, [2]), away]);
+    const unreachable = { ...nodeResult(3, []), answer: 'no response from host-3' };
+    const { nodes, shards } = buildClusterView([
+      nodeResult(1, [0, 1]),
+      nodeResult(2, [2]),
+      unreachable,
+    ]);
     assert.deepEqual(
       shards.map(({ leader }) => leader),
       [1, 1, 2, 0],

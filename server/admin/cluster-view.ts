@@ -66,7 +66,7 @@ function collectShards(results: readonly NodeResult[]): Plain<pb.ClusterShard>[]
  * The node read its clock at some point between the request and the response, so only count the offset that falls
  * outside that interval.
  */
-function clockAheadMs({ askedMs, answeredMs }: NodeResult, timeMs: number): number {
+function clockAheadMs({ askedMs: requestedMs, answeredMs }: NodeResult, timeMs: number): number {
   if (timeMs > answeredMs) return timeMs - answeredMs;
-  return timeMs < askedMs ? timeMs - askedMs : 0;
+  return timeMs < requestedMs ? timeMs - requestedMs : 0;
 }

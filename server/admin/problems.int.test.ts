@@ -9,7 +9,10 @@ import { generateAuthority } from '../links/node-certificates.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { findCertificateProblems, findProviderProblems, findProblems } from './problems.ts';
 
-const words = (samples: Readonly<Record<string, number>>, syncs: readonly number[] = []): string =>
+const describeProblems = (
+  samples: Readonly<Record<string, number>>,
+  syncs: readonly number[] = [],
+): string =>
   findProblems(
     Object.entries(samples).map(([name, value]) => gauge(name, '', value)),
     syncs.map((tookMs) => ({ what: 'disk', endTimeMs: 0, tookMs })),
@@ -20,15 +23,18 @@ const words = (samples: Readonly<Record<string, number>>, syncs: readonly number
 describe('node self-diagnosis', () => {
   it('reports nothing when healthy, and ignores a single slow sync', () => {
     const well = { parley_push_places_away: 0, parley_search_lag_seconds: 30 };
-    assert.equal(words(well, [250]), '');
+    assert.equal(describeProblems(well, [250]), '');
   });
 
   it('reports problems with push services, webhooks, search and the disk', () => {
-    assert.match(words({ parley_push_places_away: 1 }), /^cannot deliver notifications/);
-    assert.match(words({ parley_webhooks_paused: 2 }), /^has paused a webhook/);
-    assert.match(words({ parley_search_lag_seconds: 601 }), /^cannot search new messages/);
-    assert.match(words({}, [1900]), /^has a slow disk: 1 syncs .* the longest 1\.9 s$/);
-    assert.match(words({}, [250, 300, 210]), /3 syncs .* the longest 0\.3 s$/);
+    assert.match(describeProblems({ parley_push_places_away: 1 }), /^cannot deliver notifications/);
+    assert.match(describeProblems({ parley_webhooks_paused: 2 }), /^has paused a webhook/);
+    assert.match(
+      describeProblems({ parley_search_lag_seconds: 601 }),
+      /^cannot search new messages/,
+    );
+    assert.match(describeProblems({}, [1900]), /^has a slow disk: 1 syncs .* the longest 1\.9 s$/);
+    assert.match(describeProblems({}, [250, 300, 210]), /3 syncs .* the longest 0\.3 s$/);
   });
 
   it('reports an SSO provider that failed within the last hour', () => {

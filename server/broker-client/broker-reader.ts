@@ -124,7 +124,7 @@ export class BrokerReader implements BrokerQueries {
   }
 
   get standing(): BrokerJournal {
-    const standing = this.#createQuery(
+    const queryState = this.#createQuery(
       'Link.Standing',
       link.StandingQuerySchema,
       link.StandingAnswerSchema,
@@ -132,7 +132,7 @@ export class BrokerReader implements BrokerQueries {
     return {
       ...this.#createJournal({}),
       standing: (conversation, reached) =>
-        standing(conversation, { conversation, ...reached }).catch((thrown: unknown) => {
+        queryState(conversation, { conversation, ...reached }).catch((thrown: unknown) => {
           if (thrown instanceof ParleyError && thrown.reason === 'CONVERSATION_UNKNOWN')
             return undefined;
           throw thrown;
@@ -238,7 +238,7 @@ export class BrokerReader implements BrokerQueries {
     );
     const stores = this.#stores;
     return {
-      ...(stores instanceof MainStores ? { listen: (heard) => stores.listen(heard) } : {}),
+      ...(stores instanceof MainStores ? { listen: (listener) => stores.listen(listener) } : {}),
       readChanges: (shard, after) => journal(getSettingsKey(shard), { shard, after, ...wanted }),
       stored: (shard, after) => stored(getSettingsKey(shard), { shard, after }),
     };

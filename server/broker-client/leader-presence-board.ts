@@ -27,7 +27,7 @@ export class LeaderPresenceBoard implements StatusSource {
   }
 
   async pollChanges(): ReturnType<StatusSource['pollChanges']> {
-    const people: UserStatus[] = [];
+    const users: UserStatus[] = [];
     let isReset = false;
     for (const [store, shard] of this.#findLeaders()) {
       const since = this.#positions.get(store);
@@ -39,9 +39,9 @@ export class LeaderPresenceBoard implements StatusSource {
       isReset ||= since === undefined || answer === undefined || answer.anew;
       if (answer === undefined || answer.anew) this.#positions.delete(store);
       else this.#positions.set(store, answer.through);
-      people.push(...(answer?.states ?? []).map(toUserStatus));
+      users.push(...(answer?.states ?? []).map(toUserStatus));
     }
-    return { isAnew: isReset, people };
+    return { isAnew: isReset, people: users };
   }
 
   async filterOnline(users: readonly string[]): Promise<ReadonlySet<string>> {

@@ -27,19 +27,19 @@ describe('a node without data', () => {
 
   /** `rounds` holds successive responses from the other nodes. The last round repeats forever. */
   async function find(node: number, rounds: (Introduction | undefined)[][]): Promise<number> {
-    let asked = 0;
+    let requestCount = 0;
     await discoverCluster({
       dataDir,
       node,
       nodes: [1, 2, 3],
       fetchIntroduction: (other) => {
-        const round = rounds[Math.min(Math.floor(asked++ / 2), rounds.length - 1)] ?? [];
+        const round = rounds[Math.min(Math.floor(requestCount++ / 2), rounds.length - 1)] ?? [];
         return Promise.resolve(round[[1, 2, 3].filter((one) => one !== node).indexOf(other)]);
       },
-      isStopping: () => asked > 10,
+      isStopping: () => requestCount > 10,
       log: NOOP_LOGGER,
     });
-    return asked / 2;
+    return requestCount / 2;
   }
 
   it('bootstraps the cluster if all other nodes are also new and it has the lowest number', async () => {

@@ -5,7 +5,7 @@ import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { Introduction } from '../links/node-links.ts';
 import { RecoveryWatch } from './recovery-watch.ts';
 
-function nodeOf(clusterId: string, epoch: number): Introduction {
+function createIntroduction(clusterId: string, epoch: number): Introduction {
   return { clusterFile: JSON.stringify({ clusterId, epoch }), isFounding: false };
 }
 
@@ -15,20 +15,20 @@ describe('a broker node', () => {
   let ofSecond: Introduction | undefined;
   /** The response that node 3 returns. */
   let answer: Introduction | Error | undefined;
-  let asked: number;
+  let requestCount: number;
   let linked: number[];
   let ends: number;
   let errors: string[];
 
   beforeEach(() => {
-    [time, answer, asked, ends, errors] = [new VirtualTime(), undefined, 0, 0, []];
+    [time, answer, requestCount, ends, errors] = [new VirtualTime(), undefined, 0, 0, []];
     [linked, ofSecond] = [[], undefined];
     watch = new RecoveryWatch({
       others: [2, 3],
       getLinkedNodes: () => Promise.resolve(linked),
-      getLocalIntroduction: () => nodeOf('aa', 5),
+      getLocalIntroduction: () => createIntroduction('aa', 5),
       fetchIntroduction: async (node) => {
-        asked++;
+        requestCount++;
         if (answer instanceof Error) throw answer;
         return node === 3 ? answer : ofSecond;
       },
@@ -39,7 +39,7 @@ describe('a broker node', () => {
   });
 
   it('exits with the reason, without opening a log, if the cluster was recovered without it', async () => {
-    answer = nodeOf('aa', 6);
+    answer = createIntroduction('aa', 6);
     await assert.rejects(watch.assertCurrentEpoch(), /will not open its logs/);
     assert.equal(ends, 1);
     assert.match(errors.join(), /from before the cluster was recovered.*move its data directory/);
@@ -50,25 +50,30 @@ describe('a broker node', () => {
     answer = new Error('the thread is busy');
     await time.advance(10_000);
     assert.equal(ends, 0);
-    answer = nodeOf('aa', 6);
+    answer = createIntroduction('aa', 6);
     await time.advance(2000);
     assert.equal(ends, 1);
   });
 
   it('keeps running alongside nodes from its own epoch, an older epoch, another cluster or no cluster', async () => {
     const empty = { clusterFile: '', isFounding: false };
-    for (answer of [nodeOf('aa', 5), nodeOf('aa', 4), nodeOf('bb', 6), empty]) {
+    for (answer of [
+      createIntroduction('aa', 5),
+      createIntroduction('aa', 4),
+      createIntroduction('bb', 6),
+      empty,
+    ]) {
       await watch.assertCurrentEpoch();
       await time.advance(2000);
     }
-    assert.deepEqual([ends, errors, asked], [0, [], 16]);
+    assert.deepEqual([ends, errors, requestCount], [0, [], 16]);
   });
 
   it('exits if most nodes belong to the same other cluster, but not if they disagree', async () => {
-    [answer, ofSecond] = [nodeOf('bb', 1), nodeOf('cc', 1)];
+    [answer, ofSecond] = [createIntroduction('bb', 1), createIntroduction('cc', 1)];
     await watch.assertCurrentEpoch();
     assert.equal(ends, 0);
-    ofSecond = nodeOf('bb', 1);
+    ofSecond = createIntroduction('bb', 1);
     await time.advance(2000);
     assert.equal(ends, 1);
     assert.match(errors.join(), /belongs to a different cluster/);
@@ -78,18 +83,18 @@ describe('a broker node', () => {
     linked = [2, 3];
     await watch.assertCurrentEpoch();
     await time.advance(10_000);
-    assert.equal(asked, 0);
+    assert.equal(requestCount, 0);
     linked = [2];
     await time.advance(2000);
-    assert.equal(asked, 1);
+    assert.equal(requestCount, 1);
   });
 
   it('queries no nodes before it is admitted or after it stops', async () => {
     await time.advance(10_000);
-    assert.equal(asked, 0);
+    assert.equal(requestCount, 0);
     await watch.assertCurrentEpoch();
     watch.stop();
     await time.advance(10_000);
-    assert.equal(asked, 2);
+    assert.equal(requestCount, 2);
   });
 });

@@ -47,7 +47,7 @@ export interface SecretEntry extends EntryBase {
 export type ConfigEntry = IntegerEntry | ChoiceEntry<string> | TextEntry | ListEntry | SecretEntry;
 
 /** Maps a setting's value type to its entry type. */
-export type EntryOf<T> = T extends number
+export type EntryForType<T> = T extends number
   ? IntegerEntry
   : T extends Secret
     ? SecretEntry

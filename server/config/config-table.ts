@@ -13,7 +13,7 @@ import {
   path,
   siteUrl,
   text,
-  type EntryOf,
+  type EntryForType,
 } from './config-entry.ts';
 import type { Secret } from '../../services/system/secret.ts';
 import { DAY, GIB, KIB, MIB, MINUTE } from '../../core/units.ts';
@@ -157,7 +157,7 @@ export interface Config {
   readonly connectionsMax: number;
 }
 
-type ConfigTable = { readonly [N in keyof Config]: EntryOf<Config[N]> };
+type ConfigTable = { readonly [N in keyof Config]: EntryForType<Config[N]> };
 
 /** Matches a node number followed by the address that other nodes use to reach that node. */
 export const CLUSTER_NODE: RegExp = /^(\d{1,3})=([A-Za-z0-9.:_-]+:\d{1,5})$/;

@@ -22,7 +22,7 @@ function load(given: Partial<ConfigSources>): LoadedConfig {
   return loadConfig({ flags: [], env: {}, workingDir: '/srv', readText, ...given });
 }
 
-function problemsOf(given: Partial<ConfigSources>): string[] {
+function getProblems(given: Partial<ConfigSources>): string[] {
   try {
     load(given);
   } catch (thrown) {
@@ -36,7 +36,7 @@ function problemsOf(given: Partial<ConfigSources>): string[] {
 describe('configuration', () => {
   it('rejects a public URL with a path at startup instead of serving a blank page', () => {
     const env = { PARLEY_PUBLIC_URL: 'https://example.org/chat' };
-    const [problem = ''] = problemsOf({ env });
+    const [problem = ''] = getProblems({ env });
     assert.match(problem, /PARLEY_PUBLIC_URL.* is not a valid URL without a path/);
     const { config } = load({ env: { PARLEY_PUBLIC_URL: 'https://chat.example.org:8443/' } });
     assert.equal(config.publicUrl, 'https://chat.example.org:8443/');
@@ -47,7 +47,7 @@ describe('configuration', () => {
       env: { PARLEY_SEND_HOOK_URL: url, PARLEY_SEND_HOOK_SECRET: 'a secret of the operator' },
     });
     assert.match(
-      problemsOf(settings('https://me:word@rules.example/'))[0] ?? '',
+      getProblems(settings('https://me:word@rules.example/'))[0] ?? '',
       /SEND_HOOK_URL.* without a user name/,
     );
     const url = 'http://10.0.0.7:9000/check?for=a@b';
@@ -110,7 +110,7 @@ describe('configuration', () => {
     for (const [title, env, problem] of cases)
       it(title, () => {
         if (problem === undefined) load({ env });
-        else assert.match(problemsOf({ env }).join('\n'), problem);
+        else assert.match(getProblems({ env }).join('\n'), problem);
       });
   });
 
@@ -128,7 +128,7 @@ describe('configuration', () => {
   });
 
   it('reports every problem at once, with the name that was used to set it', () => {
-    const problems = problemsOf({
+    const problems = getProblems({
       env: {
         PARLEY_HTTP_PORT: '70000',
         PARLEY_SIGNUP: 'maybe',
@@ -154,33 +154,33 @@ describe('configuration', () => {
 
   it('rejects settings that contradict each other', () => {
     assert.match(
-      problemsOf({ env: { PARLEY_FRAME_RATE: '500', PARLEY_FRAME_BURST: '10' } }).join(),
+      getProblems({ env: { PARLEY_FRAME_RATE: '500', PARLEY_FRAME_BURST: '10' } }).join(),
       /PARLEY_FRAME_RATE must not exceed PARLEY_FRAME_BURST/,
     );
-    assert.match(problemsOf({ env: { PARLEY_KEY_FILE: '/srv/data/key' } }).join(), /every backup/);
-    assert.match(problemsOf({ env: { PARLEY_WS_PORT: '8080' } }).join(), /must differ/);
+    assert.match(getProblems({ env: { PARLEY_KEY_FILE: '/srv/data/key' } }).join(), /every backup/);
+    assert.match(getProblems({ env: { PARLEY_WS_PORT: '8080' } }).join(), /must differ/);
     const byName = {
       PARLEY_OIDC_ISSUER: 'https://login.example.org',
       PARLEY_OIDC_CLIENT_ID: 'parley',
       PARLEY_OIDC_LINK: 'username',
     };
-    assert.match(problemsOf({ env: byName }).join(), /anyone could register an account/);
+    assert.match(getProblems({ env: byName }).join(), /anyone could register an account/);
     for (const issuer of [
       'https://accounts.google.com',
       'https://login.microsoftonline.com/common/v2.0',
     ])
       for (const name of ['PARLEY_OIDC_USERNAME_DOMAIN', 'PARLEY_OIDC_TRUSTED_EMAIL_DOMAINS']) {
         const env = { ...byName, PARLEY_OIDC_ISSUER: issuer, [name]: 'example.org' };
-        assert.match(problemsOf({ env }).join(), /anyone can create an account/);
+        assert.match(getProblems({ env }).join(), /anyone can create an account/);
       }
     for (const pair of ['crew', 'crew=Crew', '=cnv_7e4hhjxxyfh6xtdvqg4yx3p9xt'])
       assert.match(
-        problemsOf({ env: { PARLEY_OIDC_CHAT_GROUPS: pair } }).join(),
+        getProblems({ env: { PARLEY_OIDC_CHAT_GROUPS: pair } }).join(),
         /is not a comma-separated list of pairs like crew=cnv_/,
       );
     assert.equal(load({ env: { ...byName, PARLEY_PASSWORDS: 'off' } }).config.signup, 'open');
     assert.match(
-      problemsOf({ env: { PARLEY_NODE_TLS_CA_FILE: 'ca.pem' } }).join(),
+      getProblems({ env: { PARLEY_NODE_TLS_CA_FILE: 'ca.pem' } }).join(),
       /PARLEY_NODE_TLS_CERT_FILE, .* must be set together/,
     );
   });
@@ -206,7 +206,7 @@ describe('configuration', () => {
   });
 
   it('reports a flag without a value instead of crashing', () => {
-    assert.match(problemsOf({ flags: ['--http-port'] }).join(), /--http-port/);
+    assert.match(getProblems({ flags: ['--http-port'] }).join(), /--http-port/);
   });
 
   it('prints a secret as [redacted] everywhere and has no flag for it', () => {
@@ -215,16 +215,16 @@ describe('configuration', () => {
     assert.equal(config.postgresUrl.reveal(), url);
     const seen = [inspect(config), JSON.stringify(config), `${config.postgresUrl.toString()}`];
     for (const text of seen) assert.ok(!text.includes('hunter2') && text.includes('[redacted]'));
-    assert.match(problemsOf({ flags: ['--postgres-url', url] }).join(), /unknown flag/);
+    assert.match(getProblems({ flags: ['--postgres-url', url] }).join(), /unknown flag/);
   });
 
   it('reads a secret from a file, and does not echo an invalid secret in the error', () => {
     const env = { PARLEY_POSTGRES_URL_FILE: 'pg' };
     const readText = (path: string): string => (path === '/srv/pg' ? 'postgres://x/y\n' : '');
     assert.equal(load({ env, readText }).config.postgresUrl.reveal(), 'postgres://x/y');
-    const wrong = problemsOf({ env: { PARLEY_POSTGRES_URL: 'mysql://hunter2' } }).join();
+    const wrong = getProblems({ env: { PARLEY_POSTGRES_URL: 'mysql://hunter2' } }).join();
     assert.ok(!wrong.includes('hunter2'));
-    const missing = problemsOf({
+    const missing = getProblems({
       env,
       readText: () => {
         throw Object.assign(new Error('no'), { code: 'ENOENT' });
@@ -268,7 +268,7 @@ describe('email settings', () => {
   it('report only the setting that is missing', () => {
     const PARLEY_SMTP_URL = 'smtp://mail.example.org';
     const requested = (env: Record<string, string>): readonly string[] | null =>
-      problemsOf({ env: { PARLEY_SMTP_URL, ...env } })
+      getProblems({ env: { PARLEY_SMTP_URL, ...env } })
         .join()
         .match(/PARLEY_(MAIL_FROM|PUBLIC_URL)/g);
     assert.deepEqual(requested({ PARLEY_MAIL_FROM: 'chat@example.org' }), ['PARLEY_PUBLIC_URL']);

@@ -12,7 +12,7 @@ type Cluster = Awaited<ReturnType<AdminCalls['getCluster']>>;
 
 const NODES = ['1=10.0.0.1:8082', '2=10.0.0.2:8082', '3=10.0.0.3:8082'];
 
-interface Around {
+interface ClusterState {
   /** The node list configured on node 2. */
   clusterNodes: readonly string[];
   drained: boolean;
@@ -23,8 +23,11 @@ interface Around {
 }
 
 /** Sets up a request to node 1 of a three-node cluster. Node 3 is the one being removed. */
-function members(more: Partial<Config> = {}): { readonly asked: Members; readonly around: Around } {
-  const around: Around = {
+function createMembers(more: Partial<Config> = {}): {
+  readonly requests: Members;
+  readonly around: ClusterState;
+} {
+  const around: ClusterState = {
     clusterNodes: NODES,
     drained: false,
     leader: 1,
@@ -37,7 +40,7 @@ function members(more: Partial<Config> = {}): { readonly asked: Members; readonl
     postgresUrl: new Secret('postgres://parley:pw@db/parley'),
     ...more,
   });
-  const asked = new Members({
+  const requests = new Members({
     config,
     secret: new Uint8Array(32).fill(5),
     shards: 1,
@@ -45,7 +48,7 @@ function members(more: Partial<Config> = {}): { readonly asked: Members; readonl
     nowMs: () => 0,
     random: REAL_RANDOM,
     getCluster: () => {
-      const { clusterNodes, drained, leader, isAway, well } = around;
+      const { clusterNodes, drained, leader, isAway: isUnavailable, well } = around;
       const state = (node: number): object => ({
         clusterNodes: node === 2 ? clusterNodes : NODES,
         clusterGateways: [],
@@ -57,26 +60,26 @@ function members(more: Partial<Config> = {}): { readonly asked: Members; readonl
         nodes: [1, 2, 3].map((node) => ({
           node,
           address: `10.0.0.${node}:8082`,
-          state: node === 2 && isAway ? undefined : state(node),
+          state: node === 2 && isUnavailable ? undefined : state(node),
         })),
         shards: [{ shard: 0, leader, stoppedNodes: [], followers }],
       } as unknown as Cluster);
     },
   });
-  return { asked, around };
+  return { requests, around };
 }
 
-async function welcomeOf(asked: Members, code: string): Promise<JoinPayload> {
+async function redeemCode(members: Members, code: string): Promise<JoinPayload> {
   const { secret } = parseCode(code);
-  const sealed = await asked.redeem(deriveProof(secret));
+  const sealed = await members.redeem(deriveProof(secret));
   return JSON.parse(Buffer.from(deriveCipher(secret).unwrap(sealed)).toString()) as JoinPayload;
 }
 
-const add = async (
-  asked: Members,
+const addNode = async (
+  members: Members,
   address: string,
 ): Promise<{ node: number; code: string; value: string; secrets: readonly string[] }> => {
-  const answer = await asked.addNode({ address, gateway: false });
+  const answer = await members.addNode({ address, gateway: false });
   const { node = 0, code = '', list, secrets = [] } = answer;
   return {
     node,
@@ -88,13 +91,13 @@ const add = async (
 
 describe('adding and removing nodes', () => {
   it('gives a new node the next number, the shared settings and the key file, but no machine-specific settings', async () => {
-    const { asked } = members({ groupMembersMax: 77, region: 'east', host: '10.0.0.1' });
-    const { node, code, value, secrets } = await add(asked, '10.0.0.4:8082');
+    const { requests } = createMembers({ groupMembersMax: 77, region: 'east', host: '10.0.0.1' });
+    const { node, code, value, secrets } = await addNode(requests, '10.0.0.4:8082');
     assert.equal(node, 4);
     assert.equal(value, [...NODES, '4=10.0.0.4:8082'].join(','));
     assert.deepEqual(secrets, ['PARLEY_POSTGRES_URL']);
     assert.equal(parseCode(code).address, '10.0.0.1:8082');
-    const { settings, keyFile } = await welcomeOf(asked, code);
+    const { settings, keyFile } = await redeemCode(requests, code);
     assert.deepEqual(settings, {
       PARLEY_NODE_ID: '4',
       PARLEY_CLUSTER_NODES: value,
@@ -105,57 +108,63 @@ describe('adding and removing nodes', () => {
   });
 
   it('adds a gateway to the gateway list', async () => {
-    const { asked } = members();
-    const { code = '', list } = await asked.addNode({ address: '10.0.0.4:8082', gateway: true });
+    const { requests } = createMembers();
+    const { code = '', list } = await requests.addNode({ address: '10.0.0.4:8082', gateway: true });
     assert.deepEqual(list, { name: 'PARLEY_CLUSTER_GATEWAYS', value: '4=10.0.0.4:8082' });
-    const { settings } = await welcomeOf(asked, code);
+    const { settings } = await redeemCode(requests, code);
     assert.equal(settings['PARLEY_ROLES'], 'gateway');
     assert.equal(settings['PARLEY_CLUSTER_NODES'], NODES.join(','));
   });
 
   it('allows one change at a time, and waits for nodes with different lists and for a node that just joined', async () => {
-    const { asked, around } = members();
-    const { code } = await add(asked, '10.0.0.4:8082');
+    const { requests, around } = createMembers();
+    const { code } = await addNode(requests, '10.0.0.4:8082');
     around.clusterNodes = [...NODES, '4=10.0.0.9:8082'];
-    await assert.rejects(welcomeOf(asked, code), /the node ID is taken: 4=10\.0\.0\.9:8082/);
-    await assert.rejects(add(asked, '10.0.0.5:8082'), /node 2 has a different node list/);
+    await assert.rejects(redeemCode(requests, code), /the node ID is taken: 4=10\.0\.0\.9:8082/);
+    await assert.rejects(addNode(requests, '10.0.0.5:8082'), /node 2 has a different node list/);
     around.clusterNodes = NODES;
-    await assert.rejects(add(asked, '10.0.0.5:8082'), /node 4 \(10\.0\.0\.4:8082\) has joined/);
-    assert.equal((await add(asked, '10.0.0.4:8082')).node, 4);
+    await assert.rejects(
+      addNode(requests, '10.0.0.5:8082'),
+      /node 4 \(10\.0\.0\.4:8082\) has joined/,
+    );
+    assert.equal((await addNode(requests, '10.0.0.4:8082')).node, 4);
   });
 
   it('gives a replacement machine the lost node’s number and leaves the lists unchanged', async () => {
-    const { asked, around } = members();
+    const { requests, around } = createMembers();
     around.isAway = true;
     const {
       node,
       code = '',
       list,
-    } = await asked.addNode({
+    } = await requests.addNode({
       address: '10.0.0.2:8082',
       gateway: false,
     });
     assert.deepEqual([node, list], [2, undefined]);
-    const { settings } = await welcomeOf(asked, code);
+    const { settings } = await redeemCode(requests, code);
     assert.equal(settings['PARLEY_CLUSTER_NODES'], NODES.join(','));
     await assert.rejects(
-      async () => asked.addNode({ address: '10.0.0.2:8082', gateway: true }),
+      async () => requests.addNode({ address: '10.0.0.2:8082', gateway: true }),
       /node 2 stores conversations/,
     );
   });
 
   it('rejects an invalid address, another node’s address, and a standalone server', async () => {
-    const { asked } = members();
-    await assert.rejects(add(asked, '10.0.0.4'), /is not a host:port/);
-    await assert.rejects(add(asked, '10.0.0.2:8082'), /node 2 already uses 10\.0\.0\.2:8082/);
-    const alone = members({ clusterNodes: [] }).asked;
-    await assert.rejects(add(alone, '10.0.0.4:8082'), /this is a standalone server/);
+    const { requests } = createMembers();
+    await assert.rejects(addNode(requests, '10.0.0.4'), /is not a host:port/);
+    await assert.rejects(
+      addNode(requests, '10.0.0.2:8082'),
+      /node 2 already uses 10\.0\.0\.2:8082/,
+    );
+    const alone = createMembers({ clusterNodes: [] }).requests;
+    await assert.rejects(addNode(alone, '10.0.0.4:8082'), /this is a standalone server/);
   });
 
   it('allows removing a node once it is drained and every shard has a majority without it', async () => {
-    const { asked, around } = members();
+    const { requests, around } = createMembers();
     const remove = async (node: number): ReturnType<Members['removeNode']> =>
-      asked.removeNode({ node });
+      requests.removeNode({ node });
     await assert.rejects(remove(3), /still active: run parley node drain 3/);
     around.drained = true;
     around.leader = 3;

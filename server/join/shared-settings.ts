@@ -31,8 +31,8 @@ export function buildNodeSettings(
   { node, address, roles }: NewNode,
 ): Readonly<Record<string, string>> {
   const isGateway = roles.includes('gateway');
-  const servesPeople = isGateway || roles.length === 0;
-  if (servesPeople && config.postgresUrl.isEmpty())
+  const servesUsers = isGateway || roles.length === 0;
+  if (servesUsers && config.postgresUrl.isEmpty())
     throw new ParleyError(
       'BAD_FIELD',
       'this node has no access to the accounts database, which the new node needs: use a gateway node (parley node list)',
@@ -47,7 +47,7 @@ export function buildNodeSettings(
   const shared = [...getNonDefaultSettings(config)].filter(
     ([name, text]) =>
       !OWN.has(name) &&
-      (servesPeople || name !== 'postgresUrl') &&
+      (servesUsers || name !== 'postgresUrl') &&
       ((name !== 'host' && name !== 'grpcHost') || ALL_ADDRESSES.includes(text)),
   );
   const all: readonly (readonly [Name, string])[] = [

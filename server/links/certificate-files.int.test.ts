@@ -15,11 +15,11 @@ describe('files written by parley ca', () => {
   afterEach(() => rmSync(root, { recursive: true }));
 
   const at = (...names: string[]): string => join(root, ...names);
-  const textOf = (...names: string[]): string => readFileSync(at(...names), 'utf8');
+  const readText = (...names: string[]): string => readFileSync(at(...names), 'utf8');
   const pemsIn = (folder: string): PemBundle => ({
-    cert: textOf(folder, 'cert.pem'),
-    key: textOf(folder, 'key.pem'),
-    ca: textOf(folder, 'ca.pem'),
+    cert: readText(folder, 'cert.pem'),
+    key: readText(folder, 'key.pem'),
+    ca: readText(folder, 'ca.pem'),
   });
   const issueBy = async (authority: string, folder: string): Promise<void> =>
     writeNodeCertificate(
@@ -27,7 +27,7 @@ describe('files written by parley ca', () => {
       { authority: await loadAuthority(at(authority)), days: 30 },
       REAL_CLOCK,
     );
-  const faultOf = (pems: PemBundle): string | undefined =>
+  const findProblem = (pems: PemBundle): string | undefined =>
     checkOwnCertificate(pems, 'host', REAL_CLOCK.nowMs());
 
   it('create the authority once and issue node certificates repeatedly', async () => {
@@ -36,10 +36,10 @@ describe('files written by parley ca', () => {
     await assert.rejects(createAuthority(at('ours'), REAL_CLOCK), /already exists/);
     await issueBy('ours', 'node-1');
     const first = pemsIn('node-1');
-    assert.equal(faultOf(first), undefined);
+    assert.equal(findProblem(first), undefined);
     await issueBy('ours', 'node-1');
     const second = pemsIn('node-1');
-    assert.equal(faultOf(second), undefined);
+    assert.equal(findProblem(second), undefined);
     assert.notEqual(second.cert, first.cert);
     assert.equal(second.ca, first.ca);
     await assert.rejects(loadAuthority(at('node-1')), { reason: 'BAD_FIELD' });
@@ -52,7 +52,7 @@ describe('files written by parley ca', () => {
     await createAuthority(at('ours'), REAL_CLOCK);
     await issueBy('ours', 'node-1');
     const moved = pemsIn('node-1');
-    assert.equal(faultOf(moved), undefined);
-    assert.equal(faultOf({ cert, key, ca: moved.ca }), undefined);
+    assert.equal(findProblem(moved), undefined);
+    assert.equal(findProblem({ cert, key, ca: moved.ca }), undefined);
   });
 });

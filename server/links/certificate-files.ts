@@ -7,7 +7,7 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Clock } from '../../core/clock.ts';
-import { messageOf, ParleyError } from '../../core/errors.ts';
+import { toErrorMessage, ParleyError } from '../../core/errors.ts';
 import { writeFileAtomic } from '../../services/system/atomic-write.ts';
 import {
   parseAuthority,
@@ -35,7 +35,7 @@ export async function loadAuthority(folder: string): Promise<Authority> {
   try {
     return await parseAuthority({ cert: read('ca.pem'), key: read('ca-key.pem') });
   } catch (cause) {
-    const why = messageOf(cause);
+    const why = toErrorMessage(cause);
     throw new ParleyError(
       'BAD_FIELD',
       `${folder} contains no certificate authority: ${why}`,

@@ -13,7 +13,7 @@ import { deriveProof, type JoinCode } from './join-code.ts';
 describe('a join request from a new machine', () => {
   const secret = new Uint8Array(16).fill(1);
   const nowMs = (): number => REAL_CLOCK.nowMs();
-  const asked: string[] = [];
+  const proofs: string[] = [];
   let server: Server;
   let code: JoinCode;
 
@@ -21,7 +21,7 @@ describe('a join request from a new machine', () => {
     const certificates = await createNodeCertificates(new Uint8Array(32).fill(1), REAL_CLOCK);
     server = createServer({ ...certificates, ALPNProtocols: [JOIN_PROTOCOL] }, (socket) =>
       handleJoin(socket, (proof) => {
-        asked.push(proof);
+        proofs.push(proof);
         return proof === deriveProof(secret)
           ? Promise.resolve(Buffer.from('sealed'))
           : Promise.reject(new ParleyError('BAD_FIELD', 'the code has already been used'));
@@ -41,13 +41,13 @@ describe('a join request from a new machine', () => {
   });
 
   it('sends nothing to a node with a different certificate authority', async () => {
-    asked.length = 0;
+    proofs.length = 0;
     const other = { ...code, authority: new Uint8Array(16) };
     await assert.rejects(
       requestJoin(other, nowMs),
       /is not trusted: its certificate was not issued by the CA/,
     );
-    assert.deepEqual(asked, []);
+    assert.deepEqual(proofs, []);
   });
 
   it('identifies the node that does not respond', async () => {

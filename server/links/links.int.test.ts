@@ -71,7 +71,7 @@ describe('TlsLink', () => {
     };
   });
 
-  for (const [what, frame] of Object.entries(badFrames()))
+  for (const [what, frame] of Object.entries(buildBadFrames()))
     it(`closes the link instead of crashing on a frame that ${what}`, async () => {
       const arrived = new Promise<Link>((done) => accepted.push(done));
       const raw = connect({
@@ -97,7 +97,7 @@ describe('TlsLink', () => {
     });
 });
 
-function badFrames(): Record<string, Buffer> {
+function buildBadFrames(): Record<string, Buffer> {
   const frame = (...words: number[]): Buffer => Buffer.from(Uint32Array.from(words).buffer);
   const record = [48, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
   return {

@@ -42,7 +42,7 @@ export class MessagePortLink implements RelayLink {
   listen(events: LinkEvents): void {
     invariant(this.#events === undefined, 'link.listened-once');
     this.#events = events;
-    this.#port.on('message', (carried: PortMessage) => this.#onMessage(carried, events));
+    this.#port.on('message', (message: PortMessage) => this.#onMessage(message, events));
     // The thread at the other end exited without closing the Link.
     this.#port.on('close', () => this.#finish(undefined));
   }
@@ -78,22 +78,22 @@ export class MessagePortLink implements RelayLink {
     this.#port.close();
   }
 
-  #onMessage(carried: PortMessage, events: LinkEvents): void {
+  #onMessage(message: PortMessage, events: LinkEvents): void {
     if (this.#isClosed) return;
-    if (typeof carried === 'number') {
-      if (this.#window.addCredit(carried)) events.onWritable();
+    if (typeof message === 'number') {
+      if (this.#window.addCredit(message)) events.onWritable();
       return;
     }
-    if (carried === null || carried instanceof Uint8Array) {
-      this.#finish(carried === null ? undefined : decodeError(carried));
+    if (message === null || message instanceof Uint8Array) {
+      this.#finish(message === null ? undefined : decodeError(message));
       this.#port.close();
       return;
     }
-    if (Array.isArray(carried)) {
-      for (const buffer of carried) events.onSlab(new Slab(buffer));
+    if (Array.isArray(message)) {
+      for (const buffer of message) events.onSlab(new Slab(buffer));
       return;
     }
-    const slab = new Slab(carried);
+    const slab = new Slab(message);
     const credit = this.#window.recordConsumed(slab.used);
     events.onSlab(slab);
     this.#credit(credit);

@@ -39,7 +39,7 @@ interface Identity {
   readonly listed?: readonly number[];
 }
 
-async function linksOf(
+async function createLinks(
   node: number,
   of: Identity,
   accept: (link: Link, lane: NodeLane, from: number) => void = () => undefined,
@@ -66,7 +66,7 @@ async function linksOf(
   return links;
 }
 
-function closed(link: Link): Promise<ParleyError | undefined> {
+function waitForClose(link: Link): Promise<ParleyError | undefined> {
   return new Promise((done) =>
     link.listen({ onSlab: () => undefined, onWritable: () => undefined, closed: done }),
   );
@@ -84,7 +84,7 @@ describe('links between nodes', () => {
 
   before(findPorts);
   before(async () => {
-    server = await linksOf(1, { secret: 1, clusterId: 'ours' }, (link, lane, from) =>
+    server = await createLinks(1, { secret: 1, clusterId: 'ours' }, (link, lane, from) =>
       link.listen({
         onSlab: (slab) =>
           forEachRecord(slab, (at) =>
@@ -99,9 +99,9 @@ describe('links between nodes', () => {
   after(() => server.stop());
 
   it('carry records and identify their sender and purpose', async () => {
-    const node = await linksOf(2, { secret: 1, clusterId: 'ours' });
+    const node = await createLinks(2, { secret: 1, clusterId: 'ours' });
     const link = node.dial(1, 'raft');
-    void closed(link);
+    void waitForClose(link);
     const writer = new SlabWriter(
       (slab) => link.send(slab),
       () => undefined,
@@ -114,46 +114,51 @@ describe('links between nodes', () => {
   });
 
   it('reject a node from another cluster with the reason', async () => {
-    const node = await linksOf(2, { secret: 1, clusterId: 'theirs' });
-    assert.match((await closed(node.dial(1, 'raft')))?.message ?? '', /another cluster/);
+    const node = await createLinks(2, { secret: 1, clusterId: 'theirs' });
+    assert.match((await waitForClose(node.dial(1, 'raft')))?.message ?? '', /another cluster/);
   });
 
   it('reject a node with an older backup, or with a copy of data that another process is using', async () => {
     const from = async (run: Run): Promise<Link> =>
-      (await linksOf(2, { secret: 1, clusterId: 'ours' }, undefined, run)).dial(1, 'state');
+      (await createLinks(2, { secret: 1, clusterId: 'ours' }, undefined, run)).dial(1, 'state');
     const first = await from({ data: 'a', start: 7, name: 'first', earlier: [] });
-    const ended = closed(first);
-    const copy = await closed(await from({ data: 'a', start: 7, name: 'copy', earlier: [] }));
+    const ended = waitForClose(first);
+    const copy = await waitForClose(await from({ data: 'a', start: 7, name: 'copy', earlier: [] }));
     assert.match(copy?.message ?? '', /another process is connected as this node/);
     assert.match(server.refusals.get(2) ?? '', /another process/);
     first.close();
     await ended;
     const older = { data: 'a', start: 6, name: 'older', earlier: [] };
     let why = '';
-    while (!/older backup/.test(why)) why = (await closed(await from(older)))?.message ?? '';
+    while (!/older backup/.test(why)) why = (await waitForClose(await from(older)))?.message ?? '';
   });
 
   it('give a node without the key file neither a link nor the cluster’s identity', async () => {
-    const foreign = await linksOf(2, { secret: 2, clusterId: 'ours' });
-    assert.equal((await closed(foreign.dial(1, 'gateway')))?.reason, 'SHARD_UNAVAILABLE');
+    const foreign = await createLinks(2, { secret: 2, clusterId: 'ours' });
+    assert.equal((await waitForClose(foreign.dial(1, 'gateway')))?.reason, 'SHARD_UNAVAILABLE');
     assert.equal(await foreign.fetchIntroduction(1), undefined);
     assert.equal(arrived.length, 1);
   });
 
   it('forward an operator request to another node and report why it failed', async () => {
-    const node = await linksOf(2, { secret: 1, clusterId: 'ours' });
+    const node = await createLinks(2, { secret: 1, clusterId: 'ours' });
     const [method] = NODE_METHODS as readonly [DescMethod];
-    const ask = (of: NodeLinks, to: number, request: string): Promise<string> =>
+    const callNode = (of: NodeLinks, to: number, request: string): Promise<string> =>
       of.call(to, method, Buffer.from(request)).then((answer) => Buffer.from(answer).toString());
-    assert.equal(await ask(node, 1, 'x'), 'GetNode of 1');
-    await assert.rejects(ask(node, 1, ''), { reason: 'BAD_FIELD', message: 'nothing was asked' });
-    await assert.rejects(ask(node, 2, 'x'), { message: `no response from ${ADDRESSES.get(2)}` });
-    const foreign = await linksOf(2, { secret: 2, clusterId: 'ours' });
-    await assert.rejects(ask(foreign, 1, 'x'), { message: /it has a different key file/ });
+    assert.equal(await callNode(node, 1, 'x'), 'GetNode of 1');
+    await assert.rejects(callNode(node, 1, ''), {
+      reason: 'BAD_FIELD',
+      message: 'nothing was asked',
+    });
+    await assert.rejects(callNode(node, 2, 'x'), {
+      message: `no response from ${ADDRESSES.get(2)}`,
+    });
+    const foreign = await createLinks(2, { secret: 2, clusterId: 'ours' });
+    await assert.rejects(callNode(foreign, 1, 'x'), { message: /it has a different key file/ });
   });
 
   it('send the cluster’s identity to a new node', async () => {
-    const node = await linksOf(2, { secret: 1, clusterId: '' });
+    const node = await createLinks(2, { secret: 1, clusterId: '' });
     assert.deepEqual(await node.fetchIntroduction(1), {
       clusterFile: 'the file',
       isFounding: true,
@@ -174,15 +179,20 @@ describe('links from a node that is not in the list', () => {
     const restart = async (listed: readonly number[]): Promise<void> => {
       server?.stop();
       await findPorts();
-      server = await linksOf(1, { ...OURS, dataDir, listed, log }, (link) => {
-        void closed(link);
+      server = await createLinks(1, { ...OURS, dataDir, listed, log }, (link) => {
+        void waitForClose(link);
         link.close(new ParleyError('SHARD_UNAVAILABLE', 'accepted'));
       });
       await server.start();
     };
     const dial = async (data: string, lane: NodeLane = 'gateway'): Promise<string> => {
-      const node = await linksOf(2, OURS, undefined, { data, start: 1, name: data, earlier: [] });
-      return (await closed(node.dial(1, lane)))?.message ?? '';
+      const node = await createLinks(2, OURS, undefined, {
+        data,
+        start: 1,
+        name: data,
+        earlier: [],
+      });
+      return (await waitForClose(node.dial(1, lane)))?.message ?? '';
     };
     await restart([1]);
     assert.equal(await dial('old'), 'accepted', 'a new node starts before the others list it');
@@ -204,8 +214,8 @@ describe('links from a node that is not in the list', () => {
 
 describe('links between nodes with certificates from the operator’s own authority', () => {
   const DAY_MS = 24 * 3_600_000;
-  const said: LogFields[] = [];
-  const log: Logger = { ...NOOP_LOGGER, warn: (_, fields = {}) => void said.push(fields) };
+  const warnings: LogFields[] = [];
+  const log: Logger = { ...NOOP_LOGGER, warn: (_, fields = {}) => void warnings.push(fields) };
   const accepted: Link[] = [];
   let authority: Authority;
   let server: NodeLinks;
@@ -214,19 +224,19 @@ describe('links between nodes with certificates from the operator’s own author
     nowMs: () => REAL_CLOCK.nowMs() + days * DAY_MS,
   });
   const nodeWith = (certificates: PemBundle): Promise<NodeLinks> =>
-    linksOf(2, { secret: 1, clusterId: 'ours', certificates });
-  const rejectionOf = async (certificates: PemBundle): Promise<string> =>
-    (await closed((await nodeWith(certificates)).dial(1, 'raft')))?.message ?? '';
+    createLinks(2, { secret: 1, clusterId: 'ours', certificates });
+  const getRejection = async (certificates: PemBundle): Promise<string> =>
+    (await waitForClose((await nodeWith(certificates)).dial(1, 'raft')))?.message ?? '';
 
   before(findPorts);
   beforeEach(async () => {
-    said.length = 0;
+    warnings.length = 0;
     accepted.length = 0;
     authority = await generateAuthority(REAL_CLOCK);
     const certificates = await issueCertificate(authority, REAL_CLOCK);
-    server = await linksOf(1, { secret: 1, clusterId: 'ours', certificates, log }, (link) => {
+    server = await createLinks(1, { secret: 1, clusterId: 'ours', certificates, log }, (link) => {
       accepted.push(link);
-      void closed(link);
+      void waitForClose(link);
     });
     await server.start();
   });
@@ -235,7 +245,7 @@ describe('links between nodes with certificates from the operator’s own author
   async function isAccepted(node: NodeLinks): Promise<boolean> {
     const before = accepted.length;
     const link = node.dial(1, 'raft');
-    const ended = closed(link);
+    const ended = waitForClose(link);
     while (accepted.length === before)
       if (await Promise.race([ended.then(() => true), sleep(5, false)])) return false;
     link.close();
@@ -253,13 +263,13 @@ describe('links between nodes with certificates from the operator’s own author
       [{ ...(await issueTestCertificate('billing.example', authority)), ca }, /names neither/],
     ];
     for (const [certificates, why] of refused) {
-      assert.match(await rejectionOf(certificates), why);
-      assert.match(String(said.at(-1)?.['why']), why);
-      assert.match(String(said.at(-1)?.['of']), /127\.0\.0\.1 .*CN=/);
+      assert.match(await getRejection(certificates), why);
+      assert.match(String(warnings.at(-1)?.['why']), why);
+      assert.match(String(warnings.at(-1)?.['of']), /127\.0\.0\.1 .*CN=/);
     }
     assert.equal(server.distrusted, refused.length);
-    await rejectionOf(refused[0]?.[0] ?? ours);
-    assert.equal(said.length, refused.length, 'the same again is counted and not logged');
+    await getRejection(refused[0]?.[0] ?? ours);
+    assert.equal(warnings.length, refused.length, 'the same again is counted and not logged');
     assert.equal(accepted.length, 0);
     assert.ok(await isAccepted(await nodeWith(ours)));
     assert.ok(
@@ -271,14 +281,14 @@ describe('links between nodes with certificates from the operator’s own author
 
   it('apply the same checks on the dialing side', async () => {
     server.setCertificates(await issueCertificate(authority, at(-10), 5));
-    const node = await linksOf(2, {
+    const node = await createLinks(2, {
       secret: 1,
       clusterId: 'ours',
       certificates: await issueCertificate(authority, REAL_CLOCK),
       log,
     });
-    await closed(node.dial(1, 'raft'));
-    assert.deepEqual(said, [{ of: 'node 1', why: 'its certificate has expired' }]);
+    await waitForClose(node.dial(1, 'raft'));
+    assert.deepEqual(warnings, [{ of: 'node 1', why: 'its certificate has expired' }]);
     assert.equal(await node.fetchIntroduction(1), undefined);
     assert.equal(node.distrusted, 2);
   });
@@ -303,7 +313,7 @@ describe('links between nodes with certificates from the operator’s own author
 
   it('reconnect with the new certificate if they are already open', async () => {
     const node = await nodeWith(await issueCertificate(authority, REAL_CLOCK));
-    const ended = closed(node.dial(1, 'raft'));
+    const ended = waitForClose(node.dial(1, 'raft'));
     await waitFor(() => accepted.length > 0);
     server.setCertificates(await issueCertificate(authority, REAL_CLOCK));
     assert.equal((await ended)?.message, 'a certificate was renewed');

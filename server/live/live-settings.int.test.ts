@@ -13,7 +13,7 @@ import { defaultConfig } from '../testing/default-config.ts';
 import { LiveSettings } from './live-settings.ts';
 import { SettingsWatcher } from './settings-watcher.ts';
 
-const set = (name: string, value: string | undefined, timeMs = 1): StoredSetting => ({
+const createSetting = (name: string, value: string | undefined, timeMs = 1): StoredSetting => ({
   ...{ name, value, timeMs },
 });
 const newSettings = (overrides = {}): LiveSettings => {
@@ -25,19 +25,19 @@ describe('settings of a running node', () => {
   it('are visible to every reader of the configuration, and can be reset to their startup values', () => {
     const live = newSettings();
     const slice = identitySlice(live.config);
-    live.apply([set('PARLEY_SIGNUP', 'invite')]);
+    live.apply([createSetting('PARLEY_SIGNUP', 'invite')]);
     assert.deepEqual([live.config.signup, slice.signup], ['invite', 'invite']);
     assert.equal(structuredClone(slice).signup, 'invite');
-    live.apply([set('PARLEY_SIGNUP', undefined, 2)]);
+    live.apply([createSetting('PARLEY_SIGNUP', undefined, 2)]);
     assert.equal(slice.signup, 'closed');
   });
 
   it('skip values from another version that this version cannot use, and apply the rest', () => {
     const live = newSettings();
     live.apply([
-      set('PARLEY_GROUP_MEMBERS_MAX', '800'),
-      set('PARLEY_SIGNUP', 'by-mail'),
-      set('PARLEY_OF_TOMORROW', '1'),
+      createSetting('PARLEY_GROUP_MEMBERS_MAX', '800'),
+      createSetting('PARLEY_SIGNUP', 'by-mail'),
+      createSetting('PARLEY_OF_TOMORROW', '1'),
     ]);
     assert.deepEqual([live.config.signup, live.config.groupMembersMax], ['closed', 800]);
   });
@@ -103,7 +103,7 @@ describe('following the cluster-wide settings', () => {
     watching.start();
     await time.advance(10_000);
     assert.deepEqual(applied, []);
-    now = [set('PARLEY_SIGNUP', 'open')];
+    now = [createSetting('PARLEY_SIGNUP', 'open')];
     await time.advance(2_000);
     await time.advance(10_000);
     assert.deepEqual(applied, ['open']);
@@ -112,11 +112,11 @@ describe('following the cluster-wide settings', () => {
 
   it('delivers both of two concurrent changes to the components', async () => {
     const live = newSettings();
-    let now = [set('PARLEY_GROUP_MEMBERS_MAX', '800', 7)];
+    let now = [createSetting('PARLEY_GROUP_MEMBERS_MAX', '800', 7)];
     const { watching, applied } = watch(live, () => Promise.resolve(now));
     watching.restore();
     await watching.poll();
-    now = [...now, set('PARLEY_SIGNUP', 'open', 7)];
+    now = [...now, createSetting('PARLEY_SIGNUP', 'open', 7)];
     await watching.poll();
     assert.deepEqual(applied, ['closed', 'open']);
     const again = newSettings();
@@ -126,10 +126,12 @@ describe('following the cluster-wide settings', () => {
 
   it('starts with the last known settings while no node is reachable', async () => {
     const first = newSettings();
-    await watch(first, () => Promise.resolve([set('PARLEY_SIGNUP', 'invite')])).watching.poll();
+    await watch(first, () =>
+      Promise.resolve([createSetting('PARLEY_SIGNUP', 'invite')]),
+    ).watching.poll();
     const again = newSettings();
-    const away = new ParleyError('BACKEND_UNAVAILABLE', 'away');
-    const { watching, applied } = watch(again, () => Promise.reject(away));
+    const unavailable = new ParleyError('BACKEND_UNAVAILABLE', 'away');
+    const { watching, applied } = watch(again, () => Promise.reject(unavailable));
     watching.restore();
     await watching.poll();
     assert.deepEqual([again.config.signup, applied], ['invite', []]);

@@ -29,9 +29,9 @@ describe('the load balancer of a local cluster', () => {
     return balancer.start();
   }
 
-  async function ask(port: number): Promise<string> {
-    const asked = get({ host: '127.0.0.1', port, agent: false });
-    const [answer] = (await once(asked, 'response')) as [IncomingMessage];
+  async function fetchBody(port: number): Promise<string> {
+    const request = get({ host: '127.0.0.1', port, agent: false });
+    const [answer] = (await once(request, 'response')) as [IncomingMessage];
     return text(answer);
   }
 
@@ -45,18 +45,18 @@ describe('the load balancer of a local cluster', () => {
 
   it('routes a connection to a serving node, not to one that is starting or draining', async () => {
     const port = await open(await node('draining', 503), await node('serving'));
-    for (let i = 0; i < 4; i++) assert.equal(await ask(port), 'serving');
+    for (let i = 0; i < 4; i++) assert.equal(await fetchBody(port), 'serving');
   });
 
   it('routes a connection to a partitioned node only while no node is serving', async () => {
     const serving = await node('serving');
     const port = await open(await node('draining', 503), await node(CUT_OFF, 503), serving);
     // After the next two steps, both nodes have responded.
-    await ask(port);
+    await fetchBody(port);
     await once(serving, 'request');
-    for (let i = 0; i < 4; i++) assert.equal(await ask(port), 'serving');
+    for (let i = 0; i < 4; i++) assert.equal(await fetchBody(port), 'serving');
     serving.close();
-    assert.equal(await ask(port), CUT_OFF);
+    assert.equal(await fetchBody(port), CUT_OFF);
   });
 
   it('closes a connection when its node stops, and routes the next one to another node', async () => {
@@ -71,6 +71,6 @@ describe('the load balancer of a local cluster', () => {
     gone.closeAllConnections();
     first.resume();
     await closed;
-    for (let i = 0; i < 4; i++) assert.equal(await ask(port), left);
+    for (let i = 0; i < 4; i++) assert.equal(await fetchBody(port), left);
   });
 });

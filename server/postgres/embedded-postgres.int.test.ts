@@ -69,12 +69,12 @@ async function query(connection: PostgresConnection, text: string): Promise<unkn
 }
 
 /** Spawns another process that starts the cluster, reports when it is ready, and waits to be killed. */
-async function startElsewhere(
+async function startInChild(
   dataDir: string,
   lingerMs: number,
   uid?: number,
 ): Promise<ChildProcess> {
-  const child = spawnElsewhere(dataDir, lingerMs, uid);
+  const child = spawnChild(dataDir, lingerMs, uid);
   await Promise.race([
     once(child.stdout ?? assert.fail(), 'data'),
     once(child, 'exit').then(([code]) => assert.fail(`it ended with ${String(code)}`)),
@@ -82,7 +82,7 @@ async function startElsewhere(
   return child;
 }
 
-function spawnElsewhere(dataDir: string, lingerMs: number, uid?: number): ChildProcess {
+function spawnChild(dataDir: string, lingerMs: number, uid?: number): ChildProcess {
   const module = new URL('./embedded-postgres.ts', import.meta.url).href;
   const script = `
     import { EmbeddedPostgres } from ${JSON.stringify(module)};
@@ -107,19 +107,19 @@ async function kill(child: ChildProcess, signal: NodeJS.Signals): Promise<unknow
   return (await gone)[0];
 }
 
-function pidOf(dataDir: string): number {
+function readPid(dataDir: string): number {
   return readPostmaster(join(dataDir, 'postgres'))?.pid ?? assert.fail('no postmaster');
 }
 
 /** Makes the postmaster appear to run in another container by giving it a PID that does not match any local process. */
-function asSeenElsewhere(dataDir: string): { undo(): void } {
+function fakeForeignPid(dataDir: string): { undo(): void } {
   const pidFile = join(dataDir, 'postgres', 'postmaster.pid');
   const text = readFileSync(pidFile, 'utf8');
   writeFileSync(pidFile, text.replace(/^\d+/, String(UNUSED_PID)));
   return { undo: () => writeFileSync(pidFile, text) };
 }
 
-async function failure(promise: Promise<unknown>): Promise<ParleyError> {
+async function expectFailure(promise: Promise<unknown>): Promise<ParleyError> {
   const thrown = await promise.then(
     () => assert.fail('it started'),
     (cause: unknown) => cause,
@@ -163,7 +163,7 @@ describe('embedded PostgreSQL', function () {
       [{ setting: 'on' }, { setting: 'on' }, { setting: 'on' }],
     );
     await query(first.connection, 'create table kept as select 42 as n');
-    const pid = pidOf(dataDir);
+    const pid = readPid(dataDir);
     await first.postgres.stop();
     assert.ok(!isAlive(pid));
     assert.equal(findRunningPostgres(dataDir), undefined);
@@ -176,12 +176,12 @@ describe('embedded PostgreSQL', function () {
   });
 
   it('is stopped by the next start after the server is killed with SIGKILL, and keeps every row', async () => {
-    const server = await startElsewhere(dataDir, 5_000);
+    const server = await startInChild(dataDir, 5_000);
     const guard =
       getProcessTree(server.pid ?? 0).find((one) =>
         readFileSync(`/proc/${one}/cmdline`, 'utf8').includes('parley-postgres-guard'),
       ) ?? assert.fail('no guard');
-    const pid = pidOf(dataDir);
+    const pid = readPid(dataDir);
     const there = findRunningPostgres(dataDir) ?? assert.fail('not running');
     await query(there, 'create table kept_7 as select 7 as n');
     await kill(server, 'SIGKILL');
@@ -195,8 +195,8 @@ describe('embedded PostgreSQL', function () {
   });
 
   it('recovers every committed row after both the server and PostgreSQL are killed with SIGKILL', async () => {
-    const server = await startElsewhere(dataDir, 60_000);
-    const pid = pidOf(dataDir);
+    const server = await startInChild(dataDir, 60_000);
+    const pid = readPid(dataDir);
     const there = findRunningPostgres(dataDir) ?? assert.fail('not running');
     await query(there, 'create table many as select generate_series(1, 5000) as n');
     await kill(server, 'SIGKILL');
@@ -207,19 +207,19 @@ describe('embedded PostgreSQL', function () {
   });
 
   it('exits on its own as an orphan if no server restarts', async () => {
-    const server = await startElsewhere(dataDir, 200);
-    const pid = pidOf(dataDir);
+    const server = await startInChild(dataDir, 200);
+    const pid = readPid(dataDir);
     await kill(server, 'SIGKILL');
     await waitFor(() => !isAlive(pid));
     assert.ok(!existsSync(join(dataDir, 'postgres', 'postmaster.pid')), 'it shut down cleanly');
   });
 
   it('does not run forever if the server is killed before PostgreSQL is ready', async () => {
-    const server = spawnElsewhere(dataDir, 200);
+    const server = spawnChild(dataDir, 200);
     const clusterDir = join(dataDir, 'postgres');
     const isSpawned = (): boolean => readPostmaster(clusterDir) !== undefined;
     await waitFor(isSpawned);
-    const pid = pidOf(dataDir);
+    const pid = readPid(dataDir);
     // The server kills itself in its next event loop iteration, so the guard must be started in the same iteration as
     // PostgreSQL.
     await kill(server, 'SIGUSR2');
@@ -230,7 +230,7 @@ describe('embedded PostgreSQL', function () {
   it('reports a failed restart and retries it without stopping the server', async () => {
     const problems: string[] = [];
     const { postgres } = await start(dataDir, { onError: (e) => problems.push(e.message) });
-    const isTold = (what: RegExp) => (): boolean => problems.some((each) => what.test(each));
+    const isReported = (what: RegExp) => (): boolean => problems.some((each) => what.test(each));
     const pid = postgres.pid ?? assert.fail('no pid');
     const password = join(dataDir, 'postgres.json');
     const log = join(dataDir, 'postgres.log');
@@ -239,9 +239,9 @@ describe('embedded PostgreSQL', function () {
     rmSync(log);
     mkdirSync(log);
     process.kill(pid, 'SIGKILL');
-    await waitFor(isTold(/postgres\.json.*cannot be read/));
+    await waitFor(isReported(/postgres\.json.*cannot be read/));
     renameSync(`${password}.away`, password);
-    await waitFor(isTold(/cannot use .*EISDIR/));
+    await waitFor(isReported(/cannot use .*EISDIR/));
     rmSync(log, { recursive: true });
     const isBack = (): boolean => postgres.pid !== pid && isAlive(postgres.pid ?? 0);
     await waitFor(isBack);
@@ -285,8 +285,8 @@ describe('embedded PostgreSQL', function () {
   it('refuses to start, and reports but does not stop an instance that another container runs on the same data', async () => {
     const first = await start(dataDir);
     await query(first.connection, 'create table acknowledged as select 1 as n');
-    const other = asSeenElsewhere(dataDir);
-    const rejection = await failure(start(dataDir, { othersWaitMs: 200 }));
+    const other = fakeForeignPid(dataDir);
+    const rejection = await expectFailure(start(dataDir, { othersWaitMs: 200 }));
     assert.match(rejection.message, /another container is running PostgreSQL on .*start again/);
     other.undo();
     await query(first.connection, 'insert into acknowledged values (2)');
@@ -296,7 +296,7 @@ describe('embedded PostgreSQL', function () {
   it('waits for an instance in another container that is shutting down', async () => {
     const first = await start(dataDir);
     await query(first.connection, 'create table before_it_ended as select 1 as n');
-    asSeenElsewhere(dataDir);
+    fakeForeignPid(dataDir);
     const second = start(dataDir, { othersWaitMs: 60_000 });
     await deliberatePause(200, 'how long the other PostgreSQL keeps running');
     await first.postgres.stop();
@@ -314,7 +314,7 @@ describe('embedded PostgreSQL', function () {
     const now = performance.now.bind(performance);
     const boundMs = now() + 200;
     performance.now = () => Math.min(now(), boundMs);
-    const starting = failure(start(dataDir, { othersWaitMs: 200 }));
+    const starting = expectFailure(start(dataDir, { othersWaitMs: 200 }));
     await deliberatePause(200, 'how long the other PostgreSQL takes to listen');
     Reflect.deleteProperty(performance, 'now');
     const other = createServer().listen(join(clusterDir, '.s.PGSQL.5432'));
@@ -334,7 +334,7 @@ describe('embedded PostgreSQL', function () {
     const place = places.at(-1) ?? assert.fail();
     chmodSync(place, 0o755);
     chownSync(own, 65_534, 65_534);
-    const server = await startElsewhere(own, 1_000, 65_534);
+    const server = await startInChild(own, 1_000, 65_534);
     assert.equal(statSync(join(own, 'postgres')).uid, 65_534);
     assert.equal(await kill(server, 'SIGTERM'), 0);
     // When started as root on the same directory, PostgreSQL runs under the account that owns it.
@@ -347,10 +347,13 @@ describe('embedded PostgreSQL', function () {
     const { postgres } = await start(dataDir);
     await postgres.stop();
     truncateSync(join(dataDir, 'postgres', 'global', 'pg_control'), 100);
-    assert.match((await failure(start(dataDir))).message, /damaged: restore the data directory/);
+    assert.match(
+      (await expectFailure(start(dataDir))).message,
+      /damaged: restore the data directory/,
+    );
     writeFileSync(join(dataDir, 'postgres', 'PG_VERSION'), '15\n');
-    assert.match((await failure(start(dataDir))).message, /written by PostgreSQL 15/);
+    assert.match((await expectFailure(start(dataDir))).message, /written by PostgreSQL 15/);
     rmSync(join(dataDir, 'postgres', 'PG_VERSION'));
-    assert.match((await failure(start(dataDir))).message, /is not a PostgreSQL cluster/);
+    assert.match((await expectFailure(start(dataDir))).message, /is not a PostgreSQL cluster/);
   });
 });

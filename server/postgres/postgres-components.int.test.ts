@@ -13,13 +13,13 @@ import { copyWithoutSymlinks } from '../testing/postgres-package.ts';
 
 const places: string[] = [];
 
-function newPlace(): string {
+function createTempDir(): string {
   const place = mkdtempSync(join(tmpdir(), 'pgparts-'));
   places.push(place);
   return place;
 }
 
-function reasonOf(run: () => unknown): ParleyError {
+function catchError(run: () => unknown): ParleyError {
   try {
     run();
   } catch (thrown) {
@@ -34,18 +34,18 @@ describe('PostgreSQL’s binaries and account', () => {
   });
 
   it('creates the symlinks that an install without scripts omitted', () => {
-    const native = copyWithoutSymlinks(newPlace());
-    const { initdb } = prepareBinaries(native, undefined, newPlace());
+    const native = copyWithoutSymlinks(createTempDir());
+    const { initdb } = prepareBinaries(native, undefined, createTempDir());
     assert.equal(dirname(dirname(initdb)), native);
     assert.match(execFileSync(initdb, ['--version'], { encoding: 'utf8' }), /PostgreSQL/);
   });
 
   it('lets the current user access its own directories', () => {
-    assert.equal(canReach(newPlace(), undefined), true);
+    assert.equal(canReach(createTempDir(), undefined), true);
   });
 
   it('advises using an external server on a platform without binaries', () => {
-    const { reason, message } = reasonOf(() => findInstalledBinaries('sunos-sparc'));
+    const { reason, message } = catchError(() => findInstalledBinaries('sunos-sparc'));
     assert.equal(reason, 'BACKEND_UNAVAILABLE');
     assert.match(message, /no embedded PostgreSQL binaries for sunos-sparc.*PARLEY_POSTGRES_URL/);
   });
@@ -61,11 +61,11 @@ describe('PostgreSQL’s binaries and account', () => {
     assert.equal(chooseAccount(accounts.slice(0, 2), undefined).name, 'ann');
     const withPostgres = [...accounts, { name: 'postgres', uid: 5, gid: 5 }];
     assert.equal(chooseAccount(withPostgres, undefined).uid, 5);
-    assert.match(reasonOf(() => chooseAccount([], undefined)).message, /adduser/);
+    assert.match(catchError(() => chooseAccount([], undefined)).message, /adduser/);
   });
 
   it('checks access at every directory along the path', () => {
-    const place = newPlace();
+    const place = createTempDir();
     const account = { name: 'other', uid: 4_000_000, gid: 4_000_000 };
     chmodSync(place, 0o755);
     mkdirSync(join(place, 'a', 'b'), { recursive: true, mode: 0o755 });
@@ -91,8 +91,8 @@ describe('PostgreSQL’s binaries and account', () => {
       ['initdb: error: could not look up effective user ID 7', /passwd/],
       ['FATAL:  data directory "/x" has invalid permissions', /PostgreSQL reported: FATAL/],
     ];
-    for (const [said, meaning] of cases)
-      assert.match(toStartupError(said, 'It failed').message, meaning);
+    for (const [output, meaning] of cases)
+      assert.match(toStartupError(output, 'It failed').message, meaning);
     const musl = Object.assign(new Error('spawn'), { code: 'ENOENT' });
     assert.match(spawnError(process.execPath, musl).message, /musl.*PARLEY_POSTGRES_URL/);
   });
@@ -113,7 +113,7 @@ describe('PostgreSQL’s binaries and account', () => {
   });
 
   it('treats a missing or half-written pid file as no postmaster', () => {
-    assert.equal(readPostmaster(newPlace()), undefined);
-    assert.equal(isPostgresOn(process.pid, newPlace()), false);
+    assert.equal(readPostmaster(createTempDir()), undefined);
+    assert.equal(isPostgresOn(process.pid, createTempDir()), false);
   });
 });

@@ -36,12 +36,12 @@ describe('concurrent first starts', () => {
   /** Spawns a process that runs the startup steps before the store is locked, in lockstep with a second process. */
   function starter(): ReturnType<typeof spawn> {
     const script = `
-      import { hex } from '${moduleAt('../../core/bytes.ts')}';
-      import { computeFingerprint, openKeyFile } from '${moduleAt('../../storage-engine/key-file.ts')}';
-      import { openCluster } from '${moduleAt('./cluster.ts')}';
-      import { lockDataDirectory } from '${moduleAt('./data-directory.ts')}';
-      import { createSecretWrap } from '${moduleAt('./key-wrap.ts')}';
-      import { REAL_CLOCK as clock, REAL_RANDOM as random } from '${moduleAt('../../services/system/real-time.ts')}';
+      import { hex } from '${resolveModule('../../core/bytes.ts')}';
+      import { computeFingerprint, openKeyFile } from '${resolveModule('../../storage-engine/key-file.ts')}';
+      import { openCluster } from '${resolveModule('./cluster.ts')}';
+      import { lockDataDirectory } from '${resolveModule('./data-directory.ts')}';
+      import { createSecretWrap } from '${resolveModule('./key-wrap.ts')}';
+      import { REAL_CLOCK as clock, REAL_RANDOM as random } from '${resolveModule('../../services/system/real-time.ts')}';
       process.once('message', (beginMs) => {
         const found = [];
         for (let round = 0; round < ${ROUNDS}; round++) {
@@ -68,6 +68,6 @@ describe('concurrent first starts', () => {
   }
 });
 
-function moduleAt(path: string): string {
+function resolveModule(path: string): string {
   return new URL(path, import.meta.url).href;
 }

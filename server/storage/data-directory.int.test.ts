@@ -92,8 +92,8 @@ describe('the data directory', () => {
     lockDataDirectory(path).release();
     // The shell execs a program that never reaps its children.
     const parent = spawn('sh', ['-c', 'sleep 60 & echo $!; exec sleep 60']);
-    const [said] = (await once(parent.stdout, 'data')) as [Buffer];
-    const pid = Number(said.toString());
+    const [output] = (await once(parent.stdout, 'data')) as [Buffer];
+    const pid = Number(output.toString());
     const startedAt = readProcessState(pid)?.startedAt ?? assert.fail('it does not run');
     const lock = JSON.stringify({ pid, startedAt });
     writeFileSync(join(path, 'lock'), lock);

@@ -203,21 +203,21 @@ export class Edge {
         ...getRemoteGateways(),
       ],
     });
-    const { runner, surroundings } = gateway;
+    const { runner, surroundings: context } = gateway;
     const sessions = this.#sessions;
     const onRejected = (reason: Reason): void => gateway.quality.recordRejection(reason);
     const connect = new ConnectService({
-      ...{ runner, surroundings, admission, sessions, operators, log, onRejected },
+      ...{ runner, surroundings: context, admission, sessions, operators, log, onRejected },
     });
     const longPoll = new LongPoll(sessions);
     const lostUpgrades = new FailedUpgradeHandler(REAL_CLOCK, log);
     const exports = new ExportPages(admission, this.#options.exports);
     const hooks = new IncomingHooks({
-      calls: new JsonCalls(runner, surroundings),
+      calls: new JsonCalls(runner, context),
       verifier,
       tokens: gateway.rates.tokens,
       admission,
-      isEnabled: () => surroundings.features.includes('bots'),
+      isEnabled: () => context.features.includes('bots'),
     });
     const pages = [this.#createOpsPages(), ...this.#createFilePages(admission)];
     return [...pages, lostUpgrades, longPoll, hooks, exports, rest, connect];

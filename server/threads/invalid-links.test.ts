@@ -54,13 +54,13 @@ describe('invalid signed links', () => {
       const [expired, forged] = [link(-1), `${link(1000)}&more=1`];
       const statuses: number[] = [];
       for (const url of [expired, expired, expired, forged, forged, forged, link(1000), expired])
-        statuses.push(await statusOf(service, url, '203.0.113.7'));
+        statuses.push(await fetchStatus(service, url, '203.0.113.7'));
       assert.deepEqual(statuses, [...Array<number>(5).fill(invalid), 429, valid, invalid]);
-      assert.equal(await statusOf(service, forged, '203.0.113.8'), invalid);
+      assert.equal(await fetchStatus(service, forged, '203.0.113.8'), invalid);
     });
 });
 
-async function statusOf(service: HttpService, url: string, address: string): Promise<number> {
+async function fetchStatus(service: HttpService, url: string, address: string): Promise<number> {
   const [path, query] = url.split('?');
   const headers = { 'if-none-match': '"key"' };
   const request = { method: 'GET', path, query: new URLSearchParams(query), headers };

@@ -8,11 +8,11 @@ const MIB: number = 1 << 20;
 const isCounted = (chunk: Uint8Array): boolean => chunk.buffer instanceof ArrayBuffer;
 
 /** Returns the external memory that V8 tracks. */
-function externalBytes(): number {
+function getExternalBytes(): number {
   return v8.getHeapStatistics().external_memory;
 }
 
-function collectAll(): void {
+function collectGarbage(): void {
   v8.setFlagsFromString('--expose-gc');
   vm.runInNewContext('gc()');
 }
@@ -24,12 +24,12 @@ describe('chunks that V8 does not count', () => {
       collected = listen;
     });
     for (let round = 0; round < 3; round++) {
-      const before = externalBytes();
+      const before = getExternalBytes();
       const chunks = Array.from({ length: 64 }, () => newChunk(MIB));
       assert.ok(chunks.every((chunk) => !isCounted(chunk)));
       assert.ok(chunks.every((chunk) => chunk.length === MIB && chunk[0] === 0));
       assert.equal(new Set(chunks.map((chunk) => chunk.buffer)).size, 64);
-      assert.ok(externalBytes() - before < 8 * MIB, 'V8 does not count them');
+      assert.ok(getExternalBytes() - before < 8 * MIB, 'V8 does not count them');
       const later = newChunk(MIB);
       assert.ok(isCounted(later));
       assert.equal(later.length, MIB);
@@ -48,7 +48,7 @@ describe('chunks that V8 does not count', () => {
     // This watcher is notified after the one above, which was registered first.
     await new Promise<void>((resolve) => {
       watchCollections(resolve);
-      collectAll();
+      collectGarbage();
     });
     assert.ok(!isCounted(newChunk(MIB)));
   });

@@ -165,10 +165,12 @@ function selectRecipients(
     if (own.length > 0) return own;
     throw new ParleyError('USER_UNKNOWN', 'this user is not a recipient of the message');
   }
-  const timeOf = ({ deliveredThrough, deliveredTimeMs }: Plain<Receipt>): number =>
+  const getDeliveryTime = ({ deliveredThrough, deliveredTimeMs }: Plain<Receipt>): number =>
     deliveredThrough < sequence ? Infinity : deliveredTimeMs;
   return receipts
-    .toSorted((a, b) => (timeOf(a) === timeOf(b) ? 0 : timeOf(b) - timeOf(a)))
+    .toSorted((a, b) =>
+      getDeliveryTime(a) === getDeliveryTime(b) ? 0 : getDeliveryTime(b) - getDeliveryTime(a),
+    )
     .slice(0, RECIPIENTS_MAX);
 }
 

@@ -36,7 +36,7 @@ export class AccountWatcher {
     });
     this.#users = new UserWatcher({
       ...deps,
-      notifyGateway: async (news) => gateway()?.onUserEvents(news),
+      notifyGateway: async (events) => gateway()?.onUserEvents(events),
     });
   }
 

@@ -158,9 +158,9 @@ async function openFileStore(config: Config, secret: Uint8Array): Promise<FileSt
 function describeStore(config: Config, secret: Uint8Array): ProcessJob['store'] {
   const slice = getDirectorySlice(config, secret);
   if (slice === undefined) return { s3Url: config.mediaS3Url.reveal() };
-  const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
+  const toBase64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
   const { directory } = slice;
-  return { directory, secret: textOf(slice.secret), linkKey: textOf(slice.linkKey) };
+  return { directory, secret: toBase64(slice.secret), linkKey: toBase64(slice.linkKey) };
 }
 
 function createMessageReader(stores: Stores): MessageReader {

@@ -6,7 +6,7 @@ import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { AuditWriter } from './audit-writer.ts';
 import type { AuditEvent, AuditStore, TimedAuditEvent } from './contract.ts';
 
-const act = (name: string): AuditEvent => ({
+const createEvent = (name: string): AuditEvent => ({
   act: name,
   by: 'a',
   from: 'b',
@@ -18,10 +18,10 @@ describe('the audit log queue', () => {
   let time: VirtualTime;
   let writer: AuditWriter;
   let written: TimedAuditEvent[];
-  let isAway: boolean;
+  let isUnavailable: boolean;
   const store = {
     append: (acts: readonly TimedAuditEvent[]): Promise<readonly string[]> => {
-      if (isAway) return Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'away'));
+      if (isUnavailable) return Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'away'));
       written.push(...acts);
       return Promise.resolve(acts.map((_, i) => `entry ${i}`));
     },
@@ -31,39 +31,39 @@ describe('the audit log queue', () => {
     time = new VirtualTime();
     writer = new AuditWriter({ clock: time, timers: time, log: NOOP_LOGGER });
     written = [];
-    isAway = false;
+    isUnavailable = false;
   });
 
   const names = (): string[] => written.map((each) => each.act);
 
   it('rejects an action that requires an entry while the database is unavailable, and does not write it later', async () => {
-    await assert.rejects(writer.record(act('early')), /action was not performed/);
+    await assert.rejects(writer.record(createEvent('early')), /action was not performed/);
     writer.start(store);
-    isAway = true;
-    await assert.rejects(writer.record(act('late')), { reason: 'BACKEND_UNAVAILABLE' });
-    isAway = false;
+    isUnavailable = true;
+    await assert.rejects(writer.record(createEvent('late')), { reason: 'BACKEND_UNAVAILABLE' });
+    isUnavailable = false;
     await time.advance(5_000);
-    assert.equal(await writer.record(act('in time')), 'entry 0');
+    assert.equal(await writer.record(createEvent('in time')), 'entry 0');
     assert.deepEqual(names(), ['in time']);
   });
 
   it('writes past events in order, with their original times, when the database is back', async () => {
-    writer.enqueue(act('one'));
+    writer.enqueue(createEvent('one'));
     const beganMs = time.nowMs();
     await time.advance(1_000);
-    isAway = true;
+    isUnavailable = true;
     writer.start(store);
-    writer.enqueue(act('two'));
+    writer.enqueue(createEvent('two'));
     await time.advance(3_000);
     assert.deepEqual(names(), []);
-    isAway = false;
+    isUnavailable = false;
     await time.advance(1_000);
     assert.deepEqual(names(), ['one', 'two']);
     assert.equal(written[0]?.timeMs, beganMs);
   });
 
   it('records how many entries were lost when the queue overflowed', async () => {
-    for (let i = 0; i < 10_003; i++) writer.enqueue(act('guess'));
+    for (let i = 0; i < 10_003; i++) writer.enqueue(createEvent('guess'));
     writer.start(store);
     await time.settle();
     assert.equal(written.length, 10_001);
@@ -78,12 +78,12 @@ describe('the audit log queue', () => {
 
   it('writes queued entries on stop, without waiting for an unavailable database', async () => {
     writer.start(store);
-    writer.enqueue(act('last'));
+    writer.enqueue(createEvent('last'));
     await writer.stop();
     assert.deepEqual(names(), ['last']);
     const stuck = new AuditWriter({ clock: time, timers: time, log: NOOP_LOGGER });
     stuck.start({ ...store, append: () => new Promise(() => undefined) });
-    stuck.enqueue(act('never'));
+    stuck.enqueue(createEvent('never'));
     const stopped = stuck.stop();
     await time.advance(1_000);
     await stopped;

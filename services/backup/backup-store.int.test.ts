@@ -31,7 +31,7 @@ describe('a backup store', () => {
       await lines.add(JSON.stringify({ path: `${i}`, parts: [await store.store(file)] }));
     const list = await lines.end();
     const id = new Date(timeMs).toISOString().replaceAll(/[-:]/g, '');
-    return store.finish(() => backup({ id, timeMs, list }));
+    return store.finish(() => createBackup({ id, timeMs, list }));
   }
 
   it('stores each part once and keeps it as long as a backup references it', async () => {
@@ -79,7 +79,7 @@ describe('a backup store', () => {
     rmSync(path);
     await assert.rejects(store.read(part, 'x'), /is missing/);
     const [name = ''] = readdirSync(join(directory, 'backups'));
-    const forged = `{"signature":"${'0'.repeat(64)}","backup":${JSON.stringify(backup({}))}}\n`;
+    const forged = `{"signature":"${'0'.repeat(64)}","backup":${JSON.stringify(createBackup({}))}}\n`;
     writeFileSync(join(directory, 'backups', name), forged);
     assert.deepEqual(await store.list(), { backups: [], damaged: [`backups/${name}`] });
   });
@@ -195,7 +195,7 @@ describe('a backup location', () => {
   });
 });
 
-function backup(of: Partial<Backup>): Backup {
+function createBackup(of: Partial<Backup>): Backup {
   return {
     ...{
       format: 1,

@@ -191,10 +191,10 @@ export class Backups implements BackupHandlers {
   readonly sumMessages: BackupHandlers['sumMessages'] = async ({ conversations, through }) => {
     const ids = splitRawIds(conversations);
     assertBatchSize(ids);
-    const standing = await this.#options.journal();
+    const journal = await this.#options.journal();
     return {
       conversations: await Promise.all(
-        ids.map((id, i) => computeChecksums(standing, id, through[i])),
+        ids.map((id, i) => computeChecksums(journal, id, through[i])),
       ),
     };
   };
@@ -212,9 +212,9 @@ export class Backups implements BackupHandlers {
   async #getAckedIndexes({ shards }: BackupsOptions['cluster']): Promise<readonly number[]> {
     const { clusterNodes, logUrl } = this.#options.config;
     if (clusterNodes.length === 0 && logUrl.isEmpty()) return [];
-    const standing = await this.#options.journal();
+    const journal = await this.#options.journal();
     const requests = Array.from({ length: shards }, (_, shard) =>
-      standing.readChanges(shard, SEQUENCE_MAX),
+      journal.readChanges(shard, SEQUENCE_MAX),
     );
     return (await Promise.all(requests)).map(({ through }) => through);
   }

@@ -11,7 +11,7 @@ import { isServerBusy, startBusySignal } from './busy-signal.ts';
 const PIECE_BYTES = 8e6;
 
 /** Returns how many seconds a backup takes if each chunk takes `pieceMs`. */
-async function secondsOf(bytes: number, isBusy: boolean, pieceMs = 20): Promise<number> {
+async function measureSeconds(bytes: number, isBusy: boolean, pieceMs = 20): Promise<number> {
   let nowMs = 5000;
   const throttle = new Throttle({
     isBusy: () => isBusy,
@@ -27,16 +27,16 @@ async function secondsOf(bytes: number, isBusy: boolean, pieceMs = 20): Promise<
 
 describe('backup throttling', () => {
   it('limits the rate to 20 MB/s while users are writing, and runs at full speed otherwise', async () => {
-    assert.equal(await secondsOf(400e6, true), 20);
-    assert.equal(await secondsOf(400e6, false), 1);
+    assert.equal(await measureSeconds(400e6, true), 20);
+    assert.equal(await measureSeconds(400e6, false), 1);
   });
 
   it('does not slow down a machine that is already slow', async () => {
-    assert.equal(await secondsOf(400e6, true, 1000), 50);
+    assert.equal(await measureSeconds(400e6, true, 1000), 50);
   });
 
   it('raises the rate so that a terabyte finishes within four hours on a server that is always busy', async () => {
-    assert.ok((await secondsOf(1e12, true)) < 4 * 3600);
+    assert.ok((await measureSeconds(1e12, true)) < 4 * 3600);
   });
 });
 

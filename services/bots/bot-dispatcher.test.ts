@@ -11,7 +11,7 @@ import type { CallbackBot, Poster, UserChats } from './contract.ts';
 const EPOCH = 7;
 
 /** A conversation between a user and a bot, and the bot's webhook URL. */
-class Chat implements UserChats {
+class FakeChat implements UserChats {
   readonly time = new VirtualTime();
   readonly id = newRawId(1);
   readonly person = newRawId(2);
@@ -78,7 +78,7 @@ class Chat implements UserChats {
 
 describe('bots with a URL', () => {
   it('receive other users’ messages once and in order', async () => {
-    const chat = new Chat();
+    const chat = new FakeChat();
     chat.addMessage(chat.person);
     await chat.courier.onRoundEnd();
     await chat.settled();
@@ -90,7 +90,7 @@ describe('bots with a URL', () => {
   });
 
   it('are retried with increasing delays if they do not respond', async () => {
-    const chat = new Chat();
+    const chat = new FakeChat();
     chat.isDown = true;
     chat.addMessage(chat.person);
     await chat.courier.onRoundEnd();
@@ -107,7 +107,7 @@ describe('bots with a URL', () => {
   });
 
   it('receive nothing after they are removed', async () => {
-    const chat = new Chat();
+    const chat = new FakeChat();
     await chat.courier.onRoundEnd();
     chat.isMember = false;
     chat.addMessage(chat.person);
@@ -116,7 +116,7 @@ describe('bots with a URL', () => {
   });
 
   it('never keep others waiting for a read marker if they only post', async () => {
-    const chat = new Chat();
+    const chat = new FakeChat();
     const user = newRawId(9);
     chat.posters = [{ user, conversation: chat.id }];
     chat.addMessage(chat.person);

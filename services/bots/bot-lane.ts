@@ -75,15 +75,15 @@ export class BotLane {
     const { chats } = this.#deps;
     const { user } = this.bot;
     for (;;) {
-      const standing = await chats.getDeliveryState(user, conversation);
-      if (standing === undefined || standing.head <= standing.delivered) return true;
-      const { rows, through } = await chats.readRows(user, conversation, standing);
+      const state = await chats.getDeliveryState(user, conversation);
+      if (state === undefined || state.head <= state.delivered) return true;
+      const { rows, through } = await chats.readRows(user, conversation, state);
       const deliverable = rows.filter((row) => this.#shouldDeliver(row));
-      if (deliverable.length > 0 && !(await this.#post(conversation, standing, deliverable)))
+      if (deliverable.length > 0 && !(await this.#post(conversation, state, deliverable)))
         return false;
       // There are no more rows that the bot can read.
-      const isAtEnd = through <= standing.delivered;
-      await chats.markRead(user, conversation, isAtEnd ? standing.head : through);
+      const isAtEnd = through <= state.delivered;
+      await chats.markRead(user, conversation, isAtEnd ? state.head : through);
       if (isAtEnd) return true;
     }
   }

@@ -18,7 +18,7 @@ import { JournalFollower } from './journal-follower.ts';
 const answers = getCodec(JournalAnswerSchema);
 
 /** Fake shards in which log index n is a single change to conversation n. */
-class Counted implements Journal {
+class FakeJournal implements Journal {
   readonly heads: number[];
   readonly away: Set<number> = new Set();
   epoch = 1;
@@ -43,26 +43,26 @@ class Counted implements Journal {
 }
 
 /** Notifies its listener of changes, as the broker does. */
-class NotifyingJournal extends Counted {
-  asked = 0;
+class NotifyingJournal extends FakeJournal {
+  requestCount = 0;
   listener: (() => void) | undefined;
 
   constructor(...heads: number[]) {
     super(...heads);
     const { readChanges } = this;
     this.readChanges = (shard, after) => {
-      this.asked++;
+      this.requestCount++;
       return readChanges(shard, after);
     };
   }
 
-  listen(heard: () => void): () => void {
-    this.listener = heard;
+  listen(listener: () => void): () => void {
+    this.listener = listener;
     return () => (this.listener = undefined);
   }
 }
 
-class Held implements PositionStore {
+class FakePositionStore implements PositionStore {
   readonly saved = new Map<number, ShardPosition>();
   shards: readonly number[];
   isLost = false;
@@ -84,7 +84,7 @@ class Held implements PositionStore {
   };
 }
 
-class Taker implements Consumer {
+class RecordingConsumer implements Consumer {
   readonly begins = 'new';
   /** The changes consumed so far, formatted as `shard:conversation`. */
   readonly taken: string[] = [];
@@ -109,8 +109,8 @@ function follow(journal: Journal, positions: PositionStore, consumer: Consumer):
 
 describe('the journal follower', () => {
   it('starts with new changes and processes each change once', async () => {
-    const [journal, taker] = [new Counted(5, 7), new Taker()];
-    const time = follow(journal, new Held(0, 1), taker);
+    const [journal, taker] = [new FakeJournal(5, 7), new RecordingConsumer()];
+    const time = follow(journal, new FakePositionStore(0, 1), taker);
     await time.advance(300);
     journal.heads[0] = 7;
     journal.heads[1] = 8;
@@ -127,15 +127,15 @@ describe('the journal follower', () => {
       [(after: number) => ({ trimmed: after < 100 }), ['0:3']],
     ] as const;
     for (const [flags, expected] of cases) {
-      const journal = new Counted(2);
+      const journal = new FakeJournal(2);
       let isFirstPoll = true;
       const { readChanges } = journal;
       journal.readChanges = async (shard, after) => ({
         ...(await readChanges(shard, after)),
         ...(isFirstPoll ? flags(after) : {}),
       });
-      const taker = Object.assign(new Taker(), { replaysShortJournal: true });
-      const time = follow(journal, new Held(0), taker);
+      const taker = Object.assign(new RecordingConsumer(), { replaysShortJournal: true });
+      const time = follow(journal, new FakePositionStore(0), taker);
       await time.settle();
       isFirstPoll = false;
       journal.heads[0] = 3;
@@ -145,8 +145,8 @@ describe('the journal follower', () => {
   });
 
   it('does not let a leaderless shard block the others, and processes it once it has a leader', async () => {
-    const [journal, taker] = [new Counted(1, 1), new Taker()];
-    const time = follow(journal, new Held(0, 1), taker);
+    const [journal, taker] = [new FakeJournal(1, 1), new RecordingConsumer()];
+    const time = follow(journal, new FakePositionStore(0, 1), taker);
     await time.advance(300);
     journal.away.add(0);
     journal.heads.fill(2);
@@ -155,7 +155,11 @@ describe('the journal follower', () => {
   });
 
   it('redelivers only the changes that could not be processed', async () => {
-    const [journal, taker, positions] = [new Counted(1, 1), new Taker(), new Held(0, 1)];
+    const [journal, taker, positions] = [
+      new FakeJournal(1, 1),
+      new RecordingConsumer(),
+      new FakePositionStore(0, 1),
+    ];
     const time = follow(journal, positions, taker);
     await time.advance(300);
     taker.failing.add(0);
@@ -169,7 +173,11 @@ describe('the journal follower', () => {
   });
 
   it('does not advance a position that another worker now holds, and its changes are redelivered', async () => {
-    const [journal, taker, positions] = [new Counted(1), new Taker(), new Held(0)];
+    const [journal, taker, positions] = [
+      new FakeJournal(1),
+      new RecordingConsumer(),
+      new FakePositionStore(0),
+    ];
     const time = follow(journal, positions, taker);
     await time.advance(300);
     positions.isLost = true;
@@ -181,7 +189,11 @@ describe('the journal follower', () => {
   });
 
   it('continues with new changes after a new epoch', async () => {
-    const [journal, taker, positions] = [new Counted(50), new Taker(), new Held(0)];
+    const [journal, taker, positions] = [
+      new FakeJournal(50),
+      new RecordingConsumer(),
+      new FakePositionStore(0),
+    ];
     const time = follow(journal, positions, taker);
     await time.advance(300);
     journal.epoch = 2;
@@ -194,11 +206,17 @@ describe('the journal follower', () => {
 });
 
 describe('the journal follower when idle', () => {
-  async function calm(): Promise<readonly [NotifyingJournal, Taker, Held, VirtualTime]> {
-    const [journal, taker, positions] = [new NotifyingJournal(1, 1), new Taker(), new Held(0)];
+  async function calm(): Promise<
+    readonly [NotifyingJournal, RecordingConsumer, FakePositionStore, VirtualTime]
+  > {
+    const [journal, taker, positions] = [
+      new NotifyingJournal(1, 1),
+      new RecordingConsumer(),
+      new FakePositionStore(0),
+    ];
     const time = follow(journal, positions, taker);
     await time.advance(3010);
-    journal.asked = 0;
+    journal.requestCount = 0;
     return [journal, taker, positions, time];
   }
 
@@ -212,7 +230,7 @@ describe('the journal follower when idle', () => {
     };
     positions.renewIfSettled = () => Promise.resolve(++renewed > 0);
     await time.advance(10_000);
-    assert.equal(journal.asked, 0);
+    assert.equal(journal.requestCount, 0);
     assert.equal(renewed, 5);
     assert.ok(rounds.length >= 20 && !rounds.includes(true), String(rounds));
   });

@@ -32,7 +32,7 @@ const TLS_REQUEST = '0000000804d2162f';
 const WELCOME = Buffer.from('5200000008000000005a0000000549', 'hex');
 
 /** A fake server that accepts every client and records whether it used TLS. */
-class StandIn {
+class FakeServer {
   readonly seen: string[] = [];
   readonly #hasTls: boolean;
   readonly #server: Server = createServer((socket) => this.#greet(socket));
@@ -77,8 +77,8 @@ class StandIn {
 describe('the connection to the accounts database', () => {
   const directory = mkdtempSync(join(tmpdir(), 'parley-tls-'));
   const ca = join(directory, 'ca.pem');
-  const standIn = new StandIn(true);
-  const without = new StandIn(false);
+  const standIn = new FakeServer(true);
+  const without = new FakeServer(false);
   before(async () => {
     writeFileSync(ca, CERTIFICATE);
     await Promise.all([standIn.start(), without.start()]);
@@ -90,7 +90,7 @@ describe('the connection to the accounts database', () => {
   });
 
   /** Returns how the connection to the database was made, or why it failed. */
-  async function reach(server: StandIn, host: string, query: string): Promise<string> {
+  async function reach(server: FakeServer, host: string, query: string): Promise<string> {
     server.seen.length = 0;
     try {
       const database = new Database({ target: { url: server.url(host, query) }, poolMax: 1 });

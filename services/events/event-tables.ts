@@ -134,7 +134,7 @@ export class EventTables {
    * Records an event for each user whose status differs from the last one recorded, at most once per minute per user.
    * Returns the users whose events were deferred because of that limit.
    */
-  async recordStatuses(people: readonly UserStatus[]): Promise<readonly string[]> {
+  async recordStatuses(users: readonly UserStatus[]): Promise<readonly string[]> {
     await this.prepare();
     const text = `with given as (
         select * from json_to_recordset($1::json) as r ("user" uuid, status varchar, "timeMs" bigint)),
@@ -153,7 +153,7 @@ export class EventTables {
         left join ${SCHEMA}.statuses s on s.user_id = g."user"
       where t.user_id is not null or s.status <> g.status`;
     const query = { name: 'statuses_record', text };
-    const rows = await this.#database.query(query, [JSON.stringify(people)]);
+    const rows = await this.#database.query(query, [JSON.stringify(users)]);
     return rows.flatMap((row) => (row['waits'] === true ? [readText(row, 'user')] : []));
   }
 

@@ -9,10 +9,10 @@ import { buildEvents } from './log-events.ts';
 
 const contents = getCodec(ContentSchema);
 const NONE = new Uint8Array(0);
-const idOf = (n: number): Uint8Array => new Uint8Array(16).fill(n);
-const [ANA, BO] = [idOf(1), idOf(2)];
+const createId = (n: number): Uint8Array => new Uint8Array(16).fill(n);
+const [ANA, BO] = [createId(1), createId(2)];
 
-interface Written {
+interface RowSpec {
   readonly kind: BodyKind;
   readonly body?: Sparse<Content>;
   readonly target?: number;
@@ -23,21 +23,31 @@ interface Written {
 function eventsFromRows(
   topic: string,
   isGroup: boolean,
-  ...written: readonly Written[]
+  ...written: readonly RowSpec[]
 ): readonly TopicEvent[] {
-  const ids = { sender: ANA, device: idOf(0), outbox: idOf(0), clientMessageId: idOf(0) };
+  const ids = {
+    sender: ANA,
+    device: createId(0),
+    outbox: createId(0),
+    clientMessageId: createId(0),
+  };
   const numbers = { ordinal: 1, mentionAllOrdinal: 0, clientSeq: 0 };
   const rows = written.map(({ kind, body, target = 0, isCounted = false }, i) =>
     encodeRow({
       ...{ bodyKind: kind, target },
       flags: (body === undefined ? ROW_FLAG.redacted : 0) | (isCounted ? ROW_FLAG.countable : 0),
-      ...{ sequence: i + 1, timeMs: 1_800_000_000_000 + i, payloadHash: idOf(0), mentions: NONE },
+      ...{
+        sequence: i + 1,
+        timeMs: 1_800_000_000_000 + i,
+        payloadHash: createId(0),
+        mentions: NONE,
+      },
       ...{ ...ids, ...numbers, body: body === undefined ? NONE : contents.encode(body) },
     }),
   );
   const peers = isGroup ? NONE : Buffer.concat([ANA, BO]);
   return buildEvents(topic, {
-    conversations: [{ conversation: idOf(9), group: isGroup, peers }],
+    conversations: [{ conversation: createId(9), group: isGroup, peers }],
     rows: Buffer.concat(rows),
     places: rows.map(() => 0),
     ...{ marks: [], through: 1, epoch: 1, hasMore: false },
@@ -59,7 +69,7 @@ describe('row events', () => {
     assert.match(messageId ?? '', /^msg_/);
     assert.deepEqual(JSON.parse(files ?? ''), attachments);
     assert.deepEqual(data, {
-      conversationId: encodeId('cnv', idOf(9)),
+      conversationId: encodeId('cnv', createId(9)),
       sequence: '1',
       senderUserId: encodeId('usr', ANA),
       receiverUserId: encodeId('usr', BO),
@@ -101,9 +111,9 @@ describe('row events', () => {
 
   it('have the same ID on every delivery, and a different ID in each topic', () => {
     const row = { kind: BODY_KIND.message, body: { message: { text: { body: 'x' } } } };
-    const idsOf = (topic: string): string | undefined =>
+    const getEventId = (topic: string): string | undefined =>
       eventsFromRows(topic, true, row)[0]?.eventId;
-    assert.equal(idsOf('message-events'), idsOf('message-events'));
-    assert.notEqual(idsOf('message-events'), idsOf('conversation-events'));
+    assert.equal(getEventId('message-events'), getEventId('message-events'));
+    assert.notEqual(getEventId('message-events'), getEventId('conversation-events'));
   });
 });

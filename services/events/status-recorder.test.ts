@@ -12,7 +12,7 @@ class Fixture {
   nowAtMs = 1_000_000;
   isFollowed = true;
   isHeld = true;
-  isAnew = false;
+  isReset = false;
   news: UserStatus[] = [];
   readonly here = new Set<string>();
   readonly recorded: string[] = [];
@@ -25,7 +25,7 @@ class Fixture {
         [...this.#lastRecorded].flatMap(([user, { status }]) =>
           status !== 'offline' && user > after ? [user] : [],
         ),
-      recordStatuses: async (people) => people.flatMap((one) => this.#record(one)),
+      recordStatuses: async (users) => users.flatMap((one) => this.#record(one)),
     },
     lease: {
       prepare: async () => undefined,
@@ -34,11 +34,11 @@ class Fixture {
     },
     board: {
       pollChanges: async () => {
-        const people = this.news;
-        const { isAnew } = this;
+        const users = this.news;
+        const { isReset } = this;
         this.news = [];
-        this.isAnew = false;
-        return { isAnew, people };
+        this.isReset = false;
+        return { isAnew: isReset, people: users };
       },
       filterOnline: async (users) => new Set(users.filter((user) => this.here.has(user))),
     },
@@ -47,16 +47,16 @@ class Fixture {
     log: NOOP_LOGGER,
   });
 
-  async after(seconds: number, ...news: readonly (readonly [string, string])[]): Promise<void> {
+  async after(seconds: number, ...statuses: readonly (readonly [string, string])[]): Promise<void> {
     this.nowAtMs += seconds * 1000;
-    this.news = news.map(([user, status]) => ({ user, status, timeMs: this.nowAtMs }));
+    this.news = statuses.map(([user, status]) => ({ user, status, timeMs: this.nowAtMs }));
     await this.recorder.runRound();
   }
 
   #record({ user, status }: UserStatus): readonly string[] {
-    const told = this.#lastRecorded.get(user);
-    if (told?.status === status || (told === undefined && status === 'offline')) return [];
-    if (told !== undefined && this.nowAtMs - told.atMs < 60_000) return [user];
+    const last = this.#lastRecorded.get(user);
+    if (last?.status === status || (last === undefined && status === 'offline')) return [];
+    if (last !== undefined && this.nowAtMs - last.atMs < 60_000) return [user];
     this.#lastRecorded.set(user, { status, atMs: this.nowAtMs });
     this.recorded.push(`${user.slice(-1)} ${status}`);
     return [];
@@ -88,7 +88,7 @@ describe('status changes', () => {
   it('are recorded for users who went offline while nothing was recording', async () => {
     const fixture = new Fixture();
     await fixture.after(1, [ANA, 'online'], [BO, 'online']);
-    fixture.isAnew = true;
+    fixture.isReset = true;
     await fixture.after(100);
     fixture.here.add(BO);
     await fixture.after(71);

@@ -39,7 +39,7 @@ interface PendingStatus extends UserStatus {
 }
 
 const ROUND_MS = 2_000;
-const PEOPLE_AT_ONCE = 1_000;
+const USERS_AT_ONCE = 1_000;
 const PENDING_MAX = 500_000;
 const AGAIN_MS = 60_000;
 /** How long it takes for the gateways to report all online users to a new leader. */
@@ -85,9 +85,9 @@ export class StatusRecorder {
     const wasRecording = this.#isRecording;
     this.#isRecording = (await tables.isFollowed(STATUS_TOPIC)) && (await this.#acquireLease());
     if (!this.#isRecording) return this.#pending.clear();
-    const { isAnew: isReset, people } = await board.pollChanges();
+    const { isAnew: isReset, people: users } = await board.pollChanges();
     if (isReset || !wasRecording) this.#reconcileMs = nowMs + SETTLED_MS;
-    for (const person of people) this.#enqueue(person, nowMs);
+    for (const user of users) this.#enqueue(user, nowMs);
     if (nowMs >= this.#reconcileMs) await this.#reconcile(nowMs);
     await this.#record(nowMs);
   }
@@ -99,22 +99,22 @@ export class StatusRecorder {
     return (await lease.acquire()).length > 0;
   }
 
-  #enqueue(person: UserStatus, dueMs: number): void {
+  #enqueue(user: UserStatus, dueMs: number): void {
     if (this.#pending.size >= PENDING_MAX) return;
-    const known = this.#pending.get(person.user);
-    this.#pending.set(person.user, { ...person, dueMs: known?.dueMs ?? dueMs });
+    const known = this.#pending.get(user.user);
+    this.#pending.set(user.user, { ...user, dueMs: known?.dueMs ?? dueMs });
   }
 
   async #record(nowMs: number): Promise<void> {
     const due = [...this.#pending.values()].filter(({ dueMs }) => dueMs <= nowMs);
-    for (let at = 0; at < due.length; at += PEOPLE_AT_ONCE) {
-      const some = due.slice(at, at + PEOPLE_AT_ONCE);
+    for (let at = 0; at < due.length; at += USERS_AT_ONCE) {
+      const some = due.slice(at, at + USERS_AT_ONCE);
       const given = some.map(({ user, status, timeMs }) => ({ user, status, timeMs }));
       const waiting = new Set(await this.#deps.tables.recordStatuses(given));
-      for (const person of some)
-        if (waiting.has(person.user))
-          this.#pending.set(person.user, { ...person, dueMs: nowMs + AGAIN_MS });
-        else this.#pending.delete(person.user);
+      for (const user of some)
+        if (waiting.has(user.user))
+          this.#pending.set(user.user, { ...user, dueMs: nowMs + AGAIN_MS });
+        else this.#pending.delete(user.user);
     }
   }
 
@@ -122,13 +122,13 @@ export class StatusRecorder {
   async #reconcile(nowMs: number): Promise<void> {
     const { tables, board, clock } = this.#deps;
     for (let after = NIL_UUID; ; ) {
-      const users = await tables.listRecordedOnline(after, PEOPLE_AT_ONCE);
+      const users = await tables.listRecordedOnline(after, USERS_AT_ONCE);
       const here = users.length === 0 ? new Set<string>() : await board.filterOnline(users);
       for (const user of users)
         if (!here.has(user) && !this.#pending.has(user))
           this.#enqueue({ user, status: 'offline', timeMs: clock.nowMs() }, nowMs);
       after = users.at(-1) ?? after;
-      if (users.length < PEOPLE_AT_ONCE) break;
+      if (users.length < USERS_AT_ONCE) break;
     }
     this.#reconcileMs = Infinity;
   }

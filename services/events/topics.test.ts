@@ -8,8 +8,8 @@ const TOPIC = 'message-events';
 const PAGE = 400;
 
 /** `counts` gives the number of events per shard, or -1 for a shard without a leader. A position is the number of events read. */
-function sourceOf(counts: number[]): EventSource {
-  const eventOf = (shard: number, number: number): TopicEvent => ({
+function createSource(counts: number[]): EventSource {
+  const createEvent = (shard: number, number: number): TopicEvent => ({
     eventId: `evt_${shard}_${number}`,
     topic: TOPIC,
     type: 'message_sent',
@@ -25,7 +25,7 @@ function sourceOf(counts: number[]): EventSource {
       if (count < 0) throw new ParleyError('SHARD_UNAVAILABLE', 'it has no leader');
       const through = Math.min(count, position + PAGE);
       const events = Array.from({ length: through - position }, (_each, i) =>
-        eventOf(shard, position + i + 1),
+        createEvent(shard, position + i + 1),
       );
       return { events, next: { shard, epoch: 1, position: through }, hasMore: through < count };
     },
@@ -56,60 +56,63 @@ class MemoryTables {
   };
 }
 
-function topicsOf(counts: number[], shardsOf = (_member: string): readonly number[] => []): Topics {
+function createTopics(
+  counts: number[],
+  getShards = (_member: string): readonly number[] => [],
+): Topics {
   return new Topics({
     tables: new MemoryTables(),
-    sources: [sourceOf(counts)],
-    members: { getShards: async (_group, member) => shardsOf(member) },
+    sources: [createSource(counts)],
+    members: { getShards: async (_group, member) => getShards(member) },
     clock,
   });
 }
 
-const contentsOf = ({ events }: { readonly events: readonly TopicEvent[] }): string[] =>
+const getContents = ({ events }: { readonly events: readonly TopicEvent[] }): string[] =>
   events.map(({ data }) => data['content'] ?? '');
 
 describe('topics', () => {
   it('start a group at new events or at the oldest event, and resume from its commit', async () => {
     const counts = [2, 1];
-    const topics = topicsOf(counts);
-    assert.deepEqual(contentsOf(await topics.read(TOPIC, 'new', 0)), []);
+    const topics = createTopics(counts);
+    assert.deepEqual(getContents(await topics.read(TOPIC, 'new', 0)), []);
     const all = await topics.read(TOPIC, 'old', 0, { from: 'earliest' });
     assert.deepEqual(
-      contentsOf(all).toSorted((a, b) => a.localeCompare(b)),
+      getContents(all).toSorted((a, b) => a.localeCompare(b)),
       ['0/1', '0/2', '1/1'],
     );
     counts[0] = 3;
     const next = await topics.read(TOPIC, 'old', 0, { after: all.position });
-    assert.deepEqual(contentsOf(next), ['0/3']);
+    assert.deepEqual(getContents(next), ['0/3']);
     assert.equal((await topics.read(TOPIC, 'old', 0)).events.length, 4, 'nothing is committed');
     await topics.commit(TOPIC, 'old', next.position);
-    assert.deepEqual(contentsOf(await topics.read(TOPIC, 'old', 0)), []);
-    assert.deepEqual(contentsOf(await topics.read(TOPIC, 'new', 0)), ['0/3']);
+    assert.deepEqual(getContents(await topics.read(TOPIC, 'old', 0)), []);
+    assert.deepEqual(getContents(await topics.read(TOPIC, 'new', 0)), ['0/3']);
   });
 
   it('start a deleted group from scratch', async () => {
     const counts = [2];
-    const topics = topicsOf(counts);
+    const topics = createTopics(counts);
     await topics.read(TOPIC, 'gone', 0);
     counts[0] = 3;
     await topics.deleteGroup(TOPIC, 'gone');
-    assert.deepEqual(contentsOf(await topics.read(TOPIC, 'gone', 0)), []);
+    assert.deepEqual(getContents(await topics.read(TOPIC, 'gone', 0)), []);
   });
 
   it('do not let a busy shard starve the others, and skip no events', async () => {
     const counts = [10_000, 0, 0, 0, 0, 0, 0, 3];
-    const topics = topicsOf(counts);
+    const topics = createTopics(counts);
     const found = new Set<string>();
     let position = '';
     for (let reads = 0; reads < 20 && !found.has('7/3'); reads++) {
       const page = await topics.read(TOPIC, 'all', 0, { from: 'earliest', after: position });
-      for (const content of contentsOf(page)) found.add(content);
+      for (const content of getContents(page)) found.add(content);
       ({ position } = page);
     }
     assert.ok(found.has('7/3'));
     const before = found.size;
     for (let page = await topics.read(TOPIC, 'all', 0, { after: position }); ; ) {
-      for (const content of contentsOf(page)) found.add(content);
+      for (const content of getContents(page)) found.add(content);
       if (page.events.length === 0) break;
       page = await topics.read(TOPIC, 'all', 0, { after: page.position });
     }
@@ -119,11 +122,11 @@ describe('topics', () => {
 
   it('deliver a leaderless shard’s events later, and reject the read if no shard has a leader', async () => {
     const counts = [2, -1];
-    const topics = topicsOf(counts);
+    const topics = createTopics(counts);
     const page = await topics.read(TOPIC, 'all', 0, { from: 'earliest' });
-    assert.deepEqual(contentsOf(page), ['0/1', '0/2']);
+    assert.deepEqual(getContents(page), ['0/1', '0/2']);
     counts[1] = 1;
-    assert.deepEqual(contentsOf(await topics.read(TOPIC, 'all', 0, { after: page.position })), [
+    assert.deepEqual(getContents(await topics.read(TOPIC, 'all', 0, { after: page.position })), [
       '1/1',
     ]);
     counts.fill(-1);
@@ -132,37 +135,37 @@ describe('topics', () => {
 
   it('wait for an event if there is none, but no longer than requested', async () => {
     const counts = [0];
-    const topics = topicsOf(counts);
+    const topics = createTopics(counts);
     await topics.read(TOPIC, 'one', 0);
     const beganMs = clock.nowAtMs;
     assert.deepEqual((await topics.read(TOPIC, 'one', 1_000)).events, []);
     assert.equal(clock.nowAtMs - beganMs, 1_000);
     const waiting = topics.read(TOPIC, 'one', 20_000);
     counts[0] = 1;
-    assert.deepEqual(contentsOf(await waiting), ['0/1']);
+    assert.deepEqual(getContents(await waiting), ['0/1']);
   });
 
   it('let group members read their own shards and commit what they have read', async () => {
     const held: Record<string, readonly number[]> = { ana: [0, 2], bo: [1] };
-    const topics = topicsOf([1, 1, 1], (member) => held[member] ?? []);
+    const topics = createTopics([1, 1, 1], (member) => held[member] ?? []);
     const read = (member: string) => topics.read(TOPIC, 'g', 0, { from: 'earliest', member });
     const anas = await read('ana');
     assert.deepEqual(
-      contentsOf(anas).toSorted((a, b) => a.localeCompare(b)),
+      getContents(anas).toSorted((a, b) => a.localeCompare(b)),
       ['0/1', '2/1'],
     );
-    assert.deepEqual(contentsOf(await read('bo')), ['1/1']);
+    assert.deepEqual(getContents(await read('bo')), ['1/1']);
     await topics.commit(TOPIC, 'g', anas.position);
     // Ana has left, and Bo has not committed yet.
     held['bo'] = [0, 1, 2];
-    assert.deepEqual(contentsOf(await read('bo')), ['1/1']);
-    const nobody = await read('cem');
-    assert.deepEqual(nobody.events, []);
-    await topics.commit(TOPIC, 'g', nobody.position);
+    assert.deepEqual(getContents(await read('bo')), ['1/1']);
+    const empty = await read('cem');
+    assert.deepEqual(empty.events, []);
+    await topics.commit(TOPIC, 'g', empty.position);
   });
 
   it('reject an invalid topic, group, position or start with the field name', async () => {
-    const topics = topicsOf([1]);
+    const topics = createTopics([1]);
     await assert.rejects(topics.read('weather', 'g', 0), { reason: 'TOPIC_UNKNOWN' });
     const bad = { reason: 'BAD_FIELD' };
     await assert.rejects(topics.read(TOPIC, 'Large Letters', 0), bad);

@@ -134,7 +134,7 @@ export function joinDescriptions(purpose: string, topic: string): string {
 
 /** Counts a message and the items that belong to it. */
 export function countItems(message: SourceMessage): Partial<Record<ItemKind, number>> {
-  const reactions = message.reactions.reduce((sum, { people }) => sum + people.length, 0);
+  const reactions = message.reactions.reduce((sum, { people: users }) => sum + users.length, 0);
   return { messages: 1, files: message.files.length, reactions, pins: message.isPinned ? 1 : 0 };
 }
 

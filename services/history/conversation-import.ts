@@ -22,7 +22,7 @@ export interface JoiningMember {
 interface ConversationImportOptions extends UploadOptions {
   readonly history: ParsedHistory;
   readonly key: string;
-  readonly resolveUserId: (person: string) => Promise<string | undefined>;
+  readonly resolveUserId: (user: string) => Promise<string | undefined>;
   readonly onProgress: (messages: number) => void;
 }
 
@@ -135,7 +135,7 @@ export class ConversationImport {
         this.#skip(`files ${upload.problem}`, `${where}: ${file.path}`, { kind: 'files' });
     }
     const users = new Map<string, string>();
-    const named = message.text.entities.flatMap(({ person }) => person ?? []);
+    const named = message.text.entities.flatMap(({ person: user }) => user ?? []);
     for (const key of [...named, ...message.reactions.flatMap(({ people }) => people)]) {
       const userId = users.has(key) ? undefined : await resolveUserId(key);
       if (userId !== undefined) users.set(key, userId);

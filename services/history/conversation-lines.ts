@@ -34,20 +34,20 @@ export async function* exportConversation(
   named: ExportReferences,
 ): AsyncGenerator<string> {
   const conversationId = encodeId('cnv', raw);
-  const standing = await broker.standing.standing(raw, { through: 0, changesThrough: 0 });
-  if (standing?.conversation === undefined) return;
-  const { kind, name, description, creatorUserId, createTimeMs, closed } = standing.conversation;
+  const state = await broker.standing.standing(raw, { through: 0, changesThrough: 0 });
+  if (state?.conversation === undefined) return;
+  const { kind, name, description, creatorUserId, createTimeMs, closed } = state.conversation;
   // Messages in an encrypted conversation are omitted, because only the members' devices can read them. If encryption
   // was enabled partway through, the conversation is exported as an unencrypted conversation that only contains the
   // messages from before that point.
-  const { encryption, encryptedFrom } = standing.conversation;
+  const { encryption, encryptedFrom } = state.conversation;
   const encrypted = encryption === 'mls' && encryptedFrom === 0;
-  const pins = new Set(standing.conversation.pins);
-  const { settings, keepMs, keptByOperator } = standing.conversation;
+  const pins = new Set(state.conversation.pins);
+  const { settings, keepMs, keptByOperator } = state.conversation;
   // `historyFrom` also reveals whether a member has cleared the chat, which must not be disclosed to other members.
   const showsLimits = reader === undefined || settings?.history === 'from_join';
-  const members = standing.members.map(({ user, role, historyFrom, joinTimeMs }) => {
-    const isLimited = historyFrom > Math.max(1, standing.first) && joinTimeMs > createTimeMs;
+  const members = state.members.map(({ user, role, historyFrom, joinTimeMs }) => {
+    const isLimited = historyFrom > Math.max(1, state.first) && joinTimeMs > createTimeMs;
     const limit = showsLimits && isLimited ? { historyFromMs: joinTimeMs } : {};
     return { id: encodeId('usr', user), role, ...limit };
   });
@@ -75,7 +75,7 @@ export async function* exportConversation(
         message.reactions.length === 0
           ? []
           : await fetchReactions(broker, { raw, reader, sequence });
-      for (const { people } of reactions) for (const id of people) named.people.add(id);
+      for (const { people: users } of reactions) for (const id of users) named.people.add(id);
       const shape = toExportedMessage(message, content.message, named);
       const pinned = pins.has(sequence);
       yield formatLine({
@@ -152,7 +152,7 @@ async function fetchReactions(
     for (const { userId, emojis } of page.reactors)
       for (const emoji of emojis) found.set(emoji, [...(found.get(emoji) ?? []), userId]);
     pageToken = page.nextPageToken;
-    if (pageToken === '') return [...found].map(([emoji, people]) => ({ emoji, people }));
+    if (pageToken === '') return [...found].map(([emoji, users]) => ({ emoji, people: users }));
   }
 }
 

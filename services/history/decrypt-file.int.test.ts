@@ -9,13 +9,13 @@ const MIB = 1024 * 1024;
 const KEY = Buffer.from('ARQAAQIDBAUGBwgJCgsMDQ4PEBESExQVFhcYGRobHB0eHyAhIiMkJSY=', 'base64');
 const HELLO = Buffer.from('Ot7f8gLFbRqgQSorW8alZQh92RUG', 'base64');
 
-async function opened(sealed: Uint8Array): Promise<Buffer> {
+async function decrypt(sealed: Uint8Array): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
   for await (const chunk of decryptFile(toChunks(sealed, 300_000), KEY)) chunks.push(chunk);
   return Buffer.concat(chunks);
 }
 
-function sealed(chunk: Uint8Array, number: number, isLast: boolean): Buffer {
+function encryptChunk(chunk: Uint8Array, number: number, isLast: boolean): Buffer {
   const nonce = Buffer.concat([KEY.subarray(2, 9), Buffer.from([0, 0, 0, number, isLast ? 1 : 0])]);
   const cipher = createCipheriv('aes-256-gcm', KEY.subarray(9), nonce).setAAD(KEY.subarray(0, 9));
   return Buffer.concat([cipher.update(chunk), cipher.final(), cipher.getAuthTag()]);
@@ -23,16 +23,18 @@ function sealed(chunk: Uint8Array, number: number, isLast: boolean): Buffer {
 
 describe('an encrypted file', () => {
   it('is decrypted for an export in the format that the sender’s client used', async () => {
-    assert.equal(String(await opened(HELLO)), 'hello');
+    assert.equal(String(await decrypt(HELLO)), 'hello');
   });
 
   it('is reassembled from several chunks, and rejected if a chunk is modified or missing', async () => {
     const file = randomBytes(2 * MIB + 5);
-    const chunks = [0, 1, 2].map((i) => sealed(file.subarray(i * MIB, (i + 1) * MIB), i, i === 2));
+    const chunks = [0, 1, 2].map((i) =>
+      encryptChunk(file.subarray(i * MIB, (i + 1) * MIB), i, i === 2),
+    );
     const whole = Buffer.concat(chunks);
-    assert.ok((await opened(whole)).equals(file));
-    await assert.rejects(opened(Buffer.concat(chunks.slice(0, 2))), { reason: 'CORRUPT_ENTRY' });
+    assert.ok((await decrypt(whole)).equals(file));
+    await assert.rejects(decrypt(Buffer.concat(chunks.slice(0, 2))), { reason: 'CORRUPT_ENTRY' });
     whole[0] = (whole[0] ?? 0) ^ 1;
-    await assert.rejects(opened(whole), { reason: 'CORRUPT_ENTRY' });
+    await assert.rejects(decrypt(whole), { reason: 'CORRUPT_ENTRY' });
   });
 });

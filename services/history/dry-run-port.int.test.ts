@@ -80,9 +80,9 @@ async function run(
   return recorder;
 }
 
-const lines = (...objects: readonly object[]): string =>
+const toJsonLines = (...objects: readonly object[]): string =>
   objects.map((object) => JSON.stringify(object)).join('\n');
-const day = (...users: readonly string[]): object[] =>
+const createSlackDay = (...users: readonly string[]): object[] =>
   users.map((user, i) => ({ user, text: `by ${user}`, ts: `${1_600_000_000 + i}.000100` }));
 const USERS = [
   { id: 'U1', name: 'ana' },
@@ -106,7 +106,7 @@ const postLine = (more: object): object => ({
   post: { team: 't', channel: 'town', user: 'ana', message: 'hi', create_at: 1e12, ...more },
 });
 const GROUP = { type: 'conversation', id: 'c', members: ['ana'] };
-const message = (id: number, more: object = {}): object => ({
+const messageLine = (id: number, more: object = {}): object => ({
   ...{ type: 'message', conversation: 'c', id, sender: 'ana', timeMs: 1e12 + id, text: 'hi' },
   ...more,
 });
@@ -134,28 +134,32 @@ describe('access after an import', () => {
       'users.json': USERS,
       'channels.json': [{ id: 'C1', name: 'open', members: [] }],
       'groups.json': [{ id: 'G1', name: 'private', members: [] }],
-      'open/2020-09-13.json': day('U3', 'U1'),
-      'private/2020-09-13.json': day('U2'),
-      'unlisted/2020-09-13.json': day('U2'),
+      'open/2020-09-13.json': createSlackDay('U3', 'U1'),
+      'private/2020-09-13.json': createSlackDay('U2'),
+      'unlisted/2020-09-13.json': createSlackDay('U2'),
     };
-    const nobody = ['slack-import owner'];
+    const importerOnly = ['slack-import owner'];
     const { members, reasons } = await run(files);
-    assert.deepEqual(members, { open: ['ana owner'], private: nobody, unlisted: nobody });
+    assert.deepEqual(members, {
+      open: ['ana owner'],
+      private: importerOnly,
+      unlisted: importerOnly,
+    });
     assert.match(reasons, /2 groups without members.*--add-authors/);
     assert.deepEqual((await run(files, { addAuthors: true })).members['private'], ['bob owner']);
   });
 
   it('keeps past authors out of an empty Mattermost channel or Parley group', async () => {
-    const mattermost = lines(...MATTERMOST, userLine('ana', '', []), postLine({}));
+    const mattermost = toJsonLines(...MATTERMOST, userLine('ana', '', []), postLine({}));
     assert.deepEqual((await run({ 'a.jsonl': mattermost })).members, {
       town: ['mattermost-import owner'],
     });
     const head = { type: 'history', version: 1, server: 'elsewhere' };
-    const exported = lines(
+    const exported = toJsonLines(
       head,
       { type: 'person', id: 'ana' },
       { type: 'conversation', id: 'c' },
-      message(1),
+      messageLine(1),
     );
     const { members, reasons } = await run({ 'a.jsonl': exported });
     assert.deepEqual(members, { c: ['parley-import owner'] });
@@ -167,12 +171,12 @@ describe('the summary of an import', () => {
   it('warns of unknown fields, undescribed members, changed usernames and undated groups', async () => {
     const unknown = { reply_to: 1, edited: null, reactions: [{ emoji: '🎉', users: ['ana'] }] };
     const { report } = await run({
-      'a.jsonl': lines(
+      'a.jsonl': toJsonLines(
         { type: 'person', id: 'ana', username: 'Ana' },
         { type: 'person', id: 'tanaka', username: '田中' },
         { ...GROUP, members: ['ana', 'ghost'] },
         { ...GROUP, id: 'empty' },
-        message(1, unknown),
+        messageLine(1, unknown),
       ),
     });
     const entries = report.entries.map(
@@ -191,14 +195,14 @@ describe('the summary of an import', () => {
   it('names an error after hundreds of different warnings', async () => {
     const fields = Object.fromEntries(Array.from({ length: 300 }, (_, i) => [`f${i}`, 1]));
     const { reasons } = await run({
-      'a.jsonl': lines(GROUP, message(1, fields), message(2, { sender: '' })),
+      'a.jsonl': toJsonLines(GROUP, messageLine(1, fields), messageLine(2, { sender: '' })),
     });
     assert.match(reasons, /1 messages whose sender is missing/);
   });
 
   it('counts Mattermost’s custom emoji as a warning', async () => {
     const emoji = ['a', 'b'].map((name) => ({ type: 'emoji', emoji: { name } }));
-    const { report, reasons } = await run({ 'a.jsonl': lines(...MATTERMOST, ...emoji) });
+    const { report, reasons } = await run({ 'a.jsonl': toJsonLines(...MATTERMOST, ...emoji) });
     assert.match(reasons, /2 custom emoji/);
     assert.equal(report.isComplete, true);
   });
@@ -206,7 +210,7 @@ describe('the summary of an import', () => {
   it('counts nothing as imported from a group that is too large', async () => {
     const crowd = { ...GROUP, members: ['ana', 'bob', 'cem', 'dan'] };
     const more = { pinned: true, reactions: [{ emoji: '🎉', people: ['bob', 'cem'] }] };
-    const { report, reasons } = await run({ 'a.jsonl': lines(crowd, message(1, more)) });
+    const { report, reasons } = await run({ 'a.jsonl': toJsonLines(crowd, messageLine(1, more)) });
     assert.deepEqual(report.counts.messages, { read: 1, imported: 0, skipped: 1 });
     assert.deepEqual(report.counts.reactions, { read: 2, imported: 0, skipped: 2 });
     assert.match(reasons, /1 groups with more members than PARLEY_GROUP_MEMBERS_MAX/);
@@ -217,11 +221,11 @@ describe('the summary of an import', () => {
     const name = `${'long '.repeat(80)}\u0007.pdf`;
     const { report, reasons, texts, fileNames } = await run({
       ...{ big: '01234567890', ok: '0123456789', quota: '0123456789', empty: '' },
-      'a.jsonl': lines(
+      'a.jsonl': toJsonLines(
         GROUP,
-        message(1, { text: '', files: [{ path: 'big' }] }),
-        message(2, { files: [{ path: './ok', name, mimeType: 'pdf' }, { path: 'quota' }] }),
-        message(3, { files: [{ path: 'empty' }, { path: 'lost' }] }),
+        messageLine(1, { text: '', files: [{ path: 'big' }] }),
+        messageLine(2, { files: [{ path: './ok', name, mimeType: 'pdf' }, { path: 'quota' }] }),
+        messageLine(3, { files: [{ path: 'empty' }, { path: 'lost' }] }),
       ),
     });
     assert.deepEqual(texts, ['📎 big', 'hi\n📎 quota', 'hi\n📎 empty\n📎 lost']);
@@ -232,14 +236,14 @@ describe('the summary of an import', () => {
 
   it('accounts for rejected messages, pins and reactions', async () => {
     const reactions = Array.from({ length: 21 }, (_, i) => ({ emoji: `:${i}:`, people: ['zed'] }));
-    const pinned = Array.from({ length: 51 }, (_, i) => message(i + 10, { pinned: true }));
+    const pinned = Array.from({ length: 51 }, (_, i) => messageLine(i + 10, { pinned: true }));
     const link = { type: 'link', length: 2, url: 'javascript:1' };
     const { report, reasons } = await run({
-      'a.jsonl': lines(
+      'a.jsonl': toJsonLines(
         GROUP,
-        message(1, { reactions, entities: [link] }),
-        message(2, { custom: { schema: '?' }, reactions: reactions.slice(0, 1) }),
-        message(1, { text: 'other' }),
+        messageLine(1, { reactions, entities: [link] }),
+        messageLine(2, { custom: { schema: '?' }, reactions: reactions.slice(0, 1) }),
+        messageLine(1, { text: 'other' }),
         ...pinned,
       ),
     });
@@ -252,7 +256,7 @@ describe('the summary of an import', () => {
   it('skips only the message that is too large for one request', async () => {
     const files = Array.from({ length: 5001 }, () => ({ path: 'f' }));
     const { report, reasons, texts } = await run({
-      'a.jsonl': lines(GROUP, message(1, { files }), message(2)),
+      'a.jsonl': toJsonLines(GROUP, messageLine(1, { files }), messageLine(2)),
       f: 'f',
     });
     assert.deepEqual(texts, ['hi']);
@@ -263,27 +267,30 @@ describe('the summary of an import', () => {
   it('counts links towards the size of a request', async () => {
     const link = { type: 'link', length: 2, url: `https://a.example/${'x'.repeat(2000)}` };
     const entities = Array.from({ length: 15 }, () => link);
-    const messages = Array.from({ length: 40 }, (_, i) => message(i, { entities }));
-    const { requestBytes } = await run({ 'a.jsonl': lines(GROUP, ...messages) });
+    const messages = Array.from({ length: 40 }, (_, i) => messageLine(i, { entities }));
+    const { requestBytes } = await run({ 'a.jsonl': toJsonLines(GROUP, ...messages) });
     assert.equal(requestBytes.length, 2);
   });
 
   it('counts the forms of one emoji as one of the 20 different reactions', async () => {
     const names = ['\u2764', '\u2764\ufe0f', ...Array.from({ length: 19 }, (_, i) => `:${i}:`)];
     const reactions = names.map((emoji, i) => ({ emoji, people: [`u${i}`] }));
-    const { report } = await run({ 'a.jsonl': lines(GROUP, message(1, { reactions })) });
+    const { report } = await run({ 'a.jsonl': toJsonLines(GROUP, messageLine(1, { reactions })) });
     assert.equal(report.counts.reactions.skipped, 0);
   });
 
   it('reports an id that is described twice differently, and a user without a name', async () => {
     const ana = { type: 'person', id: 'ana' };
-    assert.equal((await run({ 'a.jsonl': lines(ana, ana, GROUP, GROUP, message(1)) })).reasons, '');
+    assert.equal(
+      (await run({ 'a.jsonl': toJsonLines(ana, ana, GROUP, GROUP, messageLine(1)) })).reasons,
+      '',
+    );
     const { reasons } = await run({
-      'a.jsonl': lines(ana, { ...ana, name: 'Bob' }, GROUP, { ...GROUP, members: ['bob'] }),
+      'a.jsonl': toJsonLines(ana, { ...ana, name: 'Bob' }, GROUP, { ...GROUP, members: ['bob'] }),
     });
     assert.match(reasons, /1 users with the id of a different user/);
     assert.match(reasons, /1 conversations with the id of a different one/);
-    const { report } = await run({ 'a.jsonl': lines(...MATTERMOST, userLine('', '', [])) });
+    const { report } = await run({ 'a.jsonl': toJsonLines(...MATTERMOST, userLine('', '', [])) });
     assert.equal(report.counts.people.skipped, 1);
   });
 
@@ -293,7 +300,7 @@ describe('the summary of an import', () => {
       ...['a', 'b'].map((path) => postLine({ message: '', attachments: [{ path }] })),
       ...['up', 'down', 'down'].map((text) => postLine({ props: { attachments: [{ text }] } })),
     ];
-    const exported = lines(...MATTERMOST, userLine('ana', '', ['town']), ...posts);
+    const exported = toJsonLines(...MATTERMOST, userLine('ana', '', ['town']), ...posts);
     const { report } = await run({ 'a.jsonl': exported, 'data/a': 'a', 'data/b': 'b' });
     assert.deepEqual(report.counts.messages, { read: 7, imported: 6, skipped: 1 });
     assert.equal(report.isComplete, true);
@@ -309,7 +316,7 @@ describe('import bugs that were reported for other products', () => {
     ];
     const { report, reasons } = await run({
       ...SLACK,
-      'general/2020-09-13.json': [{ ...day('U1')[0], text: '', files }],
+      'general/2020-09-13.json': [{ ...createSlackDay('U1')[0], text: '', files }],
     });
     assert.equal(
       reasons.split('\n')[0],
@@ -345,7 +352,7 @@ describe('import bugs that were reported for other products', () => {
     const { members, report } = await run({
       'org_users.json': USERS,
       'teams/acme/groups.json': [{ id: 'G1', name: 'board', members: ['U1', 'U2'] }],
-      'teams/acme/board/2020-09-13.json': day('U1'),
+      'teams/acme/board/2020-09-13.json': createSlackDay('U1'),
     });
     assert.deepEqual(members, { board: ['ana owner', 'bob member'] });
     assert.equal(report.counts.messages.imported, 1);
@@ -355,7 +362,7 @@ describe('import bugs that were reported for other products', () => {
   it('creates no group for the comments on a canvas', async () => {
     const { members, reasons } = await run({
       ...SLACK,
-      'FC:F07AB:Plan/2020-09-13.json': day('U1'),
+      'FC:F07AB:Plan/2020-09-13.json': createSlackDay('U1'),
     });
     assert.deepEqual(Object.keys(members), ['general']);
     assert.match(reasons, /1 comments on canvases/);
@@ -367,7 +374,7 @@ describe('import bugs that were reported for other products', () => {
       userLine('gus', 'system_guest', ['town']),
       userLine('ana', 'system_user', ['town']),
     ];
-    const { members, disabled } = await run({ 'a.jsonl': lines(...MATTERMOST, ...users) });
+    const { members, disabled } = await run({ 'a.jsonl': toJsonLines(...MATTERMOST, ...users) });
     assert.deepEqual([members, disabled], [{ town: ['ana owner', 'gus guest'] }, ['gus']]);
   });
 
@@ -376,7 +383,7 @@ describe('import bugs that were reported for other products', () => {
     const post = { channel_members: ['ana', 'ana'], user: 'ana', message: 'note', create_at: 1e12 };
     const line = { type: 'direct_post', direct_post: post };
     const { report } = await run({
-      'a.jsonl': lines(...MATTERMOST, userLine('ana', '', []), line),
+      'a.jsonl': toJsonLines(...MATTERMOST, userLine('ana', '', []), line),
     });
     assert.deepEqual(report.counts.messages, { read: 1, imported: 1, skipped: 0 });
   });

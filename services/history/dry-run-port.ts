@@ -32,7 +32,7 @@ export interface ImportLimits {
   readonly historyMs: number;
 }
 
-const SURROUNDINGS: Parameters<typeof prepareRow>[3] = {
+const SEND_CONTEXT: Parameters<typeof prepareRow>[3] = {
   encodeContent: (content) => getCodec(ContentSchema).encode(content),
   hashPayload: (clientMessageId) => clientMessageId,
   newUuid: () => newRawId(1),
@@ -53,10 +53,10 @@ export class DryRunPort implements ImportPort {
     this.#limits = limits;
   }
 
-  readonly importPeople: ImportPort['importPeople'] = async ({ people = [] }) => ({
-    accounts: Array.from(people, (person) => ({
+  readonly importPeople: ImportPort['importPeople'] = async ({ people: users = [] }) => ({
+    accounts: Array.from(users, (user) => ({
       userId: encodeId('usr', newRawId(1)),
-      username: deriveUsername(person instanceof Uint8Array ? '' : (person.username ?? '')),
+      username: deriveUsername(user instanceof Uint8Array ? '' : (user.username ?? '')),
       made: false,
     })),
     taken: [],
@@ -88,7 +88,7 @@ export class DryRunPort implements ImportPort {
     const refused = request.rows.flatMap((row, at) => {
       try {
         const hasTarget = row.target.length > 0 && !rejected.has(hex(row.target));
-        prepareRow(request, row, hasTarget ? 1 : undefined, SURROUNDINGS);
+        prepareRow(request, row, hasTarget ? 1 : undefined, SEND_CONTEXT);
         if (row.body?.pin !== undefined) this.#countPin(request.conversationId);
         countReaction(row, emojiByMessage);
         return [];

@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import type { AccountExport } from './account-export.ts';
 import { renderExportPage } from './export-html.ts';
 
-async function paragraphOf(text: string, entities: readonly object[]): Promise<string> {
+async function renderParagraph(text: string, entities: readonly object[]): Promise<string> {
   const user = { userId: 'usr_a', username: 'ana', displayName: 'Ana', createTimeMs: 1 };
   const account = {
     user,
@@ -37,13 +37,13 @@ describe('the export viewer page', () => {
       { type: 'link', offset: 15, length: url.length, url },
     ];
     assert.equal(
-      await paragraphOf(`the handbook < ${url}.`, entities),
+      await renderParagraph(`the handbook < ${url}.`, entities),
       `the handbook (${anchor}) &lt; ${anchor}.`,
     );
   });
 
   it('shows other schemes as text only', async () => {
     const entities = [{ type: 'link', length: 1, url: 'file:///"<x>' }];
-    assert.equal(await paragraphOf('x', entities), 'x (file:///&quot;&lt;x&gt;)');
+    assert.equal(await renderParagraph('x', entities), 'x (file:///&quot;&lt;x&gt;)');
   });
 });

@@ -195,7 +195,8 @@ function renderMessage(
       ? ''
       : ` <small><a href="#c${place}-${escapeHtml(replyTo)}">${localize('in reply to this message', 'Antwort auf diese Nachricht')}</a></small>`;
   const reactions = (entry.reactions ?? []).map(
-    ({ emoji, people }) => `${escapeHtml(emoji)} ${escapeHtml(people.map(getName).join(', '))}`,
+    ({ emoji, people: users }) =>
+      `${escapeHtml(emoji)} ${escapeHtml(users.map(getName).join(', '))}`,
   );
   return [
     `<article id="c${place}-${escapeHtml(id)}"${own}>`,

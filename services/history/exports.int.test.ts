@@ -15,12 +15,12 @@ import { renderExportPage } from './export-html.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 
 const ANA = new Uint8Array(16).fill(1);
-const TALK = new Uint8Array(16).fill(2);
+const CONVERSATION = new Uint8Array(16).fill(2);
 /** A well-formed key that belongs to a different file. */
 const OTHER_KEY = Buffer.from([1, 20, ...new Uint8Array(39)]);
 
 /** Sets up a conversation with a single message whose attachment uses the given key. */
-function exportsWith(key: Uint8Array): Exports {
+function createExports(key: Uint8Array): Exports {
   const attachment = { mediaId: 'med_a', name: 'a.txt', mimeType: '', width: 0, height: 0 };
   const file = { ...attachment, durationMs: 0, preview: [], waveform: [], key };
   const message = { text: undefined, replyTo: 0, expireAfterMs: 0, attachments: [file] };
@@ -54,11 +54,11 @@ function exportsWith(key: Uint8Array): Exports {
 
 const wanted: ExportSelection = {
   reader: ANA,
-  conversations: () => [TALK],
+  conversations: () => [CONVERSATION],
   getUsers: async () => [],
 };
 
-async function whole(exports: Exports, id: string): Promise<string> {
+async function readAll(exports: Exports, id: string): Promise<string> {
   const chunks: Uint8Array[] = [];
   for (let chunk = await exports.read(id); chunk.length > 0; chunk = await exports.read(id))
     chunks.push(chunk);
@@ -68,13 +68,13 @@ async function whole(exports: Exports, id: string): Promise<string> {
 describe('an export', () => {
   it('continues after a file that its sender encrypted incorrectly', async () => {
     for (const key of [Buffer.from('no key'), OTHER_KEY]) {
-      const exports = exportsWith(key);
-      assert.match(await whole(exports, exports.start(wanted)), /people\.jsonl/);
+      const exports = createExports(key);
+      assert.match(await readAll(exports, exports.start(wanted)), /people\.jsonl/);
     }
   });
 
   it('stops in the middle of a download when its session ends', async () => {
-    const exports = exportsWith(new Uint8Array(0));
+    const exports = createExports(new Uint8Array(0));
     let isActive = true;
     const authorize = async (): Promise<void> => {
       if (!isActive) throw new ParleyError('TOKEN_EXPIRED', 'the session has ended');
@@ -86,7 +86,7 @@ describe('an export', () => {
   });
 
   it('marks webhooks as bots and guests as gone, so that an import gives neither a sign-in link', async () => {
-    const exports = exportsWith(new Uint8Array(0));
+    const exports = createExports(new Uint8Array(0));
     const getUsers = async (): ReturnType<ExportSelection['getUsers']> =>
       ['person', 'bot', 'service', 'guest'].map((kind) => {
         return { userId: kind, username: kind, displayName: '', kind };
@@ -94,14 +94,14 @@ describe('an export', () => {
     const folder = mkdtempSync(join(tmpdir(), 'parley-export-'));
     try {
       const path = join(folder, 'all.zip');
-      const zip = await whole(exports, exports.start({ ...wanted, getUsers }));
+      const zip = await readAll(exports, exports.start({ ...wanted, getUsers }));
       writeFileSync(path, zip, 'latin1');
       const archive = await openArchive(path, () => undefined);
       const lines = (await readText(await archive.open('people.jsonl')))?.trim().split('\n') ?? [];
       archive.close();
-      const told = lines.map((text) => JSON.parse(text) as Record<string, unknown>);
+      const records = lines.map((text) => JSON.parse(text) as Record<string, unknown>);
       assert.deepEqual(
-        told.map(({ id, bot = false, gone = false }) => [id, bot, gone]),
+        records.map(({ id, bot = false, gone = false }) => [id, bot, gone]),
         [
           ['person', false, false],
           ['bot', true, false],
@@ -152,7 +152,7 @@ describe('an export', () => {
   });
 
   it('reports an early failure to the reader that arrives later', async () => {
-    const exports = exportsWith(new Uint8Array(0));
+    const exports = createExports(new Uint8Array(0));
     const account = () => Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'away'));
     const id = exports.start({ ...wanted, account });
     for (let i = 0; i < 5; i++) await turn();
@@ -160,12 +160,12 @@ describe('an export', () => {
   });
 
   it('ends the same user’s previous export without displacing anyone else’s', async () => {
-    const exports = exportsWith(new Uint8Array(0));
+    const exports = createExports(new Uint8Array(0));
     const ids = Array.from({ length: 20 }, () => exports.start(wanted, 'usr_a'));
     const other = exports.start(wanted);
     await assert.rejects(exports.read(ids[0] ?? ''), { reason: 'BAD_FIELD' });
-    assert.match(await whole(exports, ids.at(-1) ?? ''), /people\.jsonl/);
-    assert.match(await whole(exports, other), /people\.jsonl/);
+    assert.match(await readAll(exports, ids.at(-1) ?? ''), /people\.jsonl/);
+    assert.match(await readAll(exports, other), /people\.jsonl/);
     exports.stop();
   });
 });

@@ -64,7 +64,7 @@ interface RunningExport {
 const RUNNING_MAX = 8;
 const IDLE_MS = 60_000;
 const CHUNK_BYTES: number = 256 * 1024;
-const PEOPLE_AT_ONCE = 200;
+const USERS_AT_ONCE = 200;
 
 export class Exports {
   readonly #options: ExportsOptions;
@@ -169,7 +169,7 @@ export class Exports {
     const account = await wanted.account?.();
     if (account !== undefined)
       zip.addBuffer(Buffer.from(`${JSON.stringify(account, null, 2)}\n`), 'account.json');
-    const people = new Set<string>(account?.contacts.map(({ userId }) => userId));
+    const users = new Set<string>(account?.contacts.map(({ userId }) => userId));
     const pageConversations: Uint8Array[] = [];
     const kept = new Set<string>();
     const addFiles = async ({ files }: ExportReferences): Promise<void> => {
@@ -181,13 +181,13 @@ export class Exports {
       }
     };
     for await (const raw of wanted.conversations()) {
-      const named: ExportReferences = { people, files: [] };
+      const named: ExportReferences = { people: users, files: [] };
       const name = encodeId('cnv', raw);
       await add(`conversations/${name}.jsonl`, exportConversation(broker, { raw, reader }, named));
       await addFiles(named);
       if (account !== undefined) pageConversations.push(raw);
       if (wanted.held !== true) continue;
-      const erased: ExportReferences = { people, files: [] };
+      const erased: ExportReferences = { people: users, files: [] };
       const lines = exportHeldRows(broker, raw, erased);
       const first = await lines.next();
       if (first.done === true) continue;
@@ -195,7 +195,7 @@ export class Exports {
       await addFiles(erased);
     }
     const names = new Map<string, string>();
-    await add('people.jsonl', exportUsers(wanted, [...people], names));
+    await add('people.jsonl', exportUsers(wanted, [...users], names));
     if (account !== undefined) {
       // Read the lines again, because they are not kept in memory.
       const lines = exportConversations(broker, pageConversations, reader);
@@ -249,8 +249,8 @@ async function* exportUsers(
   ids: readonly string[],
   names: Map<string, string>,
 ): AsyncGenerator<string> {
-  for (let i = 0; i < ids.length; i += PEOPLE_AT_ONCE)
-    for (const user of await getUsers(ids.slice(i, i + PEOPLE_AT_ONCE))) {
+  for (let i = 0; i < ids.length; i += USERS_AT_ONCE)
+    for (const user of await getUsers(ids.slice(i, i + USERS_AT_ONCE))) {
       const { userId: id, username, displayName: name, kind, isGone } = user;
       names.set(id, name || username);
       // Mark these accounts so that an import does not create sign-in links for them. Webhooks never sign in, and

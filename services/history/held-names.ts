@@ -11,9 +11,9 @@ export function withHeldNames(wanted: ExportSelection, heldNames: HeldNames): Ex
   if (wanted.held !== true) return wanted;
   const getUsers: ExportSelection['getUsers'] = async (ids) => {
     const names = await heldNames(ids);
-    return (await wanted.getUsers(ids)).map((person) => {
-      const name = names.find(({ userId }) => userId === person.userId);
-      return name === undefined ? person : { ...person, ...name, isGone: true };
+    return (await wanted.getUsers(ids)).map((user) => {
+      const name = names.find(({ userId }) => userId === user.userId);
+      return name === undefined ? user : { ...user, ...name, isGone: true };
     });
   };
   return { ...wanted, getUsers };

@@ -69,8 +69,8 @@ export class History implements HistoryHandlers, ExportCalls {
 
   constructor(options: HistoryOptions) {
     this.#options = options;
-    const { broker, stores, identity, files, surroundings, server, log, secret } = options;
-    this.#imports = new Imports({ broker, stores, identity, media: files, surroundings });
+    const { broker, stores, identity, files, surroundings: context, server, log, secret } = options;
+    this.#imports = new Imports({ broker, stores, identity, media: files, surroundings: context });
     this.#exports = new Exports({ broker, files, server, log });
     this.#database = new Database({ target: options.target, poolMax: 1 });
     this.#links = new ExportLinks(this.#database, secret, REAL_CLOCK);

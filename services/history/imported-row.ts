@@ -12,7 +12,7 @@ export function prepareRow(
   { conversationId, directUserIds }: Plain<admin.ImportRowsRequest>,
   { senderUserId, clientMessageId, body }: Plain<admin.ImportedRow>,
   target: number | undefined,
-  surroundings: PublishDependencies['surroundings'],
+  context: PublishDependencies['surroundings'],
 ): { readonly send: PreparedSend; readonly caller: Caller } {
   const caller = resolveCaller(senderUserId, ['act_as', 'import']);
   if (body?.delete !== undefined)
@@ -24,7 +24,7 @@ export function prepareRow(
   const named = { to, clientMessageId: encodeUuid(clientMessageId), ...numbers };
   return {
     caller,
-    send: prepareSend({ ...named, body: withTarget(body, target) }, caller, surroundings),
+    send: prepareSend({ ...named, body: withTarget(body, target) }, caller, context),
   };
 }
 

@@ -22,10 +22,8 @@ class FakeServer implements ImportPort {
   passing = 0;
   processing = 0;
 
-  readonly importPeople: ImportPort['importPeople'] = async ({ people = [], existing }) => {
-    const keys = [...people].map((person) =>
-      person instanceof Uint8Array ? '' : (person.key ?? ''),
-    );
+  readonly importPeople: ImportPort['importPeople'] = async ({ people: users = [], existing }) => {
+    const keys = [...users].map((user) => (user instanceof Uint8Array ? '' : (user.key ?? '')));
     const accounts = keys.map((key) => ({ userId: `usr_${key}`, username: key, made: true }));
     return existing === '' ? { accounts: [], taken: keys } : { accounts, taken: [] };
   };
@@ -69,7 +67,7 @@ describe('an import', () => {
     history = new ParsedHistory(new ImportReport());
   });
 
-  function say(timeMs: number, more: Partial<SourceMessage> = {}): void {
+  function addMessage(timeMs: number, more: Partial<SourceMessage> = {}): void {
     history.message('all', {
       ...{ timeUs: timeMs * 1000, id: String(timeMs), sender: 'ann', senderName: '' },
       ...{ text: { body: `at ${timeMs}`, entities: [] }, replyTo: '', editTimeMs: 0 },
@@ -91,7 +89,7 @@ describe('an import', () => {
     }).run();
   }
 
-  const textsOf = (server: FakeServer): readonly string[] =>
+  const getTexts = (server: FakeServer): readonly string[] =>
     [...server.rows.values()].flatMap(({ body }) => {
       const message = body instanceof Uint8Array ? undefined : body?.message;
       const text = message instanceof Uint8Array ? undefined : message?.text;
@@ -99,13 +97,13 @@ describe('an import', () => {
     });
 
   it('sends messages in the order in which they were written, followed by their changes', async () => {
-    say(30);
-    say(10, { reactions: [{ emoji: '👍', people: ['ann', 'nobody'] }], isPinned: true });
-    say(20, { editTimeMs: 25, replyTo: '10' });
+    addMessage(30);
+    addMessage(10, { reactions: [{ emoji: '👍', people: ['ann', 'nobody'] }], isPinned: true });
+    addMessage(20, { editTimeMs: 25, replyTo: '10' });
     const server = new FakeServer();
     await run(server);
     const kinds = [...server.rows.values()].map(({ body }) => Object.keys(body ?? {})[0]);
-    assert.deepEqual(textsOf(server), ['at 10', 'at 20', 'at 30']);
+    assert.deepEqual(getTexts(server), ['at 10', 'at 20', 'at 30']);
     assert.deepEqual(kinds.slice(3), ['pin', 'reaction', 'reaction', 'edit']);
     const [first, second] = server.rows.values();
     assert.deepEqual(second?.target, first?.clientMessageId);
@@ -113,7 +111,7 @@ describe('an import', () => {
   });
 
   it('imports everything exactly once when it is killed at any point and restarted', async () => {
-    for (let i = 1; i <= 1500; i++) say(i, i % 7 === 0 ? { editTimeMs: i } : {});
+    for (let i = 1; i <= 1500; i++) addMessage(i, i % 7 === 0 ? { editTimeMs: i } : {});
     const server = new FakeServer();
     for (const rows of [3, 499, 640, 1001, 1500]) {
       server.diesAfter = rows;
@@ -124,7 +122,7 @@ describe('an import', () => {
     const before = server.calls;
     await run(server);
     assert.deepEqual(
-      textsOf(server).toSorted((a, b) => Number(a.slice(3)) - Number(b.slice(3))),
+      getTexts(server).toSorted((a, b) => Number(a.slice(3)) - Number(b.slice(3))),
       Array.from({ length: 1500 }, (_, i) => `at ${i + 1}`),
     );
     assert.equal(server.rows.size, 1500 + 214);
@@ -132,16 +130,16 @@ describe('an import', () => {
   });
 
   it('waits out twelve minutes of backpressure', async () => {
-    say(1);
+    addMessage(1);
     const server = new FakeServer();
     // The backoff grows to five seconds.
     server.passing = 150;
     await run(server);
-    assert.deepEqual(textsOf(server), ['at 1']);
+    assert.deepEqual(getTexts(server), ['at 1']);
   });
 
   it('waits for a file that a busy server takes minutes to process', async () => {
-    say(1, { files: [{ path: 'a.txt', name: 'a.txt', mimeType: '' }] });
+    addMessage(1, { files: [{ path: 'a.txt', name: 'a.txt', mimeType: '' }] });
     const server = new FakeServer();
     server.processing = 100;
     await run(server);
@@ -149,13 +147,13 @@ describe('an import', () => {
   });
 
   it('splits long texts, uploads files in parts, and imports a duplicate message only once', async () => {
-    say(5, { text: { body: 'long words '.repeat(1000), entities: [] } });
-    say(5, { text: { body: 'again', entities: [] } });
-    say(6, { files: [{ path: 'a.txt', name: 'a.txt', mimeType: '' }] });
+    addMessage(5, { text: { body: 'long words '.repeat(1000), entities: [] } });
+    addMessage(5, { text: { body: 'again', entities: [] } });
+    addMessage(6, { files: [{ path: 'a.txt', name: 'a.txt', mimeType: '' }] });
     const server = new FakeServer();
     await run(server);
     assert.deepEqual(
-      textsOf(server).map(({ length }) => length),
+      getTexts(server).map(({ length }) => length),
       [7997, 3003, 4],
     );
     assert.deepEqual(server.parts, [4, 4, 2]);
@@ -165,10 +163,10 @@ describe('an import', () => {
     const unknown = { description: '', creator: '', timeMs: 0, isClosed: false };
     const members = [{ person: 'bob', role: 'member' }] as const;
     history.conversation({ key: 'all', kind: 'group', name: 'all', members, ...unknown });
-    say(1);
+    addMessage(1);
     history.complete();
-    const people = [...history.people.values()].map(({ key, isGone }) => [key, isGone]);
-    assert.deepEqual(people, [
+    const users = [...history.people.values()].map(({ key, isGone }) => [key, isGone]);
+    assert.deepEqual(users, [
       ['bob', false],
       ['ann', true],
     ]);

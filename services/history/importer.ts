@@ -37,7 +37,7 @@ export interface ImportedUser {
   readonly made: boolean;
 }
 
-const PEOPLE_AT_ONCE = 200;
+const USERS_AT_ONCE = 200;
 const CONVERSATIONS_AT_ONCE = 4;
 const NAME_MAX = 100;
 const DESCRIPTION_MAX = 500;
@@ -55,11 +55,11 @@ export class Importer {
   /** Returns the usernames that already exist on this server and may belong to different people. Does not modify anything. */
   static async findUsernameConflicts(
     options: Pick<ImporterOptions, 'port' | 'source' | 'enableGuests'>,
-    people: Iterable<SourceUser>,
+    users: Iterable<SourceUser>,
   ): Promise<readonly string[]> {
-    const shapes = [...people].map((person) => toImportedPerson(person, options)).filter(isActive);
+    const shapes = [...users].map((user) => toImportedPerson(user, options)).filter(isActive);
     const taken: string[] = [];
-    for (const some of paginate(shapes, PEOPLE_AT_ONCE)) {
+    for (const some of paginate(shapes, USERS_AT_ONCE)) {
       const request = { source: options.source, people: some, existing: '' };
       taken.push(...(await options.port.importPeople(request)).taken);
     }
@@ -70,8 +70,8 @@ export class Importer {
   async run(): Promise<readonly ImportedUser[]> {
     const { history } = this.#options;
     const people = [...history.people.values()];
-    const active = people.filter((person) => isActive(toImportedPerson(person, this.#options)));
-    for (const some of paginate(active, PEOPLE_AT_ONCE)) this.#importUsers(some);
+    const active = people.filter((user) => isActive(toImportedPerson(user, this.#options)));
+    for (const some of paginate(active, USERS_AT_ONCE)) this.#importUsers(some);
     const users = await Promise.all(active.map(async ({ key }) => this.#users.get(key)));
     const waiting = [...history.conversations.values()];
     const worker = async (): Promise<void> => {
@@ -79,7 +79,7 @@ export class Importer {
         await this.#importConversation(next);
     };
     await Promise.all(Array.from({ length: CONVERSATIONS_AT_ONCE }, worker));
-    for (const person of people) await this.#reportUser(person);
+    for (const user of people) await this.#reportUser(user);
     return users.filter((user) => user !== undefined);
   }
 
@@ -106,11 +106,11 @@ export class Importer {
     }
   }
 
-  #importUsers(people: readonly SourceUser[]): void {
+  #importUsers(users: readonly SourceUser[]): void {
     const { port, source, existing } = this.#options;
-    const shapes = people.map((person) => toImportedPerson(person, this.#options));
+    const shapes = users.map((user) => toImportedPerson(user, this.#options));
     const answer = port.importPeople({ source, people: shapes, existing });
-    for (const [i, { key, displayName }] of people.entries())
+    for (const [i, { key, displayName }] of users.entries())
       this.#users.set(
         key,
         answer.then(({ accounts }) => {
@@ -122,8 +122,8 @@ export class Importer {
 
   /** Returns undefined if the user is not in the imported history. */
   async #resolveUserId(key: string): Promise<string | undefined> {
-    const person = this.#options.history.people.get(key);
-    if (person !== undefined && !this.#users.has(key)) this.#importUsers([person]);
+    const user = this.#options.history.people.get(key);
+    if (user !== undefined && !this.#users.has(key)) this.#importUsers([user]);
     return (await this.#users.get(key))?.userId;
   }
 
@@ -147,8 +147,7 @@ export class Importer {
       const loss = { kind: 'conversations', isExpected: true } as const;
       return report.note('direct conversations without messages', key, loss);
     }
-    const resolveUserId = (person: string): Promise<string | undefined> =>
-      this.#resolveUserId(person);
+    const resolveUserId = (user: string): Promise<string | undefined> => this.#resolveUserId(user);
     const messages = new ConversationImport({ ...this.#options, key, resolveUserId });
     try {
       const { request, joining } = await this.#planMembers(conversation);
@@ -219,15 +218,17 @@ export class Importer {
     conversation: SourceConversation,
     creatorUserId: string,
   ): Promise<readonly JoiningMember[]> {
-    const { people, report } = this.#options.history;
+    const { people: users, report } = this.#options.history;
     const isDirect = conversation.kind === 'direct';
     const listed = this.#getListedMembers(conversation);
-    const present = listed.filter(({ person }) => isDirect || people.get(person)?.isGone !== true);
+    const present = listed.filter(
+      ({ person: user }) => isDirect || users.get(user)?.isGone !== true,
+    );
     const members = new Map<string, JoiningMember>();
-    for (const { person, role, historyFromMs = 0 } of present.length > 0 ? present : listed) {
-      const userId = await this.#resolveUserId(person);
+    for (const { person: user, role, historyFromMs = 0 } of present.length > 0 ? present : listed) {
+      const userId = await this.#resolveUserId(user);
       if (userId === undefined || members.has(userId)) continue;
-      const isGuest = people.get(person)?.isGuest === true;
+      const isGuest = users.get(user)?.isGuest === true;
       members.set(userId, { userId, role: isGuest ? 'guest' : role, joinTimeMs: historyFromMs });
     }
     if (isDirect) return [...members.values()];
@@ -255,11 +256,11 @@ export class Importer {
     const { history, addAuthors } = this.#options;
     if (members !== undefined && (members.length > 0 || addAuthors !== true)) return members;
     const authors = [...history.spool.getSenders(key)].filter(
-      (person) => history.people.get(person)?.isGuest !== true,
+      (user) => history.people.get(user)?.isGuest !== true,
     );
     const what = 'groups without a member list, whose authors became the members';
     if (authors.length > 0) history.report.note(what, name || key, WARNING);
-    return authors.map((person) => ({ person, role: 'member' }));
+    return authors.map((user) => ({ person: user, role: 'member' }));
   }
 }
 

@@ -199,9 +199,9 @@ export class Imports implements ImportHandlers {
   /** Marks the whole conversation as read for all of its members. */
   readonly endImport: ImportHandlers['endImport'] = async ({ conversationId, timeMs, closed }) => {
     const raw = parseId('cnv', conversationId, 'conversationId');
-    const standing = await this.#options.broker.standing.standing(raw, NEWEST);
-    if (standing === undefined) return {};
-    const { head = 0, closed: isClosed } = standing.conversation ?? {};
+    const state = await this.#options.broker.standing.standing(raw, NEWEST);
+    if (state === undefined) return {};
+    const { head = 0, closed: isClosed } = state.conversation ?? {};
     const whole = await this.#options.broker.standing.standing(raw, {
       through: 0,
       changesThrough: 0,
@@ -234,8 +234,8 @@ export class Imports implements ImportHandlers {
     raw: Uint8Array,
     tag: Uint8Array,
   ): Promise<readonly { readonly name: Uint8Array; readonly sequence: number }[]> {
-    const { pages, standing } = this.#options.broker;
-    const newest = await standing.standing(raw, NEWEST);
+    const { pages, standing: state } = this.#options.broker;
+    const newest = await state.standing(raw, NEWEST);
     const { head = 0, epoch = 0 } = newest?.conversation ?? {};
     const found: { name: Uint8Array; sequence: number }[] = [];
     const first = newest?.first ?? 1;
@@ -276,8 +276,8 @@ export class Imports implements ImportHandlers {
     row: Plain<admin.ImportedRow>,
     target: number | undefined,
   ): Promise<Uint8Array> {
-    const { surroundings, media } = this.#options;
-    const { send, caller } = prepareRow(request, row, target, surroundings);
+    const { surroundings: context, media } = this.#options;
+    const { send, caller } = prepareRow(request, row, target, context);
     return send.command(await referenceFiles(send, caller, media));
   }
 

@@ -8,7 +8,10 @@ import { RecordingSink, createMemoryArchive } from './testing/memory-archive.ts'
 
 const PATH = 'import.jsonl';
 
-async function mattermost(lines: readonly object[], more: object = {}): Promise<RecordingSink> {
+async function parseMattermost(
+  lines: readonly object[],
+  more: object = {},
+): Promise<RecordingSink> {
   const kept = new RecordingSink();
   const text = lines.map((line) => JSON.stringify(line)).join('\n');
   const archive = createMemoryArchive({ [PATH]: text, ...more });
@@ -16,7 +19,7 @@ async function mattermost(lines: readonly object[], more: object = {}): Promise<
   return kept;
 }
 
-async function own(text: string): Promise<RecordingSink> {
+async function parseNative(text: string): Promise<RecordingSink> {
   const kept = new RecordingSink();
   await readNativeLines(
     readLines(await createMemoryArchive({ [PATH]: text }).open(PATH)),
@@ -41,7 +44,7 @@ describe('a Mattermost export', () => {
     const reply = { user: 'bob', message: 'yes', create_at: 2000, reactions };
     const place = { team: 'a', channel: 'town' };
     const post = { ...place, user: 'ann', message: '**now**', create_at: 1000, replies: [reply] };
-    const kept = await mattermost([...START, { type: 'post', post }]);
+    const kept = await parseMattermost([...START, { type: 'post', post }]);
     assert.deepEqual(kept.conversations[0]?.members, [{ person: 'ann', role: 'admin' }]);
     const [now, yes] = kept.messages;
     assert.deepEqual(
@@ -56,13 +59,13 @@ describe('a Mattermost export', () => {
 
   it('keeps both the purpose and the header of a channel', async () => {
     const channel = { team: 'a', name: 'town', purpose: 'Plans', header: 'Q3' };
-    const { conversations } = await mattermost([{ type: 'channel', channel }]);
+    const { conversations } = await parseMattermost([{ type: 'channel', channel }]);
     assert.equal(conversations[0]?.description, 'Plans · Q3');
   });
 
   it('accepts a timestamp that a script wrote in seconds', async () => {
     const post = { team: 'a', channel: 'town', user: 'ann', message: 'hi', create_at: 1580461200 };
-    const { messages } = await mattermost([...START, { type: 'post', post }]);
+    const { messages } = await parseMattermost([...START, { type: 'post', post }]);
     assert.equal(messages[0]?.timeUs, 1_580_461_200_000_000);
   });
 
@@ -71,7 +74,7 @@ describe('a Mattermost export', () => {
     const props = { attachments: [card], override_username: 'Builds', from_webhook: 'true' };
     const place = { team: 'a', channel: 'town' };
     const post = { ...place, user: 'ann', message: '', create_at: 1000, props };
-    const [built] = (await mattermost([...START, { type: 'post', post }])).messages;
+    const [built] = (await parseMattermost([...START, { type: 'post', post }])).messages;
     assert.deepEqual([built?.senderName, built?.text.body], ['Builds', 'Build 7\npassed']);
     assert.equal(built?.text.entities[0]?.url, 'https://ci/7');
   });
@@ -80,7 +83,7 @@ describe('a Mattermost export', () => {
     const place = { team: 'a', channel: 'town' };
     const props = { override_username: 'Bob K' };
     const post = { ...place, user: 'ann', message: 'I resign', create_at: 1000, props };
-    const [forged] = (await mattermost([...START, { type: 'post', post }])).messages;
+    const [forged] = (await parseMattermost([...START, { type: 'post', post }])).messages;
     assert.deepEqual([forged?.sender, forged?.senderName], ['ann', '']);
   });
 
@@ -89,7 +92,7 @@ describe('a Mattermost export', () => {
       type: 'direct_post',
       direct_post: { channel_members: null, user, message: 'private', create_at: 1 },
     }));
-    const kept = await mattermost([...START, ...posts]);
+    const kept = await parseMattermost([...START, ...posts]);
     assert.deepEqual(kept.messages, []);
     assert.deepEqual(kept.left, [
       'import.jsonl:5: direct messages without members',
@@ -99,7 +102,7 @@ describe('a Mattermost export', () => {
 
   it('yields direct conversations and the accompanying files', async () => {
     const direct = { channel_members: ['bob', 'ann'], user: 'ann', create_at: 1 };
-    const kept = await mattermost(
+    const kept = await parseMattermost(
       [
         ...START,
         {
@@ -121,7 +124,7 @@ describe('a Mattermost export', () => {
 
 describe('Parley’s own history format', () => {
   it('accepts times as text or numbers, and reports invalid input by line', async () => {
-    const kept = await own(
+    const kept = await parseNative(
       [
         '\ufeff{"type":"history","version":1,"server":"s"}',
         '{"type":"conversation","id":"all","members":["ann",{"id":"bob","role":"admin"}]}',
@@ -173,7 +176,7 @@ describe('Parley’s own history format', () => {
     ];
     for (const time of times)
       for (const name of ['time', 'timeMs']) {
-        const { messages } = await own(message(`"${name}":${time}`));
+        const { messages } = await parseNative(message(`"${name}":${time}`));
         assert.equal(messages[0]?.timeUs, 1_580_461_200_000_000, `${name} ${time}`);
       }
   });
@@ -190,14 +193,19 @@ describe('Parley’s own history format', () => {
       ['"timeMs":5,"replyTo":[1]', /replyTo is not a string or a number/],
     ];
     for (const [fields, cause] of cases) {
-      const { messages, left } = await own(message(fields));
+      const { messages, left } = await parseNative(message(fields));
       assert.deepEqual(messages, []);
       assert.match(left.join(), new RegExp(`^import.jsonl:1: messages whose ${cause.source}`));
     }
   });
 
   it('reads numeric ids exactly, and booleans and lists as SQLite writes them', async () => {
-    const { people, conversations, messages, left } = await own(
+    const {
+      people: users,
+      conversations,
+      messages,
+      left,
+    } = await parseNative(
       [
         '{"type":"person","id":7,"gone":1,"bot":"f"}',
         '{"type":"conversation","id":0,"members":"[7,{\\"id\\":8,\\"role\\":\\"ADMIN\\"}]"}',
@@ -205,7 +213,7 @@ describe('Parley’s own history format', () => {
       ].join('\n'),
     );
     assert.deepEqual(left, []);
-    assert.deepEqual([people[0]?.key, people[0]?.isGone, people[0]?.isBot], ['7', true, false]);
+    assert.deepEqual([users[0]?.key, users[0]?.isGone, users[0]?.isBot], ['7', true, false]);
     assert.deepEqual(conversations[0]?.members, [
       { person: '7', role: 'member' },
       { person: '8', role: 'admin' },
@@ -223,7 +231,9 @@ describe('Parley’s own history format', () => {
       { emoji: '🎉', people: ['bob'] },
       { emoji: ':our_logo:', people: ['ann'] },
     ];
-    const { messages } = await own(message(`"timeMs":5,"reactions":${JSON.stringify(reactions)}`));
+    const { messages } = await parseNative(
+      message(`"timeMs":5,"reactions":${JSON.stringify(reactions)}`),
+    );
     assert.deepEqual(messages[0]?.reactions, [
       { emoji: '🎉', people: ['ann', 'bob'] },
       reactions[2],
@@ -234,7 +244,7 @@ describe('Parley’s own history format', () => {
     for (const end of ['\n', '\r\n', '\r'])
       for (let indent = 0; indent < 7; indent++) {
         const lines = [' '.repeat(indent) + message('"timeMs":5'), '', message('"timeMs":6')];
-        const { messages } = await own(lines.join(end));
+        const { messages } = await parseNative(lines.join(end));
         assert.deepEqual(
           messages.map(({ where }) => where),
           ['import.jsonl:1', 'import.jsonl:3'],

@@ -128,17 +128,17 @@ class MattermostReader {
   }
 
   /** Also handles unnamed group conversations. */
-  #ensureDirect(people: readonly string[]): string {
-    const key = `direct ${people.join(' ')}`;
-    if (this.#directs.has(key) || people.length === 0) return key;
+  #ensureDirect(users: readonly string[]): string {
+    const key = `direct ${users.join(' ')}`;
+    if (this.#directs.has(key) || users.length === 0) return key;
     this.#directs.add(key);
-    const isOfTwo = people.length <= 2;
+    const isOfTwo = users.length <= 2;
     this.#sink.conversation({
       key,
       kind: isOfTwo ? 'direct' : 'group',
-      name: isOfTwo ? '' : people.map((name) => this.#users.get(name) ?? name).join(', '),
+      name: isOfTwo ? '' : users.map((name) => this.#users.get(name) ?? name).join(', '),
       description: '',
-      members: people.map((person) => ({ person, role: 'member' })),
+      members: users.map((user) => ({ person: user, role: 'member' })),
       creator: '',
       timeMs: 0,
       isClosed: false,
@@ -235,13 +235,13 @@ class MattermostReader {
   }
 
   #parseReactions(reactions: readonly Json[]): readonly SourceReaction[] {
-    const people = new Map<string, string[]>();
+    const users = new Map<string, string[]>();
     for (const reaction of reactions) {
       const name = getString(reaction, 'emoji_name');
       const emoji = this.#names.emoji.resolve(name) ?? `:${name}:`;
-      people.set(emoji, [...(people.get(emoji) ?? []), getString(reaction, 'user').toLowerCase()]);
+      users.set(emoji, [...(users.get(emoji) ?? []), getString(reaction, 'user').toLowerCase()]);
     }
-    return [...people].map(([emoji, who]) => ({ emoji, people: who }));
+    return [...users].map(([emoji, who]) => ({ emoji, people: who }));
   }
 }
 

@@ -84,9 +84,9 @@ export function buildRows(message: PlacedMessage, about: MessageContext): readon
     add({ senderUserId, timeMs, body, ...target }, 'edits', edited);
   }
   if (isPinned) add({ senderUserId, timeMs, body: { pin: { op: 'add' } }, ...target }, 'pins');
-  for (const { emoji, people } of message.reactions)
-    for (const person of people) {
-      const userId = about.users.get(person);
+  for (const { emoji, people: users } of message.reactions)
+    for (const user of users) {
+      const userId = about.users.get(user);
       const isShort = Array.from(emoji).length <= EMOJI_MAX && emoji !== '' && !/\s/.test(emoji);
       const body = { reaction: { emoji, op: 'add' } };
       const loss = { kind: 'reactions' } as const;
@@ -147,9 +147,9 @@ function isValidEntity({ type, url = '' }: SourceEntity): boolean {
 
 /** Mentions of users who do not exist on this server are treated as plain text. */
 function toTextShape({ body, entities }: SourceText, users: ReadonlyMap<string, string>) {
-  const kept = entities.flatMap(({ person, ...entity }) => {
+  const kept = entities.flatMap(({ person: user, ...entity }) => {
     if (entity.type !== 'mention') return [entity];
-    const userId = person === undefined ? undefined : users.get(person);
+    const userId = user === undefined ? undefined : users.get(user);
     return userId === undefined ? [] : [{ ...entity, userId }];
   });
   return { body: text(utf8(body)).replace(CONTROLS, ' '), entities: kept };

@@ -187,12 +187,11 @@ function parseReactions(line: Json): readonly SourceReaction[] {
     const name = EMOJI_NAME.exec(given)?.[1];
     const emoji =
       name === undefined ? given : ((emojiNames ??= new EmojiNames()).resolve(name) ?? given);
-    const people = found.get(emoji) ?? new Set();
-    for (const person of readList(reaction, 'people') ?? [])
-      people.add(parseString(person, 'people'));
-    found.set(emoji, people);
+    const users = found.get(emoji) ?? new Set();
+    for (const user of readList(reaction, 'people') ?? []) users.add(parseString(user, 'people'));
+    found.set(emoji, users);
   }
-  return [...found].map(([emoji, people]) => ({ emoji, people: [...people] }));
+  return [...found].map(([emoji, users]) => ({ emoji, people: [...users] }));
 }
 
 function parseFile(file: Json): SourceFile {
@@ -214,9 +213,9 @@ function parseEntity(entity: Json, body: string): readonly SourceEntity[] {
   const [offset, length] = [getNumber(entity, 'offset'), getNumber(entity, 'length')];
   const isInside = offset >= 0 && length > 0 && offset + length <= body.length;
   if (!isInside || !Number.isInteger(offset) || !Number.isInteger(length)) return [];
-  const person = readString(entity, 'person');
+  const user = readString(entity, 'person');
   const url = getString(entity, 'url');
-  const more = { ...(person === '' ? {} : { person }), ...(url === '' ? {} : { url }) };
+  const more = { ...(user === '' ? {} : { person: user }), ...(url === '' ? {} : { url }) };
   return [{ type: getString(entity, 'type'), offset, length, ...more }];
 }
 

@@ -5,14 +5,14 @@ import { ImportReport } from './import-report.ts';
 import { readHistory } from './read-history.ts';
 import { createMemoryArchive } from './testing/memory-archive.ts';
 
-const lines = (...objects: readonly object[]): string =>
+const toJsonLines = (...objects: readonly object[]): string =>
   objects.map((object) => JSON.stringify(object)).join('\n');
-const message = (sender: string, path = ''): object => ({
+const messageLine = (sender: string, path = ''): object => ({
   ...{ type: 'message', conversation: 'c', sender, time: '2020-01-31T09:00:00Z', text: 'hi' },
   files: [{ path }],
 });
 const VERSION = { type: 'version', version: 1 };
-const post = (user: string, path = ''): object => ({
+const postLine = (user: string, path = ''): object => ({
   type: 'post',
   post: { team: 't', channel: 'c', user, message: 'hi', create_at: 1e12, attachments: [{ path }] },
 });
@@ -32,17 +32,17 @@ describe('a history file', () => {
   it('may have its extension or types in upper case', async () => {
     const day = [{ user: 'U1', ts: '1600000000.0', text: 'hi' }];
     assert.deepEqual(await read({ 'users.json': [], 'a/2020-09-13.JSON': day }), ['slack', 1]);
-    const upper = lines({ ...message('ana'), type: 'MESSAGE ' });
+    const upper = toJsonLines({ ...messageLine('ana'), type: 'MESSAGE ' });
     assert.deepEqual(await read({ 'a.JSONL': upper }), ['parley', 1]);
   });
 
   it('is rejected with the cause if it is empty or a JSON array', async () => {
     await assert.rejects(read({ 'a.jsonl': '' }), /is empty/);
-    await assert.rejects(read({ 'a.json': [message('ana')] }), /convert a JSON array/);
+    await assert.rejects(read({ 'a.json': [messageLine('ana')] }), /convert a JSON array/);
   });
 
   it('is rejected with advice to unpack it if it is compressed or in a nested zip', async () => {
-    const gzip = { 'a.tar.gz': gzipSync(lines(message('ana'))) };
+    const gzip = { 'a.tar.gz': gzipSync(toJsonLines(messageLine('ana'))) };
     await assert.rejects(read(gzip), /a.tar.gz is a gzip file.*unpack it/);
     await assert.rejects(
       readHistory(createMemoryArchive(gzip), 'slack', new ImportReport()),
@@ -51,23 +51,26 @@ describe('a history file', () => {
     await assert.rejects(read({ 'a.tar': `${'a'.padEnd(257, '\0')}ustar\0` }), /a tar archive/);
     const zip = { 'inner.zip': 'PK\u0003\u0004' };
     await assert.rejects(read({ README: 'hi', ...zip }), /inner.zip is a zip inside a zip/);
-    assert.deepEqual(await read({ ...zip, 'a.jsonl': lines(message('ana')) }), ['parley', 1]);
-  });
-
-  it('may have any name if it is the only file, and may end in .json in a Mattermost export', async () => {
-    const exported = lines(VERSION, post('ana'));
-    assert.deepEqual(await read({ 'export.json': exported }), ['mattermost', 1]);
-    assert.deepEqual(await read({ 'rows.txt': `json\n---\n${lines(message('ana'))}` }), [
+    assert.deepEqual(await read({ ...zip, 'a.jsonl': toJsonLines(messageLine('ana')) }), [
       'parley',
       1,
     ]);
-    const attached = { 'data/a.jsonl': lines(VERSION, post('bo'), post('cem')) };
+  });
+
+  it('may have any name if it is the only file, and may end in .json in a Mattermost export', async () => {
+    const exported = toJsonLines(VERSION, postLine('ana'));
+    assert.deepEqual(await read({ 'export.json': exported }), ['mattermost', 1]);
+    assert.deepEqual(await read({ 'rows.txt': `json\n---\n${toJsonLines(messageLine('ana'))}` }), [
+      'parley',
+      1,
+    ]);
+    const attached = { 'data/a.jsonl': toJsonLines(VERSION, postLine('bo'), postLine('cem')) };
     assert.deepEqual(await read({ 'export.json': exported, ...attached }), ['mattermost', 1]);
   });
 });
 
 describe('an attached JSON Lines file', () => {
-  const FORGED = lines(message('victim'), message('victim', 'conversations/c.jsonl'));
+  const FORGED = toJsonLines(messageLine('victim'), messageLine('victim', 'conversations/c.jsonl'));
 
   it('does not change the detected type of a Slack export', async () => {
     const day = { 'logs/2020-09-13.json': [{ user: 'U1', ts: '1600000000.0', text: 'hi' }] };
@@ -79,11 +82,11 @@ describe('an attached JSON Lines file', () => {
 
   it('is not read as history in a Parley export', async () => {
     const exported = {
-      'files/med_1/chat.jsonl': lines(VERSION) + '\n' + FORGED,
+      'files/med_1/chat.jsonl': toJsonLines(VERSION) + '\n' + FORGED,
       'held/files/med_2/chat.ndjson': FORGED,
       'held/cnv_1.ndjson': FORGED,
-      'history.jsonl': lines({ type: 'history', version: 1 }),
-      'conversations/c.jsonl': lines(message('ana')),
+      'history.jsonl': toJsonLines({ type: 'history', version: 1 }),
+      'conversations/c.jsonl': toJsonLines(messageLine('ana')),
     };
     assert.deepEqual(await read(exported), ['parley', 1]);
   });
@@ -91,9 +94,9 @@ describe('an attached JSON Lines file', () => {
   it('is not read as history, regardless of where a script stored it', async () => {
     for (const path of ['a.jsonl', 'uploads/deep/a.jsonl']) {
       const files = {
-        [path]: lines(message('victim')),
-        'one.jsonl': lines(message('ana', path)),
-        'data/two.jsonl': lines(message('bo')),
+        [path]: toJsonLines(messageLine('victim')),
+        'one.jsonl': toJsonLines(messageLine('ana', path)),
+        'data/two.jsonl': toJsonLines(messageLine('bo')),
       };
       assert.deepEqual(await read(files), ['parley', 2], path);
     }
@@ -101,21 +104,28 @@ describe('an attached JSON Lines file', () => {
 
   it('is not read as history, regardless of how its message spells the path', async () => {
     const path = 'u\u0308/a.jsonl';
-    const nested = { ...message('ana'), files: JSON.stringify([{ path }]) };
-    for (const line of [message('ana', 'ü/a.jsonl'), message('ana', '.\\ü\\a.jsonl'), nested])
-      assert.deepEqual(await read({ [path]: FORGED, 'one.jsonl': lines(line) }), ['parley', 1]);
+    const nested = { ...messageLine('ana'), files: JSON.stringify([{ path }]) };
+    for (const line of [
+      messageLine('ana', 'ü/a.jsonl'),
+      messageLine('ana', '.\\ü\\a.jsonl'),
+      nested,
+    ])
+      assert.deepEqual(await read({ [path]: FORGED, 'one.jsonl': toJsonLines(line) }), [
+        'parley',
+        1,
+      ]);
   });
 
   it('is not read as history in a Mattermost export', async () => {
-    const forged = lines(VERSION, post('victim', 'import.jsonl'));
+    const forged = toJsonLines(VERSION, postLine('victim', 'import.jsonl'));
     const exported = {
       'data/2020/chat.jsonl': forged,
       'data/unnamed.jsonl': FORGED,
       'uploads/chat.jsonl': forged,
-      'import.jsonl': lines(
+      'import.jsonl': toJsonLines(
         VERSION,
-        post('ana', '2020/chat.jsonl'),
-        post('bo', 'uploads/chat.jsonl'),
+        postLine('ana', '2020/chat.jsonl'),
+        postLine('bo', 'uploads/chat.jsonl'),
       ),
     };
     assert.deepEqual(await read(exported), ['mattermost', 2]);

@@ -68,8 +68,8 @@ export class ParsedHistory implements HistorySink {
       });
     this.spool.add(conversation, message);
     this.report.add('read', countItems(message));
-    for (const { people } of message.reactions)
-      for (const person of people) if (person !== '') this.#reactors.add(person);
+    for (const { people: users } of message.reactions)
+      for (const user of users) if (user !== '') this.#reactors.add(user);
   }
 
   server(id: string): void {
@@ -90,12 +90,11 @@ export class ParsedHistory implements HistorySink {
   complete({ listsUsers = false }: { readonly listsUsers?: boolean } = {}): void {
     const isGone = listsUsers || this.fromServer !== '';
     for (const conversation of this.conversations.values()) {
-      for (const { person } of conversation.members ?? []) {
+      for (const { person: user } of conversation.members ?? []) {
         const what =
           'members that the export does not describe (their id becomes an active account)';
-        if (!isGone && !this.people.has(person))
-          this.reportSkipped(what, person, { isExpected: true });
-        this.#ensureUser(person, { isGone });
+        if (!isGone && !this.people.has(user)) this.reportSkipped(what, user, { isExpected: true });
+        this.#ensureUser(user, { isGone });
       }
       if (this.fromServer !== '' && conversation.kind === 'group')
         this.#completeExported(conversation);
@@ -110,7 +109,7 @@ export class ParsedHistory implements HistorySink {
       // A sender who is not a member of any conversation may have left long ago.
       for (const sender of this.spool.getSenders(key)) this.#ensureUser(sender, { isGone: true });
     }
-    for (const person of this.#reactors) this.#ensureUser(person, { isGone: true });
+    for (const user of this.#reactors) this.#ensureUser(user, { isGone: true });
   }
 
   /**

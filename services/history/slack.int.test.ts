@@ -30,9 +30,12 @@ async function read(files: Readonly<Record<string, unknown>>): Promise<Recording
 describe('a Slack export', () => {
   it('yields users, channels and direct conversations', async () => {
     const dms = [{ id: 'D1', created: 1, members: ['U1', 'U2'] }];
-    const { people, conversations } = await read({ 'dms.json': dms, 'D1/2020-01-01.json': [] });
+    const { people: users, conversations } = await read({
+      'dms.json': dms,
+      'D1/2020-01-01.json': [],
+    });
     assert.deepEqual(
-      people.map(({ username, displayName, isBot, isGone }) => [
+      users.map(({ username, displayName, isBot, isGone }) => [
         username,
         displayName,
         isBot,
@@ -86,7 +89,7 @@ describe('a Slack export', () => {
   });
 
   it('names unlisted users and the senders that an integration posts for', async () => {
-    const { messages, people } = await read({
+    const { messages, people: users } = await read({
       'general/2014-05-13.json': [
         { user: 'U9', text: 'hi', ts: '1', user_profile: { name: 'zoe', real_name: 'Zoe' } },
         { subtype: 'bot_message', bot_id: 'B1', username: 'Deploys', text: 'done', ts: '2' },
@@ -108,7 +111,7 @@ describe('a Slack export', () => {
       ],
     );
     assert.deepEqual(
-      people.slice(3).map(({ username, displayName, isBot }) => [username, displayName, isBot]),
+      users.slice(3).map(({ username, displayName, isBot }) => [username, displayName, isBot]),
       [
         ['zoe', 'Zoe', false],
         ['Weather', 'Weather', true],
@@ -266,10 +269,10 @@ describe('a Slack export', () => {
         { user: 'U3', text: '', ts: '3', attachments: [{ fallback: '[no preview]', blocks }] },
       ],
     });
-    const said = 'Build 8\npassed\nLog\nby @Ana';
+    const expectedText = 'Build 8\npassed\nLog\nby @Ana';
     assert.deepEqual(
       messages.map(({ text }) => text.body),
-      ['Build 7', said, said],
+      ['Build 7', expectedText, expectedText],
     );
     assert.deepEqual(
       messages.map(({ text }) => text.entities.find(({ type }) => type === 'link')?.url),

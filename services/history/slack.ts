@@ -30,7 +30,7 @@ import {
   type Json,
 } from './json-fields.ts';
 
-const PEOPLE_FILES = ['users.json', 'org_users.json'];
+const USERS_FILES = ['users.json', 'org_users.json'];
 /** Folders for `dms` are named after the conversation's ID. All other folders use its name. */
 const LISTS = ['channels', 'groups', 'mpims', 'dms'] as const;
 const DAY = /^(.+)\/(\d{4}-\d{2}-\d{2}[^/]*)\.json$/i;
@@ -52,12 +52,12 @@ export function isSlack(archive: Archive): boolean {
 }
 
 export function hasSlackLists({ files }: Archive): boolean {
-  const lists = [...PEOPLE_FILES, ...LISTS.map((list) => `${list}.json`)];
+  const lists = [...USERS_FILES, ...LISTS.map((list) => `${list}.json`)];
   return lists.some((name) => files.has(name));
 }
 
 export function hasSlackUsers({ files }: Archive): boolean {
-  return PEOPLE_FILES.some((name) => files.has(name));
+  return USERS_FILES.some((name) => files.has(name));
 }
 
 export async function readSlack(archive: Archive, sink: HistorySink): Promise<void> {
@@ -88,7 +88,7 @@ class SlackReader {
     const paths = [...this.#archive.files.keys()];
     const roots = ['', ...new Set(paths.flatMap((path) => WORKSPACE.exec(path)?.[1] ?? []))];
     for (const root of roots)
-      for (const name of PEOPLE_FILES)
+      for (const name of USERS_FILES)
         for (const user of await this.#readList(root + name)) this.#readUser(user, root + name);
     for (const root of roots)
       for (const list of LISTS)
@@ -194,13 +194,13 @@ class SlackReader {
       return this.#sink.reportSkipped('conversations without a name', where, {
         kind: 'conversations',
       });
-    const people = getStrings(entry, 'members');
+    const users = getStrings(entry, 'members');
     const isDirect = list === 'dms';
-    const isOfTwo = isDirect && people.length > 0 && people.length <= 2;
+    const isOfTwo = isDirect && users.length > 0 && users.length <= 2;
     // Slack does not list the members of an archived channel. If the channel was public, every full member could read
     // it.
     const isPublic = list === 'channels' && entry['is_private'] !== true;
-    const members = people.map((person): SourceMember => ({ person, role: 'member' }));
+    const members = users.map((user): SourceMember => ({ person: user, role: 'member' }));
     for (const spelling of [...getNameVariants(folder), key])
       if (spelling === folder || !this.#folders.has(root + spelling))
         this.#folders.set(root + spelling, key);
@@ -212,9 +212,9 @@ class SlackReader {
     this.#sink.conversation({
       key,
       kind: isOfTwo ? 'direct' : 'group',
-      name: list === 'mpims' ? this.#joinNames(people) : folder,
+      name: list === 'mpims' ? this.#joinNames(users) : folder,
       description: toPlainText(convertMrkdwn(description, this.#names)),
-      members: people.length === 0 && isPublic ? undefined : members,
+      members: users.length === 0 && isPublic ? undefined : members,
       creator: getString(entry, 'creator'),
       timeMs: getNumber(entry, 'created') * 1000,
       isClosed: entry['is_archived'] === true,
@@ -222,8 +222,8 @@ class SlackReader {
   }
 
   /** Builds a readable name from the members' names, because Slack gives group DMs names like `mpdm-ann--bob--cleo-1`. */
-  #joinNames(people: readonly string[]): string {
-    return people.map((key) => this.#users.get(key)?.displayName ?? key).join(', ');
+  #joinNames(users: readonly string[]): string {
+    return users.map((key) => this.#users.get(key)?.displayName ?? key).join(', ');
   }
 
   async #readDay(path: string): Promise<void> {
@@ -407,7 +407,7 @@ class SlackReader {
       if (count > 0)
         this.#sink.reportSkipped('reactions whose users Slack does not list', where, loss);
     }
-    return [...found].map(([emoji, people]) => ({ emoji, people: [...people] }));
+    return [...found].map(([emoji, users]) => ({ emoji, people: [...users] }));
   }
 }
 

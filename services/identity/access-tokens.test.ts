@@ -15,12 +15,12 @@ const CALLER = {
   sessionId: newSessionId(NOW),
 };
 
-interface Pair {
+interface KeyPair {
   readonly signing: SigningKey;
   readonly keys: VerificationKeys;
 }
 
-function newPair(keyId: string): Pair {
+function createKeyPair(keyId: string): KeyPair {
   const { privateKey, publicKey } = generateKeyPairSync('ed25519');
   const der = privateKey.export({ format: 'der', type: 'pkcs8' });
   const { x = '' } = publicKey.export({ format: 'jwk' });
@@ -30,12 +30,12 @@ function newPair(keyId: string): Pair {
   };
 }
 
-const PAIR = newPair('k1');
+const PAIR = createKeyPair('k1');
 const PRIVATE_KEY = Buffer.from(PAIR.signing.privateKey);
 const ISSUER = new AccessTokenIssuer('parley', PAIR.signing);
 const REQUEST = { ...CALLER, scope: 'chat', nowMs: NOW, ttlMs: 600_000 };
 
-function refused(run: () => unknown, reason: Reason): void {
+function assertRejected(run: () => unknown, reason: Reason): void {
   assert.throws(run, (thrown) => thrown instanceof ParleyError && thrown.reason === reason);
 }
 
@@ -67,7 +67,7 @@ describe('access tokens', () => {
         [CALLER.userId, CALLER.deviceId, CALLER.sessionId, 'chat', NOW + 600_000],
       );
     }
-    refused(() => verifier.verify(token, NOW + 600_000), 'TOKEN_EXPIRED');
+    assertRejected(() => verifier.verify(token, NOW + 600_000), 'TOKEN_EXPIRED');
   });
 
   it('R097 are invalid if altered, foreign, unsigned or of another type', async () => {
@@ -98,9 +98,9 @@ describe('access tokens', () => {
       await sign({}, 'parley'),
       await sign({ typ: 'at+jwt' }, 'elsewhere'),
       await sign({ typ: 'at+jwt' }, 'parley', CALLER.sessionId),
-      new AccessTokenIssuer('parley', newPair('k1').signing).issue(REQUEST),
+      new AccessTokenIssuer('parley', createKeyPair('k1').signing).issue(REQUEST),
     ];
-    for (const text of wrong) refused(() => verifier.verify(text, NOW), 'TOKEN_INVALID');
+    for (const text of wrong) assertRejected(() => verifier.verify(text, NOW), 'TOKEN_INVALID');
     assert.ok(verifier.verify(await sign({ typ: 'at+jwt' }, 'parley'), NOW).userId);
   });
 
@@ -110,24 +110,27 @@ describe('access tokens', () => {
     verifier.verify(token, NOW);
     verifier.revoke(CALLER.sessionId, NOW + 600_000);
     assert.ok(verifier.isRevoked(CALLER.sessionId));
-    refused(() => verifier.verify(token, NOW), 'SESSION_REVOKED');
+    assertRejected(() => verifier.verify(token, NOW), 'SESSION_REVOKED');
     verifier.prune(NOW + 599_999);
-    refused(() => verifier.verify(token, NOW), 'SESSION_REVOKED');
+    assertRejected(() => verifier.verify(token, NOW), 'SESSION_REVOKED');
     verifier.prune(NOW + 600_000);
     assert.ok(!verifier.isRevoked(CALLER.sessionId));
-    refused(() => verifier.verify(token, NOW + 600_000), 'TOKEN_EXPIRED');
+    assertRejected(() => verifier.verify(token, NOW + 600_000), 'TOKEN_EXPIRED');
   });
 
   it('signed with a newer key are valid once the keys are fetched again', () => {
-    const next = newPair('k2');
-    let asked = 0;
-    const verifier = new AccessTokenVerifier({ keys: PAIR.keys, onUnknownKey: () => (asked += 1) });
+    const next = createKeyPair('k2');
+    let lookups = 0;
+    const verifier = new AccessTokenVerifier({
+      keys: PAIR.keys,
+      onUnknownKey: () => (lookups += 1),
+    });
     const token = new AccessTokenIssuer('parley', next.signing).issue(REQUEST);
-    refused(() => verifier.verify(token, NOW), 'TOKEN_INVALID');
-    assert.equal(asked, 1);
+    assertRejected(() => verifier.verify(token, NOW), 'TOKEN_INVALID');
+    assert.equal(lookups, 1);
     for (let ms = 0; ms < 2000; ms++)
-      refused(() => verifier.verify(token, NOW + ms), 'TOKEN_INVALID');
-    assert.equal(asked, 2, 'anybody may name a key: who knows it is asked once a second');
+      assertRejected(() => verifier.verify(token, NOW + ms), 'TOKEN_INVALID');
+    assert.equal(lookups, 2, 'anybody may name a key: who knows it is asked once a second');
     verifier.setKeys({ ...PAIR.keys, keys: [...PAIR.keys.keys, ...next.keys.keys] });
     assert.equal(verifier.verify(token, NOW).userId, CALLER.userId);
     assert.equal(verifier.verify(ISSUER.issue(REQUEST), NOW).userId, CALLER.userId);

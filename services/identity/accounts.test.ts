@@ -111,11 +111,11 @@ class Fixture {
   logIn(password: string): Promise<string> {
     return this.accounts
       .logIn({ username: 'ann', password }, ORIGIN)
-      .then(() => 'signed in', reasonOf);
+      .then(() => 'signed in', getReason);
   }
 }
 
-function reasonOf(error: unknown): string {
+function getReason(error: unknown): string {
   return (error as { reason?: string }).reason ?? String(error);
 }
 
@@ -161,13 +161,13 @@ describe('signing in', () => {
   it('reveals no more to concurrent guesses than to sequential ones', async () => {
     const fixture = new Fixture();
     const guesses = Array.from({ length: 40 }, (_, i) => fixture.logIn(`wrong ${i}`));
-    const told = await Promise.all([...guesses, fixture.logIn('right password')]);
-    assert.equal(told.filter((one) => one === 'LOGIN_FAILED').length, 5);
-    assert.equal(told.filter((one) => one === 'RATE_LIMITED').length, 36);
+    const results = await Promise.all([...guesses, fixture.logIn('right password')]);
+    assert.equal(results.filter((one) => one === 'LOGIN_FAILED').length, 5);
+    assert.equal(results.filter((one) => one === 'RATE_LIMITED').length, 36);
     const signUps = Array.from({ length: 9 }, () =>
       fixture.accounts
         .signUp({ username: 'ann', password: 'right password' }, { address: '198.51.100.8' })
-        .then(() => 'signed in', reasonOf),
+        .then(() => 'signed in', getReason),
     );
     assert.deepEqual(new Set(await Promise.all(signUps)), new Set(['signed in']));
   });
@@ -178,7 +178,7 @@ describe('signing in', () => {
     const signUp = (password: string, inviteCode: string): Promise<string> =>
       fixture.accounts
         .signUp({ username: 'ann', password, inviteCode }, ORIGIN)
-        .then(() => 'signed in', reasonOf);
+        .then(() => 'signed in', getReason);
     assert.equal(await signUp('my password', 'another code'), 'USERNAME_TAKEN');
     assert.equal(await signUp('my password', 'the code'), 'signed in');
     assert.equal(await signUp('a thief’s', 'the code'), 'USERNAME_TAKEN');
@@ -187,10 +187,10 @@ describe('signing in', () => {
 
   it('works for many devices of one user at once', async () => {
     const fixture = new Fixture();
-    const told = await Promise.all(
+    const results = await Promise.all(
       Array.from({ length: 40 }, () => fixture.logIn('right password')),
     );
-    assert.deepEqual(new Set(told), new Set(['signed in']));
+    assert.deepEqual(new Set(results), new Set(['signed in']));
   });
   it('leaves no session if the password is changed concurrently', async () => {
     const fixture = new Fixture();
@@ -217,9 +217,9 @@ describe('signing in', () => {
   it('lets one of two concurrent password changes succeed and fails the other', async () => {
     const fixture = new Fixture();
     const change = (newPassword: string): Promise<string> =>
-      fixture.change('right password', newPassword).then(() => 'changed', reasonOf);
-    const told = await Promise.all([change('the first one'), change('the second one')]);
-    assert.deepEqual(told.toSorted(), ['LOGIN_FAILED', 'changed']);
+      fixture.change('right password', newPassword).then(() => 'changed', getReason);
+    const results = await Promise.all([change('the first one'), change('the second one')]);
+    assert.deepEqual(results.toSorted(), ['LOGIN_FAILED', 'changed']);
     assert.equal(fixture.revoked.length, 1);
   });
   it('accepts a password in either Unicode form, regardless of which form was hashed', async () => {
@@ -248,16 +248,16 @@ describe('signing in', () => {
     assert.deepEqual(await change(), { is: 'new' });
     assert.equal(fixture.revoked.length, 3, 'what a killed first call left is ended');
     assert.equal(
-      await fixture.change('right password', 'a third one').catch(reasonOf),
+      await fixture.change('right password', 'a third one').catch(getReason),
       'LOGIN_FAILED',
     );
   });
   it('counts a password change that tries two guesses as two attempts', async () => {
     const fixture = new Fixture();
-    const told: unknown[] = [];
+    const results: unknown[] = [];
     for (let i = 0; i < 4; i++)
-      told.push(await fixture.change(`guess ${i}`, `as a new one ${i}`).catch(reasonOf));
-    assert.deepEqual(told, ['LOGIN_FAILED', 'LOGIN_FAILED', 'LOGIN_FAILED', 'RATE_LIMITED']);
+      results.push(await fixture.change(`guess ${i}`, `as a new one ${i}`).catch(getReason));
+    assert.deepEqual(results, ['LOGIN_FAILED', 'LOGIN_FAILED', 'LOGIN_FAILED', 'RATE_LIMITED']);
   });
   it('computes a hash at the configured cost for an unknown username too', async () => {
     const fixture = new Fixture();

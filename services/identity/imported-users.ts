@@ -52,7 +52,7 @@ interface ImportDependencies {
   readonly clock: Clock;
 }
 
-const PEOPLE_MAX = 500;
+const USERS_MAX = 500;
 const USERNAME_MIN = 3;
 const USERNAME_MAX = 40;
 const DISPLAY_NAME_MAX = 100;
@@ -62,27 +62,27 @@ const EXISTING = ['', 'same', 'new'];
 
 export async function importUsers(
   deps: ImportDependencies,
-  { source, people, existing }: ImportRequest,
+  { source, people: users, existing }: ImportRequest,
 ): Promise<ImportUsersResult> {
-  if (people.length > PEOPLE_MAX)
-    throw new ParleyError('BAD_FIELD', `people has more than ${PEOPLE_MAX} entries`, {
+  if (users.length > USERS_MAX)
+    throw new ParleyError('BAD_FIELD', `people has more than ${USERS_MAX} entries`, {
       field: 'people',
     });
   if (!EXISTING.includes(existing))
     throw new ParleyError('BAD_FIELD', 'existing must be same or new', { field: 'existing' });
-  const ids = people.map(({ key }) => deriveImportedUserId(source, key));
+  const ids = users.map(({ key }) => deriveImportedUserId(source, key));
   const known = new Map((await deps.accounts.findAccounts(ids)).map((row) => [row.userId, row]));
   const accounts: ImportedAccount[] = [];
   const taken: string[] = [];
-  for (const [i, person] of people.entries()) {
-    const userId = ids[i] ?? deriveImportedUserId(source, person.key);
-    const before = known.get(userId) ?? (await findMatchingAccount(deps, person));
+  for (const [i, user] of users.entries()) {
+    const userId = ids[i] ?? deriveImportedUserId(source, user.key);
+    const before = known.get(userId) ?? (await findMatchingAccount(deps, user));
     const isSurelyKnown = known.has(userId);
     if (existing === '') {
       if (before !== undefined && !isSurelyKnown) taken.push(before.username);
     } else if (before !== undefined && (isSurelyKnown || existing === 'same'))
       accounts.push({ userId: before.userId, username: before.username, made: false });
-    else accounts.push(await createAccount(deps, userId, person));
+    else accounts.push(await createAccount(deps, userId, user));
   }
   return { accounts, taken };
 }

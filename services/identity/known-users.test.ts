@@ -10,15 +10,15 @@ function newIds(count: number): UserId[] {
 }
 
 /** Returns a store that contains the given ids and counts the queries it receives. */
-function storeOf(known: readonly UserId[]): {
-  asked: number[];
+function createStore(known: readonly UserId[]): {
+  requests: number[];
   filterExisting: (ids: readonly UserId[]) => Promise<readonly UserId[]>;
 } {
-  const asked: number[] = [];
+  const requests: number[] = [];
   return {
-    asked,
+    requests,
     filterExisting: async (ids) => {
-      asked.push(ids.length);
+      requests.push(ids.length);
       return ids.filter((id) => known.includes(id));
     },
   };
@@ -28,7 +28,7 @@ describe('known users', () => {
   it('share one query for concurrent lookups, and are not queried again once found', async () => {
     const [a, b, c, stranger] = newIds(4);
     assert.ok(a && b && c && stranger);
-    const store = storeOf([a, b, c]);
+    const store = createStore([a, b, c]);
     const users = new KnownUsers(store);
     const answers = await Promise.all([
       users.findUnknown([a, b]),
@@ -37,31 +37,31 @@ describe('known users', () => {
       users.findUnknown([]),
     ]);
     assert.deepEqual(answers, [[], [stranger], [], []]);
-    assert.deepEqual(store.asked, [4]);
+    assert.deepEqual(store.requests, [4]);
     assert.deepEqual(await users.findUnknown([a, b, c]), []);
-    assert.deepEqual(store.asked, [4]);
+    assert.deepEqual(store.requests, [4]);
     assert.deepEqual(await users.findUnknown([stranger]), [stranger]);
-    assert.deepEqual(store.asked, [4, 1], 'a stranger may sign up meanwhile');
+    assert.deepEqual(store.requests, [4, 1], 'a stranger may sign up meanwhile');
   });
 
   it('keep each query within its size limit, no matter how many are requested', async () => {
     const ids = newIds(2_500);
-    const store = storeOf([]);
+    const store = createStore([]);
     assert.equal((await new KnownUsers(store).findUnknown(ids)).length, 2_500);
-    assert.deepEqual(store.asked, [1_000, 1_000, 500]);
+    assert.deepEqual(store.requests, [1_000, 1_000, 500]);
   });
 
   it('fail only the current callers when a query fails', async () => {
-    let isAway = true;
+    let isUnavailable = true;
     const users = new KnownUsers({
       filterExisting: async (ids) => {
-        if (isAway) throw new ParleyError('BACKEND_UNAVAILABLE', 'away');
+        if (isUnavailable) throw new ParleyError('BACKEND_UNAVAILABLE', 'away');
         return ids;
       },
     });
     const ids = newIds(1);
     await assert.rejects(users.findUnknown(ids), ParleyError);
-    isAway = false;
+    isUnavailable = false;
     assert.deepEqual(await users.findUnknown(ids), []);
   });
 });

@@ -10,8 +10,8 @@ import { PrivacyActions } from './privacy-actions.ts';
 describe('operator privacy actions', () => {
   it('erase an already erased account again, as is needed after a restore', async () => {
     const userId = parseUserId(encodeId('usr', newRawId(1)), 'user');
-    const asked = { askedBy: 'self', askTimeMs: 1, walked: '', parts: [], endTimeMs: 2 };
-    let row: ErasureRow = { userId, ...asked, messages: false, stage: 'done', dueMs: undefined };
+    const erasure = { askedBy: 'self', askTimeMs: 1, walked: '', parts: [], endTimeMs: 2 };
+    let row: ErasureRow = { userId, ...erasure, messages: false, stage: 'done', dueMs: undefined };
     const unused = (): never => assert.fail('not asked for');
     const erasures: ErasureStore = {
       ...{ begin: unused, list: unused, claim: unused, save: unused },

@@ -5,7 +5,7 @@ import type { Caller } from './contract.ts';
 import type { AccountRow, AccountStore } from './ports.ts';
 import { Profiles } from './profiles.ts';
 
-function person(n: number): Caller {
+function createCaller(n: number): Caller {
   const [userId, deviceId] = [newId('usr', n) as UserId, newId('dev', n) as DeviceId];
   return { userId, deviceId, sessionId: newId('ses', n) as SessionId };
 }
@@ -14,10 +14,10 @@ describe('user search', () => {
   it('limits a user with a hundred concurrent searches to one connection, so other users are not blocked', async () => {
     let running = 0;
     let most = 0;
-    const asked: string[] = [];
+    const searches: string[] = [];
     const searchAccounts = async (query: string): Promise<readonly AccountRow[]> => {
       most = Math.max(most, ++running);
-      asked.push(query);
+      searches.push(query);
       await new Promise((resolve) => setImmediate(resolve));
       running--;
       if (query === 'q3') throw new TypeError('broken');
@@ -27,12 +27,12 @@ describe('user search', () => {
     const profiles = new Profiles({ searchAccounts } as unknown as AccountStore, clock, () =>
       Promise.resolve([]),
     );
-    const [ann, bob] = [person(1), person(2)];
+    const [ann, bob] = [createCaller(1), createCaller(2)];
     const queries = Array.from({ length: 100 }, (_, i) => `q${i}`);
     const all = queries.map((query) => profiles.search(ann, { query }));
     await profiles.search(bob, { query: 'bobs' });
-    assert.ok(asked.length < 5, 'others do not wait for them');
+    assert.ok(searches.length < 5, 'others do not wait for them');
     const failed = (await Promise.allSettled(all)).filter(({ status }) => status === 'rejected');
-    assert.deepEqual([most, failed.length, asked.length], [2, 1, 101]);
+    assert.deepEqual([most, failed.length, searches.length], [2, 1, 101]);
   });
 });

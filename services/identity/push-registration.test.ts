@@ -7,7 +7,7 @@ const KEYS = {
   auth: Buffer.alloc(16, 1).toString('base64url'),
 };
 const SUBSCRIPTION = { endpoint: 'https://push.example/1', keys: KEYS };
-const refused = (given: object, message: RegExp): void =>
+const assertRejected = (given: object, message: RegExp): void =>
   assert.throws(() => parseRegistration(given, undefined), { reason: 'BAD_FIELD', message });
 
 describe('registering a device for push notifications', () => {
@@ -27,14 +27,14 @@ describe('registering a device for push notifications', () => {
       provider: 'webpush',
       token: JSON.stringify(token),
     });
-    refused({ provider: 'pigeon', token: 'x' }, /push\.provider/);
-    refused({ provider: 'webpush', token: 'x' }, /as JSON/);
-    refused(webpush({ ...SUBSCRIPTION, endpoint: 'ftp://push.example' }), /https URL/);
-    refused(webpush({ ...SUBSCRIPTION, keys: { ...KEYS, auth: 'AA' } }), /keys\.auth/);
-    refused({ provider: 'apns', token: 'not hex' }, /hexadecimal/);
-    refused({ provider: 'fcm', token: 'x' }, /FCM/);
-    refused({ provider: 'fcm' }, /missing/);
-    refused({ provider: 'unified', token: 'x'.repeat(5000) }, /too long/);
+    assertRejected({ provider: 'pigeon', token: 'x' }, /push\.provider/);
+    assertRejected({ provider: 'webpush', token: 'x' }, /as JSON/);
+    assertRejected(webpush({ ...SUBSCRIPTION, endpoint: 'ftp://push.example' }), /https URL/);
+    assertRejected(webpush({ ...SUBSCRIPTION, keys: { ...KEYS, auth: 'AA' } }), /keys\.auth/);
+    assertRejected({ provider: 'apns', token: 'not hex' }, /hexadecimal/);
+    assertRejected({ provider: 'fcm', token: 'x' }, /FCM/);
+    assertRejected({ provider: 'fcm' }, /missing/);
+    assertRejected({ provider: 'unified', token: 'x'.repeat(5000) }, /too long/);
   });
 
   it('requires a new token when the provider changes', () => {

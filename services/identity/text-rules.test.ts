@@ -7,7 +7,7 @@ import { LoginThrottle } from './login-throttle.ts';
 import { RefreshTokens } from './refresh-tokens.ts';
 import { checkName, checkStatusText, checkUrl, foldName } from './text-rules.ts';
 
-function reasonOf(run: () => unknown): string {
+function catchReason(run: () => unknown): string {
   try {
     run();
   } catch (thrown) {
@@ -23,7 +23,7 @@ describe('account text fields', () => {
     for (const text of ['a\0', '\u001b[0m', '\udc00', 'x'.repeat(101), 5])
       for (const check of [checkName, checkStatusText])
         assert.equal(
-          reasonOf(() => check(text, 'name')),
+          catchReason(() => check(text, 'name')),
           'BAD_TEXT',
         );
   });
@@ -61,7 +61,7 @@ describe('account text fields', () => {
       7,
     ])
       assert.equal(
-        reasonOf(() => checkUrl(url, 'pictureUrl')),
+        catchReason(() => checkUrl(url, 'pictureUrl')),
         'BAD_FIELD',
       );
   });
@@ -75,11 +75,11 @@ describe('account text fields', () => {
     const user = newUserId(1);
     assert.equal(parseUserId(user, 'userId'), user);
     assert.equal(
-      reasonOf(() => parseSessionId(user, 'sessionId')),
+      catchReason(() => parseSessionId(user, 'sessionId')),
       'BAD_ID',
     );
     assert.equal(
-      reasonOf(() => parseUserId(undefined, 'userId')),
+      catchReason(() => parseUserId(undefined, 'userId')),
       'BAD_ID',
     );
   });
@@ -97,7 +97,7 @@ describe('refresh token format', () => {
     assert.deepEqual(tokens.parse(text), { sessionId: session, count: 7 });
     const other = new RefreshTokens(new Uint8Array(32).fill(8));
     assert.equal(
-      reasonOf(() => other.parse(text)),
+      catchReason(() => other.parse(text)),
       'TOKEN_INVALID',
     );
   });
@@ -110,7 +110,7 @@ describe('refresh token format', () => {
       damaged[i] = (damaged[i] ?? 0) ^ 4;
       const text = `prt_${damaged.toString('base64url')}`;
       assert.equal(
-        reasonOf(() => tokens.parse(text)),
+        catchReason(() => tokens.parse(text)),
         'TOKEN_INVALID',
       );
     }
@@ -126,25 +126,25 @@ describe('the limit on failed sign-ins', () => {
     const origin = { address: '203.0.113.7' };
     for (let i = 0; i <= 50_000; i++) throttle.recordFailure(user(i), origin);
     assert.equal(
-      reasonOf(() => throttle.check(user(0), origin)),
+      catchReason(() => throttle.check(user(0), origin)),
       'none',
     );
     assert.equal(
-      reasonOf(() => throttle.check(user(50_000), origin)),
+      catchReason(() => throttle.check(user(50_000), origin)),
       'RATE_LIMITED',
     );
     throttle.recordSuccess(user(50_000), origin);
     assert.equal(
-      reasonOf(() => throttle.check(user(50_000), origin)),
+      catchReason(() => throttle.check(user(50_000), origin)),
       'none',
     );
     assert.equal(
-      reasonOf(() => throttle.check(user(49_999), origin)),
+      catchReason(() => throttle.check(user(49_999), origin)),
       'RATE_LIMITED',
     );
     nowMs = 10;
     assert.equal(
-      reasonOf(() => throttle.check(user(49_999), origin)),
+      catchReason(() => throttle.check(user(49_999), origin)),
       'none',
     );
   });

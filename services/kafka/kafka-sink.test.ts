@@ -16,7 +16,7 @@ const TIMERS: Timers = {
   soon: (fire) => void setImmediate(fire),
 };
 
-function event(number: number, text = ''): TopicEvent {
+function createEvent(number: number, text = ''): TopicEvent {
   const one = { eventId: `evt_${number}`, topic: 'message-events', type: 'sent', key: 'cnv_1' };
   return { ...one, timeMs: number, data: { text } };
 }
@@ -25,7 +25,7 @@ describe('copying events to Kafka', () => {
   const prefix = 'parley';
 
   it('resends events that Kafka did not accept, in order, before advancing the topic', async () => {
-    const events = [event(1), event(2), event(3)];
+    const events = [createEvent(1), createEvent(2), createEvent(3)];
     const sent: string[] = [];
     let [committed, failures] = [0, 2];
     const sink = new KafkaSink({
@@ -64,7 +64,7 @@ describe('copying events to Kafka', () => {
 
   it('sends no more at once than Kafka accepts', () => {
     const messages = Array.from({ length: 1_000 }, (_, i) =>
-      toKafkaMessage(event(i, 'ü'.repeat(20_000)), { prefix, source: '' }),
+      toKafkaMessage(createEvent(i, 'ü'.repeat(20_000)), { prefix, source: '' }),
     );
     const batches = splitIntoBatches(messages);
     assert.deepEqual(batches.flat(), messages);

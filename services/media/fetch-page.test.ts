@@ -8,7 +8,7 @@ const PAGE = '<!DOCTYPE html><title>Tides</title>';
 const HTML = { 'content-type': 'text/html' };
 
 /** Returns the preview's title and the paths that were requested. The responses are served in order, one per request. */
-async function preview(
+async function fetchPreview(
   ...responses: Partial<PublicResponse>[]
 ): Promise<[string | undefined, ...string[]]> {
   const paths: string[] = [];
@@ -39,15 +39,15 @@ describe('a link preview', () => {
       ['gzip', Buffer.from(PAGE), undefined],
       ['gzip', gzipSync(PAGE.padEnd(9 * 1024 * 1024), { level: 1 }), undefined],
     ] as const)
-      assert.deepEqual(await preview({ headers: { ...HTML, 'content-encoding': coding }, body }), [
-        title,
-        '/a',
-      ]);
+      assert.deepEqual(
+        await fetchPreview({ headers: { ...HTML, 'content-encoding': coding }, body }),
+        [title, '/a'],
+      );
   });
 
   it('detects HTML only if the content type is missing', async () => {
-    assert.deepEqual(await preview({ headers: {} }), ['Tides', '/a']);
-    assert.deepEqual(await preview({ headers: { 'content-type': 'text/plain' } }), [
+    assert.deepEqual(await fetchPreview({ headers: {} }), ['Tides', '/a']);
+    assert.deepEqual(await fetchPreview({ headers: { 'content-type': 'text/plain' } }), [
       undefined,
       '/a',
     ]);
@@ -56,8 +56,8 @@ describe('a link preview', () => {
   it('follows one meta refresh on a page without a title', async () => {
     const refresh = `<meta http-equiv="Refresh" content="0; URL='/b'">`;
     const body = Buffer.from(refresh);
-    assert.deepEqual(await preview({ body }, {}), ['Tides', '/a', '/b']);
-    assert.deepEqual(await preview({ body }, { body }), [undefined, '/a', '/b']);
-    assert.deepEqual(await preview({ body: Buffer.from(PAGE + refresh) }), ['Tides', '/a']);
+    assert.deepEqual(await fetchPreview({ body }, {}), ['Tides', '/a', '/b']);
+    assert.deepEqual(await fetchPreview({ body }, { body }), [undefined, '/a', '/b']);
+    assert.deepEqual(await fetchPreview({ body: Buffer.from(PAGE + refresh) }), ['Tides', '/a']);
   });
 });

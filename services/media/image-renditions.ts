@@ -1,7 +1,7 @@
 /** Re-encodes an image without its camera metadata, and creates a thumbnail. */
 import { buffer } from 'node:stream/consumers';
 import sharp, { type Sharp } from 'sharp';
-import { messageOf } from '../../core/errors.ts';
+import { toErrorMessage } from '../../core/errors.ts';
 import { isAnimatedImage } from '../../core/animated-image.ts';
 import { ORIGINAL } from './media-tables.ts';
 import type { StoredRendition } from './media-tables.ts';
@@ -32,7 +32,7 @@ export async function convertImage(
   if (sizeBytes > FILE_BYTES_MAX) return { problem: 'the image is larger than 64 MiB' };
   const bytes = await buffer(content);
   return convert(bytes).catch((error: unknown) => {
-    const lines = messageOf(error).trim().split('\n');
+    const lines = toErrorMessage(error).trim().split('\n');
     return { problem: `the image cannot be converted: ${lines.at(-1) ?? ''}` };
   });
 }

@@ -14,11 +14,11 @@ const DAY_MS = 86_400_000;
 describe('link previews (R060)', () => {
   /** Responses by URL. All other hosts are unavailable. */
   const pages = new Map<string, Partial<PublicResponse>>();
-  const asked: PublicRequest[] = [];
+  const requests: PublicRequest[] = [];
   const rows: Omit<MediaRow, 'renditions'>[] = [];
   let nowMs = 0;
   let hasSpace = true;
-  let isDatabaseAway = false;
+  let isDatabaseDown = false;
   let removed = 0;
   let types = ['*'];
   let cards: LinkPreviews;
@@ -29,7 +29,7 @@ describe('link previews (R060)', () => {
   });
   const picture = { headers: { 'content-type': 'image/png' }, body: Buffer.from('pixels') };
   const fetch = (request: PublicRequest): Promise<PublicResponse> => {
-    asked.push(request);
+    requests.push(request);
     const page = pages.get(request.url);
     return page === undefined
       ? Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'away'))
@@ -47,10 +47,10 @@ describe('link previews (R060)', () => {
 
   beforeEach(() => {
     pages.clear();
-    asked.length = 0;
+    requests.length = 0;
     rows.length = 0;
     [nowMs, hasSpace, types] = [1, true, ['*']];
-    [isDatabaseAway, removed] = [false, 0];
+    [isDatabaseDown, removed] = [false, 0];
     pages.set(PAGE, html('<title>Tides</title><meta property="og:image" content="/tide.png">'));
     pages.set('https://harbour.example/tide.png', picture);
     const done = (): Promise<void> => Promise.resolve();
@@ -58,7 +58,7 @@ describe('link previews (R060)', () => {
       fetchPage: (url) => fetchPage(url, { fetch, resizeImage }),
       tables: {
         insert: (row) => {
-          if (isDatabaseAway) return Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'away'));
+          if (isDatabaseDown) return Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'away'));
           if (hasSpace) rows.push(row);
           return Promise.resolve(hasSpace);
         },
@@ -91,7 +91,7 @@ describe('link previews (R060)', () => {
   });
 
   it('leave no orphaned image file behind', async () => {
-    isDatabaseAway = true;
+    isDatabaseDown = true;
     await assert.rejects(cards.create(ANA, PAGE), { reason: 'BACKEND_UNAVAILABLE' });
     assert.equal(removed, 1);
   });
@@ -100,15 +100,15 @@ describe('link previews (R060)', () => {
     await Promise.all([cards.create(ANA, PAGE), cards.create(BO, PAGE)]);
     await cards.create(BO, PAGE);
     assert.deepEqual(
-      asked.map(({ url }) => url),
+      requests.map(({ url }) => url),
       [PAGE, 'https://harbour.example/tide.png'],
     );
-    const { bytesMax, deadlineMs, redirectsMax } = asked[0] ?? assert.fail();
+    const { bytesMax, deadlineMs, redirectsMax } = requests[0] ?? assert.fail();
     assert.deepEqual([bytesMax, deadlineMs, redirectsMax], [1024 * 1024, 3000, 3]);
     assert.deepEqual([...new Set(rows.map(({ uploaderId }) => uploaderId))], [ANA, BO]);
     nowMs += DAY_MS;
     await cards.create(ANA, PAGE);
-    assert.equal(asked.length, 4);
+    assert.equal(requests.length, 4);
   });
 
   it('are omitted in the same way for unreachable, rejecting and empty pages', async () => {

@@ -4,13 +4,13 @@ import { type PageMetadata, extractMetadata } from './page-metadata.ts';
 
 const URL = 'https://harbour.example/news/today?x=1';
 
-function factsOf(html: string | Buffer, contentType = 'text/html'): PageMetadata {
+function parseMetadata(html: string | Buffer, contentType = 'text/html'): PageMetadata {
   return extractMetadata({ html: Buffer.from(html), url: URL, contentType });
 }
 
 describe('page metadata', () => {
   it('prefers link preview tags over tags for browsers', () => {
-    const facts = factsOf(`<!doctype html><html><head><title>Tides | Harbour</title>
+    const facts = parseMetadata(`<!doctype html><html><head><title>Tides | Harbour</title>
       <meta name="description" content="All tides">
       <meta property="og:title" content="High water &amp; wind">
       <meta name="twitter:title" content="Tides!">
@@ -25,7 +25,7 @@ describe('page metadata', () => {
 
   it('uses the title and the largest renderable site icon for a plain page', () => {
     const facts =
-      factsOf(`<svg><title>A drawing</title></svg><TITLE>Tides</TITLE><base href="/static/">
+      parseMetadata(`<svg><title>A drawing</title></svg><TITLE>Tides</TITLE><base href="/static/">
       <link rel="icon" href="small.png" sizes="16x16"><link rel="icon" href="sign.svg" type="image/svg+xml">
       <link rel="shortcut icon" href="/favicon.ico" sizes="64x64">
       <link rel="icon" href="large.png" sizes="192x192"><link rel="apple-touch-icon" href="touch.png">`);
@@ -40,11 +40,14 @@ describe('page metadata', () => {
     const russian = Buffer.from([0xcf, 0xf0, 0xe8, 0xeb, 0xe8, 0xe2]);
     const titled = (before: string, title: Buffer): Buffer =>
       Buffer.concat([Buffer.from(`${before}<title>`), title, Buffer.from('</title>')]);
-    assert.equal(factsOf(titled('<meta charset="windows-1251">', russian)).title, 'Прилив');
-    assert.equal(factsOf(titled('', russian), 'text/html; charset=windows-1251').title, 'Прилив');
-    assert.equal(factsOf(titled('', Buffer.from('Flut für alle'))).title, 'Flut für alle');
+    assert.equal(parseMetadata(titled('<meta charset="windows-1251">', russian)).title, 'Прилив');
     assert.equal(
-      factsOf(titled('', Buffer.from('Flut für alle', 'latin1'))).title,
+      parseMetadata(titled('', russian), 'text/html; charset=windows-1251').title,
+      'Прилив',
+    );
+    assert.equal(parseMetadata(titled('', Buffer.from('Flut für alle'))).title, 'Flut für alle');
+    assert.equal(
+      parseMetadata(titled('', Buffer.from('Flut für alle', 'latin1'))).title,
       'Flut für alle',
     );
   });
@@ -67,48 +70,57 @@ describe('page metadata', () => {
       [`${utf8}<p>\xa9 2026`],
     ] as const)
       assert.equal(
-        factsOf(Buffer.from(bytes, 'latin1'), contentType).title,
+        parseMetadata(Buffer.from(bytes, 'latin1'), contentType).title,
         'Прилив',
         bytes.slice(-90),
       );
-    assert.equal(factsOf(Buffer.from('\ufeff<title>Прилив</title>', 'utf16le')).title, 'Прилив');
-    assert.equal(factsOf('<title>x</title>', 'text/html; charset=iso-2022-kr').title, '');
+    assert.equal(
+      parseMetadata(Buffer.from('\ufeff<title>Прилив</title>', 'utf16le')).title,
+      'Прилив',
+    );
+    assert.equal(parseMetadata('<title>x</title>', 'text/html; charset=iso-2022-kr').title, '');
   });
 
   it('entities are decoded once, as browsers decode them', () => {
     const written = 'A &#150; B &copy 2026 &hellip; &#x1F30A; &amp;lt; R&D';
     const title = 'A – B © 2026 … 🌊 &lt; R&D';
-    assert.equal(factsOf(`<title>${written} <b></title>`).title, `${title} <b>`);
-    assert.equal(factsOf(`<meta property=og:title content="${written}">`).title, title);
+    assert.equal(parseMetadata(`<title>${written} <b></title>`).title, `${title} <b>`);
+    assert.equal(parseMetadata(`<meta property=og:title content="${written}">`).title, title);
     const image = '<meta property=og:image content="/i?a=1&copy=2&amp;b=3">';
-    assert.deepEqual(factsOf(image).pictures, ['https://harbour.example/i?a=1&copy=2&b=3']);
+    assert.deepEqual(parseMetadata(image).pictures, ['https://harbour.example/i?a=1&copy=2&b=3']);
   });
 
   it('a tag with several names counts for each, and a blank title falls back to the next', () => {
-    assert.equal(factsOf('<meta property="dc:title og:title" content=Tides>').title, 'Tides');
-    assert.equal(factsOf('<meta property=x name=twitter:title content=Tides>').title, 'Tides');
+    assert.equal(parseMetadata('<meta property="dc:title og:title" content=Tides>').title, 'Tides');
     assert.equal(
-      factsOf('<meta property=og:title content=&#8203;><title>Tides</title>').title,
+      parseMetadata('<meta property=x name=twitter:title content=Tides>').title,
+      'Tides',
+    );
+    assert.equal(
+      parseMetadata('<meta property=og:title content=&#8203;><title>Tides</title>').title,
       'Tides',
     );
   });
 
   it('reduces a title to one line of limited length, without invisible or bidirectional characters', () => {
-    assert.equal(factsOf('<title>\u200b\u2066 \n</title>').title, '');
-    assert.equal(factsOf('<title>pay\u202egnp.exe</title>').title, 'pay gnp.exe');
-    const { title } = factsOf(`<title>${'🌊'.repeat(400)}</title>`);
+    assert.equal(parseMetadata('<title>\u200b\u2066 \n</title>').title, '');
+    assert.equal(parseMetadata('<title>pay\u202egnp.exe</title>').title, 'pay gnp.exe');
+    const { title } = parseMetadata(`<title>${'🌊'.repeat(400)}</title>`);
     assert.equal(Array.from(title).length, 300);
     assert.ok(title.endsWith('🌊…'));
   });
 
   it('accepts only web URLs as images', () => {
-    const facts = factsOf(`<title>x</title><meta property="og:image" content="javascript:alert(1)">
+    const facts =
+      parseMetadata(`<title>x</title><meta property="og:image" content="javascript:alert(1)">
       <meta name="twitter:image" content="data:image/png;base64,xx">`);
     assert.deepEqual(facts.pictures, []);
   });
 
   it('returns the metadata found so far for a truncated page', () => {
-    const facts = factsOf('<title>Tides</title><meta property="og:description" content="half of');
+    const facts = parseMetadata(
+      '<title>Tides</title><meta property="og:description" content="half of',
+    );
     assert.deepEqual([facts.title, facts.description], ['Tides', '']);
   });
 });

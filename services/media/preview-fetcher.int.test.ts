@@ -6,9 +6,9 @@ import { after, before, describe, it } from 'mocha';
 import { PreviewFetcher } from './preview-fetcher.ts';
 
 describe('pages in private networks', () => {
-  let asked = 0;
+  let requestCount = 0;
   const site = createServer((_, response) => {
-    asked++;
+    requestCount++;
     response.writeHead(200, { 'content-type': 'text/html' }).end('<title>Inside</title>');
   });
   let url = '';
@@ -21,17 +21,17 @@ describe('pages in private networks', () => {
   after(() => site.close());
 
   async function titleFor(cardsPrivate: 'off' | 'on'): Promise<string | undefined> {
-    const eyes = new PreviewFetcher({ cardsPrivate }, 0);
+    const fetcher = new PreviewFetcher({ cardsPrivate }, 0);
     try {
-      return (await eyes.fetchPage(url))?.title;
+      return (await fetcher.fetchPage(url))?.title;
     } finally {
-      eyes.stop();
+      fetcher.stop();
     }
   }
 
   it('are not fetched unless the operator allows it', async () => {
     assert.equal(await titleFor('off'), undefined);
-    assert.equal(asked, 0);
+    assert.equal(requestCount, 0);
     assert.equal(await titleFor('on'), 'Inside');
   });
 });

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { finished } from 'node:stream/promises';
 import { text } from 'node:stream/consumers';
-import { messageOf, ParleyError } from '../../core/errors.ts';
+import { toErrorMessage, ParleyError } from '../../core/errors.ts';
 import {
   applyPatches,
   findImageLocation,
@@ -157,7 +157,7 @@ async function serveLocally(store: FileStore, { file }: ProcessJob): Promise<str
 
 report(
   await main().catch((error: unknown): Result => {
-    const cause = messageOf(error);
+    const cause = toErrorMessage(error);
     // The stores throw a ParleyError or a system call error.
     const isStoreError =
       error instanceof ParleyError || (error instanceof Error && 'syscall' in error);

@@ -4,7 +4,7 @@
  * is `ready`. Nodes share the work through the files table.
  */
 import type { Clock, Timer, Timers } from '../../core/clock.ts';
-import { messageOf, toParleyError } from '../../core/errors.ts';
+import { toErrorMessage, toParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { MediaTables, MediaRow, StoredRendition } from './media-tables.ts';
 
@@ -181,7 +181,7 @@ export class MediaProcessing {
 
   #run(row: MediaRow, step: ProcessStep): Promise<ProcessResult> {
     return this.#options.run(row, step).catch((thrown: unknown) => {
-      const cause = messageOf(thrown);
+      const cause = toErrorMessage(thrown);
       return { outcome: 'interrupted', cause, renditions: [] };
     });
   }

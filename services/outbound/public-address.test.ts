@@ -39,9 +39,9 @@ describe('user-supplied hosts', () => {
         return new PassThrough().destroy(new Error('not in a test'));
       },
     });
-    const asked = request(url, { agent: https });
-    const failed = once(asked, 'error');
-    asked.end();
+    const outgoing = request(url, { agent: https });
+    const failed = once(outgoing, 'error');
+    outgoing.end();
     const [error] = (await failed) as [Error];
     https.destroy();
     return dialings[0] ?? error.message;

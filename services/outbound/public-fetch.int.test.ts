@@ -14,7 +14,7 @@ describe('requests to user-supplied hosts', () => {
   const SMALL = { method: 'GET', bytesMax: 100, deadlineMs: 5_000 } as const;
 
   /** Returns the response of an in-process server, without using a socket, and the addresses that were dialed. */
-  async function ask(
+  async function sendRequest(
     request: Pick<PublicRequest, 'url'> & Partial<PublicRequest>,
     handler: RequestListener,
   ): Promise<{ readonly answer: PublicResponse; readonly dialed: readonly string[] }> {
@@ -39,7 +39,7 @@ describe('requests to user-supplied hosts', () => {
   }
 
   it('return the status, headers and body of the response', async () => {
-    const { answer } = await ask(
+    const { answer } = await sendRequest(
       { url: 'http://site.example/a', method: 'POST', body: 'hello' },
       (request, response) =>
         void request.on('data', (body: Buffer) =>
@@ -54,7 +54,7 @@ describe('requests to user-supplied hosts', () => {
 
   it('read only the requested bytes of an endless response', async () => {
     let written = 0;
-    const { answer } = await ask({ url: 'http://site.example/' }, (_, response) => {
+    const { answer } = await sendRequest({ url: 'http://site.example/' }, (_, response) => {
       const more = (): void => {
         written += 1000;
         if (!response.destroyed) response.write('x'.repeat(1000), more);
@@ -69,12 +69,12 @@ describe('requests to user-supplied hosts', () => {
   it('follow redirects only if enabled, and only up to the limit', async () => {
     const endless: RequestListener = (request, response) =>
       void response.writeHead(302, { location: `${request.url}x` }).end();
-    const first = await ask({ url: 'http://site.example/' }, endless);
+    const first = await sendRequest({ url: 'http://site.example/' }, endless);
     assert.equal(first.answer.url, 'http://site.example/');
-    const third = await ask({ url: 'http://site.example/', redirectsMax: 2 }, endless);
+    const third = await sendRequest({ url: 'http://site.example/', redirectsMax: 2 }, endless);
     assert.equal(third.answer.url, 'http://site.example/xx');
     assert.equal(third.answer.status, 302);
-    const posted = await ask(
+    const posted = await sendRequest(
       { url: 'http://site.example/', method: 'POST', redirectsMax: 2 },
       endless,
     );
@@ -82,7 +82,7 @@ describe('requests to user-supplied hosts', () => {
   });
 
   it('connect to the new host’s address after a redirect to another host', async () => {
-    const { answer, dialed } = await ask(
+    const { answer, dialed } = await sendRequest(
       { url: 'http://site.example/', redirectsMax: 1 },
       (request, response) =>
         void (request.headers.host === 'site.example'
@@ -100,7 +100,7 @@ describe('requests to user-supplied hosts', () => {
       ['file:///etc/hosts', /must use http or https/],
     ] as const)
       await assert.rejects(
-        ask(
+        sendRequest(
           { url: 'http://site.example/', redirectsMax: 3 },
           (_, response) => void response.writeHead(302, { location }).end(),
         ),
@@ -110,7 +110,7 @@ describe('requests to user-supplied hosts', () => {
 
   it('give up on an unresponsive host at the deadline', async () => {
     await assert.rejects(
-      ask({ url: 'http://site.example/', deadlineMs: 1 }, () => undefined),
+      sendRequest({ url: 'http://site.example/', deadlineMs: 1 }, () => undefined),
       { reason: 'DEADLINE' },
     );
   });
@@ -127,7 +127,7 @@ describe('requests to user-supplied hosts', () => {
 
   it('report a host that closes the connection as unavailable', async () => {
     await assert.rejects(
-      ask({ url: 'http://site.example/' }, (request) => void request.socket.destroy()),
+      sendRequest({ url: 'http://site.example/' }, (request) => void request.socket.destroy()),
       { reason: 'BACKEND_UNAVAILABLE', message: 'ECONNRESET' },
     );
   });

@@ -91,16 +91,21 @@ describe('erasing an account', () => {
 
   beforeEach(() => {
     time = new VirtualTime();
-    const askTimeMs = time.nowMs();
-    const asked = {
+    const requestTimeMs = time.nowMs();
+    const request = {
       userId: ANA,
       askedBy: 'self',
-      askTimeMs,
+      askTimeMs: requestTimeMs,
       messages: true,
       parts: [],
       walked: '',
     };
-    row = { ...asked, stage: 'chats', dueMs: askTimeMs, endTimeMs: askTimeMs + 28 * MINUTE };
+    row = {
+      ...request,
+      stage: 'chats',
+      dueMs: requestTimeMs,
+      endTimeMs: requestTimeMs + 28 * MINUTE,
+    };
     [held, done, noted, diesAt, isBusy] = [[], [], [], '', false];
     chatsOf = { [ANA]: CHATS };
   });

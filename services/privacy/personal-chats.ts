@@ -58,10 +58,10 @@ export class LoggedChats implements UserConversations {
     const key = decodeUuid(conversation) ?? new Uint8Array(ID_BYTES);
     const user = parseId('usr', userId, 'userId');
     await broker.requireLevel(key, FEATURE_LEVEL.kept);
-    const standing = await broker.standing.standing(key, NEWEST);
-    if (standing?.conversation === undefined) return { messages: 0, isLeft: false };
-    const { kind, closed } = standing.conversation;
-    let messages = deletes ? await this.#deleteMessages(key, userId, standing.held) : 0;
+    const state = await broker.standing.standing(key, NEWEST);
+    if (state?.conversation === undefined) return { messages: 0, isLeft: false };
+    const { kind, closed } = state.conversation;
+    let messages = deletes ? await this.#deleteMessages(key, userId, state.held) : 0;
     const members = await broker.listMembers(key);
     if (kind === 'group' && !closed) await this.#transferOwnership(key, user, members);
     const forgotten = await this.#submitChange({
@@ -72,7 +72,7 @@ export class LoggedChats implements UserConversations {
     const others = members.map((member) => member.userId).filter((id) => id !== userId);
     if (!(await this.#hasLiveReader(others))) {
       messages += await this.#deleteAll(key, kind === 'direct' ? members : []);
-      if (!standing.held) await this.#deps.erasures.releaseFiles(key);
+      if (!state.held) await this.#deps.erasures.releaseFiles(key);
     }
     return { messages, isLeft: !forgotten.replayed };
   }
@@ -95,11 +95,11 @@ export class LoggedChats implements UserConversations {
     const userId = encodeId('usr', user);
     const owners = members.filter(({ role }) => role === 'owner');
     if (owners.length !== 1 || owners[0]?.userId !== userId || members.length === 1) return;
-    const people = await this.#filterByKind(members.map((member) => member.userId));
+    const users = await this.#filterByKind(members.map((member) => member.userId));
     const rank = ({ role, joinSequence }: Plain<Member>): number =>
       (role === 'admin' ? 0 : 2 ** 40) + joinSequence;
     const [heir] = members
-      .filter((one) => one.userId !== userId && one.role !== 'guest' && people.has(one.userId))
+      .filter((one) => one.userId !== userId && one.role !== 'guest' && users.has(one.userId))
       .sort((a, b) => rank(a) - rank(b));
     // Bots and guests cannot be owners.
     if (heir === undefined) {
@@ -162,13 +162,13 @@ export class LoggedChats implements UserConversations {
     const { broker } = this.#deps;
     const first = { conversationId: encodeId('cnv', key), after: 0, limit: 1 };
     if ((await broker.pages.messages(key, first)).messages.length === 0) return 0;
-    const standing = await broker.standing.standing(key, NEWEST);
-    const { head = 0, messageCount = 0, name = '' } = standing?.conversation ?? {};
+    const state = await broker.standing.standing(key, NEWEST);
+    const { head = 0, messageCount = 0, name = '' } = state?.conversation ?? {};
     for (const { userId } of members)
       await this.#submitCommand(
         encodeMarkerCommand(parseId('usr', userId, 'userId'), key, head, head),
       );
-    for (let from = Math.max(1, standing?.first ?? 1); from <= head; from += ROWS_AT_ONCE) {
+    for (let from = Math.max(1, state?.first ?? 1); from <= head; from += ROWS_AT_ONCE) {
       const through = Math.min(head, from + ROWS_AT_ONCE - 1);
       await this.#trim(key, { deletes: false, from, through });
     }

@@ -25,13 +25,13 @@ export interface DecidedCandidate extends Candidate {
 
 export function findCandidates(
   found: FetchedNotice,
-  people: ReadonlyMap<string, Recipient>,
+  users: ReadonlyMap<string, Recipient>,
 ): readonly Candidate[] {
   const { conversation, notice } = found;
   return notice.messages.flatMap((message) =>
     notice.members.flatMap((member) => {
       const user = encodeUuid(member.user);
-      const person = people.get(user);
+      const person = users.get(user);
       if (person === undefined || getSenderUuid(message) === user) return [];
       const { sequence, timeMs } = message;
       return person.targets.map((target) => {
@@ -89,7 +89,7 @@ export function toRawId(uuid: string): Uint8Array {
 /** Returns the read positions of the members who have push-enabled devices. */
 export function getReadPositions(
   found: readonly FetchedNotice[],
-  people: ReadonlyMap<string, Recipient>,
+  users: ReadonlyMap<string, Recipient>,
 ): readonly ReadPosition[] {
   return found.flatMap(({ conversation, notice }) =>
     notice.members
@@ -98,6 +98,6 @@ export function getReadPositions(
         conversation,
         through: readThrough,
       }))
-      .filter(({ user, through }) => through > 0 && people.has(user)),
+      .filter(({ user, through }) => through > 0 && users.has(user)),
   );
 }

@@ -16,9 +16,9 @@ const OFFLINE: RecipientState = {
 
 const liveDevice = (
   device: string,
-  heardMs: number,
+  lastSeenMs: number,
   usedMs = -Infinity,
-): RecipientState['live'] => [{ device, heardMs, usedMs }];
+): RecipientState['live'] => [{ device, heardMs: lastSeenMs, usedMs }];
 const describeDecision = (
   reader: Partial<RecipientState>,
   nowMs = T,

@@ -48,12 +48,12 @@ export class GatewayLiveUsers implements LiveUsers {
         this.#options.nodes.map((node) => this.#queryNode(node, some)),
       );
       const nowMs = this.#options.clock.nowMs();
-      for (const { user, device, heardMs, usedMs } of answers.flat()) {
+      for (const { user, device, heardMs: lastSeenMs, usedMs } of answers.flat()) {
         const key = encodeUuid(user);
         const live = found.get(key) ?? [];
         live.push({
           device: encodeUuid(device),
-          heardMs: nowMs - heardMs,
+          heardMs: nowMs - lastSeenMs,
           usedMs: nowMs - usedMs,
         });
         found.set(key, live);

@@ -24,17 +24,23 @@ function createContext(body: string, more: Partial<MessageContext> = {}): Messag
   };
 }
 
-const shown = ({ title, body }: PushMessage): string[] => [title, body];
+const getTitleAndBody = ({ title, body }: PushMessage): string[] => [title, body];
 
 describe('notification content', () => {
   it('includes only as much as the device is configured to show', () => {
     const direct = createContext('hi');
-    assert.deepEqual(shown(buildPushMessage(direct, { preview: 'full' })), ['Ana', 'hi']);
-    assert.deepEqual(shown(buildPushMessage(direct, { preview: 'sender' })), ['Ana', '']);
-    assert.deepEqual(shown(buildPushMessage(direct, { preview: 'none' })), ['', '']);
+    assert.deepEqual(getTitleAndBody(buildPushMessage(direct, { preview: 'full' })), ['Ana', 'hi']);
+    assert.deepEqual(getTitleAndBody(buildPushMessage(direct, { preview: 'sender' })), ['Ana', '']);
+    assert.deepEqual(getTitleAndBody(buildPushMessage(direct, { preview: 'none' })), ['', '']);
     const group = createContext('hi', { isGroup: true, name: 'Climbing' });
-    assert.deepEqual(shown(buildPushMessage(group, { preview: 'full' })), ['Climbing', 'Ana: hi']);
-    assert.deepEqual(shown(buildPushMessage(group, { preview: 'sender' })), ['Climbing', 'Ana']);
+    assert.deepEqual(getTitleAndBody(buildPushMessage(group, { preview: 'full' })), [
+      'Climbing',
+      'Ana: hi',
+    ]);
+    assert.deepEqual(getTitleAndBody(buildPushMessage(group, { preview: 'sender' })), [
+      'Climbing',
+      'Ana',
+    ]);
     assert.doesNotMatch(
       JSON.stringify(buildPushMessage(group, { preview: 'none' })),
       /Climbing|Ana|hi/,
@@ -60,7 +66,10 @@ describe('notification content', () => {
     const pushed = buildPushMessage(createContext('', { message, name: 'Climbing' }), {
       preview: 'full',
     });
-    assert.deepEqual([...shown(pushed), pushed.kind, pushed.badge], ['', '', 'message', 3]);
+    assert.deepEqual(
+      [...getTitleAndBody(pushed), pushed.kind, pushed.badge],
+      ['', '', 'message', 3],
+    );
     assert.equal(pushed.data['sealed'], 1);
     const hidden = buildPushMessage(createContext('', { message }), { preview: 'none' });
     assert.equal(hidden.data['sealed'], undefined);

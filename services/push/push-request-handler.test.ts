@@ -17,7 +17,7 @@ const REQUEST: NoticeRequest = {
   requestId: randomUUID(),
 };
 
-function createHandler(): { desk: PushRequestHandler; stored: Map<string, Uint8Array> } {
+function createHandler(): { handler: PushRequestHandler; stored: Map<string, Uint8Array> } {
   const stored = new Map<string, Uint8Array>();
   const tables: Partial<PushTables> = {
     async addNotice({ id, sealed }) {
@@ -33,24 +33,24 @@ function createHandler(): { desk: PushRequestHandler; stored: Map<string, Uint8A
     keyWrap,
     clock: new VirtualTime(),
   });
-  return { desk: handler, stored };
+  return { handler, stored };
 }
 
 describe('the request id of a notification', () => {
   it('is scoped to the service', async () => {
-    const { desk, stored } = createHandler();
-    await desk.notify(REQUEST, 'shop');
-    await desk.notify({ ...REQUEST, body: 'was paid' }, 'billing');
+    const { handler, stored } = createHandler();
+    await handler.notify(REQUEST, 'shop');
+    await handler.notify({ ...REQUEST, body: 'was paid' }, 'billing');
     assert.equal(stored.size, 2);
   });
 
   it('accepts a retry, and rejects different content', async () => {
-    const { desk, stored } = createHandler();
-    const first = await desk.notify(REQUEST, 'shop');
+    const { handler, stored } = createHandler();
+    const first = await handler.notify(REQUEST, 'shop');
     const reordered = { ...REQUEST, data: { shop: 'north', order: '7' } };
-    assert.deepEqual(await desk.notify(reordered, 'shop'), first);
+    assert.deepEqual(await handler.notify(reordered, 'shop'), first);
     for (const change of [{ title: 'Order 8' }, { body: 'arrived' }, { data: {} }])
-      await assert.rejects(desk.notify({ ...REQUEST, ...change }, 'shop'), {
+      await assert.rejects(handler.notify({ ...REQUEST, ...change }, 'shop'), {
         reason: 'IDEMPOTENCY_CONFLICT',
       });
     assert.equal(stored.size, 1);
@@ -59,14 +59,14 @@ describe('the request id of a notification', () => {
 
 describe('the content of a notification', () => {
   it('is limited in bytes, so that the largest fits into a Web Push message', async () => {
-    const { desk, stored } = createHandler();
+    const { handler, stored } = createHandler();
     const largest = { ...REQUEST, title: '', body: '😀'.repeat(942), data: {} };
     for (const change of [{ title: 'a' }, { body: '\u0001'.repeat(700) }])
-      await assert.rejects(desk.notify({ ...largest, ...change }, 'shop'), {
+      await assert.rejects(handler.notify({ ...largest, ...change }, 'shop'), {
         reason: 'BAD_FIELD',
         message: /accept only 3800/,
       });
-    await desk.notify(largest, 'shop');
+    await handler.notify(largest, 'shop');
     const [[id, sealed] = ['', new Uint8Array()]] = stored;
     const message = toNoticeMessage(id, sealed, {
       wrap: (bytes) => bytes,
@@ -76,12 +76,12 @@ describe('the content of a notification', () => {
   });
 
   it('cannot use the data keys that FCM reserves', async () => {
-    const { desk } = createHandler();
+    const { handler } = createHandler();
     for (const key of ['from', 'message_type', 'google.ttl', 'gcm_id'])
-      await assert.rejects(desk.notify({ ...REQUEST, data: { [key]: 'x' } }, 'shop'), {
+      await assert.rejects(handler.notify({ ...REQUEST, data: { [key]: 'x' } }, 'shop'), {
         reason: 'BAD_FIELD',
         message: /rename the key/,
       });
-    await desk.notify({ ...REQUEST, data: { fromCity: 'Kiel' } }, 'shop');
+    await handler.notify({ ...REQUEST, data: { fromCity: 'Kiel' } }, 'shop');
   });
 });

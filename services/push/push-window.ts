@@ -36,7 +36,7 @@ export class PushWindow {
   onResult(
     { is, isAway: isUnavailable, retryAfterMs = 0 }: PushResult,
     nowMs: number,
-    chance: number,
+    jitter: number,
   ): void {
     this.#inFlight--;
     if (is !== 'later' || isUnavailable !== true) {
@@ -46,7 +46,7 @@ export class PushWindow {
     }
     // Ignore failures of requests that were already in flight when the backoff began.
     if (nowMs < this.#backoffUntilMs) return;
-    const restMs = Math.min(REST_MS_MAX, REST_MS * 2 ** this.#failures) * (0.5 + chance / 2);
+    const restMs = Math.min(REST_MS_MAX, REST_MS * 2 ** this.#failures) * (0.5 + jitter / 2);
     this.#failures = Math.min(this.#failures + 1, 16);
     this.#limit = 1;
     this.#backoffUntilMs = nowMs + Math.max(restMs, retryAfterMs);

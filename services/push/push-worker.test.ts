@@ -12,7 +12,8 @@ import { MemoryLedger } from './testing/memory-ledger.ts';
 
 const ANSWER_MS = 50;
 const notices = getCodec(NoticesAnswerSchema);
-const unasked = (): Promise<never> => Promise.reject(new Error('this test asks for nothing here'));
+const rejectUnexpected = (): Promise<never> =>
+  Promise.reject(new Error('this test asks for nothing here'));
 
 /** A user with a phone, and their direct conversation with Ann. */
 interface Reader {
@@ -24,20 +25,20 @@ interface Reader {
 }
 
 /** Users, their phones, and a single shared push service that a test can make unavailable. */
-class Town {
+class Fixture {
   readonly time = new VirtualTime();
   readonly ledger = new MemoryLedger(this.time);
   readonly readers: readonly Reader[];
   readonly got = new Map<string, PushMessage[]>();
   isAway = false;
-  asked = 0;
+  requestCount = 0;
   /** The number of notifications that the service has accepted since it recovered. */
   taken = 0;
   isStorm = false;
   #inFlight = 0;
   readonly #ann = newRawId(this.time.nowMs());
   readonly #workers: readonly PushWorker[];
-  #chance = 0;
+  #randomState = 0;
 
   constructor(size: number, options: { readonly workers: number; readonly hasCanary: boolean }) {
     this.readers = Array.from({ length: size }, () => this.#move());
@@ -74,7 +75,7 @@ class Town {
     const { time, ledger } = this;
     const random = {
       bytes: (count: number): Uint8Array => new Uint8Array(count),
-      unit: (): number => (this.#chance = (this.#chance + 0.618) % 1),
+      unit: (): number => (this.#randomState = (this.#randomState + 0.618) % 1),
     };
     const provider = {
       getFailureDomain: (): string => '',
@@ -82,8 +83,13 @@ class Town {
       stop: (): Promise<void> => Promise.resolve(),
     };
     return new PushWorker({
-      journal: { readChanges: unasked, stored: unasked },
-      positions: { prepare: unasked, acquire: unasked, save: unasked, release: unasked },
+      journal: { readChanges: rejectUnexpected, stored: rejectUnexpected },
+      positions: {
+        prepare: rejectUnexpected,
+        acquire: rejectUnexpected,
+        save: rejectUnexpected,
+        release: rejectUnexpected,
+      },
       conversations: this.#conversations(),
       tables: ledger,
       people: {
@@ -102,7 +108,7 @@ class Town {
   }
 
   async #serve({ device }: PushTarget, message: PushMessage): Promise<PushResult> {
-    this.asked++;
+    this.requestCount++;
     this.#inFlight++;
     if (!this.isAway && this.#inFlight > this.taken + 1) this.isStorm = true;
     await new Promise<void>((done) => this.time.after(ANSWER_MS, done));
@@ -121,7 +127,7 @@ class Town {
       queryNotices: (_shard, questions) => {
         const answer = questions.flatMap(({ conversation, after }) => {
           const reader = found.get(encodeUuid(conversation));
-          return reader === undefined ? [] : [this.#noticeOf(reader, after)];
+          return reader === undefined ? [] : [this.#buildNotice(reader, after)];
         });
         return Promise.resolve({
           ...notices.fromJson({ answered: questions.length, index: 1, epoch: 1 }),
@@ -131,7 +137,7 @@ class Town {
     };
   }
 
-  #noticeOf(reader: Reader, after: number): Plain<Notice> {
+  #buildNotice(reader: Reader, after: number): Plain<Notice> {
     const senderUserId = encodeId('usr', this.#ann);
     const { conversation, user, writtenMs, readThrough } = reader;
     const messages = writtenMs.map((timeMs, i) => {
@@ -154,7 +160,7 @@ class Town {
 
 describe('the push notification worker', () => {
   it('R082: loses nothing during a one-hour push service outage, and causes no burst afterwards', async () => {
-    const town = new Town(100, { workers: 1, hasCanary: false });
+    const town = new Fixture(100, { workers: 1, hasCanary: false });
     town.isAway = true;
     for (let minute = 0; minute < 60; minute++) {
       const written = minute % 15 === 0 ? town.readers.slice(minute) : [];
@@ -165,7 +171,7 @@ describe('the push notification worker', () => {
       for (let i = 0; i < 2; i++) await town.pass(20_000);
     }
     assert.equal(town.got.size, 0);
-    assert.ok(town.asked < 200, `${town.asked} requests to a service that is away`);
+    assert.ok(town.requestCount < 200, `${town.requestCount} requests to a service that is away`);
 
     town.isAway = false;
     town.taken = 0;
@@ -177,13 +183,13 @@ describe('the push notification worker', () => {
     }
     assert.ok(!town.isStorm, 'one comes first, and then so many more as were taken');
     for (const [i, { device, writtenMs }] of town.readers.entries()) {
-      const told = (town.got.get(device) ?? []).map(({ data }) => data['sequence']);
-      assert.deepEqual(told, i < 20 ? [] : [writtenMs.length], `reader ${i}`);
+      const notified = (town.got.get(device) ?? []).map(({ data }) => data['sequence']);
+      assert.deepEqual(notified, i < 20 ? [] : [writtenMs.length], `reader ${i}`);
     }
   });
 
   it('sends the canary one notification per minute, regardless of the number of workers', async () => {
-    const town = new Town(2, { workers: 3, hasCanary: true });
+    const town = new Fixture(2, { workers: 3, hasCanary: true });
     for (let second = 0; second < 600; second += 5) await town.pass(5000);
     const [canary, other] = town.readers;
     const kinds = town.got.get(canary?.device ?? '')?.map(({ kind }) => kind) ?? [];

@@ -229,23 +229,23 @@ export class PushWorker implements Consumer, Metered {
     }
     const claimed = await tables.claim(DUE_AT_ONCE, CLAIM_MS);
     if (claimed.length === 0) return;
-    const people = await tables.people([...new Set(claimed.map(({ user }) => user))]);
+    const users = await tables.people([...new Set(claimed.map(({ user }) => user))]);
     const messages: (ClaimedDelivery & {
       readonly person: Recipient;
       readonly target: PushTarget;
     })[] = [];
     for (const one of claimed) {
-      const person = people.get(one.user);
-      const target = person?.targets.find(({ device }) => device === one.device);
-      if (person === undefined || target === undefined)
+      const user = users.get(one.user);
+      const target = user?.targets.find(({ device }) => device === one.device);
+      if (user === undefined || target === undefined)
         this.#finishDelivery(
           one,
           'dropped',
           'the device is signed out or has notifications turned off',
         );
-      else if (one.kind === 'message') messages.push({ ...one, person, target });
+      else if (one.kind === 'message') messages.push({ ...one, person: user, target });
       else {
-        const message = this.#buildOtherMessage(one, person);
+        const message = this.#buildOtherMessage(one, user);
         if (message === undefined) this.#finishDelivery(one, 'dropped', 'nothing left to send');
         else void this.#deliver(one, target, message, one.tries);
       }
@@ -394,13 +394,13 @@ export class PushWorker implements Consumer, Metered {
     evaluated: readonly DecidedCandidate[],
     tries?: ReadonlyMap<string, number>,
   ): Promise<void> {
-    const { tables, people, clock } = this.#options;
+    const { tables, people: users, clock } = this.#options;
     const [names, badges] = await Promise.all([
-      people.getNames([...new Set(evaluated.map(({ message }) => getSenderUuid(message)))]),
+      users.getNames([...new Set(evaluated.map(({ message }) => getSenderUuid(message)))]),
       tables.badges([...new Set(evaluated.map(({ delivery }) => delivery.user))]),
     ]);
     const nowMs = clock.nowMs();
-    for (const { delivery, found, message, person, target, isMention } of evaluated) {
+    for (const { delivery, found, message, person: user, target, isMention } of evaluated) {
       const context = {
         conversation: delivery.conversation,
         isGroup: found.notice.kind === 'group',
@@ -408,7 +408,7 @@ export class PushWorker implements Consumer, Metered {
         sender: names.get(getSenderUuid(message)) ?? '',
         message,
         isMention,
-        isQuiet: this.#quietHours.isQuiet(person.quietHours, nowMs),
+        isQuiet: this.#quietHours.isQuiet(user.quietHours, nowMs),
         badge: badges.get(delivery.user),
         nowMs,
       };

@@ -37,13 +37,13 @@ export class Retractions {
 
   async handleChanges(
     found: readonly FetchedNotice[],
-    people: ReadonlyMap<string, Recipient>,
+    users: ReadonlyMap<string, Recipient>,
   ): Promise<void> {
-    const reads = getReadPositions(found, people);
+    const reads = getReadPositions(found, users);
     // Record the read markers before querying the ledger, so that a push response that arrives afterwards will see
     // them.
     this.#reads.add(reads);
-    await this.#retract(reads, this.#deletions.add(found), people);
+    await this.#retract(reads, this.#deletions.add(found), users);
   }
 
   /** Handles messages that were read or deleted before the push service accepted them. Never rejects. */
@@ -53,8 +53,8 @@ export class Retractions {
     const deleted = deliveries.filter((one) => one.kind === 'message' && this.#deletions.has(one));
     if (reads.length + deleted.length === 0) return;
     try {
-      const people = await tables.people([...reads, ...deleted].map(({ user }) => user));
-      await this.#retract(reads, deleted, people);
+      const users = await tables.people([...reads, ...deleted].map(({ user }) => user));
+      await this.#retract(reads, deleted, users);
     } catch (cause) {
       log.debug('notifications could not be retracted', { cause: String(cause) });
     }
@@ -81,14 +81,16 @@ export class Retractions {
     const offline = read.filter(
       (one) => connected.get(one.user)?.some(({ device }) => device === one.device) !== true,
     );
-    const targetOf = (one: Delivery): PushTarget | undefined =>
+    const findTarget = (one: Delivery): PushTarget | undefined =>
       people.get(one.user)?.targets.find(({ device }) => device === one.device);
     // If a push does not result in a visible notification, Chrome counts it against a small budget, and shows its own
     // notification once the budget runs out (push_messaging_notification_manager.cc in Chromium). That is only worth it
     // for removing deleted text.
-    const allowed = offline.filter((one) => one.hasOthers || targetOf(one)?.provider !== 'webpush');
+    const allowed = offline.filter(
+      (one) => one.hasOthers || findTarget(one)?.provider !== 'webpush',
+    );
     const pushes = [...allowed, ...deleted].flatMap((one) => {
-      const target = targetOf(one);
+      const target = findTarget(one);
       const delivery: Delivery = { ...one, kind: 'read', timeMs: nowMs };
       return target === undefined || !supportsSilentPush(target) ? [] : [{ delivery, target }];
     });

@@ -37,11 +37,11 @@ export class UnreadCounts {
 
   async handleChanges(
     found: readonly FetchedNotice[],
-    people: ReadonlyMap<string, Recipient>,
+    users: ReadonlyMap<string, Recipient>,
   ): Promise<void> {
     const counts = extractCounts(found);
-    await this.#tables.count(counts.filter(({ user }) => people.has(user)));
-    await this.#markStale(counts.map(({ user }) => user).filter((user) => !people.has(user)));
+    await this.#tables.count(counts.filter(({ user }) => users.has(user)));
+    await this.#markStale(counts.map(({ user }) => user).filter((user) => !users.has(user)));
     this.#isAllStale = false;
     for (const { conversation, notice } of found)
       if (notice.whole)
@@ -49,7 +49,7 @@ export class UnreadCounts {
           conversation,
           notice.members.map(({ user }) => encodeUuid(user)),
         );
-    for (const { user, isCounted } of people.values()) {
+    for (const { user, isCounted } of users.values()) {
       this.#staleUsers.delete(user);
       if (!isCounted && this.#pending.size < WAITING_MAX) this.#pending.add(user);
     }

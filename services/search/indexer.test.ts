@@ -10,14 +10,14 @@ import { SearchIndexer } from './indexer.ts';
 import { PartBuilder } from './part-builder.ts';
 import { TokenHashes } from './token-hashes.ts';
 
-type Standing = Awaited<
+type ConversationState = Awaited<
   ReturnType<ConstructorParameters<typeof SearchIndexer>[0]['journal']['standing']>
 >;
 
 const KEY = new Uint8Array(32).fill(1);
 const CHAT = new Uint8Array(16).fill(5);
 
-function message(sequence: number, body: string): object {
+function createMessage(sequence: number, body: string): object {
   const content = { message: { text: { body }, attachments: [], fallback: '' } };
   return { sequence, timeMs: 1000 * sequence, senderUserId: 'usr_a', deleted: false, content };
 }
@@ -27,28 +27,28 @@ function createFixture(messages: object[], page: number) {
   const parts: IndexedPart[] = [];
   const known = new Map<string, IndexProgress>();
   const forgotten: number[] = [];
-  let isAway = false;
+  let isUnavailable = false;
   const changed: object[] = [];
   const time = new VirtualTime();
   const seen = { isCalm: false, puts: 0, rests: [] as number[] };
   const meanwhile = { reading: (): void => undefined, resting: (): void => undefined };
   const journal: ConstructorParameters<typeof PartBuilder>[0] = {
     standing: (_, { through, changesThrough }) => {
-      if (isAway) return Promise.reject(new ParleyError('SHARD_UNAVAILABLE', 'no leader'));
+      if (isUnavailable) return Promise.reject(new ParleyError('SHARD_UNAVAILABLE', 'no leader'));
       time.skip(10);
       meanwhile.reading();
-      const news = changesThrough < messages.length ? changed.splice(0) : [];
+      const changes = changesThrough < messages.length ? changed.splice(0) : [];
       const some = messages.slice(through, through + page);
       const hasMore = through + page < messages.length;
       const answer = {
-        messages: [...news, ...some],
+        messages: [...changes, ...some],
         through: through + some.length,
         changesThrough: messages.length,
         conversation: { head: messages.length },
         first: 1,
         hasMore,
       };
-      return Promise.resolve(answer as unknown as Standing);
+      return Promise.resolve(answer as unknown as ConversationState);
     },
   };
   const indexer = new SearchIndexer({
@@ -91,20 +91,20 @@ function createFixture(messages: object[], page: number) {
     parts.length = 0;
     known.clear();
   };
-  const leave = (): boolean => (isAway = true);
+  const leave = (): boolean => (isUnavailable = true);
   return { parts, take, remove, indexer, forgotten, leave, clear, time, seen, meanwhile };
 }
 
-function numbered(count: number, after = 0): object[] {
-  return Array.from({ length: count }, (_, i) => message(after + i + 1, 'word'));
+function createMessages(count: number, after = 0): object[] {
+  return Array.from({ length: count }, (_, i) => createMessage(after + i + 1, 'word'));
 }
 
-function rowsIn(parts: readonly IndexedPart[]): number {
+function countRows(parts: readonly IndexedPart[]): number {
   return parts.reduce((sum, { first, last }) => sum + last - first + 1, 0);
 }
 
 /** Evaluates the SQL condition of a query that has a single form. */
-function mayHave({ filter }: IndexedPart, query: string, key = KEY): boolean {
+function mayContain({ filter }: IndexedPart, query: string, key = KEY): boolean {
   const condition = buildFilterCondition(new TokenHashes(key).hashQuery(`"${query}"`, []));
   return [...condition.matchAll(/(\d+) % bits/g)].every(([, probe]) => {
     const bit = Number(probe) % (filter.length * 8);
@@ -114,37 +114,37 @@ function mayHave({ filter }: IndexedPart, query: string, key = KEY): boolean {
 
 describe('the message index', () => {
   it('contains every message once, in parts that end with their block, with no plaintext words', async () => {
-    const texts = Array.from({ length: 150 }, (_, i) => message(i + 1, `needle number ${i}`));
+    const texts = Array.from({ length: 150 }, (_, i) => createMessage(i + 1, `needle number ${i}`));
     const { parts, take } = createFixture(texts, 40);
     assert.equal((await take()).size, 0);
-    const found = parts.filter((part) => mayHave(part, 'needle'));
+    const found = parts.filter((part) => mayContain(part, 'needle'));
     assert.deepEqual(found, parts);
-    assert.equal(rowsIn(parts), 150);
+    assert.equal(countRows(parts), 150);
     for (const { block, first, last } of parts)
       assert.ok(Math.floor(first / 64) === block && Math.floor(last / 64) === block);
-    assert.ok(!parts.some((part) => mayHave(part, 'needle', new Uint8Array(32))));
+    assert.ok(!parts.some((part) => mayContain(part, 'needle', new Uint8Array(32))));
     assert.equal((await take()).size, 0);
     assert.equal(found.length, parts.length, 'nothing is new');
   });
 
   it('drops a deleted message entirely and keeps the messages around it', async () => {
-    const texts = Array.from({ length: 100 }, (_, i) => message(i + 1, `n${i + 1}x${i + 1}`));
+    const texts = Array.from({ length: 100 }, (_, i) => createMessage(i + 1, `n${i + 1}x${i + 1}`));
     const { parts, take, remove } = createFixture(texts, 40);
     await take();
     remove(70);
     await take();
-    const has = (n: number): boolean => parts.some((part) => mayHave(part, `n${n}x${n}`));
+    const has = (n: number): boolean => parts.some((part) => mayContain(part, `n${n}x${n}`));
     assert.deepEqual([70, 69, 71, 1, 99].map(has), [false, true, true, true, true]);
-    assert.equal(rowsIn(parts), 100, 'no row is in two parts');
+    assert.equal(countRows(parts), 100, 'no row is in two parts');
   });
 
   it('merges the parts of messages that arrive one at a time', async () => {
     const texts: object[] = [];
     const { parts, take } = createFixture(texts, 40);
     for (let sequence = 1; sequence <= 130; sequence++) {
-      texts.push(message(sequence, 'word'));
+      texts.push(createMessage(sequence, 'word'));
       await take();
-      assert.equal(rowsIn(parts), sequence);
+      assert.equal(countRows(parts), sequence);
     }
     assert.ok(parts.length <= 7, `${parts.length} parts`);
   });
@@ -152,17 +152,20 @@ describe('the message index', () => {
   it('splits a block of long messages, so that every filter fits into a database page', async () => {
     const han = (n: number): string => String.fromCodePoint(0x4e00 + (n % 20_000));
     const long = (i: number): string => Array.from({ length: 6000 }, (_, n) => han(i + n)).join('');
-    const { parts, take } = createFixture([message(1, long(0)), message(2, long(1))], 40);
+    const { parts, take } = createFixture(
+      [createMessage(1, long(0)), createMessage(2, long(1))],
+      40,
+    );
     await take();
     assert.deepEqual(
       parts.map(({ filter }) => filter.length),
       [7000, 7000],
     );
-    assert.ok(parts.every((part) => mayHave(part, han(70) + han(71))));
+    assert.ok(parts.every((part) => mayContain(part, han(70) + han(71))));
   });
 
   it('reindexes a whole conversation after a backup is restored', async () => {
-    const { parts, take, indexer, forgotten } = createFixture([message(1, 'one')], 10);
+    const { parts, take, indexer, forgotten } = createFixture([createMessage(1, 'one')], 10);
     await take();
     await take(2);
     assert.equal(parts.length, 2);
@@ -171,7 +174,7 @@ describe('the message index', () => {
   });
 
   it('pauses after each page and reports its lag in the meantime', async () => {
-    const { take, indexer, time, seen, meanwhile } = createFixture(numbered(100), 40);
+    const { take, indexer, time, seen, meanwhile } = createFixture(createMessages(100), 40);
     const lags = [indexer.lagMs];
     meanwhile.resting = () => {
       time.skip(990);
@@ -191,46 +194,46 @@ describe('the message index', () => {
   });
 
   it('resumes after an interruption at any page', async () => {
-    const { parts, take, meanwhile } = createFixture(numbered(100), 40);
+    const { parts, take, meanwhile } = createFixture(createMessages(100), 40);
     meanwhile.resting = () => {
       throw new LeaseLostError();
     };
     await assert.rejects(take(), LeaseLostError);
-    assert.equal(rowsIn(parts), 40);
+    assert.equal(countRows(parts), 40);
     meanwhile.resting = () => undefined;
     await take();
-    assert.equal(rowsIn(parts), 100);
+    assert.equal(countRows(parts), 100);
   });
 
   it('switches to other conversations while one grows faster than it can be read', async () => {
-    const texts = numbered(100);
+    const texts = createMessages(100);
     const { parts, take, meanwhile } = createFixture(texts, 40);
-    meanwhile.resting = () => void texts.push(...numbered(100, texts.length));
+    meanwhile.resting = () => void texts.push(...createMessages(100, texts.length));
     await take();
-    assert.equal(rowsIn(parts), 120);
+    assert.equal(countRows(parts), 120);
     meanwhile.resting = () => undefined;
     await take();
-    assert.equal(rowsIn(parts), 400);
+    assert.equal(countRows(parts), 400);
   });
 
   it('writes nothing for a conversation in which only markers moved', async () => {
-    const { take, seen } = createFixture(numbered(3), 40);
+    const { take, seen } = createFixture(createMessages(3), 40);
     await take();
     await take();
     assert.equal(seen.puts, 1);
   });
 
   it('fully indexes a conversation that was being read when the index was cleared', async () => {
-    const { parts, take, clear, seen, meanwhile } = createFixture(numbered(100), 40);
+    const { parts, take, clear, seen, meanwhile } = createFixture(createMessages(100), 40);
     meanwhile.reading = () => {
       if (seen.rests.length === 1) clear();
     };
     await take();
-    assert.equal(rowsIn(parts), 100);
+    assert.equal(countRows(parts), 100);
   });
 
   it('defers a shard that has no leader', async () => {
-    const { take, leave } = createFixture([message(1, 'one')], 10);
+    const { take, leave } = createFixture([createMessage(1, 'one')], 10);
     leave();
     assert.deepEqual([...(await take())], [3]);
   });

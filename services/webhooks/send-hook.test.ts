@@ -20,8 +20,8 @@ const MESSAGE: ModeratedMessage = {
   attachments: [],
 };
 
-class Rules {
-  readonly asked: PublicRequest[] = [];
+class HookFixture {
+  readonly requests: PublicRequest[] = [];
   answer: () => Partial<PublicResponse> = () => ({});
   readonly time = new VirtualTime();
 
@@ -30,7 +30,7 @@ class Rules {
       ...{ url: 'https://rules.example', secret: new Secret('a secret of the operator') },
       ...{ unanswered, clock: this.time, log: NOOP_LOGGER },
       fetch: async (request) => {
-        this.asked.push(request);
+        this.requests.push(request);
         const answer = { url: '', status: 200, headers: {}, body: Buffer.from(''), isCut: false };
         return { ...answer, ...this.answer() };
       },
@@ -44,14 +44,14 @@ class Rules {
 
 describe('the send hook', () => {
   it('receives each message with a signature, and its decision is applied', async () => {
-    const rules = new Rules();
+    const rules = new HookFixture();
     const hook = rules.hook();
     assert.deepEqual(await hook.moderate(MESSAGE), { is: 'allow' });
     rules.respondWith({ action: 'refuse', text: 'no' });
     assert.deepEqual(await hook.moderate(MESSAGE), { is: 'refuse', text: 'no' });
     rules.respondWith({ action: 'change', text: 'ho' });
     assert.deepEqual(await hook.moderate(MESSAGE), { is: 'change', text: 'ho' });
-    const [{ headers = {}, body = '', deadlineMs } = {} as PublicRequest] = rules.asked;
+    const [{ headers = {}, body = '', deadlineMs } = {} as PublicRequest] = rules.requests;
     assert.equal(deadlineMs, 300);
     assert.equal((JSON.parse(String(body)) as { text: string }).text, 'hi');
     const signed = `0f3c.${headers['webhook-timestamp']}.${String(body)}`;
@@ -60,13 +60,13 @@ describe('the send hook', () => {
   });
 
   it('is skipped for a minute after three unanswered calls, and messages are still sent', async () => {
-    const rules = new Rules();
+    const rules = new HookFixture();
     const hook = rules.hook();
     rules.answer = () => {
       throw new ParleyError('DEADLINE', 'no answer');
     };
     for (let i = 0; i < 5; i++) assert.deepEqual(await hook.moderate(MESSAGE), { is: 'allow' });
-    assert.equal(rules.asked.length, 3);
+    assert.equal(rules.requests.length, 3);
     const paused = (): unknown =>
       hook.metrics().find(({ name }) => name === 'parley_send_hook_paused')?.value;
     assert.equal(paused(), 1);
@@ -77,7 +77,7 @@ describe('the send hook', () => {
   });
 
   it('is still called after it returns errors, because users could craft messages that cause them', async () => {
-    const rules = new Rules();
+    const rules = new HookFixture();
     const hook = rules.hook();
     rules.answer = () => ({ status: 500 });
     for (let i = 0; i < 5; i++) assert.deepEqual(await hook.moderate(MESSAGE), { is: 'allow' });
@@ -86,7 +86,7 @@ describe('the send hook', () => {
   });
 
   it('blocks messages that get no decision if the operator configures that', async () => {
-    const rules = new Rules();
+    const rules = new HookFixture();
     rules.answer = () => ({ status: 500 });
     const verdict = await rules.hook('refuse').moderate(MESSAGE);
     assert.equal(verdict.is, 'later');

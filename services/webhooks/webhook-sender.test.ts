@@ -9,7 +9,7 @@ const HOUR_MS = 3_600_000;
 const WEBHOOK = createWebhook('whk_1');
 
 /** A fake receiver and a manually advanced clock. */
-class Sending {
+class SenderFixture {
   nowMs = 1_000_000;
   readonly sent: string[] = [];
   readonly ledger = new MemoryLedger();
@@ -55,7 +55,7 @@ class Sending {
 
 describe('sending to a webhook', () => {
   it('delivers events with the same key in order', async () => {
-    const sending = new Sending();
+    const sending = new SenderFixture();
     sending.add('a1', 'b1', 'a2', 'a3', 'b2');
     await sending.pass(1_000);
     assert.deepEqual(
@@ -66,7 +66,7 @@ describe('sending to a webhook', () => {
   });
 
   it('retries a rejected event without blocking other events', async () => {
-    const sending = new Sending();
+    const sending = new SenderFixture();
     let rejections = 2;
     sending.answer = (event) => (event === 'a1' && rejections-- > 0 ? 500 : 200);
     sending.add('a1', 'a2', 'b1');
@@ -77,7 +77,7 @@ describe('sending to a webhook', () => {
   });
 
   it('gives up on an event that is still rejected after more than a day, and continues with the rest', async () => {
-    const sending = new Sending();
+    const sending = new SenderFixture();
     sending.answer = (event) => (event === 'bad' ? 500 : 200);
     sending.add('bad');
     for (let hour = 0; hour < 30; hour++) {
@@ -90,7 +90,7 @@ describe('sending to a webhook', () => {
   });
 
   it('sends few requests to an unavailable receiver, and delivers everything once it is back', async () => {
-    const sending = new Sending();
+    const sending = new SenderFixture();
     sending.answer = () => 502;
     sending.add(...Array.from({ length: 1_000 }, (_, i) => `event ${i}`));
     await sending.pass(HOUR_MS);
@@ -103,7 +103,7 @@ describe('sending to a webhook', () => {
   });
 
   it('pauses and names a receiver that accepts nothing for a day, without losing events', async () => {
-    const sending = new Sending();
+    const sending = new SenderFixture();
     sending.answer = () => ({ text: 'ECONNREFUSED' });
     sending.add('a1', 'b1');
     await sending.pass(23 * HOUR_MS, 10_000);
@@ -114,7 +114,7 @@ describe('sending to a webhook', () => {
   });
 
   it('immediately pauses a receiver that returns 410', async () => {
-    const sending = new Sending();
+    const sending = new SenderFixture();
     sending.answer = () => 410;
     sending.add('a1');
     await sending.pass(1_000);
@@ -123,7 +123,7 @@ describe('sending to a webhook', () => {
   });
 
   it('waits until the retry time that a receiver specifies', async () => {
-    const sending = new Sending();
+    const sending = new SenderFixture();
     sending.answer = () => ({ text: '429', retryAfterMs: 600_000 });
     sending.add('a1');
     await sending.pass(599_000);

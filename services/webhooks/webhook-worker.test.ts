@@ -17,10 +17,10 @@ const TIMERS: Timers = {
   soon: (fire) => void setImmediate(fire),
 };
 
-const turn = (): Promise<void> => new Promise((done) => setImmediate(done));
+const nextTurn = (): Promise<void> => new Promise((done) => setImmediate(done));
 
 describe('a worker’s webhooks', () => {
-  function workerOf(
+  function createWorker(
     ledger: MemoryLedger,
     requests: Request[],
     forgotten: string[] = [],
@@ -36,7 +36,7 @@ describe('a worker’s webhooks', () => {
       },
       topics: {
         read: async (topic, group) => {
-          await turn();
+          await nextTurn();
           const events = [1, 2, 3].map((number) => ({
             ...{ eventId: `${group} ${number}`, topic, type: 'message_sent', key: 'cnv_1' },
             ...{ timeMs: 1, data: {} },
@@ -75,7 +75,7 @@ describe('a worker’s webhooks', () => {
     const ledger = new MemoryLedger();
     ledger.all = [createWebhook('whk_slow'), createWebhook('whk_quick')];
     const requests: Request[] = [];
-    const worker = workerOf(ledger, requests);
+    const worker = createWorker(ledger, requests);
     worker.start();
     await waitFor(() => ledger.over.size >= 3);
     void worker.stop();
@@ -94,7 +94,7 @@ describe('a worker’s webhooks', () => {
     ledger.all = [createWebhook('whk_one')];
     const forgotten: string[] = [];
     const requests: Request[] = [];
-    const worker = workerOf(ledger, requests, forgotten);
+    const worker = createWorker(ledger, requests, forgotten);
     worker.start();
     await waitFor(() => requests.length >= 3);
     ledger.all = [{ ...createWebhook('whk_one'), isRemoved: true }];

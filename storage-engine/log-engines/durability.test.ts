@@ -5,7 +5,7 @@ import { assessKafkaDurability } from './kafka-topics.ts';
 import { assessPostgresDurability } from './postgres-driver.ts';
 
 /** Returns the durability guarantee, followed by the advice from each warning. */
-const gistOf = ({ promise, warnings }: Durability): string[] => [
+const summarize = ({ promise, warnings }: Durability): string[] => [
   promise,
   ...warnings.map((warning) => warning.replace(/.*: /, '')),
 ];
@@ -32,7 +32,7 @@ describe('durability guarantees of log engine settings', () => {
     ];
     for (const [changed, ...gist] of cases)
       assert.deepEqual(
-        gistOf(assessPostgresDurability(new Map(Object.entries({ ...sound, ...changed })))),
+        summarize(assessPostgresDurability(new Map(Object.entries({ ...sound, ...changed })))),
         gist,
       );
     assert.match(assessPostgresDurability(new Map()).warnings.join(), /does not report/);
@@ -41,7 +41,7 @@ describe('durability guarantees of log engine settings', () => {
   // https://docs.redpanda.com/current/develop/produce-data/configure-producers/
   it('Redpanda, and brokers that do not report their settings', () => {
     const gist = (settings: Record<string, string>): string[] =>
-      gistOf(
+      summarize(
         assessKafkaDurability({
           topic: 't',
           replicas: 3,
@@ -79,7 +79,7 @@ describe('durability guarantees of log engine settings', () => {
       [{ [unclean]: 'true' }, two, `set ${unclean}=false`],
       [{ 'retention.bytes': '1000000' }, two, 'set retention.bytes=-1'],
     ];
-    for (const [changed, ...gist] of cases) assert.deepEqual(gistOf(of(changed)), gist);
+    for (const [changed, ...gist] of cases) assert.deepEqual(summarize(of(changed)), gist);
     assert.throws(() => of({ 'cleanup.policy': 'compact,delete' }), /is compacted/);
     assert.throws(() => of({ 'max.message.bytes': '65536' }), /rejects large records/);
   });

@@ -115,10 +115,10 @@ export class KafkaBrokers {
     try {
       const connection = await this.#connect(lane, all[turn % all.length] as string);
       const answer = await awaitResponse(metadataV7.api.async(connection, topics, false));
-      const addressOf = (host: string, port: number): string =>
+      const formatAddress = (host: string, port: number): string =>
         host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
       this.#addresses = new Map(
-        answer.brokers.map(({ nodeId, host, port }) => [nodeId, addressOf(host, port)]),
+        answer.brokers.map(({ nodeId, host, port }) => [nodeId, formatAddress(host, port)]),
       );
       this.#controller = answer.controllerId;
       for (const { errorCode } of answer.topics) checkErrorCode(errorCode);

@@ -20,7 +20,7 @@ const KEYS_MAX = 256;
 /** `secret` is 32 bytes from the key file. */
 export function createRecordCipher(secret: Uint8Array, clusterId: Uint8Array): RecordCipher {
   const keys = new Map<string, Buffer>();
-  const keyOf = (salt: Uint8Array): Buffer => {
+  const getKey = (salt: Uint8Array): Buffer => {
     const name = hex(salt);
     const known = keys.get(name);
     if (known !== undefined) return known;
@@ -31,7 +31,7 @@ export function createRecordCipher(secret: Uint8Array, clusterId: Uint8Array): R
     return key;
   };
   const head = Buffer.concat([Buffer.of(VERSION), randomBytes(SALT_BYTES)], HEAD_BYTES);
-  const ownKey = keyOf(head.subarray(1, NONCE_AT));
+  const ownKey = getKey(head.subarray(1, NONCE_AT));
   let sealed = 0n;
   return {
     seal: (shard, bytes) => {
@@ -43,7 +43,7 @@ export function createRecordCipher(secret: Uint8Array, clusterId: Uint8Array): R
     open: (shard, bytes) => {
       const end = bytes.length - TAG_BYTES;
       if (bytes[0] !== VERSION || end < HEAD_BYTES) return undefined;
-      const key = keyOf(bytes.subarray(1, NONCE_AT));
+      const key = getKey(bytes.subarray(1, NONCE_AT));
       const decipher = createDecipheriv('aes-256-gcm', key, bytes.subarray(NONCE_AT, HEAD_BYTES));
       decipher.setAAD(buildAad(shard)).setAuthTag(bytes.subarray(end));
       const plain = decipher.update(bytes.subarray(HEAD_BYTES, end));

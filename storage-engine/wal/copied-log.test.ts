@@ -23,7 +23,7 @@ const OPTIONS = {
 };
 
 /** Writes a single-shard log, several segments long, in which entry n contains n. */
-function written(count: number): { readonly disk: MemoryDisk; readonly writer: WalWriter } {
+function writeLog(count: number): { readonly disk: MemoryDisk; readonly writer: WalWriter } {
   const disk = new MemoryDisk({ random: seededRandom(1) });
   const { tail } = recoverWal({ disk, keys: TEST_KEYS });
   const writer = new WalWriter({
@@ -43,14 +43,14 @@ function written(count: number): { readonly disk: MemoryDisk; readonly writer: W
   return { disk, writer };
 }
 
-function entriesOf(disk: MemoryDisk): readonly number[] {
+function readEntries(disk: MemoryDisk): readonly number[] {
   const shards: Iterable<RecoveredShard> = recoverWal({ disk, keys: TEST_KEYS }).shards.values();
   return [...shards].flatMap(({ log }) => log.map(({ index }) => index));
 }
 
 describe('a copied log', () => {
   it('opens and contains everything written before its end was determined', async () => {
-    const { disk, writer } = written(50);
+    const { disk, writer } = writeLog(50);
     const copy = new MemoryDisk({ random: seededRandom(2) });
     copy.makeDirectory(WAL_DIRECTORY);
     const ids = parseSegmentIds(disk.list(WAL_DIRECTORY));
@@ -63,13 +63,13 @@ describe('a copied log', () => {
     }
     writer.close();
     assert.deepEqual(
-      entriesOf(copy),
+      readEntries(copy),
       Array.from({ length: 50 }, (_, i) => i + 1),
     );
   });
 
   it('ends at a partial frame in the last segment', async () => {
-    const { disk } = written(50);
+    const { disk } = writeLog(50);
     const last = parseSegmentIds(disk.list(WAL_DIRECTORY)).at(-1) ?? 0;
     const end = await findSegmentEnd(disk, last);
     const file = disk.open(segmentPath(last));
@@ -82,20 +82,20 @@ describe('a copied log', () => {
 
   it('is truncated after the last entry up to a given time, and stays contiguous', () => {
     for (const through of [3, 20, 49, 50]) {
-      const { disk, writer } = written(50);
+      const { disk, writer } = writeLog(50);
       writer.close();
       const isAfterCutoff = ({ index }: { readonly index: number }): boolean => index > through;
       truncateLog({ disk, keys: TEST_KEYS, isAfterCutoff, from: { segment: 1, offset: 0 } });
-      assert.equal(entriesOf(disk).at(-1), through);
+      assert.equal(readEntries(disk).at(-1), through);
     }
   });
 
   it('is never truncated before the entries that the state already contains', async () => {
-    const { disk, writer } = written(50);
+    const { disk, writer } = writeLog(50);
     writer.close();
     const from = { segment: 1, offset: await findSegmentEnd(disk, 1) };
     truncateLog({ disk, keys: TEST_KEYS, isAfterCutoff: () => true, from });
-    const left = entriesOf(disk).at(-1) ?? 0;
+    const left = readEntries(disk).at(-1) ?? 0;
     assert.ok(left > 5 && left < 30, String(left));
     assert.deepEqual(parseSegmentIds(disk.list(WAL_DIRECTORY)), [1, 2]);
   });

@@ -22,7 +22,7 @@ const OPTIONS = {
 };
 const NONE: ReadonlyMap<number, number> = new Map();
 
-interface Written {
+interface WriteOptions {
   readonly shard?: number;
   readonly term?: number;
   readonly committed?: number;
@@ -30,7 +30,7 @@ interface Written {
   readonly truncate?: readonly [number, number];
 }
 
-class Bench {
+class Fixture {
   readonly disk = new MemoryDisk({ random: seededRandom(1) });
   #keys = 0;
   #writer!: WalWriter;
@@ -50,7 +50,7 @@ class Bench {
   }
 
   /** Writes one frame the way a replica does, with the commit index before the entries. */
-  write(from: number, through: number, more: Written = {}): void {
+  write(from: number, through: number, more: WriteOptions = {}): void {
     const { shard = 1, term = 1, committed, truncate } = more;
     const frame = new FrameWriter();
     if (committed !== undefined)
@@ -71,7 +71,7 @@ class Bench {
 }
 
 /** Returns all currently available entries as `index/term`, starting with the position that precedes them. */
-async function rest(
+async function readAvailable(
   log: CommittedLog,
   shard = 1,
   committed: ReadonlyMap<number, number> = NONE,
@@ -93,12 +93,12 @@ async function rest(
   }
 }
 
-const numbers = (from: number, through: number, term = 1): string[] =>
+const formatRange = (from: number, through: number, term = 1): string[] =>
   Array.from({ length: through - from + 1 }, (_, i) => `${from + i}/${term}`);
 
 describe('reading the on-disk log while it is being written', () => {
   it('returns each shard’s entries after its index, across segments and restarts, and then continues', async () => {
-    const bench = new Bench();
+    const bench = new Fixture();
     for (let frame = 0; frame < 20; frame++) {
       bench.write(frame * 5 + 1, frame * 5 + 5, { committed: frame * 5 });
       bench.write(frame * 2 + 1, frame * 2 + 2, { shard: 2, committed: frame * 2 });
@@ -106,52 +106,56 @@ describe('reading the on-disk log while it is being written', () => {
     }
     assert.ok(bench.disk.list('wal').length > 5);
     const log = await bench.open({ 1: 42, 2: 38 });
-    assert.deepEqual(await rest(log), numbers(42, 95));
+    assert.deepEqual(await readAvailable(log), formatRange(42, 95));
     bench.write(101, 103, { committed: 100 });
-    assert.deepEqual(await rest(log), numbers(95, 100));
-    assert.deepEqual(await rest(await bench.open({ 2: 36 }), 2), numbers(36, 38));
+    assert.deepEqual(await readAvailable(log), formatRange(95, 100));
+    assert.deepEqual(await readAvailable(await bench.open({ 2: 36 }), 2), formatRange(36, 38));
     assert.equal(log.missing.size, 0);
   });
 
   it('omits entries that another leader replaced, even if the replacement started earlier', async () => {
-    const bench = new Bench();
+    const bench = new Fixture();
     bench.write(1, 10, { committed: 0 });
     bench.write(11, 12, { committed: 8 });
     bench.write(9, 10, { term: 3, committed: 8, truncate: [1, 8] });
     bench.write(11, 30, { term: 3, committed: 10 });
     bench.write(31, 31, { term: 3, committed: 30 });
-    const all = ['8/1', ...numbers(9, 30, 3)];
-    assert.deepEqual(await rest(await bench.open({ 1: 8 })), all);
-    assert.deepEqual(await rest(await bench.open({ 1: 0 })), ['0/0', ...numbers(1, 7), ...all]);
+    const all = ['8/1', ...formatRange(9, 30, 3)];
+    assert.deepEqual(await readAvailable(await bench.open({ 1: 8 })), all);
+    assert.deepEqual(await readAvailable(await bench.open({ 1: 0 })), [
+      '0/0',
+      ...formatRange(1, 7),
+      ...all,
+    ]);
   });
 
   it('relies on the replica for which entries at the end are committed', async () => {
-    const bench = new Bench();
+    const bench = new Fixture();
     bench.write(1, 10, { committed: 0 });
     const log = await bench.open({ 1: 4 });
-    assert.deepEqual(await rest(log), []);
-    assert.deepEqual(await rest(log, 1, new Map([[1, 7]])), numbers(4, 7));
-    assert.deepEqual(await rest(log, 1, new Map([[1, 10]])), numbers(7, 10));
+    assert.deepEqual(await readAvailable(log), []);
+    assert.deepEqual(await readAvailable(log, 1, new Map([[1, 7]])), formatRange(4, 7));
+    assert.deepEqual(await readAvailable(log, 1, new Map([[1, 10]])), formatRange(7, 10));
   });
 
   it('reports shards for which the log does not reach back far enough', async () => {
-    const bench = new Bench();
+    const bench = new Fixture();
     for (let i = 0; i < 40; i++) bench.write(i + 1, i + 1, { committed: i });
     bench.write(1, 1, { shard: 2 });
     bench.write(2, 2, { shard: 2, committed: 1 });
     bench.disk.remove(segmentPath(1));
     const log = await bench.open({ 1: 3, 2: 0 });
     assert.deepEqual([...log.missing], [1]);
-    assert.deepEqual(await rest(log, 2), ['0/0', '1/1']);
+    assert.deepEqual(await readAvailable(log, 2), ['0/0', '1/1']);
   });
 
   it('rejects data that was corrupted in the meantime', async () => {
-    const bench = new Bench();
+    const bench = new Fixture();
     for (let i = 0; i < 40; i++) bench.write(i + 1, i + 1, { committed: i });
     bench.disk.corrupt(segmentPath(1), (bytes) => {
       bytes[9000] = (bytes[9000] ?? 0) ^ 4;
     });
-    await assert.rejects(rest(await bench.open({ 1: 0 })), (error: unknown) => {
+    await assert.rejects(readAvailable(await bench.open({ 1: 0 })), (error: unknown) => {
       assert.ok(error instanceof ParleyError);
       return error.reason === 'CORRUPT_ENTRY' && error.message.includes(segmentPath(1));
     });

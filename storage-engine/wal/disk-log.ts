@@ -130,7 +130,7 @@ export class DiskLog implements CommittedLog {
         committed: 0,
         pending: [],
       });
-    for (const record of getRecords(first)) this.#processCarried(record, true);
+    for (const record of getRecords(first)) this.#processCarryOver(record, true);
     const late = [...this.#shards].filter(([, { last, after: wanted }]) => last.index > wanted);
     if (late.length > 0 && !isOldest) return false;
     for (const [shard] of late) this.#markMissing(shard);
@@ -201,7 +201,7 @@ export class DiskLog implements CommittedLog {
   #processFrame(frame: DecryptedFrame): void {
     const isFirst = frame.number === 0;
     for (const record of getRecords(frame))
-      if (isFirst) this.#processCarried(record, false);
+      if (isFirst) this.#processCarryOver(record, false);
       else this.#processRecord(record);
   }
 
@@ -209,7 +209,7 @@ export class DiskLog implements CommittedLog {
    * Handles a record carried over from earlier segments. A mismatch means that the state was replaced by a transfer
    * from another store between the two segments.
    */
-  #processCarried({ shard, kind, term, index }: WalRecord, isStart: boolean): void {
+  #processCarryOver({ shard, kind, term, index }: WalRecord, isStart: boolean): void {
     const reading = this.#shards.get(shard);
     if (reading === undefined) return;
     if (kind === RECORD_KIND.hardState) reading.committed = Math.max(reading.committed, index);

@@ -21,9 +21,10 @@ import {
   segmentPath,
 } from './segment.ts';
 
-const counting = (count: number): Uint8Array => Uint8Array.from({ length: count }, (_, i) => i);
+const sequentialBytes = (count: number): Uint8Array =>
+  Uint8Array.from({ length: count }, (_, i) => i);
 
-function sealed(
+function encryptFrame(
   sealer: FrameEncryptor,
   number: number,
   offset: number,
@@ -36,8 +37,8 @@ function sealed(
 describe('frame buffers', () => {
   it('match the golden bytes', () => {
     const writer = new FrameWriter(64);
-    writer.add(RECORD_KIND.entry, 258, { term: 3, index: 2 ** 33 + 5 }, counting(3));
-    writer.add(RECORD_KIND.hardState, 1, { term: 4, index: 6 }, counting(0));
+    writer.add(RECORD_KIND.entry, 258, { term: 3, index: 2 ** 33 + 5 }, sequentialBytes(3));
+    writer.add(RECORD_KIND.hardState, 1, { term: 4, index: 6 }, sequentialBytes(0));
     assert.equal(
       hex(getFrameBody(writer.take())),
       '4000000002000000' + // bytes used, records
@@ -89,9 +90,9 @@ describe('frame buffers', () => {
     const used = writer.take();
     assert.equal(used.byteLength, FRAME_CAPACITY_MIN);
     writer.recycle(used);
-    writer.add(RECORD_KIND.entry, 1, { term: 1, index: 1 }, counting(1));
+    writer.add(RECORD_KIND.entry, 1, { term: 1, index: 1 }, sequentialBytes(1));
     writer.take();
-    writer.add(RECORD_KIND.entry, 1, { term: 1, index: 1 }, counting(1));
+    writer.add(RECORD_KIND.entry, 1, { term: 1, index: 1 }, sequentialBytes(1));
     const again = writer.take();
     assert.equal(again, used);
     assert.equal(hex(getFrameBody(again)).slice(-16), '0000000000000000');
@@ -100,7 +101,7 @@ describe('frame buffers', () => {
   it('fail an invariant on an empty frame, a truncated frame or an unknown kind', () => {
     assert.throws(() => new FrameWriter().take(), InvariantViolation);
     const writer = new FrameWriter(64);
-    writer.add(RECORD_KIND.entry, 1, { term: 1, index: 1 }, counting(20));
+    writer.add(RECORD_KIND.entry, 1, { term: 1, index: 1 }, sequentialBytes(20));
     const body = getFrameBody(writer.take()).slice();
     assert.throws(() => [...readRecords(body.subarray(0, body.length - 8))], InvariantViolation);
     for (const [at, value] of [
@@ -119,12 +120,12 @@ describe('frame buffers', () => {
 
 describe('encrypted frames', () => {
   const key = testDataKey('wal', 1);
-  const body = counting(24);
+  const body = sequentialBytes(24);
 
   it('match the golden bytes', () => {
-    const fixed = { purpose: 'wal', number: 9, secret: counting(32) } as const;
+    const fixed = { purpose: 'wal', number: 9, secret: sequentialBytes(32) } as const;
     assert.equal(
-      hex(sealed(new FrameEncryptor(fixed), 3, 4096, body)),
+      hex(encryptFrame(new FrameEncryptor(fixed), 3, 4096, body)),
       '5057463101010000' + // magic, version, kind
         '18000000' +
         '160e0128' + // crc32
@@ -138,7 +139,7 @@ describe('encrypted frames', () => {
   });
 
   it('decrypt only at their own position', () => {
-    const bytes = sealed(new FrameEncryptor(key), 3, 0, body);
+    const bytes = encryptFrame(new FrameEncryptor(key), 3, 0, body);
     const opened = decryptFrame(bytes, 0, { segment: 7, number: 3, key });
     assert.deepEqual(Uint8Array.from(opened?.body ?? []), body);
     assert.equal(opened?.end, bytes.length);
@@ -149,7 +150,7 @@ describe('encrypted frames', () => {
   });
 
   it('detect every flipped bit and every truncation', () => {
-    const bytes = sealed(new FrameEncryptor(key), 0, 0, body);
+    const bytes = encryptFrame(new FrameEncryptor(key), 0, 0, body);
     for (let at = 0; at < bytes.length; at++) {
       for (let bit = 0; bit < 8; bit++) {
         const wrong = bytes.slice();
@@ -167,7 +168,7 @@ describe('encrypted frames', () => {
 
   it('are found intact after arbitrary garbage', () => {
     const sealer = new FrameEncryptor(key);
-    const frame = sealed(sealer, 5, 0, body);
+    const frame = encryptFrame(sealer, 5, 0, body);
     const noise = seededRandom(2).bytes(800);
     const bytes = Uint8Array.from(Buffer.concat([noise, frame, noise]));
     assert.equal(findFrameAfter(bytes, 0, 7), 800);
@@ -177,8 +178,8 @@ describe('encrypted frames', () => {
 
   it('do not reuse nonces, so the same body gives different ciphertexts', () => {
     const sealer = new FrameEncryptor(key);
-    const a = sealed(sealer, 0, 0, body);
-    const b = sealed(sealer, 0, 0, body);
+    const a = encryptFrame(sealer, 0, 0, body);
+    const b = encryptFrame(sealer, 0, 0, body);
     assert.notEqual(hex(a.subarray(40, 48)), hex(b.subarray(40, 48)));
     assert.notEqual(hex(a.subarray(64)), hex(b.subarray(64)));
   });

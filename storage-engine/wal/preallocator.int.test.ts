@@ -7,7 +7,7 @@ import { SegmentFiles } from './segment-files.ts';
 
 const KIB = 1 << 10;
 const MIB: number = 1 << 20;
-const turns = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
+const nextTurn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
 /** A disk that records the size of each chunk that it was allowed to write. */
 class CountingDisk extends MemoryDisk {
@@ -28,43 +28,43 @@ class CountingDisk extends MemoryDisk {
 const newDisk = (capacityBytes: number = 4096 * MIB): CountingDisk =>
   new CountingDisk({ random: seededRandom(1), capacityBytes });
 
-const unexpected = (thrown: unknown): never => {
+const rethrow = (thrown: unknown): never => {
   throw thrown;
 };
 
 const isEio = (thrown: unknown): boolean => String(thrown).includes('EIO');
 
-function failing(): never {
+function throwEio(): never {
   throw new DiskFault('EIO');
 }
 
 describe('a preallocated file', () => {
   it('is written only as far as allowed, in chunks large enough to justify a sync', async () => {
     const disk = newDisk();
-    const file = new Preallocator(disk, 'wal/spare', unexpected);
+    const file = new Preallocator(disk, 'wal/spare', rethrow);
     file.begin(10 * MIB);
-    await turns();
+    await nextTurn();
     assert.deepEqual(disk.pieces, []);
     file.allowUpTo(MIB);
-    await turns();
+    await nextTurn();
     assert.deepEqual(disk.pieces, [MIB]);
     for (const bytes of [MIB + 1000, MIB + 255 * KIB]) {
       file.allowUpTo(bytes);
-      await turns();
+      await nextTurn();
       assert.equal(disk.pieces.length, 1, 'a little waits for more');
     }
     for (let i = 0; i < 4; i++) {
       file.grant(64 * KIB);
-      await turns();
+      await nextTurn();
     }
     assert.deepEqual(disk.pieces, [MIB, 319 * KIB], 'what is granted adds up');
     assert.equal(disk.getSize('wal/spare'), undefined);
     file.allowUpTo(20 * MIB);
-    await turns();
+    await nextTurn();
     assert.equal(disk.pieces.at(-1), 4 * MIB, 'never all at once');
     for (let i = 0; i < 3; i++) {
       file.allowUpTo(20 * MIB);
-      await turns();
+      await nextTurn();
     }
     await file.settled;
     assert.equal(disk.getSize('wal/spare'), 10 * MIB);
@@ -74,7 +74,7 @@ describe('a preallocated file', () => {
 
   it('writes a smaller last chunk without waiting for a full one', async () => {
     const disk = newDisk();
-    const file = new Preallocator(disk, 'wal/spare', unexpected);
+    const file = new Preallocator(disk, 'wal/spare', rethrow);
     file.begin(MIB + 10);
     file.allowUpTo(MIB);
     file.allowUpTo(MIB + 10);
@@ -84,10 +84,10 @@ describe('a preallocated file', () => {
 
   it('uses only the space that it has written, and frees it when abandoned', async () => {
     const disk = newDisk(10 * MIB);
-    const file = new Preallocator(disk, 'wal/spare', unexpected);
+    const file = new Preallocator(disk, 'wal/spare', rethrow);
     file.begin(8 * MIB);
     file.grant(3 * MIB);
-    await turns();
+    await nextTurn();
     assert.equal(file.leftBytes, 5 * MIB);
     assert.equal(disk.getSpace().freeBytes, 7 * MIB);
     file.abandon();
@@ -113,7 +113,7 @@ describe('a preallocated file', () => {
     await file.settled;
     assert.equal(disk.getSize('wal/spare'), MIB);
     assert.deepEqual(failures, []);
-    disk.faults = { beforeWrite: failing };
+    disk.faults = { beforeWrite: throwEio };
     file.begin(MIB);
     await file.settled;
     assert.ok(failures.length === 1 && isEio(failures[0]));
@@ -121,13 +121,13 @@ describe('a preallocated file', () => {
 
   it('is discarded by the next process if a killed process left it unfinished', async () => {
     const disk = newDisk();
-    const file = new Preallocator(disk, 'wal/spare', unexpected);
+    const file = new Preallocator(disk, 'wal/spare', rethrow);
     file.begin(2 * MIB);
     file.grant(MIB);
-    await turns();
+    await nextTurn();
     assert.deepEqual(disk.list('wal'), ['spare.tmp']);
     disk.kill();
-    filesOn(disk).start();
+    createFiles(disk).start();
     assert.deepEqual(disk.list('wal'), []);
     file.grant(MIB);
     await file.settled;
@@ -135,7 +135,7 @@ describe('a preallocated file', () => {
   });
 });
 
-function filesOn(disk: CountingDisk, reserveBytes = 0): SegmentFiles {
+function createFiles(disk: CountingDisk, reserveBytes = 0): SegmentFiles {
   return new SegmentFiles(disk, { segmentBytes: 64 * MIB, reserveBytes, freeShareMin: 0.05 });
 }
 
@@ -144,12 +144,12 @@ describe('a log’s spare and reserve files', () => {
     disk: CountingDisk = newDisk(),
     reserveBytes = 0,
   ): Promise<{ disk: CountingDisk; files: SegmentFiles }> => {
-    const files = filesOn(disk, reserveBytes);
+    const files = createFiles(disk, reserveBytes);
     files.start();
     files.take();
     files.renameTaken('wal/000000000001.wal');
     if (reserveBytes > 0) files.ensureReserve();
-    await turns();
+    await nextTurn();
     return { disk, files };
   };
   const ticks = async (
@@ -160,48 +160,48 @@ describe('a log’s spare and reserve files', () => {
   ): Promise<void> => {
     for (let tick = 0; tick < count; tick++) {
       files.preallocate(filled, isIdle);
-      await turns();
+      await nextTurn();
     }
   };
-  const sizeOf = (disk: CountingDisk, name: string): number => disk.getSize(`wal/${name}`) ?? 0;
+  const getSize = (disk: CountingDisk, name: string): number => disk.getSize(`wal/${name}`) ?? 0;
 
   it('keep the spare ahead of the active segment, so it is ready when that segment is half full', async () => {
     const { disk, files } = await begun();
     for (let percent = 0; percent < 50; percent++) {
       await ticks(files, 1, percent / 100, false);
       const due = (2 * percent * 64 * MIB) / 100;
-      const written = sizeOf(disk, 'spare.tmp');
+      const written = getSize(disk, 'spare.tmp');
       assert.ok(written >= due - MIB / 4, `${percent} %: ${written}`);
       assert.ok(written <= Math.max(2 * MIB, due), `${percent} %: ${written}`);
     }
     await ticks(files, 1, 0.5, false);
     await files.settled;
-    assert.equal(sizeOf(disk, 'spare'), 64 * MIB);
+    assert.equal(getSize(disk, 'spare'), 64 * MIB);
   });
 
   it('write at most 4 MiB per tick, however late the tick is', async () => {
     const { disk, files } = await begun();
     await ticks(files, 1, 1, false);
     assert.ok(disk.pieces.every((size) => size <= 4 * MIB));
-    assert.ok(sizeOf(disk, 'spare.tmp') <= 6 * MIB);
+    assert.ok(getSize(disk, 'spare.tmp') <= 6 * MIB);
     await ticks(files, 16, 1, false);
-    assert.equal(sizeOf(disk, 'spare'), 64 * MIB);
+    assert.equal(getSize(disk, 'spare'), 64 * MIB);
   });
 
   it('are prepared in the background while the log is idle', async () => {
     const { disk, files } = await begun(newDisk(), 16 * MIB);
     await ticks(files, 32, 0, true);
-    assert.equal(sizeOf(disk, 'spare'), 64 * MIB);
-    assert.equal(sizeOf(disk, 'reserve'), 16 * MIB);
+    assert.equal(getSize(disk, 'spare'), 64 * MIB);
+    assert.equal(getSize(disk, 'reserve'), 16 * MIB);
   });
 
   it('include the non-urgent reserve while the log is in use', async () => {
     const { disk, files } = await begun(newDisk(), 8 * MIB);
     await ticks(files, 16, 0.5, false);
-    assert.equal(sizeOf(disk, 'spare'), 64 * MIB);
-    assert.equal(sizeOf(disk, 'reserve.tmp'), 4 * MIB, '2 MiB at once, then 128 KiB a tick');
+    assert.equal(getSize(disk, 'spare'), 64 * MIB);
+    assert.equal(getSize(disk, 'reserve.tmp'), 4 * MIB, '2 MiB at once, then 128 KiB a tick');
     await ticks(files, 32, 0.5, false);
-    assert.equal(sizeOf(disk, 'reserve'), 8 * MIB);
+    assert.equal(getSize(disk, 'reserve'), 8 * MIB);
   });
 
   it('together leave the low-disk threshold of space free', async () => {
@@ -214,7 +214,7 @@ describe('a log’s spare and reserve files', () => {
   it('free the partly prepared space when the disk runs low', async () => {
     const { disk, files } = await begun(newDisk(), 128 * MIB);
     await ticks(files, 3, 0, true);
-    assert.ok(sizeOf(disk, 'spare.tmp') > 0 && sizeOf(disk, 'reserve.tmp') > 0);
+    assert.ok(getSize(disk, 'spare.tmp') > 0 && getSize(disk, 'reserve.tmp') > 0);
     files.abandon();
     await files.settled;
     assert.deepEqual(disk.list('wal'), ['000000000001.wal']);
@@ -225,7 +225,7 @@ describe('a log’s spare and reserve files', () => {
   it('throw background failures at the next tick', async () => {
     const { disk, files } = await begun();
     await ticks(files, 32, 0, true);
-    disk.faults = { beforeRemove: failing };
+    disk.faults = { beforeRemove: throwEio };
     files.discard('wal/000000000001.wal');
     await files.settled;
     assert.throws(() => files.preallocate(0, true), isEio);

@@ -189,7 +189,7 @@ describe('recovery with random histories', () => {
           history.runUntilCut(60);
           history.disk.kill();
           const clean = history.recover();
-          const lasts = texts(recoverWal({ disk: history.disk, keys: TEST_KEYS }));
+          const lasts = getLogTexts(recoverWal({ disk: history.disk, keys: TEST_KEYS }));
           const segments = clean.tail.segments;
           const total = segments.reduce((sum, segment) => sum + segment.bytes, 0);
           let at = Math.floor(share * (total - 1));
@@ -204,7 +204,7 @@ describe('recovery with random histories', () => {
           });
           try {
             // Only the newest frame may be treated as a torn tail, in which case the whole frame is missing.
-            const found = texts(recoverWal({ disk: history.disk, keys: TEST_KEYS }));
+            const found = getLogTexts(recoverWal({ disk: history.disk, keys: TEST_KEYS }));
             for (const [shard, log] of found)
               assert.deepEqual(log, lasts.get(shard)?.slice(0, log.length) ?? []);
             assert.equal(segment?.id, clean.tail.segment);
@@ -224,7 +224,7 @@ describe('recovery with random histories', () => {
 });
 
 /** Returns the complete logs, read without an applied index. */
-function texts(recovery: WalRecovery): Map<number, string[]> {
+function getLogTexts(recovery: WalRecovery): Map<number, string[]> {
   return new Map(
     [...recovery.shards].map(([shard, { log }]) => [
       shard,

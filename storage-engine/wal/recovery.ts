@@ -39,15 +39,15 @@ interface RecoveryOptions {
 export function recoverWal(options: RecoveryOptions): WalRecovery {
   const reader = new WalReader(options.disk, options.keys);
   const segments = reader.open();
-  const carried = segments.map((segment) => reader.readCarryOver(segment));
-  const from = findFirstSegment(carried, options.applied);
-  checkLogStart(segments, carried, options);
+  const carryOvers = segments.map((segment) => reader.readCarryOver(segment));
+  const from = findFirstSegment(carryOvers, options.applied);
+  checkLogStart(segments, carryOvers, options);
   const remains = new ShardLogBuilder(options.applied);
   let lastFrameOffset = 0;
   let end: WalEnd = { endOffset: 0, frames: 0, isClosed: true, tornBytes: 0 };
   for (const [i, segment] of segments.entries()) {
     if (i < from) continue;
-    remains.beginSegment(carried[i] ?? []);
+    remains.beginSegment(carryOvers[i] ?? []);
     end = reader.readSegment(segment, (frame) => {
       lastFrameOffset = frame.at;
       if (frame.kind !== FRAME_KIND.data || frame.number === 0) return;
@@ -56,7 +56,7 @@ export function recoverWal(options: RecoveryOptions): WalRecovery {
   }
   checkLogEnd(segments, remains, options);
   reader.syncLastSegment(lastFrameOffset, end.endOffset);
-  const lasts = [...carried.slice(1).map(getLastIndexes), remains.tracker.getLastIndexes()];
+  const lasts = [...carryOvers.slice(1).map(getLastIndexes), remains.tracker.getLastIndexes()];
   return {
     shards: remains.finish(),
     verdict: getVerdict(segments, end),
@@ -88,9 +88,9 @@ class ShardLogBuilder {
    * first segment that we read, and later segments merely repeat them. The exception is a shard whose state was
    * replaced between two process runs, because its log continues after a new snapshot.
    */
-  beginSegment(carried: readonly WalRecord[]): void {
+  beginSegment(carryOvers: readonly WalRecord[]): void {
     const replaced = new Set<number>();
-    for (const record of carried) {
+    for (const record of carryOvers) {
       const { shard, index, kind } = record;
       if (this.#hasBegun && kind === RECORD_KIND.carried && !replaced.has(shard)) {
         const isSame = this.tracker.getLastIndex(shard) === index;
@@ -124,15 +124,15 @@ class ShardLogBuilder {
 
   finish(): ReadonlyMap<ShardId, RecoveredShard> {
     const shards = new Map<ShardId, RecoveredShard>();
-    for (const carried of this.tracker.getCarryOver()) {
-      const shard = carried.shard as ShardId;
+    for (const carryOvers of this.tracker.getCarryOver()) {
+      const shard = carryOvers.shard as ShardId;
       shards.set(shard, {
         shard,
-        hardState: toMarkerRecord(RECORD_KIND.hardState, shard, carried.hardState),
-        snapshot: toMarkerRecord(RECORD_KIND.snapshot, shard, carried.snapshot),
-        log: this.#logs.get(carried.shard) ?? [],
-        lastTerm: carried.lastTerm as Term,
-        lastIndex: carried.lastIndex as Index,
+        hardState: toMarkerRecord(RECORD_KIND.hardState, shard, carryOvers.hardState),
+        snapshot: toMarkerRecord(RECORD_KIND.snapshot, shard, carryOvers.snapshot),
+        log: this.#logs.get(carryOvers.shard) ?? [],
+        lastTerm: carryOvers.lastTerm as Term,
+        lastIndex: carryOvers.lastIndex as Index,
       });
     }
     return shards;
@@ -153,12 +153,12 @@ class ShardLogBuilder {
  * reflected in the state.
  */
 function findFirstSegment(
-  carried: readonly (readonly WalRecord[])[],
+  carryOvers: readonly (readonly WalRecord[])[],
   applied: ReadonlyMap<number, number> | undefined,
 ): number {
   if (applied === undefined) return 0;
-  for (let i = carried.length - 1; i > 0; i--) {
-    const lasts = getLastIndexes(carried[i] ?? []);
+  for (let i = carryOvers.length - 1; i > 0; i--) {
+    const lasts = getLastIndexes(carryOvers[i] ?? []);
     if (lasts.every(([shard, index]) => (applied.get(shard) ?? 0) >= index)) return i;
   }
   return 0;
@@ -170,12 +170,12 @@ function findFirstSegment(
  */
 function checkLogStart(
   segments: readonly VerifiedSegment[],
-  carried: readonly (readonly WalRecord[])[],
+  carryOvers: readonly (readonly WalRecord[])[],
   { applied, replaced }: RecoveryOptions,
 ): void {
   const first = segments[0];
   if (first === undefined || applied === undefined) return;
-  for (const [shard, index] of getLastIndexes(carried[0] ?? [])) {
+  for (const [shard, index] of getLastIndexes(carryOvers[0] ?? [])) {
     const have = applied.get(shard) ?? 0;
     if (have < index && replaced?.has(shard) !== true)
       throw corruptFile(
@@ -213,10 +213,10 @@ function getVerdict(segments: readonly VerifiedSegment[], end: WalEnd): WalRecov
 }
 
 function getLastIndexes(
-  carried: readonly WalRecord[],
+  carryOvers: readonly WalRecord[],
 ): (readonly [shard: number, index: number])[] {
   const lasts: (readonly [shard: number, index: number])[] = [];
-  for (const record of carried)
+  for (const record of carryOvers)
     if (record.kind === RECORD_KIND.carried) lasts.push([record.shard, record.index]);
   return lasts;
 }

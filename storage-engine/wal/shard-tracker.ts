@@ -32,8 +32,8 @@ const U32 = 2 ** 32;
 export class ShardTracker {
   readonly #shards = new Map<number, TrackedShard>();
 
-  constructor(carried: readonly WalCarryover[] = []) {
-    for (const { shard, lastTerm, lastIndex, hardState, snapshot } of carried)
+  constructor(carryOver: readonly WalCarryover[] = []) {
+    for (const { shard, lastTerm, lastIndex, hardState, snapshot } of carryOver)
       this.#shards.set(shard, { lastTerm, lastIndex, hardState, snapshot });
   }
 
@@ -140,10 +140,10 @@ export class ShardTracker {
 }
 
 /** Returns the body of a segment's first frame, or undefined if there are no shards yet. */
-export function encodeCarryOver(carried: readonly WalCarryover[]): Uint8Array | undefined {
-  if (carried.length === 0) return undefined;
+export function encodeCarryOver(carryOver: readonly WalCarryover[]): Uint8Array | undefined {
+  if (carryOver.length === 0) return undefined;
   const writer = new FrameWriter();
-  for (const { shard, lastTerm, lastIndex, hardState, snapshot } of carried) {
+  for (const { shard, lastTerm, lastIndex, hardState, snapshot } of carryOver) {
     // Write the snapshot record first, so that the `carried` record overrides it and sets the actual end of the log.
     if (snapshot !== undefined) writer.add(RECORD_KIND.snapshot, shard, snapshot, snapshot.payload);
     writer.add(RECORD_KIND.carried, shard, { term: lastTerm, index: lastIndex }, EMPTY);

@@ -30,7 +30,7 @@ const OPTIONS = {
   freeShareMin: 0.05,
 };
 
-function frameOf(from: number, count: number): ArrayBuffer {
+function buildFrame(from: number, count: number): ArrayBuffer {
   const writer = new FrameWriter(64);
   for (let index = from; index < from + count; index++)
     writer.add(RECORD_KIND.entry, 1, { term: 1, index }, Buffer.from(`entry ${index}`));
@@ -65,7 +65,7 @@ class Listener implements WalListener {
   }
 }
 
-function portOf<Out, In>(port: MessagePort): SyncPort<Out, In> {
+function toSyncPort<Out, In>(port: MessagePort): SyncPort<Out, In> {
   return {
     post: (message, transfer) => port.postMessage(message, [...transfer]),
     onMessage: (listen) => void port.on('message', listen),
@@ -73,33 +73,33 @@ function portOf<Out, In>(port: MessagePort): SyncPort<Out, In> {
   };
 }
 
-interface Bench {
+interface Fixture {
   readonly wal: Wal;
   readonly listener: Listener;
   readonly tick: (times?: number) => void;
   readonly exits: unknown[];
 }
 
-function writerOver(disk: Disk, clock: Clock, segmentBytes: number): WalWriter {
+function createWriter(disk: Disk, clock: Clock, segmentBytes: number): WalWriter {
   const { tail } = recoverWal({ disk, keys: TEST_KEYS });
   const key = testDataKey('wal', tail.segment + 1);
   return new WalWriter({ disk, key, tail, clock, options: { ...OPTIONS, segmentBytes } });
 }
 
-async function remote(
+async function createRemote(
   disk: Disk,
   clock: Clock = new VirtualTime(),
   segmentBytes: number = OPTIONS.segmentBytes,
-): Promise<Bench> {
+): Promise<Fixture> {
   const { port1, port2 } = new MessageChannel();
   const listener = new Listener();
   const timers = new VirtualTime();
   const exits: unknown[] = [];
-  const wal = new RemoteWal(portOf(port1), listener);
+  const wal = new RemoteWal(toSyncPort(port1), listener);
   const started = wal.start();
   new SyncLoop({
-    port: portOf(port2),
-    writer: writerOver(disk, clock, segmentBytes),
+    port: toSyncPort(port2),
+    writer: createWriter(disk, clock, segmentBytes),
     timers,
     exit: (error) => {
       exits.push(error);
@@ -113,13 +113,13 @@ async function remote(
   return { wal, listener, exits, tick };
 }
 
-function local(
+function createLocal(
   disk: Disk,
   clock: Clock = new VirtualTime(),
   segmentBytes: number = OPTIONS.segmentBytes,
-): Promise<Bench> {
+): Promise<Fixture> {
   const listener = new Listener();
-  const writer = writerOver(disk, clock, segmentBytes);
+  const writer = createWriter(disk, clock, segmentBytes);
   writer.start();
   const wal = new LocalWal({ writer, listener, defer: (run) => void setImmediate(run) });
   const tick = (times = 1): void => {
@@ -128,14 +128,14 @@ function local(
   return Promise.resolve({ wal, listener, exits: [], tick });
 }
 
-for (const [name, make] of Object.entries({ remote, local })) {
+for (const [name, make] of Object.entries({ remote: createRemote, local: createLocal })) {
   describe(`wal contract: ${name}`, () => {
     it('returns a frame unchanged once it is durable', async () => {
       const disk = new MemoryDisk({ random: seededRandom(1) });
       const { wal, listener } = await make(disk);
       for (let i = 0; i < 5; i++) {
         const synced = listener.next();
-        wal.submit(frameOf(1 + 3 * i, 3));
+        wal.submit(buildFrame(1 + 3 * i, 3));
         const records = [...readRecords(getFrameBody(await synced))];
         assert.deepEqual(
           records.map(({ index }) => index),
@@ -151,8 +151,8 @@ for (const [name, make] of Object.entries({ remote, local })) {
     it('fails an invariant if a second frame is in flight', async () => {
       const { wal, listener } = await make(new MemoryDisk({ random: seededRandom(1) }));
       const synced = listener.next();
-      wal.submit(frameOf(1, 1));
-      assert.throws(() => wal.submit(frameOf(2, 1)), InvariantViolation);
+      wal.submit(buildFrame(1, 1));
+      assert.throws(() => wal.submit(buildFrame(2, 1)), InvariantViolation);
       await synced;
       await wal.close();
     });
@@ -161,10 +161,10 @@ for (const [name, make] of Object.entries({ remote, local })) {
       const disk = new MemoryDisk({ random: seededRandom(1) });
       const { wal, listener } = await make(disk);
       const synced = listener.next();
-      wal.submit(frameOf(1, 1));
+      wal.submit(buildFrame(1, 1));
       await synced;
       await Promise.all([wal.close(), wal.close()]);
-      assert.throws(() => wal.submit(frameOf(2, 1)), InvariantViolation);
+      assert.throws(() => wal.submit(buildFrame(2, 1)), InvariantViolation);
       assert.equal(recoverWal({ disk, keys: TEST_KEYS }).verdict, 'clean');
     });
 
@@ -177,7 +177,7 @@ for (const [name, make] of Object.entries({ remote, local })) {
         },
       };
       const synced = listener.next();
-      wal.submit(frameOf(1, 1));
+      wal.submit(buildFrame(1, 1));
       await assert.rejects(
         synced,
         (error) =>
@@ -194,7 +194,7 @@ for (const [name, make] of Object.entries({ remote, local })) {
       const disk = new MemoryDisk({ random: seededRandom(1) });
       const { wal, listener, exits } = await make(disk);
       const synced = listener.next();
-      wal.submit(frameOf(1, 1));
+      wal.submit(buildFrame(1, 1));
       await synced;
       disk.faults = {
         beforeSync: () => {
@@ -217,7 +217,7 @@ for (const [name, make] of Object.entries({ remote, local })) {
       const clock = new VirtualTime();
       const { wal, listener, tick } = await make(disk, clock);
       const synced = listener.next();
-      wal.submit(frameOf(1, 1));
+      wal.submit(buildFrame(1, 1));
       await synced;
       wal.trim(new Map([[1 as never, 1 as never]]));
       await new Promise((resolve) => setImmediate(resolve));
@@ -252,7 +252,7 @@ for (const [name, make] of Object.entries({ remote, local })) {
       const clock = new VirtualTime();
       const { wal, listener, tick, exits } = await make(disk, clock);
       const synced = listener.next();
-      wal.submit(frameOf(1, 1));
+      wal.submit(buildFrame(1, 1));
       await synced;
       clock.skip(OPTIONS.rollMs + 1);
       tick(2);
@@ -299,7 +299,7 @@ for (const [name, make] of Object.entries({ remote, local })) {
       const disk = new MemoryDisk({ random: seededRandom(1) });
       const { wal, listener, tick } = await make(disk);
       const synced = listener.next();
-      wal.submit(frameOf(1, 1));
+      wal.submit(buildFrame(1, 1));
       await synced;
       const { endOffset } = recoverWal({ disk, keys: TEST_KEYS }).tail;
       tick(2);
@@ -343,7 +343,8 @@ describe('wal on real files', () => {
         });
         writer.start();
         await writer.settled;
-        for (let i = 0; i < 100; i++) writer.append(getFrameBody(frameOf(start * 100 + i + 1, 1)));
+        for (let i = 0; i < 100; i++)
+          writer.append(getFrameBody(buildFrame(start * 100 + i + 1, 1)));
         writer.checkSpace();
         await writer.settled;
         if (start === 0) writer.close();
@@ -368,7 +369,7 @@ describe('an idle sync thread', () => {
   it('wakes once per second, and still marks the next frame without extra delay', async () => {
     const disk = new MemoryDisk({ random: seededRandom(1) });
     let ticks = 0;
-    const writer = writerOver(disk, new VirtualTime(), OPTIONS.segmentBytes);
+    const writer = createWriter(disk, new VirtualTime(), OPTIONS.segmentBytes);
     const tick = writer.tick.bind(writer);
     writer.tick = () => {
       ticks++;
@@ -376,10 +377,10 @@ describe('an idle sync thread', () => {
     };
     const { port1, port2 } = new MessageChannel();
     const [listener, timers] = [new Listener(), new VirtualTime()];
-    const wal = new RemoteWal(portOf(port1), listener);
+    const wal = new RemoteWal(toSyncPort(port1), listener);
     const started = wal.start();
     new SyncLoop({
-      port: portOf(port2),
+      port: toSyncPort(port2),
       writer,
       timers,
       exit: () => assert.fail('it ends'),
@@ -390,7 +391,7 @@ describe('an idle sync thread', () => {
     await timers.advance(10_000);
     assert.equal(ticks, 10);
     const synced = listener.next();
-    wal.submit(frameOf(1, 1));
+    wal.submit(buildFrame(1, 1));
     await synced;
     await timers.advance(2 * IDLE_MARK_MS);
     assert.equal(ticks, 11);

@@ -21,11 +21,11 @@ const OPTIONS: WalOptions = {
   freeShareMin: 0.05,
 };
 
-const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
-const bytesOf = (text: string): Uint8Array => Buffer.from(text, 'latin1');
+const toText = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
+const toBytes = (text: string): Uint8Array => Buffer.from(text, 'latin1');
 
 /** A WAL on an in-memory disk that can simulate every kind of process exit. */
-class Bench {
+class Fixture {
   readonly disk: MemoryDisk;
   readonly clock = new VirtualTime();
   readonly options: WalOptions;
@@ -59,22 +59,22 @@ class Bench {
   entries(shard: number, from: number, through: number, bytes = 40): void {
     const frame = new FrameWriter();
     for (let index = from; index <= through; index++) {
-      const payload = bytesOf(`${shard}:${index}`.padEnd(bytes, '.'));
+      const payload = toBytes(`${shard}:${index}`.padEnd(bytes, '.'));
       frame.add(RECORD_KIND.entry, shard, { term: 1, index }, payload);
     }
     this.writer.append(getFrameBody(frame.take()));
   }
 }
 
-const flip =
+const flipBit =
   (at: number) =>
   (bytes: Uint8Array): void => {
     bytes[at] = (bytes[at] ?? 0) ^ 4;
   };
 
-const logOf = (recovery: WalRecovery, shard: number): string[] =>
+const getLog = (recovery: WalRecovery, shard: number): string[] =>
   (recovery.shards.get(shard as never)?.log ?? []).map((entry) =>
-    textOf(entry.payload).replace(/\.+$/, ''),
+    toText(entry.payload).replace(/\.+$/, ''),
   );
 
 const isCorrupt =
@@ -86,27 +86,27 @@ const isCorrupt =
 
 describe('wal: recovering synced data', () => {
   it('treats an empty directory as a new log', () => {
-    const recovery = new Bench().recover();
+    const recovery = new Fixture().recover();
     assert.equal(recovery.verdict, 'new');
     assert.equal(recovery.shards.size, 0);
     assert.equal(recovery.tail.segment, 0);
   });
 
   it('keeps the entries, hard state and snapshot marks of several shards across a kill', () => {
-    const bench = new Bench();
+    const bench = new Fixture();
     bench.start();
     const frame = new FrameWriter();
-    frame.add(RECORD_KIND.hardState, 3, { term: 4, index: 0 }, bytesOf('vote'));
-    frame.add(RECORD_KIND.entry, 3, { term: 4, index: 1 }, bytesOf('one'));
-    frame.add(RECORD_KIND.entry, 9, { term: 1, index: 1 }, bytesOf('other'));
-    frame.add(RECORD_KIND.config, 3, { term: 4, index: 2 }, bytesOf('two'));
+    frame.add(RECORD_KIND.hardState, 3, { term: 4, index: 0 }, toBytes('vote'));
+    frame.add(RECORD_KIND.entry, 3, { term: 4, index: 1 }, toBytes('one'));
+    frame.add(RECORD_KIND.entry, 9, { term: 1, index: 1 }, toBytes('other'));
+    frame.add(RECORD_KIND.config, 3, { term: 4, index: 2 }, toBytes('two'));
     bench.writer.append(getFrameBody(frame.take()));
     bench.disk.kill();
     const recovery = bench.recover();
     const three = recovery.shards.get(3 as never);
-    assert.deepEqual(logOf(recovery, 3), ['one', 'two']);
-    assert.deepEqual(logOf(recovery, 9), ['other']);
-    assert.equal(textOf(three?.hardState?.payload ?? bytesOf('')), 'vote');
+    assert.deepEqual(getLog(recovery, 3), ['one', 'two']);
+    assert.deepEqual(getLog(recovery, 9), ['other']);
+    assert.equal(toText(three?.hardState?.payload ?? toBytes('')), 'vote');
     assert.equal(three?.hardState?.term, 4);
     assert.equal(three?.lastIndex, 2);
     assert.equal(three?.log[1]?.kind, RECORD_KIND.config);
@@ -115,38 +115,38 @@ describe('wal: recovering synced data', () => {
   });
 
   it('reports a closed log as clean and continues in a new segment', () => {
-    const bench = new Bench();
+    const bench = new Fixture();
     bench.start();
     bench.entries(1, 1, 3);
     bench.writer.close();
     assert.equal(bench.start().verdict, 'clean');
     bench.entries(1, 4, 5);
     const recovery = bench.recover();
-    assert.deepEqual(logOf(recovery, 1), ['1:1', '1:2', '1:3', '1:4', '1:5']);
+    assert.deepEqual(getLog(recovery, 1), ['1:1', '1:2', '1:3', '1:4', '1:5']);
     assert.equal(recovery.tail.segment, 2);
     assert.deepEqual([...recovery.keyNumbers], [1, 2]);
   });
 
   it('applies truncate and snapshot records to the recovered log', () => {
-    const bench = new Bench();
+    const bench = new Fixture();
     bench.start();
     bench.entries(1, 1, 6);
     const frame = new FrameWriter();
-    frame.add(RECORD_KIND.truncate, 1, { term: 1, index: 4 }, bytesOf(''));
-    frame.add(RECORD_KIND.entry, 1, { term: 2, index: 5 }, bytesOf('new five'));
-    frame.add(RECORD_KIND.snapshot, 1, { term: 1, index: 3 }, bytesOf('mark'));
-    frame.add(RECORD_KIND.snapshot, 2, { term: 7, index: 90 }, bytesOf('far'));
-    frame.add(RECORD_KIND.entry, 2, { term: 7, index: 91 }, bytesOf('behind it'));
+    frame.add(RECORD_KIND.truncate, 1, { term: 1, index: 4 }, toBytes(''));
+    frame.add(RECORD_KIND.entry, 1, { term: 2, index: 5 }, toBytes('new five'));
+    frame.add(RECORD_KIND.snapshot, 1, { term: 1, index: 3 }, toBytes('mark'));
+    frame.add(RECORD_KIND.snapshot, 2, { term: 7, index: 90 }, toBytes('far'));
+    frame.add(RECORD_KIND.entry, 2, { term: 7, index: 91 }, toBytes('behind it'));
     bench.writer.append(getFrameBody(frame.take()));
     const recovery = bench.recover();
-    assert.deepEqual(logOf(recovery, 1), ['1:4', 'new five']);
+    assert.deepEqual(getLog(recovery, 1), ['1:4', 'new five']);
     assert.equal(recovery.shards.get(1 as never)?.lastTerm, 2);
-    assert.deepEqual(logOf(recovery, 2), ['behind it']);
+    assert.deepEqual(getLog(recovery, 2), ['behind it']);
     assert.equal(recovery.shards.get(2 as never)?.snapshot?.index, 90);
   });
 
   it('rolls segments by size and hourly, and recovers everything across them', () => {
-    const bench = new Bench();
+    const bench = new Fixture();
     bench.start();
     for (let index = 1; index <= 60; index++) bench.entries(1, index, index, 1000);
     const segments = (): number => parseSegmentIds(bench.disk.list('wal')).length;
@@ -159,26 +159,26 @@ describe('wal: recovering synced data', () => {
     bench.writer.tick();
     assert.equal(segments(), before + 1, 'an empty segment does not roll');
     const recovery = bench.recover();
-    assert.equal(logOf(recovery, 1).length, 60);
+    assert.equal(getLog(recovery, 1).length, 60);
   });
 
   it('accepts a frame larger than a segment without splitting it', () => {
-    const bench = new Bench();
+    const bench = new Fixture();
     bench.start();
     bench.entries(1, 1, 1, 100_000);
     bench.entries(1, 2, 2);
-    assert.deepEqual(logOf(bench.recover(), 1), ['1:1', '1:2']);
+    assert.deepEqual(getLog(bench.recover(), 1), ['1:1', '1:2']);
   });
 });
 
 describe('wal: trimming', () => {
-  const filled = (): Bench => {
-    const bench = new Bench();
+  const filled = (): Fixture => {
+    const bench = new Fixture();
     bench.start();
     const frame = new FrameWriter();
-    frame.add(RECORD_KIND.hardState, 2, { term: 3, index: 7 }, bytesOf('quiet'));
-    frame.add(RECORD_KIND.entry, 2, { term: 3, index: 1 }, bytesOf('lonely'));
-    frame.add(RECORD_KIND.snapshot, 2, { term: 3, index: 1 }, bytesOf('mark'));
+    frame.add(RECORD_KIND.hardState, 2, { term: 3, index: 7 }, toBytes('quiet'));
+    frame.add(RECORD_KIND.entry, 2, { term: 3, index: 1 }, toBytes('lonely'));
+    frame.add(RECORD_KIND.snapshot, 2, { term: 3, index: 1 }, toBytes('mark'));
     bench.writer.append(getFrameBody(frame.take()));
     for (let index = 1; index <= 60; index++) bench.entries(1, index, index, 1000);
     return bench;
@@ -192,14 +192,14 @@ describe('wal: trimming', () => {
       [2, 1],
     ]);
     assert.ok(bench.writer.trim(flushed) >= 1);
-    const log = logOf(bench.recover(flushed), 1);
+    const log = getLog(bench.recover(flushed), 1);
     assert.equal(log[0], '1:31');
     assert.equal(log.length, 30);
   });
 
   it('never brings back a segment that recovery did not see, so its key can be deleted', () => {
     for (let seed = 1; seed <= 20; seed++) {
-      const bench = new Bench(seed);
+      const bench = new Fixture(seed);
       bench.start();
       for (let index = 1; index <= 60; index++) bench.entries(1, index, index, 1000);
       assert.ok(bench.writer.trim(new Map([[1, 60]])) > 1);
@@ -219,16 +219,16 @@ describe('wal: trimming', () => {
     ]);
     assert.ok(bench.writer.trim(flushed) >= 3);
     const two = bench.recover(flushed).shards.get(2 as never);
-    assert.equal(textOf(two?.hardState?.payload ?? bytesOf('')), 'quiet');
+    assert.equal(toText(two?.hardState?.payload ?? toBytes('')), 'quiet');
     assert.equal(two?.hardState?.index, 7);
-    assert.equal(textOf(two?.snapshot?.payload ?? bytesOf('')), 'mark');
+    assert.equal(toText(two?.snapshot?.payload ?? toBytes('')), 'mark');
     assert.equal(two?.lastIndex, 1);
     assert.equal(two?.lastTerm, 3);
     assert.deepEqual(two?.log, []);
   });
 
   it('retains flushed segments up to the size and age limits', () => {
-    const bench = new Bench(1, { ...OPTIONS, retentionBytes: 40_000 });
+    const bench = new Fixture(1, { ...OPTIONS, retentionBytes: 40_000 });
     bench.start();
     for (let index = 1; index <= 100; index++) bench.entries(1, index, index, 1000);
     bench.writer.trim(new Map([[1, 100]]));
@@ -258,15 +258,15 @@ describe('wal: trimming', () => {
   it('rejects a log that ends before the state, or is missing entirely', () => {
     const bench = filled();
     assert.throws(() => bench.recover(new Map([[1, 61]])), isCorrupt('shard 1', 'ends at 60'));
-    assert.throws(() => new Bench().recover(new Map([[1, 1]])), isCorrupt('shard 1'));
+    assert.throws(() => new Fixture().recover(new Map([[1, 1]])), isCorrupt('shard 1'));
   });
 });
 
 describe('wal: torn tails and corruption', () => {
   const LAST = 3;
   /** Writes three frames, with no marker after the third. Returns the end offsets of all frames in segment 1. */
-  const written = (): { bench: Bench; ends: number[] } => {
-    const bench = new Bench();
+  const written = (): { bench: Fixture; ends: number[] } => {
+    const bench = new Fixture();
     bench.start();
     const ends: number[] = [];
     for (let index = 1; index <= LAST; index++) {
@@ -283,7 +283,7 @@ describe('wal: torn tails and corruption', () => {
   });
 
   it('does not reuse a spare in which a segment was started, because its bytes would follow the end', async () => {
-    const bench = new Bench();
+    const bench = new Fixture();
     bench.start();
     await bench.writer.settled;
     bench.disk.corrupt('wal/spare', (bytes) => bytes.fill(1));
@@ -300,15 +300,15 @@ describe('wal: torn tails and corruption', () => {
     const recovery = bench.start();
     assert.equal(recovery.verdict, 'cut');
     assert.ok(recovery.tornBytes > 0 && recovery.tornBytes <= 80);
-    assert.deepEqual(logOf(recovery, 1), ['1:1', '1:2']);
+    assert.deepEqual(getLog(recovery, 1), ['1:1', '1:2']);
     bench.entries(1, 3, 3);
-    assert.deepEqual(logOf(bench.recover(), 1), ['1:1', '1:2', '1:3']);
+    assert.deepEqual(getLog(bench.recover(), 1), ['1:1', '1:2', '1:3']);
     assert.equal(bench.disk.getSize(segmentPath(1)), ends[1]);
   });
 
   it('reports the file and offset of a flipped bit in a frame that is followed by another', () => {
     const { bench, ends } = written();
-    bench.disk.corrupt(segmentPath(1), flip((ends[0] ?? 0) + 70));
+    bench.disk.corrupt(segmentPath(1), flipBit((ends[0] ?? 0) + 70));
     assert.throws(
       () => bench.recover(),
       isCorrupt('wal/000000000001.wal', `offset ${ends[0]}`, 'restore a backup'),
@@ -318,7 +318,7 @@ describe('wal: torn tails and corruption', () => {
   it('treats damage to the last frame as an error instead of a torn tail after an idle mark', () => {
     const { bench, ends } = written();
     bench.writer.tick();
-    bench.disk.corrupt(segmentPath(1), flip((ends[1] ?? 0) + 70));
+    bench.disk.corrupt(segmentPath(1), flipBit((ends[1] ?? 0) + 70));
     assert.throws(() => bench.recover(), isCorrupt(`offset ${ends[1]}`));
   });
 
@@ -337,7 +337,7 @@ describe('wal: torn tails and corruption', () => {
   });
 
   it('rejects a missing middle segment, a damaged header and a wrong key', () => {
-    const bench = new Bench();
+    const bench = new Fixture();
     bench.start();
     for (let index = 1; index <= 60; index++) bench.entries(1, index, index, 1000);
     const wrong = {
@@ -349,14 +349,14 @@ describe('wal: torn tails and corruption', () => {
     assert.throws(() => recoverWal({ disk: bench.disk, keys: wrong }), isCorrupt('wal/'));
     const none = { find: () => undefined };
     assert.throws(() => recoverWal({ disk: bench.disk, keys: none }), /keys\//);
-    bench.disk.corrupt(segmentPath(2), flip(9));
+    bench.disk.corrupt(segmentPath(2), flipBit(9));
     assert.throws(() => bench.recover(), isCorrupt('000000000002.wal', 'head'));
     bench.disk.remove(segmentPath(2));
     assert.throws(() => bench.recover(), isCorrupt('000000000002.wal', 'missing'));
   });
 
   it('rejects a segment that was truncated after its end was finalized', () => {
-    const bench = new Bench();
+    const bench = new Fixture();
     bench.start();
     for (let index = 1; index <= 30; index++) bench.entries(1, index, index, 1000);
     const file = bench.disk.open(segmentPath(1));
@@ -367,7 +367,7 @@ describe('wal: torn tails and corruption', () => {
 
 describe('wal: a failing disk', () => {
   it('writes nothing more after a sync error', () => {
-    const bench = new Bench();
+    const bench = new Fixture();
     bench.start();
     bench.entries(1, 1, 1);
     bench.disk.faults = {
@@ -379,11 +379,11 @@ describe('wal: a failing disk', () => {
     bench.disk.faults = {};
     assert.throws(() => bench.entries(1, 2, 2), InvariantViolation);
     bench.disk.crash();
-    assert.equal(logOf(bench.recover(), 1)[0], '1:1');
+    assert.equal(getLog(bench.recover(), 1)[0], '1:1');
   });
 
   it('writes nothing more after a write error, because the content at that position is unknown', () => {
-    const bench = new Bench();
+    const bench = new Fixture();
     bench.start();
     bench.entries(1, 1, 1);
     bench.disk.faults = {
@@ -396,12 +396,12 @@ describe('wal: a failing disk', () => {
     assert.throws(() => bench.entries(1, 3, 3), InvariantViolation);
     assert.throws(() => bench.writer.tick(), InvariantViolation);
     bench.writer.close();
-    assert.deepEqual(logOf(bench.recover(), 1), ['1:1']);
+    assert.deepEqual(getLog(bench.recover(), 1), ['1:1']);
   });
 
   it('releases the reserve first when the disk is full', async () => {
     const options = { ...OPTIONS, reserveBytes: 40_000, freeShareMin: 0.05 };
-    const bench = new Bench(1, options, 3 * 16_384 + 40_000);
+    const bench = new Fixture(1, options, 3 * 16_384 + 40_000);
     bench.start();
     await bench.writer.settled;
     bench.writer.checkSpace();
@@ -411,12 +411,12 @@ describe('wal: a failing disk', () => {
     assert.equal(bench.disk.getSize('wal/reserve'), undefined);
     bench.writer.checkSpace();
     assert.ok(bench.writer.isLow || bench.disk.getSpace().freeBytes > 0);
-    assert.equal(logOf(bench.recover(), 1).length, 50);
+    assert.equal(getLog(bench.recover(), 1).length, 50);
   });
 
   it('prepares neither a spare nor the reserve if that would leave the disk low on space', async () => {
     const options = { ...OPTIONS, reserveBytes: 40_000 };
-    const bench = new Bench(1, options, 2 * 16_384 + 30_000);
+    const bench = new Fixture(1, options, 2 * 16_384 + 30_000);
     bench.start();
     await bench.writer.settled;
     for (let turn = 0; turn < 3; turn++) {
@@ -428,11 +428,11 @@ describe('wal: a failing disk', () => {
       bench.disk.list('wal').filter((name) => !name.endsWith('.wal')),
       ['spare'],
     );
-    const small = new Bench(1, options, 16_384 + 10_000);
+    const small = new Fixture(1, options, 16_384 + 10_000);
     small.start();
     await small.writer.settled;
     assert.deepEqual(small.disk.list('wal'), ['000000000001.wal']);
-    const tiny = new Bench(1, options, 12_000);
+    const tiny = new Fixture(1, options, 12_000);
     tiny.start();
     assert.ok(
       tiny.disk.getSpace().freeBytes > 11_000,
@@ -441,7 +441,7 @@ describe('wal: a failing disk', () => {
   });
 
   it('abandons a file being prepared when the disk runs low', async () => {
-    const bench = new Bench(1, { ...OPTIONS, segmentBytes: 16 << 20 }, 100 << 20);
+    const bench = new Fixture(1, { ...OPTIONS, segmentBytes: 16 << 20 }, 100 << 20);
     bench.start();
     await new Promise((resolve) => setImmediate(resolve));
     bench.writer.checkSpace();
@@ -456,18 +456,18 @@ describe('wal: a failing disk', () => {
   });
 
   it('treats less than 5% free space as low', () => {
-    const bench = new Bench(1, OPTIONS, 100_000);
+    const bench = new Fixture(1, OPTIONS, 100_000);
     const filler = bench.disk.open('filler', { create: true });
     filler.write(0, [new Uint8Array(96_000)]);
     bench.start();
     assert.equal(bench.writer.isLow, true);
-    const roomy = new Bench();
+    const roomy = new Fixture();
     roomy.start();
     assert.equal(roomy.writer.isLow, false);
   });
 
   it('immediately frees retained flushed segments when the disk runs low', () => {
-    const bench = new Bench(1, { ...OPTIONS, retentionBytes: 2 ** 30 }, 256 * 1024);
+    const bench = new Fixture(1, { ...OPTIONS, retentionBytes: 2 ** 30 }, 256 * 1024);
     bench.start();
     for (let index = 1; index <= 60; index++) bench.entries(1, index, index, 1000);
     assert.equal(bench.writer.trim(new Map([[1, 60]])), 0, 'all of it is kept');
@@ -481,10 +481,10 @@ describe('wal: a failing disk', () => {
   });
 
   it('never writes an out-of-order record to disk', () => {
-    const bench = new Bench();
+    const bench = new Fixture();
     bench.start();
     bench.entries(1, 1, 1);
     assert.throws(() => bench.entries(1, 3, 3), InvariantViolation);
-    assert.deepEqual(logOf(bench.recover(), 1), ['1:1']);
+    assert.deepEqual(getLog(bench.recover(), 1), ['1:1']);
   });
 });

@@ -26,9 +26,9 @@ export async function checkAccessibility(page: Page, screen: string): Promise<vo
       async (options) => (await (window as WithAxe).axe?.run(options))?.violations,
       colorScheme === 'light' ? {} : OF_THEMES,
     );
-    const said = violations?.map(
+    const summaries = violations?.map(
       ({ id, nodes }) => `${id}: ${nodes.map((n) => n.target).join(' ')}`,
     );
-    assert.deepEqual(said, [], `${screen}, ${colorScheme}`);
+    assert.deepEqual(summaries, [], `${screen}, ${colorScheme}`);
   }
 }

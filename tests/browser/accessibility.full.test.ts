@@ -24,19 +24,19 @@ import {
 } from './user-actions.ts';
 
 describe('accessibility in a browser', () => {
-  const company = new BrowserFixture();
+  const fixture = new BrowserFixture();
   const boName = uniqueUsername('bo');
   let boPage: Page;
 
   before(async () => {
-    await company.start();
-    boPage = await signUp(await company.newDevice(), boName, 'Bo Lind');
+    await fixture.start();
+    boPage = await signUp(await fixture.newDevice(), boName, 'Bo Lind');
   });
 
-  after(() => company.stop());
+  after(() => fixture.stop());
 
   it('has no axe violations on any screen, light or dark (case 52)', async () => {
-    const ana = await company.newDevice();
+    const ana = await fixture.newDevice();
     const gate = await ana.context.newPage();
     await gate.goto('/');
     await gate.getByRole('heading').first().waitFor();
@@ -49,7 +49,7 @@ describe('accessibility in a browser', () => {
     await checkAccessibility(page, 'nothing yet');
     await openDirect(page, boName);
     await checkAccessibility(page, 'an empty 1:1');
-    await send(page, `hello ${company.server.url}/x`);
+    await send(page, `hello ${fixture.server.url}/x`);
     await send(page, '🙂');
     await waitForRows(page, (rows) => rows.length === 2 && areSettled(rows));
     await checkAccessibility(page, '1:1');
@@ -107,46 +107,46 @@ describe('accessibility in a browser', () => {
 
   it('has 44 px touch targets at 390 px, except for those inline in text', async () => {
     const touch = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
-    const made = await company.newDevice(touch);
+    const made = await fixture.newDevice(touch);
     const gate = await made.context.newPage();
     await gate.goto('/');
-    assert.deepEqual(await smallTargets(gate), [], 'sign-in');
+    assert.deepEqual(await findSmallTargets(gate), [], 'sign-in');
     await gate.close();
     const page = await signUp(made, uniqueUsername('tia'), 'Tia Touch');
-    assert.deepEqual(await smallTargets(page), [], 'nothing yet');
+    assert.deepEqual(await findSmallTargets(page), [], 'nothing yet');
     await openDirect(page, boName);
     await getComposer(page).fill('by touch');
     await page.getByRole('button', { name: 'Send' }).click();
     await waitForRows(page, (rows) => rows.length === 1 && areSettled(rows));
-    assert.deepEqual(await smallTargets(page), [], '1:1');
+    assert.deepEqual(await findSmallTargets(page), [], '1:1');
     await page.getByRole('button', { name: 'Back to conversations' }).click();
-    assert.deepEqual(await smallTargets(page), [], 'list');
+    assert.deepEqual(await findSmallTargets(page), [], 'list');
     await page.getByRole('button', { name: 'New conversation' }).first().click();
     await page.getByRole('searchbox', { name: 'People', exact: true }).fill(boName);
     await page.locator('.person.pick').first().click();
-    assert.deepEqual(await smallTargets(page), [], 'new conversation');
+    assert.deepEqual(await findSmallTargets(page), [], 'new conversation');
     await page.getByLabel(/^Group name/).fill('Touched');
     await page.getByRole('button', { name: /^Create group \(/ }).click();
     await page.getByRole('button', { name: 'Members and details' }).click();
     await page.locator('[data-member]').nth(1).waitFor();
-    assert.deepEqual(await smallTargets(page), [], 'group');
+    assert.deepEqual(await findSmallTargets(page), [], 'group');
     await page.getByRole('button', { name: /^Actions for/ }).click();
-    assert.deepEqual(await smallTargets(page, '.menu'), [], 'menu of a member');
+    assert.deepEqual(await findSmallTargets(page, '.menu'), [], 'menu of a member');
     await page.keyboard.press('Escape');
     await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Back to conversations' }).click();
     await page.getByRole('button', { name: 'Settings' }).click();
-    assert.deepEqual(await smallTargets(page), [], 'settings');
+    assert.deepEqual(await findSmallTargets(page), [], 'settings');
     await page.getByRole('button', { name: 'Signed-in devices' }).click();
     await page.locator('[data-session]').first().waitFor();
-    assert.deepEqual(await smallTargets(page), [], 'devices');
+    assert.deepEqual(await findSmallTargets(page), [], 'devices');
   });
 
   it('supports the whole journey by keyboard, with focus always visible and never on the body (case 53)', async () => {
-    const ana = await company.newDevice();
+    const ana = await fixture.newDevice();
     const page = await ana.context.newPage();
     const name = uniqueUsername('ana');
-    const { press, type, tabTo } = keyboardOf(page);
+    const { press, type, tabTo } = createKeyboard(page);
     await page.goto('/');
     await page.getByRole('heading', { name: 'Sign in to Parley' }).waitFor();
     await tabTo(/Create an account/);
@@ -224,7 +224,7 @@ describe('accessibility in a browser', () => {
     // The last owner cannot leave while other members remain.
     await tabTo(/^Actions for Bo Lind/);
     await press('Enter');
-    assert.match(await focusedName(page), /^Make co-owner$/);
+    assert.match(await getFocusedName(page), /^Make co-owner$/);
     await press('Enter');
     await page.locator('[data-member] .role', { hasText: 'owner' }).nth(1).waitFor();
     await tabTo(/^Leave group$/);
@@ -253,7 +253,7 @@ const TARGET_PX = 44;
 
 /** Finds tap targets that are too small, using the page's own hit testing. Points 21 px from the center must still hit the target. */
 /** `within` restricts the check to part of the page, so that elements that are half covered by an open menu are skipped. */
-function smallTargets(page: Page, within = 'body'): Promise<string[]> {
+function findSmallTargets(page: Page, within = 'body'): Promise<string[]> {
   return page.evaluate(
     async ({ px, box }) => {
       // Use allSettled, because `finished` rejects if an animation is canceled, for example when its element is
@@ -294,7 +294,7 @@ interface Keyboard {
 
 const TABS_MAX = 40;
 
-function keyboardOf(page: Page): Keyboard {
+function createKeyboard(page: Page): Keyboard {
   const press = async (key: string): Promise<void> => {
     await page.keyboard.press(key);
     // Keys other than Tab can change the page, so wait for it to update before checking the focus.
@@ -303,7 +303,7 @@ function keyboardOf(page: Page): Keyboard {
   };
   const tabTo = async (name: RegExp, key = 'Tab'): Promise<void> => {
     for (let i = 0; i < TABS_MAX; i++) {
-      if (name.test(await focusedName(page))) return;
+      if (name.test(await getFocusedName(page))) return;
       await press(key);
     }
     assert.fail(`no ${name} within ${TABS_MAX} ${key}`);
@@ -315,7 +315,7 @@ function keyboardOf(page: Page): Keyboard {
   return { press, type, tabTo };
 }
 
-function focusedName(page: Page): Promise<string> {
+function getFocusedName(page: Page): Promise<string> {
   return page.evaluate(() => {
     const node = document.activeElement;
     const label =

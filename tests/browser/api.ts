@@ -11,7 +11,7 @@ export interface Caller {
   readonly userId: string;
 }
 
-interface Answer {
+interface AuthResponse {
   readonly tokens: { readonly accessToken: string; readonly userId: string };
 }
 
@@ -20,7 +20,7 @@ export async function logIn(url: string, username: string): Promise<Caller> {
     username,
     password: PASSWORD,
     device: { name: 'a script' },
-  })) as Answer;
+  })) as AuthResponse;
   return { url, token: answer.tokens.accessToken, userId: answer.tokens.userId };
 }
 

@@ -17,14 +17,14 @@ const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 type Json = Record<string, unknown>;
 
 describe('bots in a browser', () => {
-  const company = new BrowserFixture();
+  const fixture = new BrowserFixture();
   let ana: TestUser;
   let token = '';
   let botId = '';
 
   before(async () => {
-    await company.start();
-    ana = await company.createUser('ana', 'Ana Ruiz');
+    await fixture.start();
+    ana = await fixture.createUser('ana', 'Ana Ruiz');
     await ana.page.setViewportSize({ width: 1400, height: 860 });
     await parley('add', 'coin', '--name', 'Coin');
     token = await parley('token', 'coin');
@@ -34,16 +34,16 @@ describe('bots in a browser', () => {
     ];
     botId = String((await asBot('PUT /v1/bots/me/commands', { commands }))['userId']);
   });
-  after(() => company.stop());
+  after(() => fixture.stop());
 
   async function parley(...words: string[]): Promise<string> {
-    const args = [PARLEY, '--data-dir', company.server.dataDir, 'bot', ...words];
+    const args = [PARLEY, '--data-dir', fixture.server.dataDir, 'bot', ...words];
     return (await promisify(execFile)(process.execPath, args)).stdout.trim();
   }
 
   async function asBot(line: string, body?: object): Promise<Json> {
     const [method = '', path = ''] = line.split(' ');
-    const response = await fetch(company.server.url + path, {
+    const response = await fetch(fixture.server.url + path, {
       method,
       headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
       ...(body && { body: JSON.stringify(body) }),
@@ -52,7 +52,7 @@ describe('bots in a browser', () => {
   }
 
   /** Returns the next message that the bot has not fetched yet. */
-  async function heard(): Promise<Json> {
+  async function receiveNext(): Promise<Json> {
     for (;;) {
       const { messages, ack } = await asBot('GET /get-messages?limit=1');
       const [message] = messages as Json[];
@@ -74,10 +74,10 @@ describe('bots in a browser', () => {
     assert.equal(await getComposer(page).inputValue(), '/flip ');
     await getComposer(page).press('Enter');
     await waitForRows(page, (rows) => rows.at(-1)?.text.trim() === '/flip');
-    assert.equal(String((await heard())['content']).trim(), '/flip');
+    assert.equal(String((await receiveNext())['content']).trim(), '/flip');
     await getComposer(page).fill('/bet heads');
     await getComposer(page).press('Enter');
-    const { content, event } = await heard();
+    const { content, event } = await receiveNext();
     assert.deepEqual([content, (event as Json)['kind']], ['/bet heads', 'command']);
     await waitForRows(page, (rows) => rows.at(-1)?.text.trim() === '/flip');
     assert.equal(await getComposer(page).inputValue(), '');
@@ -102,7 +102,7 @@ describe('bots in a browser', () => {
     const message = { text: { body: 'Heads or tails?' }, buttons };
     const sent = await asBot(`POST /v1/conversations/${id}/messages`, { body: { message } });
     await page.getByRole('button', { name: 'Tails', exact: true }).click();
-    const { event } = await heard();
+    const { event } = await receiveNext();
     assert.equal((event as Json)['button_id'], 'Tails');
     await checkAccessibility(page, 'buttons');
     const answer = { message: { text: { body: 'Tails: you win' } } };
@@ -130,7 +130,7 @@ describe('bots in a browser', () => {
     await checkAccessibility(page, 'webhooks');
     const url = await page.evaluate(() => (window as unknown as { copied: string }).copied);
     await page.keyboard.press('Escape');
-    const posted = await fetch(`${company.server.url}${new URL(url).pathname}`, {
+    const posted = await fetch(`${fixture.server.url}${new URL(url).pathname}`, {
       method: 'POST',
       body: JSON.stringify({ text: '*High water* at noon' }),
     });
@@ -147,7 +147,7 @@ describe('bots in a browser', () => {
     const hookId = await hook.getAttribute('data-hook');
     assert.doesNotMatch(await hook.innerText(), /Stopped/);
     await page.keyboard.press('Escape');
-    const { url, token: anas } = await logIn(company.server.url, ana.username);
+    const { url, token: anas } = await logIn(fixture.server.url, ana.username);
     const [group] = /cnv_\w+/.exec(page.url()) ?? assert.fail(page.url());
     await call(`DELETE ${url}/v1/conversations/${group}/members/${hookId}`, {}, anas);
     await open.click();

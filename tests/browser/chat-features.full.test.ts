@@ -24,23 +24,23 @@ import {
 import { createGroup } from './walkthrough-steps.ts';
 
 describe('the web client UI', () => {
-  const company = new BrowserFixture(FULL_DEVICE);
-  const { server } = company;
+  const fixture = new BrowserFixture(FULL_DEVICE);
+  const { server } = fixture;
   let ana: TestUser;
   let bo: TestUser;
 
   before(async () => {
-    await company.start();
-    ana = await company.createUser('ana', 'Ana Ruiz');
-    bo = await company.createUser('bo', 'Bo Lind');
+    await fixture.start();
+    ana = await fixture.createUser('ana', 'Ana Ruiz');
+    bo = await fixture.createUser('bo', 'Bo Lind');
     await createGroup(ana.page, 'Crew', [bo.username]);
     await openFromList(bo.page, 'Crew');
   });
 
-  after(() => company.stop());
+  after(() => fixture.stop());
 
   it('suggests next steps on an empty server, and starts a chat when a name is clicked', async () => {
-    const cy = await company.createUser('cy', 'Cy Marsh');
+    const cy = await fixture.createUser('cy', 'Cy Marsh');
     await cy.page.getByRole('heading', { name: 'No chats yet' }).waitFor();
     await cy.page.getByRole('button', { name: 'Copy invite link' }).click();
     await cy.page.getByText('Copied.').waitFor();
@@ -55,7 +55,7 @@ describe('the web client UI', () => {
     await send(ana.page, 'Where do we moor?');
     const [first] = await waitForRows(ana.page, (rows) => rows.length === 1 && areSettled(rows));
     const script = await logIn(server.url, ana.username);
-    const id = await openId(ana.page);
+    const id = await getOpenId(ana.page);
     const between = Array.from({ length: 130 }, (_, i) => `between ${i}`);
     await sendTexts(script, id, between);
     await waitForRows(bo.page, (rows) => rows.at(-1)?.text === 'between 129');
@@ -63,7 +63,7 @@ describe('the web client UI', () => {
       text: { body: 'Berth 14.' },
       replyTo: first?.sequence,
     });
-    const device = await company.newDevice();
+    const device = await fixture.newDevice();
     const page = await signIn(device, bo.username);
     await openFromList(page, 'Crew');
     await page
@@ -111,20 +111,20 @@ describe('the web client UI', () => {
 
   it('adds a reaction by menu and by tap, shows who reacted, and pins and forwards a message', async () => {
     const text = 'Berth 14.';
-    const menuOf = (page: Page): Promise<void> =>
+    const openMenu = (page: Page): Promise<void> =>
       page.locator('.row', { hasText: text }).first().click({ button: 'right' });
-    await menuOf(ana.page);
+    await openMenu(ana.page);
     await ana.page.getByRole('menuitemcheckbox', { name: '🎉' }).click();
     await bo.page.getByRole('button', { name: '🎉 1' }).click();
     await ana.page.getByRole('button', { name: '🎉 2' }).waitFor();
-    await menuOf(ana.page);
+    await openMenu(ana.page);
     await ana.page.getByRole('menuitem', { name: 'Who reacted' }).click();
     await ana.page.locator('[data-reactor]').nth(1).waitFor();
     await ana.page.keyboard.press('Escape');
-    await menuOf(ana.page);
+    await openMenu(ana.page);
     await ana.page.getByRole('menuitem', { name: 'Pin for everyone' }).click();
     await bo.page.getByRole('button', { name: /^Pinned message/ }).waitFor();
-    await menuOf(ana.page);
+    await openMenu(ana.page);
     await ana.page.getByRole('menuitem', { name: 'Forward' }).click();
     const sheet = ana.page.getByRole('dialog', { name: 'Forward' });
     await sheet.getByRole('searchbox').fill(bo.username);
@@ -147,7 +147,7 @@ describe('the web client UI', () => {
   });
 
   it('opens the menu on a long press and keeps it open when the finger lifts', async () => {
-    const device = await company.newDevice({
+    const device = await fixture.newDevice({
       viewport: { width: 390, height: 844 },
       hasTouch: true,
       isMobile: true,
@@ -227,20 +227,25 @@ describe('the web client UI', () => {
         (wanted) => (window as unknown as { shown: string[] }).shown.length === wanted,
         count,
       );
-    const crew = page.locator('.list-row', { hasText: 'Crew' });
+    const crewRow = page.locator('.list-row', { hasText: 'Crew' });
     await openFromList(bo.page, 'Crew');
     await send(bo.page, 'land in sight');
     await shown(1);
-    await crew.click({ button: 'right' });
+    await crewRow.click({ button: 'right' });
     await page.getByRole('menuitem', { name: 'Mute', exact: true }).click();
     await send(bo.page, 'not for the muted');
-    await crew.getByText('not for the muted').waitFor();
-    await crew.click({ button: 'right' });
+    await crewRow.getByText('not for the muted').waitFor();
+    await crewRow.click({ button: 'right' });
     await page.getByRole('menuitem', { name: 'Unmute' }).click();
     await send(bo.page, 'for all again');
     await shown(2);
-    const told = await page.evaluate(() => (window as unknown as { shown: string[] }).shown);
-    assert.deepEqual(told, ['Crew: Bo Lind: land in sight', 'Crew: Bo Lind: for all again']);
+    const notifications = await page.evaluate(
+      () => (window as unknown as { shown: string[] }).shown,
+    );
+    assert.deepEqual(notifications, [
+      'Crew: Bo Lind: land in sight',
+      'Crew: Bo Lind: for all again',
+    ]);
   });
 
   it('shows earlier messages after an offline reload (case 47)', async () => {
@@ -262,7 +267,7 @@ describe('the web client UI', () => {
   });
 
   it('signs out all other devices on a password change and keeps this one signed in', async () => {
-    const device = await company.newDevice();
+    const device = await fixture.newDevice();
     const other = await signIn(device, ana.username);
     const { page } = ana;
     await page.getByRole('button', { name: 'Settings' }).click();
@@ -281,7 +286,7 @@ describe('the web client UI', () => {
   });
 
   it('uses German in a German browser, and English if the user selects it', async () => {
-    const device = await company.newDevice({ locale: 'de-DE' });
+    const device = await fixture.newDevice({ locale: 'de-DE' });
     const page = await device.context.newPage();
     await page.goto('/');
     await page.getByRole('heading', { name: 'Bei Parley anmelden' }).waitFor();
@@ -300,6 +305,6 @@ describe('the web client UI', () => {
   });
 });
 
-function openId(page: Page): Promise<string> {
+function getOpenId(page: Page): Promise<string> {
   return page.evaluate(() => location.hash.replace('#/c/', ''));
 }

@@ -21,7 +21,7 @@ import { uniqueUsername, openDirect, pageErrors, send } from './user-actions.ts'
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 
 describe('the operator console', () => {
-  const company = new BrowserFixture();
+  const fixture = new BrowserFixture();
   let ana: TestUser;
   let bo: TestUser;
   let page: Page;
@@ -32,28 +32,28 @@ describe('the operator console', () => {
   const receiver = createServer((_request, response) => response.end());
 
   before(async () => {
-    await company.start();
+    await fixture.start();
     [ana, bo] = await Promise.all([
-      company.createUser('ana', 'Ana Ruiz'),
-      company.createUser('bo', 'Bo Lind'),
+      fixture.createUser('ana', 'Ana Ruiz'),
+      fixture.createUser('bo', 'Bo Lind'),
     ]);
     await openDirect(ana.page, bo.username);
     await send(ana.page, 'hello');
     page = ana.page;
-    cy = await new RestUser(company.server.url, uniqueUsername('cyd')).signUp();
-    dan = await new RestUser(company.server.url, uniqueUsername('dan')).signUp();
+    cy = await new RestUser(fixture.server.url, uniqueUsername('cyd')).signUp();
+    dan = await new RestUser(fixture.server.url, uniqueUsername('dan')).signUp();
     await Promise.all([pushService.start(), once(receiver.listen(0, '127.0.0.1'), 'listening')]);
   });
 
   after(async () => {
-    await company.stop();
+    await fixture.stop();
     await pushService.stop();
     receiver.close();
     receiver.closeAllConnections();
   });
 
   const parley = (...args: string[]): Promise<unknown> =>
-    promisify(execFile)(process.execPath, [PARLEY, '--data-dir', company.server.dataDir, ...args]);
+    promisify(execFile)(process.execPath, [PARLEY, '--data-dir', fixture.server.dataDir, ...args]);
   const go = (to: string): Promise<void> =>
     page
       .getByRole('navigation', { name: 'Administration' })
@@ -123,7 +123,7 @@ describe('the operator console', () => {
     await page.getByLabel('Username', { exact: true }).fill(username);
     await page.getByLabel('Display name').fill('Eva Müller');
     await press('Create account');
-    const eva = new RestUser(company.server.url, username);
+    const eva = new RestUser(fixture.server.url, username);
     const logIn = { username, password: await shownOnce(), device: { name: 'Her phone' } };
     await checkAccessibility(page, 'a new account');
     const { tokens } = await eva.request('POST', '/v1/auth/login', logIn);

@@ -16,15 +16,15 @@ import {
 } from './user-actions.ts';
 
 describe('profiles, blocking and reporting', () => {
-  const company = new BrowserFixture();
+  const fixture = new BrowserFixture();
   let ana: TestUser;
   let bo: TestUser;
 
   before(async () => {
-    await company.start();
+    await fixture.start();
     [ana, bo] = await Promise.all([
-      company.createUser('ana', 'Ana Ruiz'),
-      company.createUser('bo', 'Bo Lind'),
+      fixture.createUser('ana', 'Ana Ruiz'),
+      fixture.createUser('bo', 'Bo Lind'),
     ]);
     // Wide enough for the details panel to appear next to the messages.
     for (const { page } of [ana, bo]) await page.setViewportSize({ width: 1400, height: 860 });
@@ -33,7 +33,7 @@ describe('profiles, blocking and reporting', () => {
     await openFromList(bo.page, 'Ana Ruiz');
   });
 
-  after(() => company.stop());
+  after(() => fixture.stop());
 
   it('shows a user’s bio in their details', async () => {
     await bo.page.getByRole('button', { name: 'Settings' }).click();

@@ -54,7 +54,7 @@ describe('pages on other origins', () => {
     pages = createServer(({ url = '/' }, response) => {
       const isPage = url === '/';
       response.setHeader('content-type', isPage ? 'text/html' : 'text/javascript');
-      if (isPage) response.end(pageWith(script));
+      if (isPage) response.end(buildPage(script));
       else if (url.startsWith('/gen/')) response.end(readFileSync(join(folder, url)));
       else if (url.startsWith('/node_modules/'))
         response.end(readFileSync(join(PACKAGES, url.slice('/node_modules/'.length))));
@@ -69,7 +69,7 @@ describe('pages on other origins', () => {
       server: { host: '127.0.0.1', port: 0, watch: null },
     });
     await vite.listen();
-    const origins = [originOf(pages), originOf(vite.httpServer as Server)];
+    const origins = [getOrigin(pages), getOrigin(vite.httpServer as Server)];
     server = new RunningServer({ PARLEY_ALLOWED_ORIGINS: origins.join() });
     const [started] = await Promise.all([openBrowser(), server.start(), generate(folder)]);
     browser = started;
@@ -88,12 +88,12 @@ describe('pages on other origins', () => {
     const page = await browser.newPage();
     const faults: string[] = [];
     page.on('pageerror', ({ message }) => faults.push(message));
-    const said = page.waitForEvent('console', {
+    const logged = page.waitForEvent('console', {
       predicate: (message) => message.type() === 'log',
       timeout: SEEN_MS,
     });
-    await page.goto(originOf(pages));
-    const line = await said.catch((error: unknown) => {
+    await page.goto(getOrigin(pages));
+    const line = await logged.catch((error: unknown) => {
       throw new Error(`nothing came: ${faults.join('\n')}`, { cause: error });
     });
     assert.equal(line.text(), 'A note to myself');
@@ -104,37 +104,37 @@ describe('pages on other origins', () => {
     const complaints: string[] = [];
     const open = async (username: string): Promise<Page> => {
       const page = await browser.newPage();
-      page.on('console', (said) => {
-        if (said.type() === 'error') complaints.push(said.text());
+      page.on('console', (logged) => {
+        if (logged.type() === 'error') complaints.push(logged.text());
       });
-      await page.goto(`${originOf(vite.httpServer as Server)}/?server=${server.url}`);
+      await page.goto(`${getOrigin(vite.httpServer as Server)}/?server=${server.url}`);
       await page.getByPlaceholder('username').fill(username);
       await page.getByPlaceholder('password').fill('seven long ropes');
       await page.keyboard.press('Enter');
       await page.getByPlaceholder('person').waitFor();
       return page;
     };
-    const say = async (page: Page, text: string): Promise<void> => {
+    const sendText = async (page: Page, text: string): Promise<void> => {
       await page.getByPlaceholder('message').fill(text);
       await page.keyboard.press('Enter');
     };
     const [ana, bob] = [await open('ana.react'), await open('bob.react')];
     await ana.getByPlaceholder('person').fill('bob.react');
     await ana.keyboard.press('Enter');
-    await say(ana, 'Hello Bob');
+    await sendText(ana, 'Hello Bob');
     await bob.getByRole('button', { name: 'ana.react' }).click();
     await bob.getByText('Hello Bob').waitFor();
-    await say(bob, 'Hello Ana');
+    await sendText(bob, 'Hello Ana');
     await ana.getByText('Hello Ana').waitFor();
     assert.deepEqual(complaints, []);
   });
 });
 
-function originOf(server: Server): string {
+function getOrigin(server: Server): string {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-function pageWith(script: string): string {
+function buildPage(script: string): string {
   const imports = JSON.stringify({ imports: IMPORTS });
   return `<!doctype html><script type="importmap">${imports}</script><script type="module">${script}</script>`;
 }

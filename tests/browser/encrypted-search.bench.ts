@@ -52,7 +52,7 @@ describe('search in an encrypted conversation', () => {
     await send(page, 'the first one');
     await page.locator('.head .lock-mark').waitFor();
     await page.locator('.row[data-state=DELIVERED]').waitFor();
-    await page.evaluate(keepMessages, MESSAGES);
+    await page.evaluate(cacheMessages, MESSAGES);
     await server.kill();
     await page.getByText('Offline').waitFor();
     await find(page, '');
@@ -60,14 +60,14 @@ describe('search in an encrypted conversation', () => {
     for (const text of ['albatross', 'überrasch', 'harbour quiet']) {
       const times: number[] = [];
       for (let turn = 0; turn < TURNS; turn++)
-        times.push(Math.round((await page.evaluate(timeOfFinding, text)) - PAUSE_MS));
+        times.push(Math.round((await page.evaluate(measureSearch, text)) - PAUSE_MS));
       process.stdout.write(`      ${text}: found after ${times.join(', ')} ms\n`);
     }
   });
 });
 
 /** Writes messages to the SDK's cache of decrypted messages. */
-async function keepMessages(count: number): Promise<void> {
+async function cacheMessages(count: number): Promise<void> {
   const conversation = location.hash.split('/')[2] ?? '';
   const names = (await indexedDB.databases()).map(({ name = '' }) => name);
   const request = indexedDB.open(names.find((name) => /^parley-usr_\w+\.cache$/.test(name)) ?? '');
@@ -77,10 +77,10 @@ async function keepMessages(count: number): Promise<void> {
   );
   const writing = request.result.transaction('messages', 'readwrite');
   for (let i = 0; i < count; i++) {
-    const said = Array.from({ length: 12 }, (_, j) => words[(i * 7 + j * 3) % words.length]);
+    const bodyWords = Array.from({ length: 12 }, (_, j) => words[(i * 7 + j * 3) % words.length]);
     const rare = i === 100 ? ' albatross' : i === 200 ? ' Überraschung' : '';
     const sequence = 1_000 + i;
-    const content = { message: { text: { body: said.join(' ') + rare } } };
+    const content = { message: { text: { body: bodyWords.join(' ') + rare } } };
     const message = { sequence, timeMs: 1e12 + i, senderUserId: 'usr_x', content };
     writing.objectStore('messages').put(message, [conversation, sequence]);
   }
@@ -89,7 +89,7 @@ async function keepMessages(count: number): Promise<void> {
 }
 
 /** Measures the time from the last keystroke until the first result is on screen. */
-async function timeOfFinding(text: string): Promise<number> {
+async function measureSearch(text: string): Promise<number> {
   const field = document.querySelector<HTMLInputElement>('input[type=search]');
   const write = (value: string): void => {
     // Use the native setter, because React does not detect a value that is assigned directly.

@@ -42,7 +42,7 @@ const PLAN = { name: 'night-watches.txt', text: 'Who keeps the light on Tuesday'
 const SECRETS = [SECRET, GROUP, PLAN.name, PLAN.text, 'under the lantern', 'lamp-room'];
 
 describe('encrypted conversations in browsers', () => {
-  const company = new BrowserFixture();
+  const fixture = new BrowserFixture();
   // With projections enabled, unencrypted messages are readable on disk.
   const server = new RunningServer({
     PARLEY_ENCRYPTION: 'on',
@@ -62,7 +62,7 @@ describe('encrypted conversations in browsers', () => {
   const sent: Buffer[] = [];
 
   const newDevice = async (): ReturnType<BrowserFixture['newDevice']> => {
-    const device = await company.newDevice({ acceptDownloads: true }, server);
+    const device = await fixture.newDevice({ acceptDownloads: true }, server);
     device.context.on('request', (request) => {
       sent.push(Buffer.from(request.url()), request.postDataBuffer() ?? Buffer.alloc(0));
     });
@@ -76,7 +76,7 @@ describe('encrypted conversations in browsers', () => {
   const arrive = async (username: string, displayName: string): Promise<Page> => {
     const page = await signUp(await newDevice(), username, displayName);
     await page.setViewportSize({ width: 1400, height: 860 });
-    await hasKeys(page);
+    await waitForKeys(page);
     return page;
   };
   const onNewDevice = async (username: string): Promise<Page> => {
@@ -86,7 +86,7 @@ describe('encrypted conversations in browsers', () => {
   };
 
   before(async () => {
-    await Promise.all([company.start(), server.start()]);
+    await Promise.all([fixture.start(), server.start()]);
     [alice, bob, cara] = await Promise.all([
       arrive(names.alice, 'Alice Ray'),
       arrive(names.bob, 'Bob Lind'),
@@ -95,7 +95,7 @@ describe('encrypted conversations in browsers', () => {
   });
 
   after(async () => {
-    await company.stop();
+    await fixture.stop();
     await server.stop();
   });
 
@@ -147,7 +147,7 @@ describe('encrypted conversations in browsers', () => {
 
   it('link Bob’s second device by a loosely typed code and let it read everything', async () => {
     const second = await onNewDevice(names.bob);
-    const code = await codeIn(second);
+    const code = await readCode(second);
     await checkAccessibility(second, 'a locked device');
     await openEncryption(bob);
     await checkAccessibility(bob, 'settings of encryption');
@@ -172,7 +172,7 @@ describe('encrypted conversations in browsers', () => {
   it('prompt Alice to create a recovery code, and restore her access with only that code', async () => {
     await alice.getByRole('button', { name: 'Create a code' }).click();
     const sheet = alice.getByRole('dialog');
-    recoveryCode = await codeIn(alice);
+    recoveryCode = await readCode(alice);
     assert.equal(recoveryCode.replaceAll(' ', '').length, 24);
     await checkAccessibility(alice, 'a recovery code');
     const saved = alice.waitForEvent('download');
@@ -194,9 +194,9 @@ describe('encrypted conversations in browsers', () => {
     const account = { username: dora, password: PASSWORD, displayName: 'Dora Pike' };
     await createAuth({ url: server.url }).signUp(account);
     await alice.getByRole('button', { name: 'New conversation' }).first().click();
-    const people = alice.getByRole('searchbox', { name: 'People', exact: true });
+    const users = alice.getByRole('searchbox', { name: 'People', exact: true });
     for (const name of [names.bob, dora]) {
-      await people.fill(name);
+      await users.fill(name);
       await alice.locator('.person.pick', { hasText: name }).click();
     }
     await alice.getByLabel(/^Group name/).fill(GROUP);
@@ -249,7 +249,7 @@ describe('encrypted conversations in browsers', () => {
     await createGroup(bob, 'Harbour crew', []);
     await send(bob, OPEN);
     await openFromList(bob, 'Alice Ray');
-    await act(bob, 'not a secret', 'forward');
+    await runMenuAction(bob, 'not a secret', 'forward');
     const sheet = bob.getByRole('dialog');
     await sheet.getByRole('searchbox').fill('Harbour');
     await sheet.locator('.list-row', { hasText: 'Harbour crew' }).click();
@@ -264,7 +264,7 @@ describe('encrypted conversations in browsers', () => {
 
   it('show the operator a message that Alice reports, with proof that Bob sent it', async () => {
     await openFromList(alice, 'Bob Lind');
-    await act(alice, 'not a secret', 'report');
+    await runMenuAction(alice, 'not a secret', 'report');
     await alice.getByLabel('Reason for reporting').fill('He keeps saying so.');
     await alice.getByRole('dialog').getByRole('button', { name: 'Report' }).click();
     await alice.getByText('Report sent to your admin.').waitFor();
@@ -332,7 +332,7 @@ describe('encrypted conversations in browsers', () => {
 });
 
 /** Waits until the account has keys and can receive messages. */
-async function hasKeys(page: Page): Promise<void> {
+async function waitForKeys(page: Page): Promise<void> {
   await openEncryption(page);
   await page.getByRole('button', { name: 'Create a recovery code' }).waitFor();
   await page.keyboard.press('Escape');
@@ -344,7 +344,7 @@ async function openDetails(page: Page): Promise<void> {
 }
 
 /** Performs an action through the message's context menu. */
-async function act(page: Page, text: string, does: string): Promise<void> {
+async function runMenuAction(page: Page, text: string, does: string): Promise<void> {
   await page.locator('.row', { hasText: text }).last().click({ button: 'right' });
   await page.locator(`[data-does="${does}"]`).click();
 }
@@ -354,7 +354,7 @@ async function openEncryption(page: Page): Promise<void> {
   await page.getByRole('button', { name: 'Encryption', exact: true }).click();
 }
 
-async function codeIn(page: Page): Promise<string> {
+async function readCode(page: Page): Promise<string> {
   const groups = page.getByRole('dialog').locator('.grouped span');
   await groups.first().waitFor();
   return (await groups.allInnerTexts()).map((group) => group.trim()).join(' ');

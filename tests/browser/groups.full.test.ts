@@ -18,16 +18,16 @@ import {
 import { createGroup } from './walkthrough-steps.ts';
 
 describe('groups in a browser', () => {
-  const company = new BrowserFixture();
+  const fixture = new BrowserFixture();
   let ana: TestUser;
   let bo: TestUser;
   let link = '';
 
   before(async () => {
-    await company.start();
+    await fixture.start();
     [ana, bo] = await Promise.all([
-      company.createUser('ana', 'Ana Ruiz'),
-      company.createUser('bo', 'Bo Lind'),
+      fixture.createUser('ana', 'Ana Ruiz'),
+      fixture.createUser('bo', 'Bo Lind'),
     ]);
     // Wide enough for the details panel to appear next to the messages.
     for (const { page } of [ana, bo]) await page.setViewportSize({ width: 1400, height: 860 });
@@ -36,7 +36,7 @@ describe('groups in a browser', () => {
     await ana.page.getByRole('button', { name: 'Members and details' }).click();
   });
 
-  after(() => company.stop());
+  after(() => fixture.stop());
 
   const inSheet = (page: Page, name: string): ReturnType<Page['getByRole']> =>
     page.getByRole('dialog').getByRole('button', { name });
@@ -54,7 +54,7 @@ describe('groups in a browser', () => {
     assert.match(link, /\/join\/[\w-]+$/);
     await checkAccessibility(ana.page, 'links');
     await ana.page.keyboard.press('Escape');
-    const page = await (await company.newDevice()).context.newPage();
+    const page = await (await fixture.newDevice()).context.newPage();
     await page.goto(link.replace(/^[^/]+/, ''));
     await page.getByRole('heading', { name: 'Harbour crew' }).waitFor();
     await page.getByText('You’ve been invited to this group. It has 1 member.').waitFor();

@@ -21,11 +21,11 @@ import {
 import { createGroup } from './walkthrough-steps.ts';
 
 describe('link previews and images (R060, R122)', () => {
-  const company = new BrowserFixture();
-  const asked: string[] = [];
+  const fixture = new BrowserFixture();
+  const requested: string[] = [];
   let tide: Buffer = Buffer.alloc(0);
   const site = createServer(({ url = '' }, response) => {
-    asked.push(url);
+    requested.push(url);
     const isPicture = url === '/tide.jpg';
     response.writeHead(200, { 'content-type': isPicture ? 'image/jpeg' : 'text/html' });
     response.end(
@@ -43,9 +43,9 @@ describe('link previews and images (R060, R122)', () => {
     site.listen(0, '127.0.0.1');
     await once(site, 'listening');
     home = `http://127.0.0.1:${(site.address() as AddressInfo).port}`;
-    await company.start();
-    ana = await company.createUser('ana', 'Ana Ruiz');
-    bo = await company.createUser('bo', 'Bo Lind');
+    await fixture.start();
+    ana = await fixture.createUser('ana', 'Ana Ruiz');
+    bo = await fixture.createUser('bo', 'Bo Lind');
     tide = (await createPhoto(ana.page, 'tide', 1200, 630)).buffer;
     await openDirect(ana.page, bo.username);
     await send(ana.page, 'hello');
@@ -53,7 +53,7 @@ describe('link previews and images (R060, R122)', () => {
   });
   after(async () => {
     site.close();
-    await company.stop();
+    await fixture.stop();
   });
 
   const staged = (page: Page): ReturnType<Page['locator']> => page.locator('.staged-card');
@@ -70,7 +70,7 @@ describe('link previews and images (R060, R122)', () => {
       const image = document.querySelector<HTMLImageElement>('.card-picture > img:not(.tiny)');
       return (image?.naturalWidth ?? 0) === 720;
     });
-    assert.deepEqual(asked, ['/today', '/tide.jpg']);
+    assert.deepEqual(requested, ['/today', '/tide.jpg']);
   });
 
   it('sends the link without a preview after the preview is dismissed', async () => {
@@ -97,14 +97,14 @@ describe('link previews and images (R060, R122)', () => {
   });
 
   it('makes no outbound server request for a user who has disabled previews', async () => {
-    const before_ = asked.length;
+    const before_ = requested.length;
     const { page } = ana;
     await page.evaluate(() => localStorage.setItem('parley.cards', 'off'));
     await getComposer(page).fill(`${home}/never`);
     await deliberatePause(1_000, 'the user lingers for longer than the preview debounce');
     await getComposer(page).press('Enter');
     await waitForRows(bo.page, (rows) => rows.at(-1)?.text === `${home}/never`);
-    assert.equal(asked.length, before_);
+    assert.equal(requested.length, before_);
   });
 
   it('sends a photo taken with the camera, and keeps it when its text is edited', async () => {

@@ -39,14 +39,14 @@ import {
 } from './user-actions.ts';
 
 describe('files in a browser (R060, R061)', () => {
-  const company = new BrowserFixture(FULL_DEVICE);
+  const fixture = new BrowserFixture(FULL_DEVICE);
   let ana: TestUser;
   let bo: TestUser;
 
   before(async () => {
-    await company.start();
-    ana = await company.createUser('ana', 'Ana Ruiz');
-    const device = await company.newDevice({
+    await fixture.start();
+    ana = await fixture.createUser('ana', 'Ana Ruiz');
+    const device = await fixture.newDevice({
       viewport: { width: 390, height: 844 },
       hasTouch: true,
       isMobile: true,
@@ -58,7 +58,7 @@ describe('files in a browser (R060, R061)', () => {
     await send(ana.page, 'hello');
     await openFromList(bo.page, 'Ana Ruiz');
   });
-  after(() => company.stop());
+  after(() => fixture.stop());
 
   it('photos arrive downscaled, without camera metadata, and cause no layout shift (web case 37)', async () => {
     const [one, two] = [
@@ -282,7 +282,7 @@ describe('files in a browser (R060, R061)', () => {
   });
 
   it('an image that the recipient’s browser cannot decode can be downloaded', async () => {
-    const caller = await logIn(company.server.url, bo.username);
+    const caller = await logIn(fixture.server.url, bo.username);
     const mediaId = await new MediaClient(caller, caller.token, caller.userId).upload(
       heicWithGps(),
       {
@@ -290,7 +290,7 @@ describe('files in a browser (R060, R061)', () => {
       },
     );
     const attachments = [{ mediaId, name: 'renamed.jpg', mimeType: 'image/jpeg' }];
-    const { userId } = await logIn(company.server.url, ana.username);
+    const { userId } = await logIn(fixture.server.url, ana.username);
     await sendMessage(caller, `direct:${userId}`, { attachments });
     await ana.page.locator('.document', { hasText: 'renamed.jpg' }).waitFor();
   });
@@ -310,7 +310,7 @@ describe('files in a browser (R060, R061)', () => {
   });
 
   it('a chat with 500 images scrolls without changing height', async () => {
-    const caller = await logIn(company.server.url, ana.username);
+    const caller = await logIn(fixture.server.url, ana.username);
     const sender = new MediaClient(caller, caller.token, caller.userId);
     const { buffer, mimeType } = await createPhoto(ana.page, 'many.jpg');
     const mediaId = await sender.upload(buffer, { mimeType });
@@ -327,7 +327,7 @@ describe('files in a browser (R060, R061)', () => {
       const notes = window as unknown as { heights: Map<string, number>; changed: string[] };
       notes.heights = new Map();
       notes.changed = [];
-      const look = (): void => {
+      const scanRows = (): void => {
         for (const row of document.querySelectorAll<HTMLElement>('.row[data-sequence]')) {
           const { sequence = '' } = row.dataset;
           const bubble = row.querySelector('.bubble')?.getBoundingClientRect().height ?? 0;
@@ -336,9 +336,9 @@ describe('files in a browser (R060, R061)', () => {
             notes.changed.push(`${sequence}: ${known} → ${bubble}`);
           notes.heights.set(sequence, bubble);
         }
-        requestAnimationFrame(look);
+        requestAnimationFrame(scanRows);
       };
-      look();
+      scanRows();
     });
     await page.locator('.scroll').hover();
     while ((await page.locator('.row[data-sequence="1"]').count()) === 0) {

@@ -29,18 +29,18 @@ import {
 } from './user-actions.ts';
 
 describe('chatting in a browser', () => {
-  const company = new BrowserFixture();
-  const { server } = company;
+  const fixture = new BrowserFixture();
+  const { server } = fixture;
   let ana: TestUser;
   let bo: TestUser;
 
   before(async () => {
-    await company.start();
-    ana = await company.createUser('ana', 'Ana Ruiz');
-    bo = await company.createUser('bo', 'Bo Lind');
+    await fixture.start();
+    ana = await fixture.createUser('ana', 'Ana Ruiz');
+    bo = await fixture.createUser('bo', 'Bo Lind');
   });
 
-  after(() => company.stop());
+  after(() => fixture.stop());
 
   it('shows the unread count in the list and the title, and clears it once read', async () => {
     await openDirect(ana.page, bo.username);
@@ -78,7 +78,7 @@ describe('chatting in a browser', () => {
       'the user looks at the last row for long enough to mark it as read',
     );
     await getComposer(bo.page).press('Escape');
-    await markUnread(await logIn(server.url, bo.username), await openId(ana.page));
+    await markUnread(await logIn(server.url, bo.username), await getOpenId(ana.page));
     const badge = bo.page.locator('.list-row .badge');
     await badge.waitFor();
     await openFromList(bo.page, 'Ana Ruiz');
@@ -87,7 +87,7 @@ describe('chatting in a browser', () => {
 
   it('opens at the unread line, with the following messages, on a device with nothing cached', async () => {
     const readerName = uniqueUsername('reader');
-    const device = await company.newDevice();
+    const device = await fixture.newDevice();
     const page = await signUp(device, readerName, 'Rea Der');
     await openDirect(page, ana.username);
     await send(page, 'first of all');
@@ -99,7 +99,7 @@ describe('chatting in a browser', () => {
     const unread = Array.from({ length: 40 }, (_, i) => `unread ${i}`);
     await sendTexts(anas, `direct:${reader.userId}`, unread);
 
-    const other = await company.newDevice();
+    const other = await fixture.newDevice();
     const fresh = await signIn(other, readerName);
     await openFromList(fresh, 'Ana Ruiz');
     await fresh.waitForFunction(() => {
@@ -183,19 +183,19 @@ describe('chatting in a browser', () => {
     await ana.page.mouse.move(700, 400);
     await ana.page.mouse.wheel(0, -1_500);
     await ana.page.locator('.jump').waitFor();
-    let before = await firstInView(ana.page);
+    let before = await getFirstVisible(ana.page);
     const hasStopped = async (): Promise<boolean> => {
       const previous = before;
       await ana.page.evaluate(async () => {
         for (let i = 0; i < 15; i++) await new Promise(requestAnimationFrame);
       });
-      before = await firstInView(ana.page);
+      before = await getFirstVisible(ana.page);
       return JSON.stringify(before) === JSON.stringify(previous);
     };
     await waitFor(hasStopped, 'scrolling to stop');
     await sendTexts(script, direct, numbered('after', 50));
     await ana.page.locator('[data-below="50"]').waitFor();
-    assert.deepEqual(await firstInView(ana.page), before);
+    assert.deepEqual(await getFirstVisible(ana.page), before);
     assert.equal((await readTexts(ana.page)).includes('after 0'), false);
     await ana.page.locator('.jump').click();
     await waitForRows(ana.page, (rows) => rows.at(-1)?.text === 'after 49');
@@ -203,7 +203,7 @@ describe('chatting in a browser', () => {
   });
 
   it('loads older pages when scrolling back, and keeps at most 120 rows in the page', async () => {
-    const most = await wheelUpTo(ana.page, 'one, corrected');
+    const most = await scrollUpTo(ana.page, 'one, corrected');
     assert.ok(most <= 120, `${most} rows`);
     await send(ana.page, 'back at the end');
     await waitForRows(
@@ -213,7 +213,7 @@ describe('chatting in a browser', () => {
   });
 
   it('reports an edit of an unloaded row and keeps the text, then saves it once the row is loaded', async () => {
-    await wheelUpTo(ana.page, 'one, corrected');
+    await scrollUpTo(ana.page, 'one, corrected');
     // Use the keyboard, because a click target would still be moving while older pages load.
     await ana.page.locator('.row.mine', { hasText: 'one, corrected' }).press('e');
     await getComposer(ana.page).fill('one, at last');
@@ -225,7 +225,7 @@ describe('chatting in a browser', () => {
     await ana.page.getByRole('button', { name: 'Save' }).click();
     await ana.page.getByText('This message isn’t loaded yet.').waitFor();
     assert.equal(await getComposer(ana.page).inputValue(), 'one, at last');
-    await wheelUpTo(ana.page, 'one, corrected');
+    await scrollUpTo(ana.page, 'one, corrected');
     await ana.page.getByRole('button', { name: 'Save' }).click();
     await waitForRows(ana.page, (now) => now.some((row) => row.text === 'one, at last'));
     assert.equal(await ana.page.getByText('This message isn’t loaded yet.').count(), 0);
@@ -242,7 +242,7 @@ describe('chatting in a browser', () => {
     await ana.page.getByRole('menuitem', { name: 'Edit' }).click();
     await getComposer(ana.page).fill('edited too late');
     await ana.page.getByRole('button', { name: 'Save' }).click();
-    await deleteMessage(script, await openId(ana.page), sequence);
+    await deleteMessage(script, await getOpenId(ana.page), sequence);
     await goOnline(ana.device);
     const row = ana.page.locator(`[data-key="${key}"]`);
     await row.locator('.tick-failed').waitFor();
@@ -256,7 +256,7 @@ describe('chatting in a browser', () => {
 
   it('marks rows as read while more keep arriving', async () => {
     const script = await logIn(server.url, ana.username);
-    const id = await openId(ana.page);
+    const id = await getOpenId(ana.page);
     await openFromList(bo.page, 'Ana Ruiz');
     await send(ana.page, 'flow begins');
     await waitForRows(ana.page, (now) => now.at(-1)?.text === 'flow begins' && areSettled(now));
@@ -285,7 +285,7 @@ describe('chatting in a browser', () => {
         { childList: true, subtree: true, characterData: true },
       );
     });
-    const told = (): Promise<number> =>
+    const countAnnouncements = (): Promise<number> =>
       ana.page.evaluate(
         () =>
           (window as unknown as { told: string[] }).told.filter((text) => text === 'Bo Lind: Yes.')
@@ -293,8 +293,8 @@ describe('chatting in a browser', () => {
       );
     for (const count of [1, 2]) {
       await send(bo.page, 'Yes.');
-      await waitFor(async () => (await told()) >= count);
-      assert.equal(await told(), count);
+      await waitFor(async () => (await countAnnouncements()) >= count);
+      assert.equal(await countAnnouncements(), count);
     }
   });
 
@@ -348,8 +348,8 @@ describe('chatting in a browser', () => {
   });
 
   it('finds an old message by one of its words and jumps to it on a click', async () => {
-    const person = await company.createUser('finder', 'Finn Der');
-    const caller = await logIn(server.url, person.username);
+    const user = await fixture.createUser('finder', 'Finn Der');
+    const caller = await logIn(server.url, user.username);
     const direct = `direct:${(await logIn(server.url, bo.username)).userId}`;
     await sendTexts(caller, direct, ['the Känguru hops']);
     const noise = Array.from({ length: 150 }, (_, i) => `noise ${i}`);
@@ -359,15 +359,15 @@ describe('chatting in a browser', () => {
     const isIndexed = async (): Promise<boolean> =>
       JSON.stringify(await call(search, undefined, caller.token)).includes('Känguru');
     await waitFor(isIndexed, 'the message in the index');
-    await find(person.page, 'kangu');
-    const found = person.page.locator('[data-found]');
+    await find(user.page, 'kangu');
+    const found = user.page.locator('[data-found]');
     await found.locator('mark', { hasText: 'Känguru' }).waitFor();
-    const note = person.page.locator('.list-note');
+    const note = user.page.locator('.list-note');
     assert.equal(await note.textContent(), '', 'it does not say that nothing was found');
     await found.click();
-    const row = person.page.locator('[data-sequence]', { hasText: 'Känguru' });
+    const row = user.page.locator('[data-sequence]', { hasText: 'Känguru' });
     await row.waitFor();
-    await person.page.waitForFunction(() => {
+    await user.page.waitForFunction(() => {
       const shown = [...document.querySelectorAll('[data-sequence]')].find((one) =>
         one.textContent.includes('Känguru'),
       );
@@ -378,13 +378,13 @@ describe('chatting in a browser', () => {
 });
 
 /** Returns the ID of the open conversation. */
-async function openId(page: Page): Promise<string> {
+async function getOpenId(page: Page): Promise<string> {
   const open = page.locator('.list-row[aria-current="true"]');
   return (await open.getAttribute('data-conversation')) ?? '';
 }
 
 /** Scrolls up until a row appears. Returns the largest number of rows rendered along the way. */
-async function wheelUpTo(page: Page, text: string): Promise<number> {
+async function scrollUpTo(page: Page, text: string): Promise<number> {
   await page.mouse.move(700, 400);
   let most = 0;
   for (let i = 0; i < 80 && !(await readTexts(page)).includes(text); i++) {
@@ -396,7 +396,7 @@ async function wheelUpTo(page: Page, text: string): Promise<number> {
   return most;
 }
 
-async function firstInView(page: Page): Promise<string> {
+async function getFirstVisible(page: Page): Promise<string> {
   return page.evaluate(() => {
     const top = document.querySelector('.scroll')?.getBoundingClientRect().top ?? 0;
     const row = [...document.querySelectorAll<HTMLElement>('[data-key]')].find(

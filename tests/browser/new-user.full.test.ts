@@ -16,23 +16,23 @@ import {
 } from './user-actions.ts';
 
 describe('a new user’s first day in a browser', () => {
-  const company = new BrowserFixture();
+  const fixture = new BrowserFixture();
   let ana: TestUser;
   let bo: TestUser;
 
   before(async () => {
-    await company.start();
-    ana = await company.createUser('ana', 'Ana Ruiz');
-    bo = await company.createUser('bo', 'Bo Lind');
+    await fixture.start();
+    ana = await fixture.createUser('ana', 'Ana Ruiz');
+    bo = await fixture.createUser('bo', 'Bo Lind');
     await openDirect(ana.page, bo.username);
     await send(ana.page, 'are you there?');
   });
 
-  after(() => company.stop());
+  after(() => fixture.stop());
 
   it('shows new users to a user who is waiting alone', async () => {
-    const early = await company.createUser('early', 'Eve Early');
-    const late = await company.createUser('aa.late', 'Lou Late');
+    const early = await fixture.createUser('early', 'Eve Early');
+    const late = await fixture.createUser('aa.late', 'Lou Late');
     await early.page.locator('.welcome .person:visible', { hasText: late.username }).waitFor();
   });
 
@@ -47,17 +47,17 @@ describe('a new user’s first day in a browser', () => {
   });
 
   it('keeps focus for typing a group’s second member, and explains why a button is disabled', async () => {
-    const cy = await company.createUser('cy', 'Cy Dahl');
+    const cy = await fixture.createUser('cy', 'Cy Dahl');
     const { page } = ana;
     await page.getByRole('button', { name: 'New conversation' }).first().click();
-    const people = page.getByRole('searchbox', { name: 'People', exact: true });
+    const users = page.getByRole('searchbox', { name: 'People', exact: true });
     // On a small server, all users are listed before anything is typed.
     await page.locator('.person.pick', { hasText: cy.username }).waitFor();
     for (const [i, { username }] of [bo, cy].entries()) {
       await page.keyboard.type(username);
       await page.keyboard.press('Enter');
       await page.locator('.picked button').nth(i).waitFor();
-      assert.equal(await people.inputValue(), '');
+      assert.equal(await users.inputValue(), '');
     }
     await page.getByText('Enter a group name.').waitFor();
     await page.keyboard.press('Enter');
@@ -68,7 +68,7 @@ describe('a new user’s first day in a browser', () => {
   });
 
   it('asks an imported user for a password, but not for the name that they already have', async () => {
-    const { context } = await company.newDevice();
+    const { context } = await fixture.newDevice();
     const page = await context.newPage();
     await page.goto('/?invite=aaaaaaaaaaaaaaaa&username=ana.maria');
     await page.getByText('Your messages are already here. Choose a password.').waitFor();
@@ -94,7 +94,7 @@ describe('a new user’s first day in a browser', () => {
   });
 
   it('explains the fix when a proxy hides the Host header or blocks live connections', async () => {
-    const device = await company.newDevice();
+    const device = await fixture.newDevice();
     device.proxy.rewriteHost();
     const page = await device.context.newPage();
     await page.goto('/');

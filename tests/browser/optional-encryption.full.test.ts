@@ -18,18 +18,18 @@ import {
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
 
 describe('optional encryption in browsers', () => {
-  const company = new BrowserFixture();
-  before(() => company.start());
-  after(() => company.stop());
+  const fixture = new BrowserFixture();
+  before(() => fixture.start());
+  after(() => fixture.stop());
 
   it('stays out of the way until a member turns it on, and a QR code links a device', async () => {
     const [alice, bob] = [
-      await company.createUser('alice', 'Alice Ray'),
-      await company.createUser('bob', 'Bob Lind'),
+      await fixture.createUser('alice', 'Alice Ray'),
+      await fixture.createUser('bob', 'Bob Lind'),
     ];
     const sent: string[] = [];
     const newPhone = async (username: string): Promise<Page> => {
-      const device = await company.newDevice(PHONE);
+      const device = await fixture.newDevice(PHONE);
       device.context.on('request', (request) => sent.push(request.url(), request.postData() ?? ''));
       device.context.on('page', (page) =>
         page.on('websocket', (socket) =>
@@ -61,7 +61,7 @@ describe('optional encryption in browsers', () => {
     await send(alice.page, 'secret');
     await openFromList(bob.page, 'Alice Ray');
     await bob.page.getByText('Alice Ray turned on end-to-end encryption').waitFor();
-    await readsBoth(bob.page);
+    await assertBothReadable(bob.page);
     await find(alice.page, 'secret');
     await alice.page.locator('[data-found]').waitFor();
     await alice.page.getByText('Your search terms are still sent to the server').waitFor();
@@ -69,7 +69,7 @@ describe('optional encryption in browsers', () => {
 
     // The phone shows a QR code. The laptop prompts the user, and the test opens the link there as a camera app would.
     await phone.getByRole('button', { name: 'Link this device' }).click();
-    const link = await scan(phone);
+    const link = await scanQrCode(phone);
     await checkAccessibility(phone, 'linking this device');
     await bob.page.evaluate(() => dispatchEvent(new Event('focus')));
     await bob.page.getByText('A browser wants access to your encrypted chats.').waitFor();
@@ -80,19 +80,19 @@ describe('optional encryption in browsers', () => {
     await bob.page.keyboard.press('Escape');
     await bob.page.goto(`/${link.hash}`);
     await approve(bob.page);
-    await readsBoth(phone);
+    await assertBothReadable(phone);
 
     // The other direction: the laptop shows a QR code, and a new phone opens its link.
     await openSettings(alice.page);
     await alice.page.getByRole('button', { name: 'Link a device' }).click();
-    const invitation = await scan(alice.page);
+    const invitation = await scanQrCode(alice.page);
     const second = await newPhone(alice.username);
     await second.goto(`/${invitation.hash}`);
     await second.getByRole('button', { name: 'Continue' }).click();
     await approve(alice.page);
     await second.getByText('You can now read your encrypted messages on this device.').waitFor();
     await openFromList(second, 'Bob Lind');
-    await readsBoth(second);
+    await assertBothReadable(second);
 
     for (const { hash } of [link, invitation])
       assert.ok(!sent.join().includes(hash.slice(hash.lastIndexOf('/') + 1)));
@@ -112,7 +112,7 @@ async function approve(page: Page): Promise<void> {
   await page.getByText('Device linked.').waitFor();
 }
 
-async function readsBoth(page: Page): Promise<void> {
+async function assertBothReadable(page: Page): Promise<void> {
   await waitForRows(page, (rows) => rows.map(({ text }) => text).join() === 'before,secret');
   const marked = page.locator('article', { has: page.getByTitle('not end-to-end encrypted') });
   await marked.filter({ hasText: 'before' }).waitFor();
@@ -120,6 +120,6 @@ async function readsBoth(page: Page): Promise<void> {
 }
 
 /** Returns the link encoded in the page's QR code. */
-async function scan(page: Page): Promise<URL> {
+async function scanQrCode(page: Page): Promise<URL> {
   return new URL((await page.locator('.link-qr[data-link]').getAttribute('data-link')) ?? '');
 }

@@ -32,23 +32,23 @@ const HOUR = 3_600_000;
 const TOKEN_MS = 8_000;
 
 describe('outages in a browser', () => {
-  const company = new BrowserFixture();
-  const { server } = company;
+  const fixture = new BrowserFixture();
+  const { server } = fixture;
   const impatient = new RunningServer({ PARLEY_ACCESS_TOKEN_TTL_MS: String(TOKEN_MS) });
 
   before(async () => {
-    await Promise.all([company.start(), impatient.start()]);
+    await Promise.all([fixture.start(), impatient.start()]);
   });
 
-  afterEach(() => company.closeDevices());
+  afterEach(() => fixture.closeDevices());
 
   after(async () => {
-    await company.stop();
+    await fixture.stop();
     await impatient.stop();
   });
 
   it('all 50 sends arrive once, in order and without failures when the server is killed midway (case 5)', async () => {
-    const [ana, bo] = [await company.newDevice(), await company.newDevice()];
+    const [ana, bo] = [await fixture.newDevice(), await fixture.newDevice()];
     const [anaName, boName] = [uniqueUsername('ana'), uniqueUsername('bo')];
     const anaPage = await signUp(ana, anaName);
     const boPage = await signUp(bo, boName);
@@ -79,7 +79,7 @@ describe('outages in a browser', () => {
   });
 
   it('a message queued for 24 hours fails with Retry, and Retry sends one copy (case 7)', async () => {
-    const [ana, bo] = [await company.newDevice(), await company.newDevice()];
+    const [ana, bo] = [await fixture.newDevice(), await fixture.newDevice()];
     const boName = uniqueUsername('bo');
     await ana.context.clock.install();
     const boPage = await signUp(bo, boName);
@@ -106,7 +106,7 @@ describe('outages in a browser', () => {
   });
 
   it('an edit queued for 24 hours shows that on its row, and Retry applies it', async () => {
-    const [ana, bo] = [await company.newDevice(), await company.newDevice()];
+    const [ana, bo] = [await fixture.newDevice(), await fixture.newDevice()];
     const boName = uniqueUsername('bo');
     await ana.context.clock.install();
     const boPage = await signUp(bo, boName);
@@ -133,8 +133,8 @@ describe('outages in a browser', () => {
 
   it('short-lived tokens cause one refresh per expiry, no sign-in and no missed messages (case 10)', async () => {
     const [ana, bo] = [
-      await company.newDevice({}, impatient),
-      await company.newDevice({}, impatient),
+      await fixture.newDevice({}, impatient),
+      await fixture.newDevice({}, impatient),
     ];
     const [anaName, boName] = [uniqueUsername('ana'), uniqueUsername('bo')];
     const anaPage = await signUp(ana, anaName, 'Ana Brief');
@@ -161,9 +161,9 @@ describe('outages in a browser', () => {
 
   it('the draft and outbox survive when the same user signs in after a revoked session (case 11)', async () => {
     const [ana, other, bo] = [
-      await company.newDevice(),
-      await company.newDevice(),
-      await company.newDevice(),
+      await fixture.newDevice(),
+      await fixture.newDevice(),
+      await fixture.newDevice(),
     ];
     const [anaName, boName] = [uniqueUsername('ana'), uniqueUsername('bo')];
     await signUp(bo, boName);
@@ -175,11 +175,11 @@ describe('outages in a browser', () => {
     await send(anaPage, 'waiting');
     await getComposer(anaPage).fill('half a thought');
     await waitForDraft(anaPage, 'half a thought');
-    assert.match(await cachedData(anaPage), /"first"/);
+    assert.match(await dumpCache(anaPage), /"first"/);
     await revokeOthers(await signIn(other, anaName));
     await goOnline(ana);
     await anaPage.getByRole('heading', { name: 'Sign in to Parley' }).waitFor();
-    assert.doesNotMatch(await cachedData(anaPage), new RegExp(`"first"|${boName}`));
+    assert.doesNotMatch(await dumpCache(anaPage), new RegExp(`"first"|${boName}`));
     await signIn(ana, anaName, anaPage);
     await openFromList(anaPage, boName);
     await waitForRows(anaPage, (rows) => rows.length === 2 && areSettled(rows));
@@ -189,9 +189,9 @@ describe('outages in a browser', () => {
 
   it('clocks two hours ahead and a day behind still show one order and the server’s times (case 12)', async () => {
     const [ahead, behind, right] = [
-      await company.newDevice(),
-      await company.newDevice(),
-      await company.newDevice(),
+      await fixture.newDevice(),
+      await fixture.newDevice(),
+      await fixture.newDevice(),
     ];
     await ahead.context.clock.install({ time: Date.now() + 2 * HOUR });
     await behind.context.clock.install({ time: Date.now() - 24 * HOUR });
@@ -222,8 +222,8 @@ describe('outages in a browser', () => {
 
   it('a tab killed on Enter leaves the text in the draft or the outbox, never both or neither (case 9)', async () => {
     const [ana, bo] = [
-      await company.createUser('ana', 'Ana Ruiz'),
-      await company.createUser('bo', 'Bo Lind'),
+      await fixture.createUser('ana', 'Ana Ruiz'),
+      await fixture.createUser('bo', 'Bo Lind'),
     ];
     await openDirect(ana.page, bo.username);
     await openDirect(bo.page, ana.username);
@@ -234,7 +234,7 @@ describe('outages in a browser', () => {
       await page.goto(`/${await ana.page.evaluate(() => location.hash)}`);
       await getComposer(page).fill(text);
       await waitForDraft(page, text);
-      await crashAtEnter(page, delayMs);
+      await crashOnEnter(page, delayMs);
       const next = await ana.device.context.newPage();
       await next.goto(`/${await ana.page.evaluate(() => location.hash)}`);
       await getComposer(next).waitFor();
@@ -269,7 +269,7 @@ describe('outages in a browser', () => {
   });
 });
 
-async function crashAtEnter(page: Page, delayMs: number): Promise<void> {
+async function crashOnEnter(page: Page, delayMs: number): Promise<void> {
   const devtools = await page.context().newCDPSession(page);
   const crashed = new Promise<void>((done) => page.once('crash', () => done()));
   await page.evaluate(() => {
@@ -286,7 +286,7 @@ async function crashAtEnter(page: Page, delayMs: number): Promise<void> {
 }
 
 /** All tables of the IndexedDB cache, as JSON. */
-function cachedData(page: Page): Promise<string> {
+function dumpCache(page: Page): Promise<string> {
   return page.evaluate(async () => {
     const done = <T>(request: IDBRequest<T>): Promise<T> =>
       new Promise((resolve, reject) => {

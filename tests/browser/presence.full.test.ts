@@ -8,20 +8,20 @@ import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import { openFromList, openDirect, pageErrors, send } from './user-actions.ts';
 
 describe('presence in a browser (R050, R051, R053)', () => {
-  const company = new BrowserFixture();
+  const fixture = new BrowserFixture();
   let ana: TestUser;
   let bo: TestUser;
 
   before(async () => {
-    await company.start();
-    ana = await company.createUser('ana', 'Ana Ruiz');
-    bo = await company.createUser('bo', 'Bo Lind');
+    await fixture.start();
+    ana = await fixture.createUser('ana', 'Ana Ruiz');
+    bo = await fixture.createUser('bo', 'Bo Lind');
     await openDirect(ana.page, bo.username);
     await send(ana.page, 'hello');
     await openFromList(bo.page, 'Ana Ruiz');
   });
 
-  after(() => company.stop());
+  after(() => fixture.stop());
 
   const under = (page: Page, text: string | RegExp): Promise<void> =>
     page.locator('.head .under', { hasText: text }).waitFor();

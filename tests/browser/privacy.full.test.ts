@@ -15,22 +15,22 @@ import { openFromList, openDirect, pageErrors, PASSWORD, send } from './user-act
 import { createGroup } from './walkthrough-steps.ts';
 
 describe('privacy', () => {
-  const company = new BrowserFixture();
+  const fixture = new BrowserFixture();
   let ana: TestUser;
   let bo: TestUser;
 
   before(async () => {
-    await company.start();
+    await fixture.start();
     [ana, bo] = await Promise.all([
-      company.createUser('ana', 'Ana Ruiz'),
-      company.createUser('bo', 'Bo Lind'),
+      fixture.createUser('ana', 'Ana Ruiz'),
+      fixture.createUser('bo', 'Bo Lind'),
     ]);
     await openDirect(ana.page, bo.username);
     await send(ana.page, 'hello');
     await openFromList(bo.page, 'Ana Ruiz');
   });
 
-  after(() => company.stop());
+  after(() => fixture.stop());
 
   it('retains a group’s messages for as long as its owner chooses', async () => {
     const { page } = bo;

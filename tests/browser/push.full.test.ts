@@ -14,13 +14,13 @@ import { logIn, sendMessage } from './api.ts';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import { FULL_DEVICE, openFromList, openDirect, pageErrors, send } from './user-actions.ts';
 
-interface Shown {
+interface ShownNotification {
   readonly title: string;
   readonly body: string;
 }
 
 describe('a browser whose pages are closed', () => {
-  const company = new BrowserFixture(FULL_DEVICE);
+  const fixture = new BrowserFixture(FULL_DEVICE);
   const service = new FakeWebPush();
   let ana: TestUser;
   let bo: TestUser;
@@ -31,16 +31,16 @@ describe('a browser whose pages are closed', () => {
 
   before(async () => {
     await service.start();
-    await company.start();
-    ana = await company.createUser('ana', 'Ana Ruiz');
-    bo = await company.createUser('bo', 'Bo Lind');
+    await fixture.start();
+    ana = await fixture.createUser('ana', 'Ana Ruiz');
+    bo = await fixture.createUser('bo', 'Bo Lind');
     await openDirect(ana.page, bo.username);
     await send(ana.page, 'hello');
     await openFromList(bo.page, 'Ana Ruiz');
   });
 
   after(async () => {
-    await company.stop();
+    await fixture.stop();
     await service.stop();
   });
 
@@ -50,7 +50,7 @@ describe('a browser whose pages are closed', () => {
     const data = JSON.stringify(payload);
     await debug.send('ServiceWorker.deliverPushMessage', { origin, registrationId, data });
   };
-  const shown = (): Promise<readonly Shown[]> =>
+  const shown = (): Promise<readonly ShownNotification[]> =>
     worker.evaluate(async () => {
       const { registration } = globalThis as unknown as {
         registration: { getNotifications(): Promise<Notification[]> };
@@ -85,9 +85,9 @@ describe('a browser whose pages are closed', () => {
     await debug.send('ServiceWorker.enable');
     // Wait until now to grant the permission, because the page subscribes automatically as soon as it has permission.
     await device.context.grantPermissions(['notifications']);
-    const caller = await logIn(company.server.url, bo.username);
+    const caller = await logIn(fixture.server.url, bo.username);
     const hasPush = async (): Promise<boolean> => {
-      const answer = await fetch(`${company.server.url}/v1/devices`, {
+      const answer = await fetch(`${fixture.server.url}/v1/devices`, {
         headers: { authorization: `Bearer ${caller.token}` },
       });
       const { devices } = (await answer.json()) as { devices: { push?: object }[] };
@@ -112,8 +112,8 @@ describe('a browser whose pages are closed', () => {
     await debug.send('ServiceWorker.enable');
     const { origin } = new URL(page.url());
     await page.close();
-    const caller = await logIn(company.server.url, ana.username);
-    const { userId } = await logIn(company.server.url, bo.username);
+    const caller = await logIn(fixture.server.url, ana.username);
+    const { userId } = await logIn(fixture.server.url, bo.username);
     for (const body of ['are you there?', 'call me']) {
       const count = service.taken.length;
       await sendMessage(caller, `direct:${userId}`, { text: { body } });

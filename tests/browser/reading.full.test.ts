@@ -24,21 +24,21 @@ import {
 } from './user-actions.ts';
 
 describe('reading in a browser', () => {
-  const company = new BrowserFixture();
-  const { server } = company;
+  const fixture = new BrowserFixture();
+  const { server } = fixture;
   let ana: TestUser;
   let bo: TestUser;
 
   before(async () => {
-    await company.start();
+    await fixture.start();
     // U+202E reverses the text that follows it. The effect must not extend beyond the name.
-    ana = await company.createUser('ana', 'Ana \u202Ezi\u202C Ruiz');
-    bo = await company.createUser('bo', 'Bo Lind');
+    ana = await fixture.createUser('ana', 'Ana \u202Ezi\u202C Ruiz');
+    bo = await fixture.createUser('bo', 'Bo Lind');
     await openDirect(ana.page, bo.username);
     await openDirect(bo.page, ana.username);
   });
 
-  after(() => company.stop());
+  after(() => fixture.stop());
 
   it('does not scroll horizontally for a 300-letter word at 320 px (case 33)', async () => {
     await bo.page.setViewportSize({ width: 320, height: 640 });
@@ -56,7 +56,7 @@ describe('reading in a browser', () => {
   it('truncates 100-letter names at 320 px in rows, lists and dialogs, keeping the content visible', async () => {
     const name =
       'Cyrus the Cartographer of all Northern Isles and of what lies beyond them '.repeat(2);
-    const device = await company.newDevice();
+    const device = await fixture.newDevice();
     const longName = uniqueUsername('long');
     const page = await signUp(device, longName, name.slice(0, 100));
     await bo.page.setViewportSize({ width: 320, height: 640 });
@@ -64,17 +64,17 @@ describe('reading in a browser', () => {
     await bo.page.getByRole('button', { name: 'New conversation' }).first().click();
     await bo.page.getByRole('searchbox', { name: 'People', exact: true }).fill(longName);
     await bo.page.locator('.person.pick').first().click();
-    assert.deepEqual(await outOfView(bo.page), [], 'picked');
+    assert.deepEqual(await findOverflowing(bo.page), [], 'picked');
     await bo.page.getByLabel(/^Group name/).fill('Long names');
     await bo.page.getByRole('button', { name: /^Create group \(/ }).click();
     await send(bo.page, 'who is here?');
     await openFromList(page, 'Long names');
     await send(page, 'בסדר');
     await waitForRows(bo.page, (rows) => rows.at(-1)?.text === 'בסדר');
-    assert.deepEqual(await outOfView(bo.page), [], 'rows');
+    assert.deepEqual(await findOverflowing(bo.page), [], 'rows');
     await bo.page.getByRole('button', { name: 'Members and details' }).click();
     await bo.page.locator('[data-member]').nth(1).waitFor();
-    assert.deepEqual(await outOfView(bo.page), [], 'members');
+    assert.deepEqual(await findOverflowing(bo.page), [], 'members');
     await bo.page.keyboard.press('Escape');
     await bo.page.setViewportSize({ width: 1200, height: 800 });
     await openFromList(bo.page, 'Ruiz');
@@ -130,7 +130,7 @@ describe('reading in a browser', () => {
 
   it('offers Retry in place when history fails to load, and loads it on Retry (case 44)', async () => {
     const readerName = uniqueUsername('reader');
-    const first = await company.newDevice();
+    const first = await fixture.newDevice();
     await signUp(first, readerName);
     await closeDevice(first);
     const reader = await logIn(server.url, readerName);
@@ -138,23 +138,23 @@ describe('reading in a browser', () => {
     const old = Array.from({ length: 300 }, (_, i) => `old ${i}`);
     await sendTexts(reader, `direct:${anas.userId}`, old);
 
-    const device = await company.newDevice();
+    const device = await fixture.newDevice();
     const page = await signIn(device, readerName);
     await openFromList(page, 'Ruiz');
     await waitForRows(page, (rows) => rows.at(-1)?.text === 'old 299');
     device.proxy.disconnect();
     const failure = page.getByText('Couldn’t load older messages.');
-    await wheelUpUntil(page, async () => (await failure.count()) > 0);
+    await scrollUpUntil(page, async () => (await failure.count()) > 0);
     // Click before the network is back, because a new connection retries automatically and removes the button.
     await page.locator('.edge').getByRole('button', { name: 'Retry' }).dispatchEvent('click');
     await goOnline(device);
     await failure.waitFor({ state: 'detached' });
-    await wheelUpUntil(page, async () => (await readTexts(page)).includes('old 0'));
+    await scrollUpUntil(page, async () => (await readTexts(page)).includes('old 0'));
     await closeDevice(device);
   });
 
   it('closes the chat for a user removed while typing, keeps the text to copy, and shows no later rows (case 42)', async () => {
-    await makeGroup(ana.page, 'Crew', bo.username);
+    await createGroup(ana.page, 'Crew', bo.username);
     await openFromList(bo.page, 'Crew');
     await getComposer(bo.page).fill('half a sentence');
     await ana.page.getByRole('button', { name: 'Members and details' }).click();
@@ -214,7 +214,7 @@ describe('reading in a browser', () => {
 });
 
 /** Returns the elements that overflow the window horizontally, where the user cannot scroll to them. */
-function outOfView(page: Page): Promise<string[]> {
+function findOverflowing(page: Page): Promise<string[]> {
   return page.evaluate(async () => {
     // Use allSettled, because `finished` rejects if an animation is canceled, for example when the pointer leaves a
     // button.
@@ -231,7 +231,7 @@ function outOfView(page: Page): Promise<string[]> {
 
 const WHEELS_MAX = 500;
 
-async function wheelUpUntil(page: Page, isSo: () => Promise<boolean>): Promise<void> {
+async function scrollUpUntil(page: Page, isSo: () => Promise<boolean>): Promise<void> {
   await page.mouse.move(700, 400);
   for (let i = 0; i < WHEELS_MAX; i++) {
     if (await isSo()) return;
@@ -241,7 +241,7 @@ async function wheelUpUntil(page: Page, isSo: () => Promise<boolean>): Promise<v
   assert.fail(`never so: ${(await readTexts(page)).slice(0, 5).join(', ')}`);
 }
 
-async function makeGroup(page: Page, name: string, member: string): Promise<void> {
+async function createGroup(page: Page, name: string, member: string): Promise<void> {
   await page.getByRole('button', { name: 'New conversation' }).first().click();
   await page.getByRole('searchbox', { name: 'People', exact: true }).fill(member);
   await page.locator('.person.pick').first().click();

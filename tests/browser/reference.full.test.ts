@@ -11,22 +11,22 @@ import { uniqueUsername } from './user-actions.ts';
 const PASSWORD = 'correct horse battery';
 
 describe('the API reference page', () => {
-  const company = new BrowserFixture();
+  const fixture = new BrowserFixture();
   const username = uniqueUsername('ana');
 
   before(async () => {
-    await company.start();
+    await fixture.start();
     const body = { username, password: PASSWORD };
-    assert.equal((await call(company.server.url, 'POST', '/signup', { body })).status, 201);
+    assert.equal((await call(fixture.server.url, 'POST', '/signup', { body })).status, 201);
   });
-  after(() => company.stop());
+  after(() => fixture.stop());
 
   it('runs a call as the signed-in user, including on a phone, without violating the policy', async () => {
-    const { context } = await company.newDevice({ viewport: { width: 390, height: 844 } });
+    const { context } = await fixture.newDevice({ viewport: { width: 390, height: 844 } });
     const page = await context.newPage();
     const complaints: string[] = [];
-    page.on('console', (said) => {
-      if (said.type() === 'error') complaints.push(said.text());
+    page.on('console', (message) => {
+      if (message.type() === 'error') complaints.push(message.text());
     });
     page.on('pageerror', (error) => complaints.push(error.message));
     await page.goto('/v1/docs#Users.Get');

@@ -66,7 +66,7 @@ export class RunningServer {
       stream?.setEncoding('utf8').on('data', (chunk: string) => {
         this.#log = (this.#log + chunk).slice(-LOG_KEPT);
       });
-    this.#url = await readyUrl(child);
+    this.#url = await waitForUrl(child);
   }
 
   /** Kills the server with SIGKILL. */
@@ -91,7 +91,7 @@ export class RunningServer {
   }
 }
 
-function readyUrl(child: ChildProcess): Promise<string> {
+function waitForUrl(child: ChildProcess): Promise<string> {
   return new Promise((resolve, reject) => {
     let out = '';
     let log = '';

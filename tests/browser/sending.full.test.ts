@@ -27,21 +27,21 @@ import {
 const SENDS = 8;
 
 describe('sending in a browser', () => {
-  const company = new BrowserFixture();
+  const fixture = new BrowserFixture();
   let ana: TestUser;
   let bo: TestUser;
 
   before(async () => {
-    await company.start();
+    await fixture.start();
     [ana, bo] = await Promise.all([
-      company.createUser('ana', 'Ana Ruiz'),
-      company.createUser('bo', 'Bo Lind'),
+      fixture.createUser('ana', 'Ana Ruiz'),
+      fixture.createUser('bo', 'Bo Lind'),
     ]);
     await openDirect(ana.page, bo.username);
     await openDirect(bo.page, ana.username);
   });
 
-  after(() => company.stop());
+  after(() => fixture.stop());
 
   it('shows the sender’s row, and updates its tick in the same DOM node on commit (case 1)', async () => {
     for (let i = 0; i < 5; i++) await measureEcho(ana.page, `fast ${i}`);
@@ -102,7 +102,7 @@ describe('sending in a browser', () => {
       waitForRows(ana.page, isWhole),
       waitForRows(bo.page, isWhole),
     ]);
-    const fresh = await company.newDevice();
+    const fresh = await fixture.newDevice();
     const freshPage = await signIn(fresh, ana.username);
     await openFromList(freshPage, 'Bo Lind');
     const three = await waitForRows(freshPage, isWhole);

@@ -59,7 +59,7 @@ describe('signing in', () => {
   const press = (page: Page, name: string): Promise<void> =>
     page.getByRole('button', { name, exact: true }).click();
   const toProvider = (page: Page): Promise<void> => press(page, 'Sign in with Harbour & Sons');
-  const parley = (...args: string[]): Promise<CommandOutput> => parleyAt(server, args);
+  const parley = (...args: string[]): Promise<CommandOutput> => runParley(server, args);
   /** The command exits with 1 if it finds any problem at all, such as a slow disk. */
   const doctor = async (): Promise<string> =>
     (await parley('doctor', '--json').catch((failed: CommandOutput) => failed)).stdout;
@@ -102,7 +102,7 @@ describe('signing in', () => {
     await toProvider(other);
     await signInAtProvider(other, 'ada.l');
     await waitForReady(other);
-    assert.equal(await userIdAt(other), await userIdAt(page));
+    assert.equal(await getUserId(other), await getUserId(page));
   });
 
   it('tells a user who is not in the required group why access is denied', async () => {
@@ -182,9 +182,9 @@ describe('signing in', () => {
   });
 
   it('admits one user per email invitation, and reports an undeliverable address', async () => {
-    const [cy, nobody] = ['cy@harbour.example', 'nobody@harbour.example'];
+    const [cy, unknownEmail] = ['cy@harbour.example', 'nobody@harbour.example'];
     await parley('settings', 'set', 'PARLEY_SIGNUP=invite');
-    await assert.rejects(parley('invite', 'mail', cy, nobody), {
+    await assert.rejects(parley('invite', 'mail', cy, unknownEmail), {
       code: 1,
       stderr: /Sent to cy@harbour\.example\.\nNot sent to nobody@harbour\.example: /,
     });
@@ -260,10 +260,10 @@ describe('groups synced from the provider', () => {
   let ada = '';
   const groups = { deck: '', galley: '', full: '', sealed: '', unmapped: '' };
 
-  const ask = (to: string, body?: unknown): Promise<unknown> =>
+  const request = (to: string, body?: unknown): Promise<unknown> =>
     call(to.replace(' ', ` ${server.url}/v1/conversations`), body, owner.token);
   const make = async (group: object): Promise<string> =>
-    ((await ask('POST ', group)) as { conversationId: string }).conversationId;
+    ((await request('POST ', group)) as { conversationId: string }).conversationId;
 
   async function signInWith(named: readonly string[]): Promise<void> {
     provider.people.set('ada', { name: 'Ada Lund', groups: named });
@@ -286,7 +286,7 @@ describe('groups synced from the provider', () => {
     const args = ['audit', 'list', '--about', ada, '--act', 'user.group', '--json'];
     let entries: readonly { act: string; outcome: string }[] = [];
     const isAll = async (): Promise<boolean> => {
-      entries = JSON.parse((await parleyAt(server, args)).stdout) as typeof entries;
+      entries = JSON.parse((await runParley(server, args)).stdout) as typeof entries;
       return entries.length >= count;
     };
     await waitFor(isAll, 'the entries of the audit log');
@@ -298,7 +298,7 @@ describe('groups synced from the provider', () => {
   async function hers(): Promise<readonly string[]> {
     const found: string[] = [];
     for (const [name, id] of Object.entries(groups))
-      if (JSON.stringify(await ask(`GET /${id}/members`)).includes(ada)) found.push(name);
+      if (JSON.stringify(await request(`GET /${id}/members`)).includes(ada)) found.push(name);
     return found;
   }
 
@@ -330,7 +330,7 @@ describe('groups synced from the provider', () => {
     for (const name of ['deck', 'galley', 'unmapped'] as const) groups[name] = await make({ name });
     const { deck, galley, full, sealed } = groups;
     const pairs = `deck=${deck}, night watch = ${deck},cn=galley=${galley},new=${full},new=${sealed},new=${NO_GROUP}`;
-    await parleyAt(server, ['settings', 'set', `PARLEY_OIDC_CHAT_GROUPS=${pairs}`]);
+    await runParley(server, ['settings', 'set', `PARLEY_OIDC_CHAT_GROUPS=${pairs}`]);
   });
 
   after(async () => {
@@ -358,7 +358,7 @@ describe('groups synced from the provider', () => {
   });
 
   it('remove the user from lost groups at the next sign-in, and leave other groups alone', async () => {
-    await ask(`POST /${groups.unmapped}/members`, { userIds: [ada] });
+    await request(`POST /${groups.unmapped}/members`, { userIds: [ada] });
     await signInWith(['crew', 'night watch']);
     const all = [...FIRST, 'galley user.group.removed done'].toSorted();
     assert.deepEqual(await noted(all.length), all);
@@ -372,7 +372,7 @@ describe('groups synced from the provider', () => {
   });
 });
 
-function parleyAt({ dataDir }: RunningServer, args: readonly string[]): Promise<CommandOutput> {
+function runParley({ dataDir }: RunningServer, args: readonly string[]): Promise<CommandOutput> {
   return promisify(execFile)(process.execPath, [PARLEY, '--data-dir', dataDir, ...args]);
 }
 
@@ -398,7 +398,7 @@ async function addAuthenticator(page: Page): Promise<void> {
   });
 }
 
-async function userIdAt(page: Page): Promise<string> {
+async function getUserId(page: Page): Promise<string> {
   const session = await page.evaluate(() => localStorage.getItem('parley.session') ?? '');
   return (JSON.parse(session) as { readonly userId: string }).userId;
 }

@@ -64,12 +64,12 @@ describe('the documentation site', () => {
 
   it('finds tasks by question, settings by name and misspelled words, and reports when nothing matches', async () => {
     const page = await opened('index.html', 1280);
-    const asked = {
+    const queries = {
       'how do I invite users': 'administer/users.html',
       PARLEY_SMTP_URL: 'configuration.html#parley_smtp_url',
       keyclaok: 'sso.html',
     };
-    for (const [query, place] of Object.entries(asked)) {
+    for (const [query, place] of Object.entries(queries)) {
       await page.getByRole('searchbox').fill(query);
       await page.locator(`.found li:nth-child(-n + 3) a[href*="${place}"]`).first().waitFor();
     }

@@ -32,7 +32,7 @@ const ELEMENTS_MAX = 3_000;
 const FLICK_PX = 2_000;
 const FLICK_MS_MAX = 120_000;
 
-interface Seen {
+interface Measurements {
   readonly longestMs: number;
   readonly tasks: number;
   readonly rows: number;
@@ -84,7 +84,7 @@ describe('speed in a browser', function () {
 
   it('opens 10,000 rows (goal: 2 s) and scrolls to the first (goal: no task above 200 ms)', async () => {
     await page.locator('.list-row').first().waitFor();
-    await watch(page);
+    await startMeasuring(page);
     const beganMs = performance.now();
     await openFromList(page, 'Bo Loud');
     await page.locator('.row[data-key]').first().waitFor();
@@ -92,13 +92,13 @@ describe('speed in a browser', function () {
     await waitForRows(page, (rows) => rows.at(-1)?.sequence === ROWS);
     await flickToBeginning(page);
     const seen = await readMeasurements(page);
-    check(seen);
+    checkMeasurements(seen);
   });
 
   it('handles typing while 100 messages per second arrive (goal: no task above 200 ms)', async () => {
     await page.locator('.jump').click();
     await page.locator('.jump').waitFor({ state: 'detached' });
-    await watch(page);
+    await startMeasuring(page);
     const text = 'one types on while all the others talk, and nothing of it is lost';
     const count = 600;
     const pour = (async () => {
@@ -117,7 +117,7 @@ describe('speed in a browser', function () {
     assert.equal(await getComposer(page).inputValue(), text);
     await waitForRows(page, (rows) => rows.some((row) => row.text === `loud ${count - 1}`));
     const seen = await readMeasurements(page);
-    check(seen);
+    checkMeasurements(seen);
     const loud = (await readTexts(page)).filter((each) => each.startsWith('loud '));
     assert.equal(new Set(loud).size, loud.length);
   });
@@ -157,7 +157,7 @@ async function readToTheEnd(page: Page): Promise<void> {
   await page.locator('.list-row .badge').waitFor({ state: 'detached' });
 }
 
-function check({ longestMs, tasks, rows, elements }: Seen): void {
+function checkMeasurements({ longestMs, tasks, rows, elements }: Measurements): void {
   process.stdout.write(
     `      the longest of ${tasks} long tasks took ${longestMs.toFixed(0)} ms\n`,
   );
@@ -166,9 +166,11 @@ function check({ longestMs, tasks, rows, elements }: Seen): void {
 }
 
 /** Starts recording the longest task, and the highest number of rows and DOM elements in any frame. */
-async function watch(page: Page): Promise<void> {
+async function startMeasuring(page: Page): Promise<void> {
   await page.evaluate(() => {
-    const notes = window as unknown as { seen: { -readonly [K in keyof Seen]: Seen[K] } };
+    const notes = window as unknown as {
+      seen: { -readonly [K in keyof Measurements]: Measurements[K] };
+    };
     const isFirst = notes.seen === undefined;
     notes.seen = { longestMs: 0, tasks: 0, rows: 0, elements: 0 };
     if (!isFirst) return;
@@ -189,8 +191,8 @@ async function watch(page: Page): Promise<void> {
   });
 }
 
-function readMeasurements(page: Page): Promise<Seen> {
-  return page.evaluate(() => (window as unknown as { seen: Seen }).seen);
+function readMeasurements(page: Page): Promise<Measurements> {
+  return page.evaluate(() => (window as unknown as { seen: Measurements }).seen);
 }
 
 /** Scrolls with one flick gesture per frame until the first row is rendered. */

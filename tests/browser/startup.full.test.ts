@@ -22,14 +22,14 @@ import {
 const CHAT = '**/assets/session-*.js';
 
 describe('opening the app', () => {
-  const company = new BrowserFixture();
+  const fixture = new BrowserFixture();
   let bo: TestUser;
   let page: Page;
 
   before(async () => {
-    await company.start();
-    bo = await company.createUser('bo', 'Bo Lind');
-    const device = await company.newDevice();
+    await fixture.start();
+    bo = await fixture.createUser('bo', 'Bo Lind');
+    const device = await fixture.newDevice();
     page = await signUp(device, uniqueUsername('dan'), 'Dan Early');
     await openDirect(page, bo.username);
     await send(page, 'seen before');
@@ -39,7 +39,7 @@ describe('opening the app', () => {
       'the list snapshot in local storage',
     );
   });
-  after(() => company.stop());
+  after(() => fixture.stop());
 
   it('shows the list before the chat loads, keeps it in place, and opens a conversation on click', async () => {
     await closeConversation(page);
@@ -63,12 +63,12 @@ describe('opening the app', () => {
   it('caches no message text for the next start while the list is out of view', async () => {
     await closeConversation(page);
     await hide(page);
-    assert.match(await kept(page), /Bo Lind.*seen before/);
+    assert.match(await dumpStorage(page), /Bo Lind.*seen before/);
     await page.getByRole('button', { name: 'Search', exact: true }).click();
     await page.getByRole('searchbox').fill('Bo');
     await page.locator('.list-row').first().waitFor();
-    assert.match(await kept(page), /Bo Lind/);
-    assert.doesNotMatch(await kept(page), /seen before/);
+    assert.match(await dumpStorage(page), /Bo Lind/);
+    assert.doesNotMatch(await dumpStorage(page), /seen before/);
   });
 
   it('caches no names or text from encrypted conversations', async () => {
@@ -79,14 +79,14 @@ describe('opening the app', () => {
     await waitForReady(page);
     const load = await reloadWithoutChat(page);
     await page.locator('.list-row').waitFor();
-    assert.match(await kept(page), /Dan Early/);
-    assert.doesNotMatch(await kept(page), /Bo Lind|BL|seen before/);
+    assert.match(await dumpStorage(page), /Dan Early/);
+    assert.doesNotMatch(await dumpStorage(page), /Bo Lind|BL|seen before/);
     load();
     await page.locator('.list-row', { hasText: 'Bo Lind' }).waitFor();
   });
 
   it('clears the cached list on sign-out', async () => {
-    assert.match(await kept(page), /Dan Early/);
+    assert.match(await dumpStorage(page), /Dan Early/);
     await page.getByRole('button', { name: 'Settings' }).click();
     await page.getByRole('button', { name: /^Sign out of this device/ }).click();
     // The previous test left an encrypted chat behind, and this is the only device that has its keys.
@@ -94,11 +94,11 @@ describe('opening the app', () => {
     await page.getByLabel('Password').waitFor();
     await page.reload();
     await page.getByLabel('Password').waitFor();
-    assert.doesNotMatch(await kept(page), /Dan Early/);
+    assert.doesNotMatch(await dumpStorage(page), /Dan Early/);
   });
 
   it('replaces a message that throws during rendering, and keeps the chat working', async () => {
-    const { page: other } = await company.createUser('fay', 'Fay Late');
+    const { page: other } = await fixture.createUser('fay', 'Fay Late');
     await openDirect(other, bo.username);
     await send(other, 'fine');
     await send(other, 'broken');
@@ -116,7 +116,7 @@ describe('opening the app', () => {
   });
 
   it('offers a retry if the chat fails to load', async () => {
-    const device = await company.newDevice();
+    const device = await fixture.newDevice();
     const other = await signUp(device, uniqueUsername('eve'));
     await other.route(CHAT, (route) => route.abort());
     await other.reload();
@@ -151,7 +151,7 @@ async function hide(page: Page): Promise<void> {
   await page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
 }
 
-function kept(page: Page): Promise<string> {
+function dumpStorage(page: Page): Promise<string> {
   return page.evaluate(() => JSON.stringify(localStorage));
 }
 

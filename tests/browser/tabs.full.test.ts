@@ -19,17 +19,17 @@ import {
 } from './user-actions.ts';
 
 describe('tabs', () => {
-  const company = new BrowserFixture();
+  const fixture = new BrowserFixture();
   let bo: TestUser;
 
   before(async () => {
-    await company.start();
-    bo = await company.createUser('bo', 'Bo Lind');
+    await fixture.start();
+    bo = await fixture.createUser('bo', 'Bo Lind');
   });
-  after(() => company.stop());
+  after(() => fixture.stop());
 
   it('a new chat survives a reload before its first message, with its draft', async () => {
-    const { page } = await company.createUser('ana', 'Ana New');
+    const { page } = await fixture.createUser('ana', 'Ana New');
     await openDirect(page, bo.username);
     await getComposer(page).fill('half a wo');
     await waitForDraft(page, 'half a wo');
@@ -48,7 +48,7 @@ describe('tabs', () => {
     ['over plain HTTP, without Web Locks', false],
   ] as const)
     it(`the remaining tab takes over automatically, and a sign-out ends all tabs: ${where}`, async () => {
-      const device = await company.newDevice();
+      const device = await fixture.newDevice();
       if (!hasLocks)
         await device.context.addInitScript(() =>
           Reflect.deleteProperty(Navigator.prototype, 'locks'),

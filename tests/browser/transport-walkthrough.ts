@@ -20,7 +20,7 @@ const PATHS = {
   connect: '/parley.client.v1.SessionService/Stream',
 } as const;
 
-interface Walk {
+interface WalkthroughOptions {
   readonly transport: RequestTransport;
   readonly newDevice: () => Promise<Device>;
   /** Runs while both users are sending messages. */
@@ -35,7 +35,7 @@ export async function runTransportWalkthrough({
   transport,
   newDevice,
   whileSending,
-}: Walk): Promise<void> {
+}: WalkthroughOptions): Promise<void> {
   const join = async (stem: string, name: string): Promise<TestUser> => {
     const device = await newDevice();
     device.proxy.allowTransports([transport]);
@@ -54,37 +54,37 @@ export async function runTransportWalkthrough({
 
   await createGroup(ana.page, `Crew ${transport}`, [bo.username]);
   await openFromList(bo.page, `Crew ${transport}`);
-  const said: string[] = [];
-  const say = async (user: TestUser, text: string): Promise<void> => {
+  const sent: string[] = [];
+  const sendText = async (user: TestUser, text: string): Promise<void> => {
     await send(user.page, text);
-    said.push(text);
+    sent.push(text);
   };
-  await say(ana, 'ana first');
+  await sendText(ana, 'ana first');
   await waitForRows(bo.page, (rows) => rows.some((row) => row.text === 'ana first'));
   const happening = whileSending?.();
   bo.device.proxy.disconnect();
   for (let i = 0; i < 3; i++) {
-    await say(bo, `bo alone ${i}`);
-    await say(ana, `ana meanwhile ${i}`);
+    await sendText(bo, `bo alone ${i}`);
+    await sendText(ana, `ana meanwhile ${i}`);
   }
   await goOnline(bo.device);
-  await assertSameRows([ana, bo], said);
+  await assertSameRows([ana, bo], sent);
   await happening;
 
   // After a reload, the client starts with the transport that worked and does not try any others.
   const { proxy } = bo.device;
   const before = proxy.countRequests(PATHS[transport]);
-  const others = otherCalls(proxy, transport);
+  const others = countOtherCalls(proxy, transport);
   await bo.page.reload();
   await waitForReady(bo.page);
-  await say(ana, 'ana last');
-  await assertSameRows([ana, bo], said);
+  await sendText(ana, 'ana last');
+  await assertSameRows([ana, bo], sent);
   assert.ok(proxy.countRequests(PATHS[transport]) > before);
-  assert.equal(otherCalls(proxy, transport), others);
+  assert.equal(countOtherCalls(proxy, transport), others);
   assert.equal(proxy.liveConnections, 0);
 }
 
-function otherCalls(proxy: Device['proxy'], transport: RequestTransport): number {
+function countOtherCalls(proxy: Device['proxy'], transport: RequestTransport): number {
   return transport === 'connect'
     ? proxy.countRequests('/v1/session:open')
     : proxy.countRequests('/parley.client.v1.SessionService/Stream');

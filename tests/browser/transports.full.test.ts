@@ -12,13 +12,13 @@ import { BrowserFixture } from './browser-fixture.ts';
 import { pageErrors } from './user-actions.ts';
 
 describe('the walkthrough without WebSockets', () => {
-  const company = new BrowserFixture();
-  before(() => company.start());
-  after(() => company.stop());
+  const fixture = new BrowserFixture();
+  before(() => fixture.start());
+  after(() => fixture.stop());
 
   for (const transport of ['long-poll', 'connect'] as const)
     it(`delivers, reads and reconnects over ${transport} only, with each message once and in one order`, () =>
-      runTransportWalkthrough({ transport, newDevice: () => company.newDevice() }));
+      runTransportWalkthrough({ transport, newDevice: () => fixture.newDevice() }));
 
   it('makes no third-party requests and violates no policy (case 48)', () => {
     assert.deepEqual(pageErrors, []);

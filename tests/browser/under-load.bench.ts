@@ -26,7 +26,7 @@ const SECONDS = 45;
 const PAUSE_MS = 250;
 const MESSAGES = 100;
 
-interface Notes {
+interface Timings {
   readonly pressed: Record<string, number>;
   readonly painted: Record<string, number>;
 }
@@ -86,21 +86,21 @@ describe('latency under a load of 1,000 messages per second', function () {
     await send(writer, 'first');
     await openDirect(reader, anaName);
     await waitForRows(reader, (rows) => rows.length > 0);
-    for (const page of [writer, reader]) await page.evaluate(noteTimes);
+    for (const page of [writer, reader]) await page.evaluate(recordTimings);
     for (let i = 0; i < MESSAGES; i++) {
       await send(writer, `message ${i}`);
       await sleep(PAUSE_MS);
     }
     await waitForRows(reader, (rows) => rows.at(-1)?.text === `message ${MESSAGES - 1}`);
-    const { pressed } = await notesOf(writer);
-    const { painted } = await notesOf(reader);
+    const { pressed } = await readTimings(writer);
+    const { painted } = await readTimings(reader);
     const took = Object.entries(pressed).map(([text, at]) => (painted[text] ?? Infinity) - at);
     assert.equal(took.length, MESSAGES);
     printPercentiles('painted', took);
   });
 
   it('measures the time for a receipt to reach the other device (goal: P99 below 100 ms)', async () => {
-    const [ana, bo] = await Promise.all([socketOf('cas'), socketOf('dot')]);
+    const [ana, bo] = await Promise.all([connectClient('cas'), connectClient('dot')]);
     const took: number[] = [];
     for (let i = 0; i < MESSAGES; i++) {
       const { commit } = await ana.client.sendText(`direct:${bo.account.userId}`, `message ${i}`);
@@ -121,7 +121,7 @@ describe('latency under a load of 1,000 messages per second', function () {
     printPercentiles('receipt', took);
   });
 
-  async function socketOf(
+  async function connectClient(
     stem: string,
   ): Promise<{ client: TestClient; account: Account; epoch: number }> {
     const auth = createAuth({ url: server.url });
@@ -145,9 +145,9 @@ function printPercentiles(what: string, took: readonly number[]): void {
 }
 
 /** Runs in the page. For each message, records when Enter was pressed and when its row was painted. */
-function noteTimes(): void {
-  const notes: Notes = { pressed: {}, painted: {} };
-  (window as unknown as { notes: Notes }).notes = notes;
+function recordTimings(): void {
+  const notes: Timings = { pressed: {}, painted: {} };
+  (window as unknown as { notes: Timings }).notes = notes;
   const now = (): number => performance.timeOrigin + performance.now();
   addEventListener(
     'keydown',
@@ -166,6 +166,6 @@ function noteTimes(): void {
   }).observe(document.body, { childList: true, subtree: true });
 }
 
-function notesOf(page: Page): Promise<Notes> {
-  return page.evaluate(() => (window as unknown as { notes: Notes }).notes);
+function readTimings(page: Page): Promise<Timings> {
+  return page.evaluate(() => (window as unknown as { notes: Timings }).notes);
 }

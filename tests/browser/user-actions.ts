@@ -67,8 +67,8 @@ export async function openDevice(
     ),
   );
   context.on('console', (line) => {
-    const isTold = line.type() === 'error' || line.type() === 'warning';
-    if (isTold && !NETWORK_NOTE.test(line.text())) pageErrors.push(line.text());
+    const isProblem = line.type() === 'error' || line.type() === 'warning';
+    if (isProblem && !NETWORK_NOTE.test(line.text())) pageErrors.push(line.text());
   });
   context.on('weberror', (error) => pageErrors.push(`threw ${error.error().message}`));
   return { context, proxy };
@@ -89,7 +89,7 @@ export function uniqueUsername(stem: string): string {
 
 /** Creates an account and returns a page that is signed in to it. */
 export async function signUp(device: Device, username: string, displayName = ''): Promise<Page> {
-  return enter(device, username, (auth) =>
+  return openSignedIn(device, username, (auth) =>
     auth.signUp({ username, password: PASSWORD, displayName }),
   );
 }
@@ -98,10 +98,10 @@ export async function signUp(device: Device, username: string, displayName = '')
  * Signs in without using the form, because nearly every test starts with several users. Some tests fill in the form
  * explicitly. The page picks up the stored session as it would after a reload.
  */
-async function enter(
+async function openSignedIn(
   { context, proxy }: Device,
   username: string,
-  ask: (auth: Auth) => Promise<unknown>,
+  authenticate: (auth: Auth) => Promise<unknown>,
 ): Promise<Page> {
   let session: StoredSession | undefined;
   const sessions: SessionStore = {
@@ -110,7 +110,7 @@ async function enter(
       session = next;
     },
   };
-  await ask(createAuth({ url: proxy.url, sessions, device: { name: 'A browser' } }));
+  await authenticate(createAuth({ url: proxy.url, sessions, device: { name: 'A browser' } }));
   await context.addInitScript(
     ([kept = '', name = '']) => {
       // Run only once, so that whatever the page stores or clears afterwards stays in effect.
@@ -137,7 +137,7 @@ export async function openSignUp(page: Page): Promise<void> {
 /** `at` is a page that shows the sign-in form. */
 export async function signIn(device: Device, username: string, at?: Page): Promise<Page> {
   if (at === undefined)
-    return enter(device, username, (auth) => auth.logIn({ username, password: PASSWORD }));
+    return openSignedIn(device, username, (auth) => auth.logIn({ username, password: PASSWORD }));
   await at.getByLabel('Username').fill(username);
   await at.getByLabel('Password').fill(PASSWORD);
   await at.getByRole('button', { name: 'Sign in', exact: true }).click();

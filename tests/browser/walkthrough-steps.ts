@@ -11,18 +11,18 @@ const LATE_MS = 40_000;
  * each user's messages are in the order they were sent.
  */
 export async function assertSameRows(
-  people: readonly TestUser[],
+  users: readonly TestUser[],
   texts: readonly string[],
 ): Promise<string[]> {
   const orders: string[][] = [];
-  for (const { page } of people) {
+  for (const { page } of users) {
     const rows = await waitForRows(page, (now) => now.length >= texts.length && areSettled(now), {
       ms: LATE_MS,
       what: `not ${texts.length} rows`,
     });
     orders.push(rows.map(formatRow));
     assert.deepEqual(rows.map((row) => row.text).toSorted(), texts.toSorted());
-    for (const each of people) {
+    for (const each of users) {
       const own = (all: readonly string[]): string[] =>
         all.filter((text) => text.startsWith(`${each.name.split(' ')[0]?.toLowerCase()} `));
       assert.deepEqual(own(rows.map((row) => row.text)), own(texts));
@@ -70,9 +70,9 @@ export async function createGroup(
   members: readonly string[],
 ): Promise<void> {
   await page.getByRole('button', { name: 'New conversation' }).first().click();
-  const people = page.getByRole('searchbox', { name: 'People', exact: true });
+  const users = page.getByRole('searchbox', { name: 'People', exact: true });
   for (const member of members) {
-    await people.fill(member);
+    await users.fill(member);
     await page.locator('.person.pick', { hasText: member }).click();
   }
   await page.getByLabel(/^Group name/).fill(name);

@@ -31,13 +31,13 @@ const OF_API = /^docs-/;
 const OF_ENCRYPTION = /\/e2ee-[^/]+\.js$/;
 const OF_CONSOLE = /\/(?:\w\w-)?admin-[^/]+$/;
 
-function assets(ending: string, isOfApi = false): string[] {
+function listAssets(ending: string, isOfApi = false): string[] {
   return readdirSync(join(DIST, 'assets'))
     .filter((file) => file.endsWith(ending) && OF_API.test(file) === isOfApi)
     .map((file) => join(DIST, 'assets', file));
 }
 
-function gzipped(files: readonly string[]): number {
+function getGzipSize(files: readonly string[]): number {
   return files.reduce((sum, file) => sum + gzipSync(readFileSync(file)).length, 0);
 }
 
@@ -51,7 +51,7 @@ function withImports(file: string, seen: Set<string> = new Set()): Set<string> {
   return seen;
 }
 
-function page(): string {
+function readIndexHtml(): string {
   return readFileSync(join(DIST, 'index.html'), 'utf8');
 }
 
@@ -59,23 +59,23 @@ describe('the web client build', () => {
   before(() => assert.ok(existsSync(DIST), 'clients/web/dist is not built: npm run build'));
 
   it('sign-in stays below 87 kB of script', () => {
-    const asked = [...page().matchAll(/(?:src|href)="(\/assets\/[^"]+\.js)"/g)].map((match) =>
-      join(DIST, match[1] ?? ''),
+    const scripts = [...readIndexHtml().matchAll(/(?:src|href)="(\/assets\/[^"]+\.js)"/g)].map(
+      (match) => join(DIST, match[1] ?? ''),
     );
-    assert.ok(asked.length > 0);
-    assert.ok(gzipped(asked) <= BUDGET.signIn, `${gzipped(asked)} bytes`);
+    assert.ok(scripts.length > 0);
+    assert.ok(getGzipSize(scripts) <= BUDGET.signIn, `${getGzipSize(scripts)} bytes`);
   });
 
   it('chat stays below 207 kB of script, 14 kB of styles and 40 kB of fonts', () => {
     const isFirst = (file: string): boolean => /\/(?:index|session|en-chat)-[^/]+\.js$/.test(file);
-    const entries = assets('.js').filter(isFirst);
+    const entries = listAssets('.js').filter(isFirst);
     assert.equal(entries.length, 3);
     const needed = new Set(entries.flatMap((file) => [...withImports(file)]));
-    const script = gzipped([...needed]);
-    const later = assets('.js').filter((file) => !needed.has(file));
+    const script = getGzipSize([...needed]);
+    const later = listAssets('.js').filter((file) => !needed.has(file));
     const isRare = (file: string): boolean => !OF_ENCRYPTION.test(file) && !OF_CONSOLE.test(file);
-    const rare = gzipped(later.filter(isRare));
-    const encryption = gzipped(later.filter((file) => OF_ENCRYPTION.test(file)));
+    const rare = getGzipSize(later.filter(isRare));
+    const encryption = getGzipSize(later.filter((file) => OF_ENCRYPTION.test(file)));
     const inKb = (bytes: number): string => (bytes / KB).toFixed(1);
     process.stdout.write(
       `      chat: ${inKb(script)} kB of compressed script, ${inKb(rare)} later, ${inKb(encryption)} of encryption\n`,
@@ -86,42 +86,44 @@ describe('the web client build', () => {
       encryption > 0 && encryption <= BUDGET.encryption,
       `${encryption} bytes of encryption`,
     );
-    const styles = gzipped(assets('.css').filter((file) => !OF_CONSOLE.test(file)));
+    const styles = getGzipSize(listAssets('.css').filter((file) => !OF_CONSOLE.test(file)));
     assert.ok(styles <= BUDGET.css, `${styles} bytes of styles`);
-    const fonts = assets('.woff2').reduce((sum, file) => sum + readFileSync(file).length, 0);
+    const fonts = listAssets('.woff2').reduce((sum, file) => sum + readFileSync(file).length, 0);
     assert.ok(fonts > 0 && fonts <= BUDGET.font, `${fonts} bytes of fonts`);
   });
 
   it('the console stays below 25 kB', () => {
-    const files = [...assets('.js'), ...assets('.css')].filter((file) => OF_CONSOLE.test(file));
+    const files = [...listAssets('.js'), ...listAssets('.css')].filter((file) =>
+      OF_CONSOLE.test(file),
+    );
     assert.ok(files.length >= 4);
-    assert.ok(gzipped(files) <= BUDGET.console, `${gzipped(files)} bytes`);
+    assert.ok(getGzipSize(files) <= BUDGET.console, `${getGzipSize(files)} bytes`);
   });
 
   it('the API reference page stays below 10 kB', () => {
-    const files = [...assets('.js', true), ...assets('.css', true)];
+    const files = [...listAssets('.js', true), ...listAssets('.css', true)];
     assert.equal(files.length, 2);
-    assert.ok(gzipped(files) <= BUDGET.api, `${gzipped(files)} bytes`);
+    assert.ok(getGzipSize(files) <= BUDGET.api, `${getGzipSize(files)} bytes`);
   });
 
   it('the page has no inline script, style or handler', () => {
-    assert.doesNotMatch(page(), /<script(?![^>]*\bsrc=)/);
-    assert.doesNotMatch(page(), /<style|\sstyle=|\son\w+=/);
+    assert.doesNotMatch(readIndexHtml(), /<script(?![^>]*\bsrc=)/);
+    assert.doesNotMatch(readIndexHtml(), /<style|\sstyle=|\son\w+=/);
   });
 
   it('the styles and the page load nothing from third parties', () => {
     const foreign = /(?:src|href)="https?:|url\(\s*["']?(?:https?:)?\/\//;
-    assert.doesNotMatch(page(), foreign);
-    for (const file of assets('.css')) assert.doesNotMatch(readFileSync(file, 'utf8'), foreign);
+    assert.doesNotMatch(readIndexHtml(), foreign);
+    for (const file of listAssets('.css')) assert.doesNotMatch(readFileSync(file, 'utf8'), foreign);
   });
 
   it('scripts do not evaluate strings as code', () => {
-    for (const file of assets('.js'))
+    for (const file of listAssets('.js'))
       assert.doesNotMatch(readFileSync(file, 'utf8'), /\beval\(|new Function\(/);
   });
 
   it('the scripted development workspace is not included', () => {
-    for (const file of assets('.js'))
+    for (const file of listAssets('.js'))
       assert.doesNotMatch(readFileSync(file, 'utf8'), /scripted workspace/);
   });
 });

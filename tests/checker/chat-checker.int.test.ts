@@ -209,17 +209,17 @@ describe('the chat checker', () => {
 
   it('requires the same device to fetch a skipped row if pushes may be lost', () => {
     const skipped = GOOD.filter((event) => event.is !== 'seen' || event.sequence !== 2);
-    const judged = (events: readonly HistoryEvent[]): ViolationKind[] =>
+    const check = (events: readonly HistoryEvent[]): ViolationKind[] =>
       checkHistory({
         events,
         finals: [{ conversation: C, rows: ROWS }],
         mayLosePushes: true,
       }).violations.map(({ promise }) => promise);
-    assert.deepEqual(judged(skipped), ['reader-skips']);
+    assert.deepEqual(check(skipped), ['reader-skips']);
     const fetched = { ...seen(2, 35), from: 'page' } as const;
-    assert.deepEqual(judged([...skipped, { ...fetched, reader: 'somebody-else' }]), [
+    assert.deepEqual(check([...skipped, { ...fetched, reader: 'somebody-else' }]), [
       'reader-skips',
     ]);
-    assert.deepEqual(judged([...skipped, fetched]), []);
+    assert.deepEqual(check([...skipped, fetched]), []);
   });
 });

@@ -123,7 +123,7 @@ class Checker {
         if (this.#ops.has(event.op)) continue;
         const op: Op = { invoked: event, committed: undefined, refused: false };
         this.#ops.set(event.op, op);
-        this.#byName.set(nameOf(event.conversation, event.clientMessageId), op);
+        this.#byName.set(toMessageKey(event.conversation, event.clientMessageId), op);
       } else if (event.is === 'committed') this.#readCommit(event);
       else if (event.is === 'refused') {
         const op = this.#ops.get(event.op);
@@ -185,7 +185,7 @@ class Checker {
         );
       names.set(name, row.sequence);
     }
-    const op = this.#byName.get(nameOf(conversation, row.clientMessageId));
+    const op = this.#byName.get(toMessageKey(conversation, row.clientMessageId));
     if (op === undefined)
       this.#broken(
         'phantom',
@@ -273,7 +273,7 @@ class Checker {
   #checkRealTime(events: readonly HistoryEvent[]): void {
     const highest = new Map<string, { at: number; sequence: number; before: number }>();
     const floor = new Map<string, number>();
-    for (const event of sorted(events)) {
+    for (const event of sortByTime(events)) {
       if (event.is === 'committed') {
         const op = this.#ops.get(event.op);
         if (op === undefined) continue;
@@ -302,19 +302,19 @@ class Checker {
 
   #checkReaders(events: readonly HistoryEvent[]): void {
     const cursors = new Map<string, number>();
-    const away = new Map<string, number>();
+    const removedAt = new Map<string, number>();
     const deleted = new Map<string, number>();
-    for (const event of sorted(events)) {
+    for (const event of sortByTime(events)) {
       switch (event.is) {
         case 'seen':
-          this.#checkSeen(event, cursors, away, deleted);
+          this.#checkSeen(event, cursors, removedAt, deleted);
           break;
         case 'jumped':
           cursors.set(`${event.reader} ${event.conversation}`, event.to === 0 ? -1 : event.to - 1);
           break;
         case 'removed':
         case 'joined':
-          this.#moved(event, away);
+          this.#moved(event, removedAt);
           break;
         case 'deleted':
           deleted.set(`${event.conversation}/${event.sequence}`, event.at);
@@ -324,20 +324,20 @@ class Checker {
     }
   }
 
-  #moved(event: RemovedEvent | JoinedEvent, away: Map<string, number>): void {
+  #moved(event: RemovedEvent | JoinedEvent, removedAt: Map<string, number>): void {
     const key = `${event.user} ${event.conversation}`;
-    if (event.is === 'removed') away.set(key, event.sequence);
-    else away.delete(key);
+    if (event.is === 'removed') removedAt.set(key, event.sequence);
+    else removedAt.delete(key);
   }
 
   // biome-ignore format: one signature
-  #checkSeen(event: SeenEvent, cursors: Map<string, number>, away: ReadonlyMap<string, number>, deleted: ReadonlyMap<string, number>): void {
+  #checkSeen(event: SeenEvent, cursors: Map<string, number>, removedAt: ReadonlyMap<string, number>, deleted: ReadonlyMap<string, number>): void {
     const place = `${event.conversation}/${event.sequence}`;
     const row = this.#logs.get(event.conversation)?.get(event.sequence);
     if (row === undefined) this.#broken('phantom', `${event.reader} saw ${place}, which is not in the log`);
     else if (row.clientMessageId !== event.clientMessageId) this.#broken('replicas-differ', `${event.reader} saw another message at ${place}`);
     else if (event.content !== '' && row.content !== '' && event.content !== row.content) this.#broken('altered', `${event.reader} saw other content at ${place}`);
-    const gone = away.get(`${event.user} ${event.conversation}`);
+    const gone = removedAt.get(`${event.user} ${event.conversation}`);
     if (gone !== undefined && event.sequence > gone) this.#broken('shown-after-removal', `${event.reader} saw ${place} after removal at ${gone}`);
     const erased = deleted.get(place);
     if (erased !== undefined && erased < event.at && event.content !== '') this.#broken('deleted-served', `${event.reader} got the text of ${place} after its deletion`);
@@ -356,11 +356,12 @@ class Checker {
   #checkSkips(events: readonly HistoryEvent[]): void {
     const got = new Set<string>();
     if (this.#history.mayLosePushes === true)
-      for (const event of events) if (event.is === 'seen') got.add(seenBy(event, event.sequence));
+      for (const event of events)
+        if (event.is === 'seen') got.add(describeSeen(event, event.sequence));
     for (const { event, before } of this.#skips) {
       const { reader, conversation, sequence } = event;
       let missing = before + 1;
-      while (missing < sequence && got.has(seenBy(event, missing))) missing++;
+      while (missing < sequence && got.has(describeSeen(event, missing))) missing++;
       if (missing === sequence) continue;
       const text = `${reader} saw ${conversation}/${sequence} after ${before} without a gap`;
       this.#broken('reader-skips', text);
@@ -369,7 +370,7 @@ class Checker {
 
   #checkMarkers(events: readonly HistoryEvent[]): void {
     const last = new Map<string, { delivered: number; read: number }>();
-    for (const event of sorted(events)) {
+    for (const event of sortByTime(events)) {
       if (event.is !== 'marked') continue;
       const key = `${event.reader} ${event.user} ${event.conversation}`;
       const before = last.get(key) ?? { delivered: 0, read: 0 };
@@ -391,11 +392,11 @@ class Checker {
 const orders = new WeakMap<readonly HistoryEvent[], readonly HistoryEvent[]>();
 
 /** A reader's name is the device name followed by its connection number. */
-function seenBy({ reader, conversation }: SeenEvent, sequence: number): string {
+function describeSeen({ reader, conversation }: SeenEvent, sequence: number): string {
   return `${reader.replace(/#.*$/, '')} ${conversation}/${sequence}`;
 }
 
-function sorted(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
+function sortByTime(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
   const known = orders.get(events);
   if (known !== undefined) return known;
   const order = [...events].sort((a, b) => a.at - b.at);
@@ -403,6 +404,6 @@ function sorted(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
   return order;
 }
 
-function nameOf(conversation: string, clientMessageId: string): string {
+function toMessageKey(conversation: string, clientMessageId: string): string {
   return `${conversation} ${clientMessageId}`;
 }

@@ -28,7 +28,7 @@ export interface CommittedEvent {
 }
 
 /** The send was permanently rejected, so it must never appear. */
-export interface Refused {
+export interface RejectedEvent {
   readonly is: 'refused';
   readonly at: number;
   readonly op: string;
@@ -61,7 +61,7 @@ export interface SeenEvent {
  * The reader skipped ahead, either because a gap was announced or because its store is new. Order checking restarts
  * from this point.
  */
-export interface Jumped {
+export interface JumpedEvent {
   readonly is: 'jumped';
   readonly at: number;
   readonly reader: string;
@@ -87,7 +87,7 @@ export interface JoinedEvent {
   readonly sequence: number;
 }
 
-export interface Deleted {
+export interface DeletedEvent {
   readonly is: 'deleted';
   readonly at: number;
   readonly conversation: string;
@@ -110,12 +110,12 @@ export interface MarkerEvent {
 export type HistoryEvent =
   | InvokedEvent
   | CommittedEvent
-  | Refused
+  | RejectedEvent
   | SeenEvent
-  | Jumped
+  | JumpedEvent
   | RemovedEvent
   | JoinedEvent
-  | Deleted
+  | DeletedEvent
   | MarkerEvent;
 
 /** All rows of a conversation, read at the end of the run, in order from the first row to the head. */

@@ -33,10 +33,10 @@ describe('a backup of one of three nodes', () => {
     // As an operator would, pass only the node's directory and none of its other settings.
     const node = { PARLEY_DATA_DIR: join(cluster.dataDir, 'node-2'), PARLEY_NODE_ID: '1' };
     const made = await kit.run(['backup', 'to', kit.place], node);
-    assert.equal(made.code, 0, made.said);
-    assert.match(made.said, /\/node-2: .* 2 accounts/);
+    assert.equal(made.code, 0, made.output);
+    assert.match(made.output, /\/node-2: .* 2 accounts/);
     const restored = await kit.run(['restore', join(kit.place, 'node-2')]);
-    assert.equal(restored.code, 0, restored.said);
+    assert.equal(restored.code, 0, restored.output);
     await server.start();
     const here = bob.withServer(server);
     const { messages } = await here.requestOk(

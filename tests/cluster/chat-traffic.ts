@@ -6,7 +6,7 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 
 type RequestTransport = 'long-poll' | 'connect';
 
-interface Person {
+interface TestUser {
   readonly client: Client;
   readonly userId: string;
 }
@@ -15,7 +15,7 @@ interface Person {
  * Tracks one participant: the messages they sent, when those were acknowledged, and the sequence number at which they
  * saw each message.
  */
-class Side {
+class Participant {
   readonly sent: Promise<void>[] = [];
   /** Message texts, keyed by the sequence number in their acknowledgment. */
   readonly accepted: Map<number, string> = new Map();
@@ -23,21 +23,21 @@ class Side {
   /** Records sequence numbers whose text changed, and messages that failed to send. */
   readonly wrong: string[] = [];
   readonly #name: string;
-  readonly #person: Person;
+  readonly #user: TestUser;
   readonly #peer: string;
   readonly #timeline: Timeline;
 
-  constructor(name: string, person: Person, peer: string) {
+  constructor(name: string, user: TestUser, peer: string) {
     this.#name = name;
-    this.#person = person;
+    this.#user = user;
     this.#peer = peer;
-    this.#timeline = person.client.direct(peer).timeline();
+    this.#timeline = user.client.direct(peer).timeline();
     this.#timeline.subscribe(() => this.recordRows());
   }
 
   startSending(): void {
     const text = `${this.#name} ${this.sent.length}`;
-    const { accepted } = this.#person.client.direct(this.#peer).send({ text: { body: text } });
+    const { accepted } = this.#user.client.direct(this.#peer).send({ text: { body: text } });
     this.sent.push(
       accepted.then(
         ({ sequence }) => this.#note(this.accepted, sequence, text),
@@ -73,13 +73,13 @@ class Side {
 }
 
 export class ChatTraffic {
-  readonly #people: readonly Person[];
-  readonly sides: readonly [Side, Side];
+  readonly #users: readonly TestUser[];
+  readonly sides: readonly [Participant, Participant];
   #writing: NodeJS.Timeout | undefined;
 
-  private constructor(ana: Person, bob: Person) {
-    this.#people = [ana, bob];
-    this.sides = [new Side('ana', ana, bob.userId), new Side('bob', bob, ana.userId)];
+  private constructor(ana: TestUser, bob: TestUser) {
+    this.#users = [ana, bob];
+    this.sides = [new Participant('ana', ana, bob.userId), new Participant('bob', bob, ana.userId)];
   }
 
   /** `url` is either a single URL for both users or one URL for each. If no transport is given, both use WebSockets. */
@@ -91,8 +91,8 @@ export class ChatTraffic {
   ): Promise<ChatTraffic> {
     const [oneUrl, otherUrl] = typeof url === 'string' ? [url, url] : url;
     return new ChatTraffic(
-      await person(oneUrl, one, transport),
-      await person(otherUrl, other, transport),
+      await createUser(oneUrl, one, transport),
+      await createUser(otherUrl, other, transport),
     );
   }
 
@@ -129,15 +129,15 @@ export class ChatTraffic {
 
   async stop(): Promise<void> {
     clearInterval(this.#writing);
-    await Promise.all(this.#people.map(({ client }) => client.stop()));
+    await Promise.all(this.#users.map(({ client }) => client.stop()));
   }
 }
 
-async function person(
+async function createUser(
   url: string,
   username: string,
   transport: RequestTransport | undefined,
-): Promise<Person> {
+): Promise<TestUser> {
   const auth = createAuth({ url });
   const { userId } = await auth.signUp({ username, password: 'correct horse battery' });
   const client = createClient({

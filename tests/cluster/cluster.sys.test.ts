@@ -11,14 +11,14 @@ import { ChatTraffic } from './chat-traffic.ts';
 describe('three nodes on one machine', () => {
   let cluster: ClusterProcess;
   let started: ClusterProcess | undefined;
-  let talk: ChatTraffic | undefined;
+  let traffic: ChatTraffic | undefined;
 
   before(async () => {
     started = await ClusterProcess.start();
     cluster = started;
   });
   after(async () => {
-    await talk?.stop();
+    await traffic?.stop();
     await started?.remove();
   });
 
@@ -38,36 +38,36 @@ describe('three nodes on one machine', () => {
   it('a client whose node is killed continues on another node', async () => {
     const [node] = cluster.nodes;
     assert.ok(node);
-    talk = await ChatTraffic.create(node.url);
-    talk.startSending(100);
-    await talk.waitForAcks();
+    traffic = await ChatTraffic.create(node.url);
+    traffic.startSending(100);
+    await traffic.waitForAcks();
     process.kill(node.pid, 'SIGKILL');
     await sleep(50);
-    talk.sides[0].startSending();
-    await talk.finish();
+    traffic.sides[0].startSending();
+    await traffic.finish();
     assert.equal(cluster.nodes[0]?.pid, node.pid, 'it is not back yet');
-    assert.deepEqual(talk.sides[0].wrong, []);
-    await talk.stop();
+    assert.deepEqual(traffic.sides[0].wrong, []);
+    await traffic.stop();
     await cluster.waitForRestart(node);
   });
 
   it('two users receive each message once and in the same order while nodes are killed (R016)', async () => {
-    talk = await ChatTraffic.create(cluster.url, 'cyn', 'dora');
-    talk.startSending(50);
+    traffic = await ChatTraffic.create(cluster.url, 'cyn', 'dora');
+    traffic.startSending(50);
     for (const node of cluster.nodes.slice(IS_SOAK ? 0 : 2)) {
-      await talk.waitForAcks();
+      await traffic.waitForAcks();
       process.kill(node.pid, 'SIGKILL');
       await cluster.waitForRestart(node);
     }
-    await talk.waitForAcks();
-    await talk.finish();
-    const [ana, bob] = talk.sides;
+    await traffic.waitForAcks();
+    await traffic.finish();
+    const [ana, bob] = traffic.sides;
     assert.deepEqual([...ana.wrong, ...bob.wrong], []);
     const accepted = new Map([...ana.accepted, ...bob.accepted]);
     const count = ana.sent.length + bob.sent.length;
     assert.equal(accepted.size, count, 'each message has a place of its own');
     assert.equal(Math.max(...accepted.keys()), count, 'and nothing else has one');
-    for (const { seen } of talk.sides)
+    for (const { seen } of traffic.sides)
       for (const [sequence, text] of accepted) assert.equal(seen.get(sequence), text);
   });
 });

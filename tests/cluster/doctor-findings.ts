@@ -11,20 +11,20 @@ type RunCli = (...args: string[]) => Promise<{ readonly out: string }>;
 const WELL_MS = 180_000;
 
 /** Returns one line per finding. */
-export async function getFindings(ask: RunCli): Promise<string> {
-  return (JSON.parse((await ask('doctor', '--json')).out) as readonly Finding[])
+export async function getFindings(runCli: RunCli): Promise<string> {
+  return (JSON.parse((await runCli('doctor', '--json')).out) as readonly Finding[])
     .filter(({ what }) => !what.startsWith('has a slow disk'))
     .map(({ node, what, advice }) => `node ${node} ${what}: ${advice}`)
     .join('\n');
 }
 
 /** Waits until the cluster has this many nodes and does not report any problems. */
-export async function waitUntilHealthy(ask: RunCli, nodes: number): Promise<void> {
+export async function waitUntilHealthy(runCli: RunCli, nodes: number): Promise<void> {
   let wrong = '';
   const isWell = async (): Promise<boolean> => {
-    wrong = await getFindings(ask);
+    wrong = await getFindings(runCli);
     if (wrong !== '') return false;
-    const { length } = JSON.parse((await ask('node', 'list', '--json')).out) as unknown[];
+    const { length } = JSON.parse((await runCli('node', 'list', '--json')).out) as unknown[];
     wrong = `there are ${length} nodes`;
     return length === nodes;
   };

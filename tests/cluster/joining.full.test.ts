@@ -27,20 +27,20 @@ const QUIET = '--disable-warning=ExperimentalWarning';
 /** Startups, elections and state transfers take seconds, and much longer on a busy machine. */
 const LEVEL_MS = 180_000;
 
-interface Ended {
+interface CliResult {
   readonly status: number | null;
   readonly out: string;
-  readonly said: string;
+  readonly output: string;
 }
 
-async function parley(dataDir: string, ...args: string[]): Promise<Ended> {
+async function runParley(dataDir: string, ...args: string[]): Promise<CliResult> {
   const env = CLEAN_ENV;
   const child = spawn(process.execPath, [QUIET, PARLEY, '--data-dir', dataDir, ...args], { env });
-  let [out, said] = ['', ''];
+  let [out, output] = ['', ''];
   child.stdout.on('data', (bytes: Buffer) => (out += bytes.toString()));
-  child.stderr.on('data', (bytes: Buffer) => (said += bytes.toString()));
+  child.stderr.on('data', (bytes: Buffer) => (output += bytes.toString()));
   await once(child, 'close');
-  return { status: child.exitCode, out, said };
+  return { status: child.exitCode, out, output };
 }
 
 describe('adding and removing a cluster node', function () {
@@ -52,7 +52,7 @@ describe('adding and removing a cluster node', function () {
   const postgres = new EmbeddedPostgres({ dataDir: accounts });
   const nodes: ServerUnderTest[] = [];
   const added = new ServerUnderTest();
-  let talk: ChatTraffic | undefined;
+  let traffic: ChatTraffic | undefined;
 
   before(async () => {
     const url = formatPostgresUrl(await postgres.start());
@@ -73,13 +73,14 @@ describe('adding and removing a cluster node', function () {
     await Promise.all(nodes.map((node) => node.start({}, LEVEL_MS)));
   });
   after(async () => {
-    await talk?.stop();
+    await traffic?.stop();
     await Promise.all([...nodes, added].map((node) => node.remove()));
     await postgres.stop();
     rmSync(root, { recursive: true, force: true });
   });
 
-  const ask = (...args: string[]): Promise<Ended> => parley(nodes[0]?.dataDir ?? '', ...args);
+  const runCli = (...args: string[]): Promise<CliResult> =>
+    runParley(nodes[0]?.dataDir ?? '', ...args);
 
   /** Performs the rolling restart that is required after `node add` and `node remove`. */
   async function restartInTurn(
@@ -99,33 +100,36 @@ describe('adding and removing a cluster node', function () {
   it('goes from three nodes to four and back without anyone missing a message', async () => {
     const [one, two] = nodes;
     assert.ok(one !== undefined && two !== undefined);
-    await waitUntilHealthy(ask, 3);
-    talk = await ChatTraffic.create([one.url, two.url]);
-    talk.startSending(500);
+    await waitUntilHealthy(runCli, 3);
+    traffic = await ChatTraffic.create([one.url, two.url]);
+    traffic.startSending(500);
 
     const place = `127.0.0.1:${await findFreePort()}`;
-    const { out, said, status } = await ask('node', 'add', place);
-    assert.equal(status, 0, said);
-    assert.match(said, /It also gives access to PARLEY_POSTGRES_URL, including the password/);
+    const { out, output, status } = await runCli('node', 'add', place);
+    assert.equal(status, 0, output);
+    assert.match(output, /It also gives access to PARLEY_POSTGRES_URL, including the password/);
     const [command = '', longer = ''] = out.split('\n');
     const code = command.replace('parley join ', '');
     assert.ok(longer.endsWith(`,4=${place}`), longer);
 
-    const joined = await parley(added.dataDir, 'join', code);
-    assert.equal(joined.status, 0, joined.said);
-    assert.match(joined.said, /This machine is now node 4/);
+    const joined = await runParley(added.dataDir, 'join', code);
+    assert.equal(joined.status, 0, joined.output);
+    assert.match(joined.output, /This machine is now node 4/);
     const keyFile = `${added.dataDir}.key`;
     assert.equal(readFileSync(keyFile, 'utf8'), readFileSync(join(root, 'key'), 'utf8'));
     for (const file of [keyFile, `${added.dataDir}.env`])
       assert.equal(statSync(file).mode & 0o777, 0o600);
-    assert.match((await parley(added.dataDir, 'join', code)).said, /\.key already exists/);
+    assert.match((await runParley(added.dataDir, 'join', code)).output, /\.key already exists/);
     const elsewhere = join(root, 'elsewhere');
-    assert.match((await parley(elsewhere, 'join', code)).said, /the code has already been used/);
+    assert.match(
+      (await runParley(elsewhere, 'join', code)).output,
+      /the code has already been used/,
+    );
 
     await Promise.all([added.start({}, LEVEL_MS), restartInTurn(longer)]);
-    await waitUntilHealthy(ask, 4);
+    await waitUntilHealthy(runCli, 4);
     const { state, shardsHeld } = (
-      JSON.parse((await ask('node', 'list', '--json')).out) as {
+      JSON.parse((await runCli('node', 'list', '--json')).out) as {
         readonly shardsHeld: number;
         readonly state: { readonly clusterNodes: readonly string[] };
       }[]
@@ -133,11 +137,11 @@ describe('adding and removing a cluster node', function () {
     assert.equal(state?.clusterNodes.length, 4);
     assert.ok(shardsHeld > 0);
 
-    assert.match((await ask('node', 'remove', '4')).said, /run parley node drain 4 first/);
-    assert.equal((await ask('node', 'drain', '4')).status, 0);
+    assert.match((await runCli('node', 'remove', '4')).output, /run parley node drain 4 first/);
+    assert.equal((await runCli('node', 'drain', '4')).status, 0);
     let shorter = '';
     const mayGo = async (): Promise<boolean> => {
-      const answer = await ask('node', 'remove', '4');
+      const answer = await runCli('node', 'remove', '4');
       shorter = answer.out.trim();
       return answer.status === 0;
     };
@@ -147,16 +151,16 @@ describe('adding and removing a cluster node', function () {
     await restartInTurn(shorter, (down) =>
       waitForLeadership([...nodes, added].filter((node) => node !== down)),
     );
-    await waitUntilHealthy(ask, 3);
+    await waitUntilHealthy(runCli, 3);
     assert.equal(await added.stop(), 0);
-    await waitUntilHealthy(ask, 3);
+    await waitUntilHealthy(runCli, 3);
 
-    await talk.finish();
-    const [ana, bob] = talk.sides;
+    await traffic.finish();
+    const [ana, bob] = traffic.sides;
     assert.deepEqual([...ana.wrong, ...bob.wrong], []);
     const accepted = new Map([...ana.accepted, ...bob.accepted]);
     assert.equal(accepted.size, ana.sent.length + bob.sent.length);
-    for (const { seen } of talk.sides)
+    for (const { seen } of traffic.sides)
       for (const [sequence, text] of accepted) assert.equal(seen.get(sequence), text);
   });
 });

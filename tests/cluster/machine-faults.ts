@@ -10,7 +10,7 @@ import type { Machine, Machines } from './machines.ts';
 const OUTAGE_MS_MIN = 1000;
 const OUTAGE_MS_MAX = 8000;
 
-interface Struck {
+interface FaultContext {
   readonly machines: Machines;
   readonly random: () => number;
   /** The machines in random order. */
@@ -21,15 +21,15 @@ interface Struck {
   readonly goOn: () => Promise<void>;
 }
 
-type Fault = (struck: Struck) => Promise<string>;
+type Fault = (struck: FaultContext) => Promise<string>;
 
 /** The short version has one power failure and one partition. tests/cluster/cluster.sys.test.ts kills nodes. */
 const SHORT_FAULTS: readonly Fault[] = [
-  ({ a, b, c, random }) => losePower([a, b, c], random),
+  ({ a, b, c, random }) => cutPower([a, b, c], random),
   (struck) =>
-    part(
+    partitionNetwork(
       struck,
-      [...between(struck.a, struck.b), ...between(struck.a, struck.c)],
+      [...bothWays(struck.a, struck.b), ...bothWays(struck.a, struck.c)],
       waitOutSingleOutage,
     ),
 ];
@@ -57,10 +57,15 @@ const ALL_FAULTS: readonly Fault[] = [
     await a.start();
     return `node ${a.id} was wiped`;
   },
-  ({ a, random }) => losePower([a], random),
-  ({ a, b, random }) => losePower([a, b], random),
-  (struck) => part(struck, between(struck.a, struck.b), waitOutOutage),
-  (struck) => part(struck, [way(struck.a, struck.b), way(struck.a, struck.c)], waitOutSingleOutage),
+  ({ a, random }) => cutPower([a], random),
+  ({ a, b, random }) => cutPower([a, b], random),
+  (struck) => partitionNetwork(struck, bothWays(struck.a, struck.b), waitOutOutage),
+  (struck) =>
+    partitionNetwork(
+      struck,
+      [oneWay(struck.a, struck.b), oneWay(struck.a, struck.c)],
+      waitOutSingleOutage,
+    ),
 ];
 
 const FAULTS = IS_SOAK ? ALL_FAULTS : SHORT_FAULTS;
@@ -85,8 +90,8 @@ export class MachineFaults {
   async inject(served: () => Promise<void>): Promise<string> {
     const machines = this.#machines;
     const random = this.#random;
-    if (this.#next.length === 0) this.#next = shuffled(FAULTS, random);
-    const [a, b, c] = shuffled(machines.nodes, random) as [Machine, Machine, Machine];
+    if (this.#next.length === 0) this.#next = shuffle(FAULTS, random);
+    const [a, b, c] = shuffle(machines.nodes, random) as [Machine, Machine, Machine];
     const goOn = (): Promise<void> => waitForLeadership([b, c]).then(served);
     const what = await (this.#next.pop() as Fault)({ machines, random, a, b, c, goOn });
     await waitForCatchUp(machines);
@@ -95,7 +100,7 @@ export class MachineFaults {
 }
 
 /** Cuts the power while the disks have writes in progress that they have not yet acknowledged. */
-async function losePower(nodes: readonly Machine[], random: () => number): Promise<string> {
+async function cutPower(nodes: readonly Machine[], random: () => number): Promise<string> {
   for (const { power } of nodes) power.holdSyncs();
   await deliberatePause(50 + random() * 150, 'how long unsynced writes accumulate');
   await Promise.all(nodes.map(({ server }) => server.kill()));
@@ -104,8 +109,8 @@ async function losePower(nodes: readonly Machine[], random: () => number): Promi
   return `the power of ${nodes.map(({ id }) => id).join(', ')} was cut, ${lost} writes were lost`;
 }
 
-async function part(
-  struck: Struck,
+async function partitionNetwork(
+  struck: FaultContext,
   ways: readonly Direction[],
   lasts: typeof waitOutOutage,
 ): Promise<string> {
@@ -116,28 +121,28 @@ async function part(
   return `nothing went from ${ways.map(({ from, to }) => `${from} to ${to}`).join(', ')}`;
 }
 
-function way(from: Machine, to: Machine): Direction {
+function oneWay(from: Machine, to: Machine): Direction {
   return { from: from.id, to: to.id };
 }
 
-function between(one: Machine, other: Machine): Direction[] {
-  return [way(one, other), way(other, one)];
+function bothWays(one: Machine, other: Machine): Direction[] {
+  return [oneWay(one, other), oneWay(other, one)];
 }
 
 /** Half of these outages end after a random amount of time. The rest last until the cluster is serving requests without `a`. */
-async function waitOutSingleOutage(struck: Struck): Promise<void> {
+async function waitOutSingleOutage(struck: FaultContext): Promise<void> {
   const isWaitedFor = struck.random() < 0.5;
   await Promise.all([waitOutOutage(struck), isWaitedFor ? struck.goOn() : undefined]);
 }
 
-function waitOutOutage({ random }: Struck): Promise<void> {
+function waitOutOutage({ random }: FaultContext): Promise<void> {
   return deliberatePause(
     OUTAGE_MS_MIN + random() * (OUTAGE_MS_MAX - OUTAGE_MS_MIN),
     'how long the fault lasts',
   );
 }
 
-function shuffled<Item>(items: readonly Item[], random: () => number): Item[] {
+function shuffle<Item>(items: readonly Item[], random: () => number): Item[] {
   const drawn = items.map((item) => ({ item, lot: random() }));
   return drawn.sort((one, other) => one.lot - other.lot).map(({ item }) => item);
 }

@@ -40,10 +40,10 @@ export class MachineNetwork {
     run(`ip address add ${getAddress(OWN_HOST)}/24 dev ${BRIDGE}`);
     run(`ip link set ${BRIDGE} up`);
     for (const machine of machines) {
-      const keeper = spawn('unshare', ['--net', 'sh', '-c', 'echo; exec cat']);
-      this.#keepers.set(machine, keeper);
-      await once(keeper.stdout, 'data');
-      run(`ip link add port${machine} type veth peer name eth0 netns ${keeper.pid}`);
+      const holder = spawn('unshare', ['--net', 'sh', '-c', 'echo; exec cat']);
+      this.#keepers.set(machine, holder);
+      await once(holder.stdout, 'data');
+      run(`ip link add port${machine} type veth peer name eth0 netns ${holder.pid}`);
       run(`ip link set port${machine} master ${BRIDGE} up`);
       this.#on(machine, 'ip link set lo up');
       this.#on(machine, `ip address add ${getAddress(machine)}/24 dev eth0`);
@@ -66,7 +66,7 @@ export class MachineNetwork {
   }
 
   stop(): void {
-    for (const keeper of this.#keepers.values()) keeper.kill();
+    for (const holder of this.#keepers.values()) holder.kill();
   }
 
   #on(machine: number, command: string): void {

@@ -12,15 +12,15 @@ const NEMESIS = fileURLToPath(new URL('../system/nemesis.ts', import.meta.url));
 describe('three machines', () => {
   it('lose no message in a partition or when all three lose power', async () => {
     const command = [NEMESIS, '--nodes', '3', '--faults', String(FAULT_KINDS)];
-    const said = await new Promise<string>((done, fail) =>
+    const output = await new Promise<string>((done, fail) =>
       execFile(process.execPath, command, (error, out, errors) =>
         error === null ? done(out) : fail(new TypeError(`${out}\n${errors}`)),
       ),
     );
-    const result = JSON.parse(said.trim().split('\n').at(-1) ?? '') as Record<string, unknown>;
-    assert.equal(result['good'], true, said);
-    assert.ok(Number(result['committed']) > 100, said);
-    assert.match(said, /the power of \d, \d, \d was cut, [1-9]\d* writes were lost/);
-    assert.match(said, /nothing went from/);
+    const result = JSON.parse(output.trim().split('\n').at(-1) ?? '') as Record<string, unknown>;
+    assert.equal(result['good'], true, output);
+    assert.ok(Number(result['committed']) > 100, output);
+    assert.match(output, /the power of \d, \d, \d was cut, [1-9]\d* writes were lost/);
+    assert.match(output, /nothing went from/);
   });
 });

@@ -24,7 +24,7 @@ const LEVEL_MS = 90_000;
 const QUIET = '--disable-warning=ExperimentalWarning';
 
 /** Reads the PID from the lock file, because a node that is rejected never reports that it is serving. */
-function pidIn(dataDir: string): number {
+function readPid(dataDir: string): number {
   return (JSON.parse(readFileSync(join(dataDir, 'lock'), 'utf8')) as { pid: number }).pid;
 }
 
@@ -59,21 +59,21 @@ describe('admin commands in a cluster', () => {
 
   /** Issues one certificate for all nodes on this machine. */
   async function certify(): Promise<void> {
-    const { status, said } = await parley('ca', 'issue', certificates, '--authority', authority);
-    assert.equal(status, 0, said);
+    const { status, output } = await parley('ca', 'issue', certificates, '--authority', authority);
+    assert.equal(status, 0, output);
   }
 
   /** Runs a command against node 1. */
   async function parley(
     ...args: string[]
-  ): Promise<{ status: number | null; out: string; said: string }> {
+  ): Promise<{ status: number | null; out: string; output: string }> {
     const env = { ...CLEAN_ENV, PARLEY_DATA_DIR: dataDir };
     const child = spawn(process.execPath, [QUIET, PARLEY, ...args], { env });
-    let [out, said] = ['', ''];
+    let [out, output] = ['', ''];
     child.stdout.on('data', (bytes: Buffer) => (out += bytes.toString()));
-    child.stderr.on('data', (bytes: Buffer) => (said += bytes.toString()));
+    child.stderr.on('data', (bytes: Buffer) => (output += bytes.toString()));
     await once(child, 'close');
-    return { status: child.exitCode, out, said };
+    return { status: child.exitCode, out, output };
   }
 
   /** Creates a user connected to this node. */
@@ -109,18 +109,18 @@ describe('admin commands in a cluster', () => {
   });
 
   it('`trace` lists each hop of a message with its node', async () => {
-    const people = await Promise.all(['ana', 'ben'].map((name, i) => person(name, i + 2)));
-    const [ana, ben] = people;
+    const users = await Promise.all(['ana', 'ben'].map((name, i) => person(name, i + 2)));
+    const [ana, ben] = users;
     assert.ok(ana !== undefined && ben !== undefined);
     const direct = ana.client.direct(ben.id);
     const ref = direct.send({ text: { body: 'Sails up?' } });
     await waitFor(async () => ref.state.get().is === 'DELIVERED', 'its delivery');
-    const { out, said } = await parley('trace', `${direct.id}/${(await ref.accepted).sequence}`);
-    await Promise.all(people.map(({ client }) => client.stop()));
+    const { out, output } = await parley('trace', `${direct.id}/${(await ref.accepted).sequence}`);
+    await Promise.all(users.map(({ client }) => client.stop()));
     assert.match(out, /received by a gateway +node 2\n/);
     assert.match(out, /reached recipient’s gateway +node 3, for 1 connection\n/);
     assert.match(out, /ben: delivered\n.* delivered to a device +node 3, dev_/);
-    assert.equal(said, '', 'nothing is unknown');
+    assert.equal(output, '', 'nothing is unknown');
   });
 
   it('nodes pick up a renewed certificate without a restart', async () => {
@@ -143,10 +143,10 @@ describe('admin commands in a cluster', () => {
       timeoutMs: LEVEL_MS,
     });
     assert.match(await getFindings(parley), /^node 2 is drained: .*undrain 2$/);
-    assert.match((await parley('node', 'drain', '2')).said, /already drained/);
+    assert.match((await parley('node', 'drain', '2')).output, /already drained/);
     const refused = await parley('shard', 'transfer', '0', '2');
     assert.deepEqual([refused.status, refused.out], [1, '']);
-    assert.match(refused.said, /node 2 cannot lead shard 0 now: it is drained/);
+    assert.match(refused.output, /node 2 cannot lead shard 0 now: it is drained/);
     assert.equal((await parley('node', 'undrain', '2')).status, 0);
     assert.equal(await ready(2), 200);
   });
@@ -161,8 +161,8 @@ describe('admin commands in a cluster', () => {
       const { out } = await parley('shard', 'list');
       assert.match(out, new RegExp(`\\n5 +node ${to} `));
     }
-    assert.match((await parley('shard', 'transfer', '99', '1')).said, /shard 99 does not exist/);
-    assert.match((await parley('node', 'drain', '7')).said, /PARLEY_CLUSTER_NODES lists 1, 2, 3/);
+    assert.match((await parley('shard', 'transfer', '99', '1')).output, /shard 99 does not exist/);
+    assert.match((await parley('node', 'drain', '7')).output, /PARLEY_CLUSTER_NODES lists 1, 2, 3/);
     assert.equal((await parley('node', 'drain', 'x')).status, 2);
   });
 
@@ -171,14 +171,16 @@ describe('admin commands in a cluster', () => {
     assert.ok(own !== undefined);
     const [cyd] = await createUsers(own.url, 'cyd', 1);
     const socket = new WebSocket(own.webSocketUrl, 'parley.v1.json');
-    let heard = '';
-    socket.on('message', (frame: Buffer) => (heard += frame.toString()));
+    let received = '';
+    socket.on('message', (frame: Buffer) => (received += frame.toString()));
     await once(socket, 'open');
     socket.send(JSON.stringify({ id: 1, hello: { token: cyd?.accessToken } }));
-    await waitFor(() => heard.includes('"ready"'), 'a live connection', { timeoutMs: LEVEL_MS });
+    await waitFor(() => received.includes('"ready"'), 'a live connection', { timeoutMs: LEVEL_MS });
     for (const { pid } of others) process.kill(pid, 'SIGSTOP');
     try {
-      await waitFor(() => heard.includes('"drain"'), 'the word to move', { timeoutMs: LEVEL_MS });
+      await waitFor(() => received.includes('"drain"'), 'the word to move', {
+        timeoutMs: LEVEL_MS,
+      });
       // The load balancer does not have a healthier node to choose, so it routes to this one.
       for (const url of [own.url, cluster.url]) {
         const answer = await fetch(`${url}/readyz`, { headers: { connection: 'close' } });
@@ -220,7 +222,7 @@ describe('admin commands in a cluster', () => {
     await waitFor(async () => why.test((await parley('doctor')).out), 'doctor to name it', {
       timeoutMs: LEVEL_MS,
     });
-    process.kill(pidIn(its), 'SIGKILL');
+    process.kill(readPid(its), 'SIGKILL');
     cluster.wipeDisk(again);
     await waitUntilHealthy(parley, 3);
   });

@@ -6,7 +6,7 @@ import type { ClusterProcess } from '../../bench/cluster-process.ts';
 import { TestClient, type ReceivedFrame } from '../../gateways/testing/test-client.ts';
 import { useSharedCluster } from './shared-cluster.ts';
 
-interface Person {
+interface TestUser {
   readonly userId: string;
   readonly client: TestClient;
 }
@@ -15,7 +15,7 @@ describe('presence across cluster nodes (R050, R053)', () => {
   let cluster: ClusterProcess;
   useSharedCluster((started) => (cluster = started));
 
-  async function join(node: number, username: string): Promise<Person> {
+  async function join(node: number, username: string): Promise<TestUser> {
     const url = cluster.nodes[node]?.url ?? '';
     const body = { username, password: 'correct horse battery' };
     const made = await call(url, 'POST', '/signup', { body });

@@ -25,12 +25,12 @@ describe('a dedicated notification node', () => {
     env: { PARLEY_PUSH_PRIVATE: 'on', PARLEY_WEBHOOK_PRIVATE: 'on' },
   });
   /** The requests received at the bot and webhook URLs. */
-  const heard: string[] = [];
+  const received: string[] = [];
   const receiver = createServer((request, response) => {
     let body = '';
     request.on('data', (bytes: Buffer) => (body += bytes.toString()));
     request.on('end', () => {
-      heard.push(`${request.url} ${body}`);
+      received.push(`${request.url} ${body}`);
       response.end();
     });
   });
@@ -54,13 +54,13 @@ describe('a dedicated notification node', () => {
   }
 
   /** Sets up a bot that receives events at a URL and a webhook that receives all messages. Returns the bot's user ID. */
-  async function listeners(asked: RestUser): Promise<string> {
+  async function listeners(user: RestUser): Promise<string> {
     const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
     await parley('bot', 'add', 'echo');
     const token = await parley('bot', 'token', 'echo');
     await parley('bot', 'url', 'echo', `${url}/bot`);
     await parley('webhook', 'add', `${url}/all`, '--topic', 'message-events');
-    return String((await asked.request('GET', '/v1/users/me', undefined, token))['userId']);
+    return String((await user.request('GET', '/v1/users/me', undefined, token))['userId']);
   }
 
   /**
@@ -86,21 +86,21 @@ describe('a dedicated notification node', () => {
     const ben = await new RestUser(west.url, 'ben').signUp();
     await ben.registerPush(service.subscribe());
     const bot = await listeners(ana);
-    const told = async (body: string): Promise<void> => {
+    const sendAndVerify = async (body: string): Promise<void> => {
       await ana.sendText(`direct:${ben.userId}`, body);
       await waitFor(
         () => service.taken.some(({ payload }) => payload['body'] === body),
         `a notification that says ${body}`,
       );
       await ana.sendText(`direct:${bot}`, `bot, ${body}`);
-      const hears = (path: string): boolean =>
-        heard.some((each) => each.startsWith(path) && each.includes(`bot, ${body}`));
-      await waitFor(() => hears('/bot') && hears('/all'), `a bot that hears ${body}`);
+      const hasReceived = (path: string): boolean =>
+        received.some((each) => each.startsWith(path) && each.includes(`bot, ${body}`));
+      await waitFor(() => hasReceived('/bot') && hasReceived('/all'), `a bot that hears ${body}`);
     };
-    for (const body of ['one', 'two', 'three']) await told(body);
+    for (const body of ['one', 'two', 'three']) await sendAndVerify(body);
     await untilSentBy(3, nodes.worker);
     await nodes.worker?.kill();
-    await told('four');
+    await sendAndVerify('four');
     await untilSentBy(1, east, west);
     assert.deepEqual(service.refused, []);
   });

@@ -30,20 +30,21 @@ describe('cluster recovery', function () {
 
   it('surviving nodes start the epoch that the operator assigns to each, only once', async () => {
     const survivors = ['--survivors', '1,2,3'];
-    const asked = await recover(first, ...survivors);
-    const [, epoch = ''] = /add --epoch (\d+) here and on the others/.exec(asked.said) ?? [];
-    assert.equal(asked.code, 1);
-    assert.ok(Math.abs(Number(epoch) - Date.now() / 1000) < 600, asked.said);
+    const firstAttempt = await recover(first, ...survivors);
+    const [, epoch = ''] =
+      /add --epoch (\d+) here and on the others/.exec(firstAttempt.output) ?? [];
+    assert.equal(firstAttempt.code, 1);
+    assert.ok(Math.abs(Number(epoch) - Date.now() / 1000) < 600, firstAttempt.output);
     assert.match(
-      (await recover(first, ...survivors, '--epoch', epoch.slice(1))).said,
+      (await recover(first, ...survivors, '--epoch', epoch.slice(1))).output,
       /add --epoch/,
     );
     for (const node of [first, second, third]) {
-      const { code, said } = await recover(node, ...survivors, '--epoch', epoch);
-      assert.equal(code, 0, said);
+      const { code, output } = await recover(node, ...survivors, '--epoch', epoch);
+      assert.equal(code, 0, output);
     }
     assert.match(
-      (await recover(first, ...survivors, '--epoch', epoch)).said,
+      (await recover(first, ...survivors, '--epoch', epoch)).output,
       /has already started epoch \d+/,
     );
     await startNodes(first, second, third);
@@ -58,8 +59,8 @@ describe('cluster recovery', function () {
 
   it('two outdated nodes exit when they see the recovered node, even though they form a majority', async () => {
     await first.stop();
-    const { code, said } = await recover(first);
-    assert.equal(code, 0, said);
+    const { code, output } = await recover(first);
+    assert.equal(code, 0, output);
     await startNodes(first);
     for (const old of [second, third]) {
       await waitFor(() => old.log.includes(OLD_DATA), 'the reason', { timeoutMs: WAIT_MS });

@@ -33,23 +33,23 @@ interface Gateway {
 
 describe('nodes with one role each', () => {
   const nodes = new SeparateNodes();
-  let talk: ChatTraffic | undefined;
+  let traffic: ChatTraffic | undefined;
   before(() => nodes.start());
-  afterEach(() => talk?.stop());
+  afterEach(() => traffic?.stop());
   after(() => nodes.remove());
 
   /** Runs an operator command on this node. */
   async function parley(
     { settings }: ServerUnderTest,
     ...args: string[]
-  ): Promise<{ status: number | null; out: string; said: string }> {
+  ): Promise<{ status: number | null; out: string; output: string }> {
     const env = { ...CLEAN_ENV, ...settings };
     const child = spawn(process.execPath, [QUIET, PARLEY, ...args], { env });
-    let [out, said] = ['', ''];
+    let [out, output] = ['', ''];
     child.stdout.on('data', (bytes: Buffer) => (out += bytes.toString()));
-    child.stderr.on('data', (bytes: Buffer) => (said += bytes.toString()));
+    child.stderr.on('data', (bytes: Buffer) => (output += bytes.toString()));
     await once(child, 'close');
-    return { status: child.exitCode, out, said };
+    return { status: child.exitCode, out, output };
   }
 
   async function named(node: ServerUnderTest, query = ''): Promise<readonly Gateway[]> {
@@ -80,9 +80,9 @@ describe('nodes with one role each', () => {
     const list = (await parley(broker, 'node', 'list')).out;
     assert.match(list, /\n1 +broker .*\n2 +broker .*\n3 +broker .*\n4 +gateway .*\n5 +gateway /);
     const refused = await parley(broker, 'shard', 'transfer', '3', '4');
-    assert.match(refused.said, /node 4 stores no conversations/);
+    assert.match(refused.output, /node 4 stores no conversations/);
     assert.equal((await parley(east, 'shard', 'transfer', '3', '2')).status, 0);
-    assert.match((await parley(broker, 'user', 'list')).said, /use a gateway node/);
+    assert.match((await parley(broker, 'user', 'list')).output, /use a gateway node/);
   });
 
   it('a broker serves only health checks, and only gateways are advertised to clients', async () => {
@@ -101,7 +101,7 @@ describe('nodes with one role each', () => {
     const drains = async (): Promise<boolean> => (await named(east)).at(-1)?.draining === true;
     await waitFor(drains, 'the other gateway to tell it');
     assert.match(
-      (await parley(broker, 'node', 'drain', '4')).said,
+      (await parley(broker, 'node', 'drain', '4')).output,
       /no other node currently serves clients/,
     );
     assert.equal((await parley(broker, 'node', 'undrain', '5')).status, 0);
@@ -131,23 +131,23 @@ describe('nodes with one role each', () => {
     const authorization = await signedIn(east.url, 'signup', 'root');
     assert.equal((await parley(east, 'user', 'role', 'root', 'admin')).status, 0);
     const headers = { authorization, 'content-type': 'application/json' };
-    const ask = async (method: string, body: object): Promise<string> => {
+    const callAdmin = async (method: string, body: object): Promise<string> => {
       const url = `${west.url}/parley.admin.v1.AdminService/${method}`;
       return (await fetch(url, { method: 'POST', headers, body: JSON.stringify(body) })).text();
     };
-    assert.match(await ask('SetSettings', { set: ['signup=closed'] }), /"value":"closed"/);
+    assert.match(await callAdmin('SetSettings', { set: ['signup=closed'] }), /"value":"closed"/);
     const isAt = async ({ url }: ServerUnderTest, mode: string): Promise<boolean> =>
       (await (await fetch(`${url}/v1/meta`)).text()).includes(`"${mode}"`);
     await waitFor(() => isAt(east, 'closed'), 'the other gateway to know it');
     const list = async (): Promise<string> => (await parley(broker, 'settings', 'list')).out;
     await waitFor(async () => /SIGNUP +set .* closed\n/.test(await list()), 'a broker to know it');
     assert.match(
-      (await parley(broker, 'settings', 'unset', 'signup')).said,
+      (await parley(broker, 'settings', 'unset', 'signup')).output,
       /has no access to accounts/,
     );
     assert.equal((await parley(east, 'settings', 'unset', 'signup')).status, 0);
     assert.match(
-      await ask('ListAudit', { by: 'root', act: 'admin.set-settings' }),
+      await callAdmin('ListAudit', { by: 'root', act: 'admin.set-settings' }),
       /signup=closed/,
     );
     await waitFor(() => isAt(west, 'open'), 'people may sign up again');
@@ -172,21 +172,21 @@ describe('nodes with one role each', () => {
 
   it('two users on different gateways keep chatting while one gateway and the leader are killed (R016)', async () => {
     const [, east, west] = parts();
-    talk = await ChatTraffic.create([east.url, west.url]);
-    talk.startSending(50);
-    await talk.waitForAcks();
+    traffic = await ChatTraffic.create([east.url, west.url]);
+    traffic.startSending(50);
+    await traffic.waitForAcks();
     await east.kill();
-    await talk.waitForAcks();
+    await traffic.waitForAcks();
     await (await leaderFor('bob')).kill();
-    await talk.waitForAcks();
-    await talk.finish();
-    const [ana, bob] = talk.sides;
+    await traffic.waitForAcks();
+    await traffic.finish();
+    const [ana, bob] = traffic.sides;
     assert.deepEqual([...ana.wrong, ...bob.wrong], []);
     const accepted = new Map([...ana.accepted, ...bob.accepted]);
     const count = ana.sent.length + bob.sent.length;
     assert.equal(accepted.size, count, 'each message has a place of its own');
     assert.equal(Math.max(...accepted.keys()), count, 'and nothing else has one');
-    for (const { seen } of talk.sides)
+    for (const { seen } of traffic.sides)
       for (const [sequence, text] of accepted) assert.equal(seen.get(sequence), text);
   });
 });

@@ -11,7 +11,7 @@ import { ServerUnderTest } from '../system/server-under-test.ts';
 /** Long enough for five nodes to start at once on a busy machine. */
 const START_MS_MAX = 180_000;
 
-interface NodesApartOptions {
+interface SeparateNodesOptions {
   /** Adds a node that only sends notifications. */
   readonly hasWorker?: boolean;
   /** Settings for all nodes. */
@@ -25,9 +25,9 @@ export class SeparateNodes {
   readonly gateways: ServerUnderTest[] = [];
   /** The worker node (node 6), if one was requested. */
   worker: ServerUnderTest | undefined;
-  readonly #options: NodesApartOptions;
+  readonly #options: SeparateNodesOptions;
 
-  constructor(options: NodesApartOptions = {}) {
+  constructor(options: SeparateNodesOptions = {}) {
     this.#options = options;
     const dataDir = join(this.#root, 'accounts');
     mkdirSync(dataDir);

@@ -42,7 +42,7 @@ export class ThreeBrokers {
       timeoutMs: WAIT_MS,
     });
     const hasAll = async (): Promise<boolean> =>
-      (await sumOf(nodes, 'parley_store_shards_lacking')) === 0;
+      (await sumMetric(nodes, 'parley_store_shards_lacking')) === 0;
     await waitFor(hasAll, 'all to hold everything', { timeoutMs: WAIT_MS });
     return nodes;
   }
@@ -61,11 +61,11 @@ export async function startNodes(...nodes: readonly ServerUnderTest[]): Promise<
 
 export function waitForLeaders(...nodes: readonly ServerUnderTest[]): Promise<boolean> {
   const leadAll = async (): Promise<boolean> =>
-    (await sumOf(nodes, 'parley_store_shards_led')) === SHARDS;
+    (await sumMetric(nodes, 'parley_store_shards_led')) === SHARDS;
   return waitFor(leadAll, 'leaders of all shards', { timeoutMs: WAIT_MS });
 }
 
-async function sumOf(nodes: readonly ServerUnderTest[], metric: string): Promise<number> {
+async function sumMetric(nodes: readonly ServerUnderTest[], metric: string): Promise<number> {
   const each = await Promise.all(nodes.map(({ url }) => fetchMetric(url, metric)));
   return each.reduce((sum, value) => sum + value, 0);
 }

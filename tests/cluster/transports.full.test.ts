@@ -13,12 +13,12 @@ import { ChatTraffic } from './chat-traffic.ts';
 
 describe('three nodes and clients without WebSockets', () => {
   let cluster: ClusterProcess | undefined;
-  let talk: ChatTraffic | undefined;
+  let traffic: ChatTraffic | undefined;
   before(async () => {
     cluster = await ClusterProcess.start();
   });
   after(async () => {
-    await talk?.stop();
+    await traffic?.stop();
     await cluster?.remove();
   });
 
@@ -35,28 +35,28 @@ describe('three nodes and clients without WebSockets', () => {
       const isEmpty = async (): Promise<boolean> => (await overAll('connections')) === 0;
       await waitFor(isEmpty, 'earlier sessions to end', { timeoutMs: 90_000 });
       const closes = await overAll('closes_total');
-      talk = await ChatTraffic.create(
+      traffic = await ChatTraffic.create(
         cluster.url,
         `ana-${transport}`,
         `bob-${transport}`,
         transport,
       );
-      talk.startSending(100);
-      await talk.waitForAcks(20);
+      traffic.startSending(100);
+      await traffic.waitForAcks(20);
       assert.ok((await overAll('passed_on_total')) > 0, 'requests came to other nodes');
       assert.equal(await overAll('closes_total'), closes, 'and no session was lost by that');
       for (const node of cluster.nodes.slice(0, IS_SOAK ? 3 : 1)) {
         await cluster.kill(node);
         await cluster.waitForRestart(node);
-        await talk.waitForAcks(5);
+        await traffic.waitForAcks(5);
       }
-      await talk.finish();
-      const [ana, bob] = talk.sides;
+      await traffic.finish();
+      const [ana, bob] = traffic.sides;
       assert.deepEqual([...ana.wrong, ...bob.wrong], []);
       const accepted = new Map([...ana.accepted, ...bob.accepted]);
       assert.equal(accepted.size, ana.sent.length + bob.sent.length);
-      for (const { seen } of talk.sides)
+      for (const { seen } of traffic.sides)
         for (const [sequence, text] of accepted) assert.equal(seen.get(sequence), text);
-      await talk.stop();
+      await traffic.stop();
     });
 });

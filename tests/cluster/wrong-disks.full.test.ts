@@ -30,13 +30,13 @@ describe('a node with the wrong disk', function () {
   it('exits with the reason and leaves the disk untouched if it belongs to another cluster', async () => {
     await foreign.start({}, WAIT_MS);
     await foreign.stop();
-    const identity = fileOf(foreign, 'cluster.json');
+    const identity = readNodeFile(foreign, 'cluster.json');
     await first.stop();
     await once(first.spawn({ PARLEY_DATA_DIR: foreign.dataDir }), 'close');
     assert.match(first.log, /this node's data belongs to a different cluster/);
     await waitForLeaders(second, third);
     await foreign.start({}, WAIT_MS);
-    assert.equal(fileOf(foreign, 'cluster.json'), identity);
+    assert.equal(readNodeFile(foreign, 'cluster.json'), identity);
     await foreign.stop();
   });
 
@@ -45,9 +45,10 @@ describe('a node with the wrong disk', function () {
     cpSync(first.dataDir, clone.dataDir, { recursive: true });
     await first.start({}, WAIT_MS);
     // If two disks are identical, the first one seen is treated as the original.
-    const [run] = (JSON.parse(fileOf(first, 'run.json')) as { names: [string] }).names;
-    const hasHeard = (node: ServerUnderTest): boolean => fileOf(node, 'nodes.json').includes(run);
-    await waitFor(() => [second, third].every(hasHeard), 'the original to be heard', {
+    const [run] = (JSON.parse(readNodeFile(first, 'run.json')) as { names: [string] }).names;
+    const hasSeenOriginal = (node: ServerUnderTest): boolean =>
+      readNodeFile(node, 'nodes.json').includes(run);
+    await waitFor(() => [second, third].every(hasSeenOriginal), 'the original to be heard', {
       timeoutMs: WAIT_MS,
     });
     const { PARLEY_CLUSTER_NODES = '' } = first.settings;
@@ -59,8 +60,8 @@ describe('a node with the wrong disk', function () {
       PARLEY_CLUSTER_NODES: PARLEY_CLUSTER_NODES.replace(/^1=[^,]+/, elsewhere),
     };
     await clone.start(cloned, WAIT_MS);
-    const saysWhy = ({ log }: ServerUnderTest): boolean => /was copied|or a copy/.test(log);
-    await waitFor(() => [second, third, clone].every(saysWhy), 'all three to say why', {
+    const hasLoggedReason = ({ log }: ServerUnderTest): boolean => /was copied|or a copy/.test(log);
+    await waitFor(() => [second, third, clone].every(hasLoggedReason), 'all three to say why', {
       timeoutMs: WAIT_MS,
     });
     assert.equal(await fetchMetric(clone.url, 'parley_store_shards_led'), 0);
@@ -68,6 +69,6 @@ describe('a node with the wrong disk', function () {
   });
 });
 
-function fileOf({ dataDir }: ServerUnderTest, name: string): string {
+function readNodeFile({ dataDir }: ServerUnderTest, name: string): string {
   return readFileSync(join(dataDir, name), 'utf8');
 }

@@ -98,7 +98,7 @@ export class SdkDevice {
   /** Waits until the conversation shows exactly these messages. */
   async expectTexts(id: string, expected: readonly string[]): Promise<void> {
     const timeline = this.client.conversation(id).timeline();
-    const shown = (): string => JSON.stringify(timeline.get().rows.flatMap(textOf));
+    const shown = (): string => JSON.stringify(timeline.get().rows.flatMap(formatRow));
     const wanted = JSON.stringify(expected);
     await waitFor(
       () => shown() === wanted,
@@ -140,7 +140,7 @@ export async function exchangeMessages(
   return texts;
 }
 
-function textOf(row: main.Row): string[] {
+function formatRow(row: main.Row): string[] {
   if (row.is === 'waiting') return ['(not decrypted)'];
   if (row.is !== 'message') return [];
   return [`${row.content?.text?.body ?? '(no text)'}${row.edited ? ' (edited)' : ''}`];

@@ -9,7 +9,7 @@ import { nodeWebSocket } from '@parley/sdk/node';
 
 const [url, names] = process.argv.slice(2);
 
-async function person(username) {
+async function user(username) {
   const auth = createAuth({ url, sessions: memorySessions() });
   const { userId } = await auth.signUp({ username, password: 'correct horse battery' });
   const client = createClient({
@@ -36,8 +36,8 @@ async function until(store, isSo) {
 const bodies = (timeline) =>
   timeline.get().rows.flatMap((row) => row.content?.text?.body ?? (row.deleted ? ['deleted'] : []));
 
-const ana = await person(`${names}_ana`);
-const bob = await person(`${names}_bob`);
+const ana = await user(`${names}_ana`);
+const bob = await user(`${names}_bob`);
 const theirs = bob.client.direct(ana.id).timeline();
 const chat = ana.client.direct(bob.id);
 const sent = chat.send({ text: { body: 'Hello Bob' } });

@@ -27,9 +27,9 @@ interface Entry {
 export async function unpack(archive: string, into: string): Promise<void> {
   const params = { [constants.BROTLI_DECODER_PARAM_LARGE_WINDOW]: 1 };
   const unpacked = createReadStream(archive).pipe(createBrotliDecompress({ params }));
-  const read = reader(unpacked);
+  const read = createReader(unpacked);
   for (;;) {
-    const entry = entryOf(await read(BLOCK_BYTES));
+    const entry = parseEntry(await read(BLOCK_BYTES));
     if (entry === undefined) break;
     const path = join(into, entry.name);
     if (entry.isDirectory) mkdirSync(path, { recursive: true });
@@ -51,7 +51,7 @@ async function writeFile(path: string, bytes: number, read: Read): Promise<void>
 }
 
 /** Returns undefined for a block of zeros, which marks the end of the archive. */
-function entryOf(head: Buffer): Entry | undefined {
+function parseEntry(head: Buffer): Entry | undefined {
   const text = (from: number, bytes: number): string =>
     head.toString('latin1', from, from + bytes).replace(/\0.*/s, '');
   if (head[0] === 0) return undefined;
@@ -66,7 +66,7 @@ function entryOf(head: Buffer): Entry | undefined {
 
 type Read = (bytes: number) => Promise<Buffer>;
 
-function reader(stream: AsyncIterable<Buffer>): Read {
+function createReader(stream: AsyncIterable<Buffer>): Read {
   const pieces = stream[Symbol.asyncIterator]();
   let left: Buffer = Buffer.alloc(0);
   return async (bytes) => {

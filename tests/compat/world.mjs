@@ -54,14 +54,14 @@ async function history(conversationId, token) {
 }
 
 /** What must never change by an upgrade; times of reading and tokens are left out. */
-async function seen(person) {
-  const conversations = await pages('/v1/conversations', person.accessToken, 'conversations');
+async function seen(user) {
+  const conversations = await pages('/v1/conversations', user.accessToken, 'conversations');
   const result = {};
   for (const conversation of conversations) {
-    const messages = await history(conversation.conversationId, person.accessToken);
+    const messages = await history(conversation.conversationId, user.accessToken);
     const members = await pages(
       `/v1/conversations/${conversation.conversationId}/members`,
-      person.accessToken,
+      user.accessToken,
       'members',
     );
     result[conversation.conversationId] = {
@@ -92,7 +92,7 @@ async function seen(person) {
   const { userId, username, displayName, statusText } = await call(
     'GET',
     '/v1/users/me',
-    person.accessToken,
+    user.accessToken,
   );
   return { me: { userId, username, displayName, statusText }, conversations: result };
 }
@@ -102,9 +102,9 @@ const logIn = async (username) =>
 
 async function fill() {
   const names = ['released.ana', 'released.bo', 'released.cy'];
-  const people = [];
+  const users = [];
   for (const username of names)
-    people.push(
+    users.push(
       (
         await call('POST', '/v1/auth/signup', '', {
           username,
@@ -113,10 +113,10 @@ async function fill() {
         })
       ).tokens,
     );
-  const [ana, bo, cy] = people;
+  const [ana, bo, cy] = users;
   await call('PATCH', '/v1/users/me', ana.accessToken, { statusText: 'on the water' });
-  const send = (person, to, body) =>
-    call('POST', `/v1/conversations/${to}/messages`, person.accessToken, {
+  const send = (user, to, body) =>
+    call('POST', `/v1/conversations/${to}/messages`, user.accessToken, {
       clientMessageId: crypto.randomUUID(),
       body: { message: { text: { body } } },
     });
@@ -130,7 +130,7 @@ async function fill() {
       members: [bo.userId, cy.userId],
     })
   ).conversationId;
-  for (let i = 1; i <= 90; i++) await send(people[i % 3], group, `group ${i}`);
+  for (let i = 1; i <= 90; i++) await send(users[i % 3], group, `group ${i}`);
   await call('PATCH', `/v1/conversations/${direct}/messages/5`, ana.accessToken, {
     message: { text: { body: 'line 5, put right' } },
   });

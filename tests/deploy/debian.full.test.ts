@@ -33,7 +33,7 @@ describe('the Debian package', () => {
   let folder = '';
   let deb = '';
   let machine: Machine;
-  let talk: ChatPair;
+  let chat: ChatPair;
 
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'parley-debian-'));
@@ -57,10 +57,13 @@ describe('the Debian package', () => {
   });
 
   it('shows its version to other users and tells them to use sudo for anything else', async () => {
-    assert.equal(await machine.sh(`${as('nobody')} parley --version`), `${readProgramVersion()}\n`);
-    const { code, said } = await machine.tryShell(`${as('nobody')} parley status`);
+    assert.equal(
+      await machine.sh(`${asAccount('nobody')} parley --version`),
+      `${readProgramVersion()}\n`,
+    );
+    const { code, output } = await machine.tryShell(`${asAccount('nobody')} parley status`);
     assert.equal(code, 1);
-    assert.match(said, /use sudo parley status/);
+    assert.match(output, /use sudo parley status/);
   });
 
   it('runs with the settings from its file, and commands run as root find the server', async () => {
@@ -70,8 +73,8 @@ PARLEY_BACKUP_TO=/srv/backups
 PARLEY_WAL_RESERVE_BYTES=1048576
 END`);
     await serving(async () => {
-      talk = await ChatPair.create(machine, SERVER);
-      await talk.send(SERVER, 'before the upgrade');
+      chat = await ChatPair.create(machine, SERVER);
+      await chat.send(SERVER, 'before the upgrade');
       assert.match(await machine.sh('cd /root; parley user list'), /ana[\s\S]*bob/);
       // The server runs its own backup after startup and rejects a second backup until that one finishes.
       await waitForSuccess(() => machine.sh('cd /root; parley backup to'), RETRY);
@@ -89,7 +92,7 @@ END`);
   it('lets root restore a lost disk from the backup and the key file', async () => {
     await machine.sh(`cp ${KEY} /root/saved.key; rm -r /var/lib/parley/*`);
     await machine.sh(`cd /root; install -o parley -m 600 saved.key ${KEY}; parley restore`);
-    await serving(() => talk.assertComplete(SERVER));
+    await serving(() => chat.assertComplete(SERVER));
   });
 
   it('stops the old server on upgrade, starts the new one, and keeps settings and messages', async () => {
@@ -98,15 +101,15 @@ END`);
       : >/usr/lib/parley/README.md; mkdir -p /run/systemd/system`);
     writeFileSync(machine.toHostPath('/usr/local/bin/systemctl'), SYSTEMCTL, { mode: 0o755 });
     assert.match(await machine.sh(`dpkg -i ${deb}`), /over \(0\.0\.1\)/);
-    assert.deepEqual(asked(), ['stop old', 'start new']);
-    await serving(() => talk.assertComplete(SERVER));
+    assert.deepEqual(takeSystemctlCalls(), ['stop old', 'start new']);
+    await serving(() => chat.assertComplete(SERVER));
   });
 
   it('keeps the data and the key on remove and purge, and says so', async () => {
     const files = 'find /var/lib/parley -type f | sort | xargs cksum | cksum';
     const kept = await machine.sh(files);
     assert.match(await machine.sh('dpkg --remove parley'), /in \/var\/lib\/parley .* were kept/);
-    assert.deepEqual(asked(), ['stop new']);
+    assert.deepEqual(takeSystemctlCalls(), ['stop new']);
     assert.ok(existsSync(machine.toHostPath(SETTINGS)));
     assert.match(await machine.sh('dpkg --purge parley'), /in \/var\/lib\/parley .* were kept/);
     for (const gone of ['/etc/parley', '/usr/lib/parley', '/usr/bin/parley'])
@@ -116,13 +119,13 @@ END`);
 
   it('still has all messages after a reinstall', async () => {
     await machine.sh(`dpkg -i ${deb}; echo PARLEY_HTTP_PORT=8090 >>${SETTINGS}`);
-    await serving(() => talk.assertComplete(SERVER));
+    await serving(() => chat.assertComplete(SERVER));
   });
 
   async function serving(work: () => Promise<void>): Promise<void> {
     const unit = readFileSync(machine.toHostPath('/lib/systemd/system/parley.service'), 'utf8');
     const line = (name: string): string => new RegExp(`^${name}=(.*)$`, 'm').exec(unit)?.[1] ?? '';
-    const start = `cd ${line('WorkingDirectory')}; exec ${as(line('User'))} ${line('ExecStart')}`;
+    const start = `cd ${line('WorkingDirectory')}; exec ${asAccount(line('User'))} ${line('ExecStart')}`;
     const server = machine.spawn(['sh', '-ec', start]);
     await waitFor(
       () => /Parley is ready/.test(server.getOutput()) || server.hasExited(),
@@ -140,13 +143,13 @@ END`);
   }
 
   /** Returns the systemctl calls made since this function was last called. */
-  function asked(): string[] {
+  function takeSystemctlCalls(): string[] {
     const lines = readFileSync(machine.toHostPath('/run/asked'), 'utf8').trim().split('\n');
     rmSync(machine.toHostPath('/run/asked'));
     return lines.filter((line) => !line.startsWith('daemon-reload'));
   }
 });
 
-function as(account: string): string {
+function asAccount(account: string): string {
   return `setpriv --reuid ${account} --regid $(id -g ${account}) --init-groups`;
 }

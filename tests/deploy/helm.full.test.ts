@@ -42,19 +42,19 @@ process.stdin.resume().on('end', () => process.exit());`;
 describe('the Helm chart', () => {
   it('passes helm lint, for one node and for three', () => {
     for (const values of [ONE, THREE]) {
-      const { status, stdout } = helm(['lint', '--strict', CHART], values);
+      const { status, stdout } = runHelm(['lint', '--strict', CHART], values);
       assert.equal(status, 0, stdout);
     }
   });
 
   it('has the same version as the program', () => {
     const image = `image: "registry.example.org/parley:${readProgramVersion()}"`;
-    assert.ok(helm(['template', 'parley', CHART], ONE).stdout.includes(image));
+    assert.ok(runHelm(['template', 'parley', CHART], ONE).stdout.includes(image));
   });
 
   it('creates a disruption budget for a cluster but not for a single node', () => {
     const kinds = (values: string): string[] =>
-      rendered('parley', values)
+      renderChart('parley', values)
         .map(({ kind }) => kind)
         .toSorted();
     assert.deepEqual(kinds(ONE), ['Service', 'Service', 'StatefulSet']);
@@ -70,8 +70,8 @@ describe('the Helm chart', () => {
 
   it('reports all invalid values at once', () => {
     const rejection = (values: string): string =>
-      helm(['template', 'parley', CHART], values).stderr;
-    const said = rejection(
+      runHelm(['template', 'parley', CHART], values).stderr;
+    const output = rejection(
       '{ nodes: 2, ingress: { enabled: true }, settings: { PARLEY_NODE_ID: 1 } }',
     );
     for (const name of [
@@ -82,7 +82,7 @@ describe('the Helm chart', () => {
       'ingress.host',
       'settings.PARLEY_NODE_ID',
     ])
-      assert.ok(said.includes(`- ${name} is `), `${name}: ${said}`);
+      assert.ok(output.includes(`- ${name} is `), `${name}: ${output}`);
     assert.match(rejection(`${ONE}replicas: 3`), /replicas.* not allowed/);
   });
 });
@@ -136,32 +136,32 @@ describe('pods of the Helm chart', () => {
   });
 
   it('one node keeps its messages when its pod is killed, and can be restored in maintenance mode', async () => {
-    const set = statefulSet('one', ONE);
+    const set = renderStatefulSet('one', ONE);
     await pods.apply(set);
-    const talk = await ChatPair.create(hub, pods.getUrl(1));
-    await talk.send(pods.getUrl(1), 'alone');
+    const chat = await ChatPair.create(hub, pods.getUrl(1));
+    await chat.send(pods.getUrl(1), 'alone');
     assert.match(
       await pods.exec(1, ['parley', 'settings', 'list']),
       /PARLEY_RATE_LIMITS +environment +off/,
     );
     await pods.kill(1);
     await pods.apply(set);
-    await talk.assertComplete(pods.getUrl(1));
+    await chat.assertComplete(pods.getUrl(1));
     await waitForSuccess(() => pods.exec(1, ['parley', 'backup', 'to']), RETRY);
     assert.equal((await pods.terminate(1)).code, 0);
 
-    await pods.apply(statefulSet('one', `${ONE}maintenance: true`));
+    await pods.apply(renderStatefulSet('one', `${ONE}maintenance: true`));
     await pods.exec(1, ['rm', '-r', '/data/parley']);
     await pods.exec(1, ['parley', 'restore']);
     await pods.terminate(1);
     await pods.apply(set);
-    await talk.assertComplete(pods.getUrl(1));
+    await chat.assertComplete(pods.getUrl(1));
   });
 
   it('three nodes find each other by name and can be replaced at new addresses', async () => {
-    const set = statefulSet('parley', THREE);
+    const set = renderStatefulSet('parley', THREE);
     await pods.apply(set);
-    const talk = await ChatPair.create(hub, pods.getUrl(1));
+    const chat = await ChatPair.create(hub, pods.getUrl(1));
     for (const number of IS_SOAK ? [3, 2, 1] : [1]) {
       const other = (number % 3) + 1;
       await waitForSuccess(async () => {
@@ -170,31 +170,31 @@ describe('pods of the Helm chart', () => {
       }, RETRY);
       assert.match(await pods.preStop(number), new RegExp(`Node ${number} is drained`));
       assert.match(await hub.sh(`curl -si ${pods.getUrl(number)}/readyz`), /^HTTP\S+ 503/);
-      const { code, said } = await pods.terminate(number);
-      assert.equal(code, 0, said);
-      await talk.send(pods.getUrl(other), `without ${number}`);
+      const { code, output } = await pods.terminate(number);
+      assert.equal(code, 0, output);
+      await chat.send(pods.getUrl(other), `without ${number}`);
       await pods.start(set, number);
       await pods.waitUntilReady(number);
     }
     for (const number of [1, 2, 3])
-      await waitForSuccess(() => talk.assertComplete(pods.getUrl(number)), RETRY);
+      await waitForSuccess(() => chat.assertComplete(pods.getUrl(number)), RETRY);
   });
 });
 
-function helm(
+function runHelm(
   args: readonly string[],
   values: string,
 ): { status: number | null; stdout: string; stderr: string } {
   return spawnSync('helm', [...args, '--values', '-'], { input: values, encoding: 'utf8' });
 }
 
-function rendered(release: string, values: string): { readonly kind: string }[] {
-  const { status, stdout, stderr } = helm(['template', release, CHART], values);
+function renderChart(release: string, values: string): { readonly kind: string }[] {
+  const { status, stdout, stderr } = runHelm(['template', release, CHART], values);
   assert.equal(status, 0, stderr);
   return parseAllDocuments(stdout).map((document) => document.toJS() as { kind: string });
 }
 
-function statefulSet(release: string, values: string): StatefulSet {
-  const found: unknown = rendered(release, values).find(({ kind }) => kind === 'StatefulSet');
+function renderStatefulSet(release: string, values: string): StatefulSet {
+  const found: unknown = renderChart(release, values).find(({ kind }) => kind === 'StatefulSet');
   return found as StatefulSet;
 }

@@ -23,7 +23,7 @@ export interface ExitResult {
   readonly code: number | null;
   readonly out: string;
   /** Combined stdout and stderr. */
-  readonly said: string;
+  readonly output: string;
 }
 
 export interface RunningProcess {
@@ -40,7 +40,7 @@ export class Machine {
   readonly #folder: string;
 
   private constructor(holder: ChildProcess, folder: string) {
-    this.pid = childOf(holder);
+    this.pid = getChildPid(holder);
     this.#holder = holder;
     this.#folder = folder;
   }
@@ -65,9 +65,9 @@ export class Machine {
     ];
     const apart = ['--mount', '--net', '--ipc', '--pid', '--fork', '--kill-child'];
     const holder = spawn('unshare', [...apart, 'sh', '-ec', script.join('\n')]);
-    const { ended } = watched(holder);
+    const { ended } = watchProcess(holder);
     const failure = await Promise.race([once(holder.stdout, 'data').then(() => undefined), ended]);
-    assert.equal(failure?.said, undefined);
+    assert.equal(failure?.output, undefined);
     return new Machine(holder, folder);
   }
 
@@ -90,7 +90,7 @@ export class Machine {
     ];
     const variables = Object.entries({ PATH, ...env }).map(([name, value]) => `${name}=${value}`);
     const program = [...enter, 'env', '-i', ...variables, ...command];
-    return watched(spawn('nsenter', program, { stdio: ['ignore', 'pipe', 'pipe'] }));
+    return watchProcess(spawn('nsenter', program, { stdio: ['ignore', 'pipe', 'pipe'] }));
   }
 
   tryShell(script: string): Promise<ExitResult> {
@@ -99,9 +99,9 @@ export class Machine {
 
   /** Runs a script, asserts that it succeeds, and returns its output. */
   async sh(script: string): Promise<string> {
-    const { code, said } = await this.tryShell(script);
-    assert.equal(code, 0, `${script}\n${said}`);
-    return said;
+    const { code, output } = await this.tryShell(script);
+    assert.equal(code, 0, `${script}\n${output}`);
+    return output;
   }
 
   /** Calls the plain API from inside the machine. */
@@ -113,8 +113,8 @@ export class Machine {
     const headers = ['content-type: application/json', ...more];
     const sent = body === undefined ? [] : ['--data', JSON.stringify(body)];
     const curl = ['curl', '-sS', '--fail-with-body', ...headers.flatMap((line) => ['-H', line])];
-    const { code, out, said } = await this.spawn([...curl, ...sent, url]).ended;
-    assert.equal(code, 0, `${url}: ${said}`);
+    const { code, out, output } = await this.spawn([...curl, ...sent, url]).ended;
+    assert.equal(code, 0, `${url}: ${output}`);
     return JSON.parse(out) as Record<string, string>;
   }
 
@@ -177,26 +177,26 @@ export class ChatPair {
   }
 }
 
-function watched(child: ChildProcess): RunningProcess {
+function watchProcess(child: ChildProcess): RunningProcess {
   let out = '';
-  let said = '';
+  let output = '';
   child.stdout?.setEncoding('utf8').on('data', (text: string) => {
     out = (out + text).slice(-OUTPUT_CHARS_MAX);
   });
   for (const stream of [child.stdout, child.stderr])
     stream?.setEncoding('utf8').on('data', (text: string) => {
-      said = (said + text).slice(-OUTPUT_CHARS_MAX);
+      output = (output + text).slice(-OUTPUT_CHARS_MAX);
     });
   return {
-    ended: once(child, 'close').then(() => ({ code: child.exitCode, out, said })),
-    getOutput: () => said,
+    ended: once(child, 'close').then(() => ({ code: child.exitCode, out, output })),
+    getOutput: () => output,
     hasExited: () => child.stderr?.readableEnded === true,
-    signal: (name) => process.kill(childOf(child), name),
+    signal: (name) => process.kill(getChildPid(child), name),
   };
 }
 
 /** unshare and nsenter stay outside the namespaces and wait for the process that they started inside. */
-function childOf({ pid }: ChildProcess): number {
+function getChildPid({ pid }: ChildProcess): number {
   const child = Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'));
   assert.ok(child > 1, `process ${pid} has no child`);
   return child;

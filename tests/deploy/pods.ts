@@ -177,9 +177,9 @@ export class Pods {
   async exec(number: number, command: readonly string[]): Promise<string> {
     const { set, machine } = this.#pod(number);
     const env = this.#environment(set, number);
-    const { code, said } = await machine.spawn(asAccount(set, command), env).ended;
-    assert.equal(code, 0, said);
-    return said;
+    const { code, output } = await machine.spawn(asAccount(set, command), env).ended;
+    assert.equal(code, 0, output);
+    return output;
   }
 
   async preStop(number: number): Promise<string> {
@@ -221,7 +221,7 @@ export class Pods {
   }
 
   #environment(set: StatefulSet, number: number): Record<string, string> {
-    const valueOf = ({ value, valueFrom }: Variable): string => {
+    const resolveVariable = ({ value, valueFrom }: Variable): string => {
       if (valueFrom === undefined)
         return typeof value === 'string' ? value : assert.fail('no text');
       const { secretKeyRef, fieldRef } = valueFrom;
@@ -230,7 +230,9 @@ export class Pods {
       return `${number}`;
     };
     const [{ env }] = set.spec.template.spec.containers;
-    const own = Object.fromEntries(env.map((variable) => [variable.name, valueOf(variable)]));
+    const own = Object.fromEntries(
+      env.map((variable) => [variable.name, resolveVariable(variable)]),
+    );
     return { ...this.#options.image.env, ...own };
   }
 

@@ -73,9 +73,9 @@ function isRejection(error: unknown): boolean {
 }
 
 /** Returns a malformed message of this type in one of its encodings. */
-function wrongMessage(desc: DescMessage, format: Format, random: FuzzRandom): Uint8Array {
+function malformMessage(desc: DescMessage, format: Format, random: FuzzRandom): Uint8Array {
   const value =
-    desc === ClientFrameSchema ? frameOf(format, random) : generateMessage(desc, random);
+    desc === ClientFrameSchema ? generateFrame(format, random) : generateMessage(desc, random);
   if (format === 'json') {
     if (random.chance(0.5)) return Buffer.from(JSON.stringify(mutateJson(value, random)));
     return random.mutate(Buffer.from(JSON.stringify(value)));
@@ -84,7 +84,7 @@ function wrongMessage(desc: DescMessage, format: Format, random: FuzzRandom): Ui
 }
 
 /** Half of the frames contain a call, whose request is a separate message. */
-function frameOf(format: Format, random: FuzzRandom): JsonObject {
+function generateFrame(format: Format, random: FuzzRandom): JsonObject {
   const frame = generateMessage(ClientFrameSchema, random) as JsonObject;
   if (random.chance(0.5)) return { ...frame, call: {} };
   const method = random.pick(METHODS);
@@ -95,24 +95,24 @@ function frameOf(format: Format, random: FuzzRandom): JsonObject {
   return { id: 1, call: { method, request: format === 'json' ? request : bytes() } };
 }
 
-function wrongText(sample: string, random: FuzzRandom): string {
+function mutateText(sample: string, random: FuzzRandom): string {
   return Buffer.from(random.mutate(Buffer.from(sample))).toString('utf8');
 }
 
-function delimited(frame: Uint8Array): Buffer {
+function addLengthPrefix(frame: Uint8Array): Buffer {
   // A one-byte length prefix only works for lengths below 128. Longer frames end up with the wrong length, which is
   // fine here.
   return Buffer.concat([Buffer.from([frame.length & 127]), frame]);
 }
 
-function given(format: Format, bytes: Uint8Array): { format: Format; message: unknown } {
+function toInput(format: Format, bytes: Uint8Array): { format: Format; message: unknown } {
   return { format, message: format === 'json' ? decodeJsonObject(bytes) : bytes };
 }
 
-async function readByConnect(random: FuzzRandom): Promise<void> {
+async function readConnectRequest(random: FuzzRandom): Promise<void> {
   const codec = getCodec(ClientFrameSchema) as unknown as Codec<Message>;
   const format = random.pick(FORMATS);
-  const message = wrongMessage(ClientFrameSchema, format, random);
+  const message = malformMessage(ClientFrameSchema, format, random);
   const head = Buffer.alloc(5);
   head[0] = random.int(3);
   head.writeUInt32BE(random.chance(0.5) ? message.length : random.edgeValue(), 1);
@@ -156,7 +156,7 @@ const SETTING_TEXTS = ['8080', '127.0.0.1:1,[::1]:2', '10.0.0.0/8', 'https://a.e
 function readSettings(random: FuzzRandom): unknown {
   const each = (): [string, string] => [
     random.pick(SETTINGS),
-    wrongText(random.pick(SETTING_TEXTS), random),
+    mutateText(random.pick(SETTING_TEXTS), random),
   ];
   const env = Object.fromEntries([each(), each(), each()]);
   return loadConfig({ flags: [], env, workingDir: '/', readText: () => '' });
@@ -164,67 +164,74 @@ function readSettings(random: FuzzRandom): unknown {
 
 const READS: Readonly<Record<string, (random: FuzzRandom) => unknown>> = {
   'settings of the server': readSettings,
-  'frames of a WebSocket, JSON': (chance) =>
-    readMessage('json', Buffer.from(wrongMessage(ClientFrameSchema, 'json', chance)), READER),
-  'frames of a WebSocket, protobuf': (chance) =>
-    readMessage('proto', delimited(wrongMessage(ClientFrameSchema, 'proto', chance)), READER),
-  'frames that came apart': (chance) =>
-    readFrames('proto', [wrongMessage(ClientFrameSchema, 'proto', chance)], READER),
-  'requests of all methods': (chance) => {
-    const method = chance.pick(METHODS);
+  'frames of a WebSocket, JSON': (random) =>
+    readMessage('json', Buffer.from(malformMessage(ClientFrameSchema, 'json', random)), READER),
+  'frames of a WebSocket, protobuf': (random) =>
+    readMessage(
+      'proto',
+      addLengthPrefix(malformMessage(ClientFrameSchema, 'proto', random)),
+      READER,
+    ),
+  'frames that came apart': (random) =>
+    readFrames('proto', [malformMessage(ClientFrameSchema, 'proto', random)], READER),
+  'requests of all methods': (random) => {
+    const method = random.pick(METHODS);
     const desc = getMethod(method).descriptor.input;
-    const format = chance.pick(FORMATS);
-    const { message } = given(format, wrongMessage(desc, format, chance));
+    const format = random.pick(FORMATS);
+    const { message } = toInput(format, malformMessage(desc, format, random));
     return readRequest(method, message);
   },
-  'sessions without a WebSocket': (chance) => {
-    const format = chance.pick(FORMATS);
-    const input = (desc: DescMessage) => given(format, wrongMessage(desc, format, chance));
+  'sessions without a WebSocket': (random) => {
+    const format = random.pick(FORMATS);
+    const input = (desc: DescMessage) => toInput(format, malformMessage(desc, format, random));
     const reads = [
       () => parseOpenRequest(input(OpenRequestSchema)),
       () => parsePollRequest(input(PollRequestSchema)),
       () => readFrames(format, parseSubmitRequest(input(SubmitRequestSchema)).frames, READER),
     ];
-    return chance.pick(reads)();
+    return random.pick(reads)();
   },
-  'messages by Connect and gRPC': readByConnect,
-  'first bytes of a connection': (chance) =>
-    detectProtocol(chance.mutate(Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'))),
-  'paths and queries': (chance) => {
-    const url = wrongText('/v1/conversations/direct:usr_x/messages?cursor.epoch=1&a=1&a=2', chance);
+  'messages by Connect and gRPC': readConnectRequest,
+  'first bytes of a connection': (random) =>
+    detectProtocol(random.mutate(Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'))),
+  'paths and queries': (random) => {
+    const url = mutateText(
+      '/v1/conversations/direct:usr_x/messages?cursor.epoch=1&a=1&a=2',
+      random,
+    );
     const [path = '', query = ''] = url.split('?');
-    const match = ROUTES.match(chance.pick(['GET', 'POST', 'PATCH', 'DELETE']), path);
+    const match = ROUTES.match(random.pick(['GET', 'POST', 'PATCH', 'DELETE']), path);
     const fields = { ...readQuery(new URLSearchParams(query)), ...match?.path };
     return match?.route.toRequest(fields);
   },
   'fields of the plain API': readPlainFields,
-  'etags and forwarded addresses': (chance) => {
-    parseEtags(wrongText('W/"v1", "v2", *', chance));
-    return ADDRESSES.resolve('10.0.0.1', wrongText('2001:db8::1, 10.1.1.1', chance));
+  'etags and forwarded addresses': (random) => {
+    parseEtags(mutateText('W/"v1", "v2", *', random));
+    return ADDRESSES.resolve('10.0.0.1', mutateText('2001:db8::1, 10.1.1.1', random));
   },
-  ids: (chance) => {
-    const text = wrongText('usr_01maf0stjwe0dte19esd9zsdc9', chance);
+  ids: (random) => {
+    const text = mutateText('usr_01maf0stjwe0dte19esd9zsdc9', random);
     decodeId('usr', text);
-    decodeUuid(wrongText('e96192a1-0000-4000-8000-000000000000', chance));
-    return parseAddress(chance.chance(0.5) ? text : `direct:${text}`, USER, 'to');
+    decodeUuid(mutateText('e96192a1-0000-4000-8000-000000000000', random));
+    return parseAddress(random.chance(0.5) ? text : `direct:${text}`, USER, 'to');
   },
-  'sync tokens': (chance) => {
+  'sync tokens': (random) => {
     const position = { accountSequence: 7, indexes: [1, 0, 2 ** 40] };
     const token = encodeSyncToken({ epoch: 1, timeMs: 2, position }, USER);
-    const bytes = chance.mutate(Buffer.from(token, 'base64url'));
-    const isText = chance.chance(0.2);
+    const bytes = random.mutate(Buffer.from(token, 'base64url'));
+    const isText = random.chance(0.2);
     return decodeSyncToken(
-      isText ? wrongText(token, chance) : Buffer.from(bytes).toString('base64url'),
+      isText ? mutateText(token, random) : Buffer.from(bytes).toString('base64url'),
       USER,
     );
   },
-  'page tokens': (chance) => {
+  'page tokens': (random) => {
     const token = encodePageToken(['list', USER], new Uint8Array(8));
-    return decodePageToken(wrongText(token, chance), ['list', USER], 8);
+    return decodePageToken(mutateText(token, random), ['list', USER], 8);
   },
-  'refresh tokens': (chance) =>
+  'refresh tokens': (random) =>
     REFRESH.parse(
-      chance.chance(0.1) ? mutateJson({}, chance) : wrongText(`prt_${'A'.repeat(70)}`, chance),
+      random.chance(0.1) ? mutateJson({}, random) : mutateText(`prt_${'A'.repeat(70)}`, random),
     ),
 };
 

@@ -20,20 +20,20 @@ const STEP = 5000;
 /** The memory growth allowed for compiled code and caches after the first step. */
 const GROWTH_MIB_MAX = 16;
 
-async function work({ decoder: name, seed, inputs }: FuzzTask): Promise<void> {
+async function runTask({ decoder: name, seed, inputs }: FuzzTask): Promise<void> {
   const decoder = [...CLIENT_DECODERS, ...INTERNAL_DECODERS].find((one) => one.name === name);
   if (decoder === undefined) throw new TypeError(`no decoder ${name}`);
-  const tell = (progress: FuzzProgress): void => parentPort?.postMessage(progress);
+  const report = (progress: FuzzProgress): void => parentPort?.postMessage(progress);
   let before = 0;
   for (let from = 0; from < inputs; from += STEP) {
     const to = Math.min(inputs, from + STEP);
     const faults = await fuzz(decoder, { seed, from, to });
     if (from === 0) before = await measureLiveMemory();
-    tell({ done: to, faults });
+    report({ done: to, faults });
   }
   const grown = Math.round((await measureLiveMemory()) - before);
   if (grown > GROWTH_MIB_MAX)
-    tell({ done: inputs, faults: [`${name}, seed ${seed}: holds ${grown} MiB more at the end`] });
+    report({ done: inputs, faults: [`${name}, seed ${seed}: holds ${grown} MiB more at the end`] });
 }
 
-await work(workerData as FuzzTask);
+await runTask(workerData as FuzzTask);

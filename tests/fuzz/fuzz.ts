@@ -33,25 +33,25 @@ const FAULTS_MAX = 5;
 /** Returns the failures, each with its input number. Empty if there were none. */
 export async function fuzz(decoder: Decoder, { seed, from, to }: Span): Promise<string[]> {
   const faults: string[] = [];
-  let looked = from;
+  let firstUnchecked = from;
   for (let number = from; number < to && faults.length < FAULTS_MAX; number++) {
-    const fault = await faultOf(decoder, seed, number);
+    const fault = await findFault(decoder, seed, number);
     if (fault !== '') faults.push(`${decoder.name}, seed ${seed}, input ${number}: ${fault}`);
     if ((number + 1) % MEMORY_CHECK_INTERVAL !== 0) continue;
     if (process.memoryUsage().arrayBuffers > BUFFERS_BYTES_MAX) {
       await measureLiveMemory();
-      for (let again = looked; again <= number; again++) {
-        const mib = await mibOf(decoder, seed, again);
+      for (let again = firstUnchecked; again <= number; again++) {
+        const mib = await measureAllocation(decoder, seed, again);
         if (mib > INPUT_MIB_MAX)
           faults.push(`${decoder.name}, seed ${seed}, input ${again}: asks for ${mib} MiB`);
       }
     }
-    looked = number + 1;
+    firstUnchecked = number + 1;
   }
   return faults;
 }
 
-async function faultOf(decoder: Decoder, seed: number, number: number): Promise<string> {
+async function findFault(decoder: Decoder, seed: number, number: number): Promise<string> {
   // Retry a slow input, because the CPU may have been busy with other work or with collecting garbage from earlier
   // inputs.
   for (let again = 0; again < 3; again++) {
@@ -69,7 +69,7 @@ async function faultOf(decoder: Decoder, seed: number, number: number): Promise<
 }
 
 /** Returns how much buffer memory is allocated while decoding this input. */
-async function mibOf(decoder: Decoder, seed: number, number: number): Promise<number> {
+async function measureAllocation(decoder: Decoder, seed: number, number: number): Promise<number> {
   const before = process.memoryUsage().arrayBuffers;
   try {
     await decoder.read(new FuzzRandom(seed, number));

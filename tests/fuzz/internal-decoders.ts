@@ -112,14 +112,14 @@ const MESSAGES: readonly Uint8Array[] = [
   { ...ENVELOPE, kind: 'heartbeat', commit: INDEX, round: 4 } as const,
 ].map((message) => encodeMessage(message));
 
-function storedHeader(): Uint8Array {
+function sampleHeader(): Uint8Array {
   const shard = new Shard();
   const { id } = shard.createGroup(ANN, [BOB]);
   shard.send({ to: id, from: BOB, outbox: ID, clientSeq: 1 });
   return shard.flush()[0]?.value ?? EMPTY;
 }
 
-function journal(): Uint8Array {
+function sampleJournal(): Uint8Array {
   const out = new ByteWriter(256);
   encodeSpan(out, { firstIndex: 1, lastIndex: 9, timeMs: 5 });
   out.u32(0);
@@ -127,21 +127,21 @@ function journal(): Uint8Array {
   return out.finish();
 }
 
-function receipts(): Uint8Array {
+function sampleReceipts(): Uint8Array {
   const out = new ByteWriter(64);
   const items = [{ sequence: 1, of: 2, queued: 0, delivered: 1, read: 1 }];
   encodeReceipts({ is: 'counts', items }, out);
   return out.finish();
 }
 
-function walFrame(): Uint8Array {
+function sampleWalFrame(): Uint8Array {
   const writer = new FrameWriter(1024);
   for (const command of COMMANDS) writer.add(1, 3, { term: 1, index: 2 }, command);
   return getFrameBody(writer.take());
 }
 
 /** Returns a slab with two records, as it is sent between nodes. */
-function slab(): Uint8Array {
+function sampleSlab(): Uint8Array {
   let shipped = EMPTY;
   const writer = new SlabWriter(
     ({ bytes, used }) => (shipped = bytes.slice(0, used)),
@@ -156,7 +156,7 @@ function slab(): Uint8Array {
 const ARRIVING = new Slab(new ArrayBuffer(SLAB_BYTES));
 
 /** Delivers a frame to a link as its transport would, and reads what the link emits. */
-function arrive(frame: Uint8Array): void {
+function deliverFrame(frame: Uint8Array): void {
   const bytes = Math.min(frame.length, SLAB_BYTES);
   const transport: FrameTransport = {
     write: () => undefined,
@@ -175,20 +175,20 @@ function arrive(frame: Uint8Array): void {
   });
 }
 
-type Reads = Readonly<
+type DecoderTable = Readonly<
   Record<string, readonly [samples: readonly Uint8Array[], read: (bytes: Uint8Array) => unknown]>
 >;
 
-const READS: Reads = {
+const READS: DecoderTable = {
   'commands in the log': [COMMANDS, decodeCommand],
   'messages between replicas': [MESSAGES, (bytes) => decodeMessage(bytes)],
   'configurations of shards': [[encodeConfiguration(CONFIGURATION)], decodeConfiguration],
-  'frames between nodes': [[slab()], arrive],
+  'frames between nodes': [[sampleSlab()], deliverFrame],
   'errors on links': [
     [encodeError(new ParleyError('BAD_ID', 'no', { field: 'to', n: 1 }))],
     decodeError,
   ],
-  'receipts on links': [[receipts()], (bytes) => decodeReceipts(new ByteReader(bytes))],
+  'receipts on links': [[sampleReceipts()], (bytes) => decodeReceipts(new ByteReader(bytes))],
   'account events': [
     [encodeAccountEvent({ is: 'session-revoked', session: ID })],
     decodeAccountEvent,
@@ -200,10 +200,13 @@ const READS: Reads = {
       encodeSubmit({ ...CLAIM, format: 'proto' }, [BODY, BODY]),
       encodeFrames({ frames: [BODY], last: 4 }),
     ],
-    byAll(decodePoll, decodeSubmit, decodeFrames),
+    combineDecoders(decodePoll, decodeSubmit, decodeFrames),
   ],
   'state of a shard on its way': [[encodeEntries([{ key: ID, value: BODY }])], decodeEntries],
-  'frames of the write-ahead log': [[walFrame()], (bytes) => [...readRecords(aligned(bytes))]],
+  'frames of the write-ahead log': [
+    [sampleWalFrame()],
+    (bytes) => [...readRecords(toAligned(bytes))],
+  ],
   'heads of log segments': [
     [
       encodeSegmentHeader({
@@ -223,7 +226,7 @@ const READS: Reads = {
   rows: [[ROW], (bytes) => [new RowView(bytes)].map(({ body, mentions }) => [body, mentions])],
   'values without zeros': [[encodeSparse(ROW), encodeSparse(new Uint8Array(5000))], decodeSparse],
   'stored conversations': [
-    [storedHeader()],
+    [sampleHeader()],
     (bytes) => [readStoredHeader(bytes), listSeparateSenders(bytes)],
   ],
   'changes of rows': [
@@ -238,7 +241,7 @@ const READS: Reads = {
     [encodeShardSettings({ ...DEFAULT_SETTINGS, hashKey: new Uint8Array(32) })],
     decodeShardSettings,
   ],
-  journals: [[journal()], decodeJournal],
+  journals: [[sampleJournal()], decodeJournal],
   'what is stored of a shard': [
     [
       encodeApplied({ at: AT, stampMs: 5 }),
@@ -246,29 +249,31 @@ const READS: Reads = {
       encodeReplaced({ index: 1, members: MEMBERS }),
       encodeSpans([{ end: 3, checksum: 1 }]),
     ],
-    byAll(decodeApplied, decodeCouriers, decodeReplaced, decodeSpans),
+    combineDecoders(decodeApplied, decodeCouriers, decodeReplaced, decodeSpans),
   ],
 };
 
 /** Runs every decoder on the bytes, even after one has rejected them. */
-function byAll(...reads: readonly ((bytes: Uint8Array) => unknown)[]): (bytes: Uint8Array) => void {
+function combineDecoders(
+  ...reads: readonly ((bytes: Uint8Array) => unknown)[]
+): (bytes: Uint8Array) => void {
   return (bytes) => {
     for (const read of reads)
       try {
         read(bytes);
       } catch (error) {
-        if (!isOrderly(error)) throw error;
+        if (!isCleanRejection(error)) throw error;
       }
   };
 }
 
 /** Log frames are aligned to 8 bytes. */
-function aligned(bytes: Uint8Array): Uint8Array {
+function toAligned(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(Uint8Array.from(bytes).buffer);
 }
 
 /** A failed allocation or a stack overflow is not a valid rejection. */
-function isOrderly(error: unknown): boolean {
+function isCleanRejection(error: unknown): boolean {
   return error instanceof Error && !/allocation|array length|call stack/i.test(error.message);
 }
 
@@ -276,6 +281,6 @@ export const INTERNAL_DECODERS: readonly Decoder[] = Object.entries(READS).map(
   ([name, [samples, read]]) => ({
     name,
     read: (random: FuzzRandom) => read(random.mutate(random.pick(samples))),
-    isRejection: isOrderly,
+    isRejection: isCleanRejection,
   }),
 );

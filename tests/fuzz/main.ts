@@ -18,7 +18,7 @@ interface Options {
   readonly decoder: string;
 }
 
-function count(text: string): number {
+function parseCount(text: string): number {
   const value = Number(text);
   if (Number.isSafeInteger(value) && value > 0) return value;
   throw new InvalidArgumentError('It is a number from 1 on.');
@@ -26,8 +26,8 @@ function count(text: string): number {
 
 async function main(): Promise<void> {
   const { inputs, seed, decoder } = new Command('fuzz')
-    .option('--inputs <count>', 'inputs for all decoders together', count, 1_000_000)
-    .option('--seed <number>', 'another one makes other inputs', count, 1)
+    .option('--inputs <count>', 'inputs for all decoders together', parseCount, 1_000_000)
+    .option('--seed <number>', 'another one makes other inputs', parseCount, 1)
     .option('--decoder <text>', 'only those with this in their names', '')
     .parse()
     .opts<Options>();

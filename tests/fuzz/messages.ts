@@ -25,11 +25,11 @@ export function generateMessage(desc: DescMessage, random: FuzzRandom, depth = 0
   const message: Record<string, unknown> = {};
   const share = depth === 0 ? 0.6 : 0.4;
   for (const field of desc.fields)
-    if (random.chance(share)) message[field.jsonName] = valueOf(field, random, depth);
+    if (random.chance(share)) message[field.jsonName] = generateValue(field, random, depth);
   return message;
 }
 
-function valueOf(field: DescField, random: FuzzRandom, depth: number): unknown {
+function generateValue(field: DescField, random: FuzzRandom, depth: number): unknown {
   switch (field.fieldKind) {
     case 'message':
       return depth > DEPTH_MAX ? {} : generateMessage(field.message, random, depth + 1);
@@ -37,19 +37,19 @@ function valueOf(field: DescField, random: FuzzRandom, depth: number): unknown {
       const each = (): unknown =>
         field.listKind === 'message'
           ? generateMessage(field.message, random, depth + 1)
-          : scalarOf(field.listKind === 'scalar' ? field.scalar : ScalarType.INT32, random);
+          : generateScalar(field.listKind === 'scalar' ? field.scalar : ScalarType.INT32, random);
       return depth > DEPTH_MAX ? [] : Array.from({ length: random.int(3) }, each);
     }
     case 'map':
       return { [random.pick(TEXTS)]: random.pick(TEXTS) };
     case 'scalar':
-      return scalarOf(field.scalar, random);
+      return generateScalar(field.scalar, random);
     case 'enum':
       return random.int(3);
   }
 }
 
-function scalarOf(type: ScalarType, random: FuzzRandom): unknown {
+function generateScalar(type: ScalarType, random: FuzzRandom): unknown {
   if (type === ScalarType.STRING) return random.pick(TEXTS);
   if (type === ScalarType.BOOL) return random.chance(0.5);
   if (type === ScalarType.BYTES) return Buffer.from(random.bytes(random.int(9))).toString('base64');

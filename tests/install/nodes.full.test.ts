@@ -35,7 +35,10 @@ describe('npm start in a fresh clone', () => {
       const clone = join(folder, 'clone');
       // npm installs the same packages for every version of Node, so only the first run downloads them.
       execFileSync('git', ['-C', clone, 'clean', '-fdxq', '--exclude=node_modules']);
-      const env = { PATH: `${nodeOf(version)}:${String(process.env['PATH'])}`, ...plainSettings() };
+      const env = {
+        PATH: `${installNode(version)}:${String(process.env['PATH'])}`,
+        ...getBaseEnv(),
+      };
       const [first, second] = await assertChatSurvivesKill({
         command: 'exec npm start',
         cwd: clone,
@@ -50,7 +53,7 @@ describe('npm start in a fresh clone', () => {
     });
 
   /** Returns the directory that contains that version's `node`. */
-  function nodeOf(version: string): string {
+  function installNode(version: string): string {
     const home = join(folder, `node-${version}`);
     execFileSync('mkdir', ['-p', home]);
     writeFileSync(join(home, 'package.json'), '{"private":true}');
@@ -60,7 +63,7 @@ describe('npm start in a fresh clone', () => {
   }
 });
 
-function plainSettings(): Record<string, string> {
+function getBaseEnv(): Record<string, string> {
   const { HOME = '' } = process.env;
   return {
     HOME,

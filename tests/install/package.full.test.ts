@@ -34,14 +34,14 @@ describe('the packed server', () => {
   after(() => rmSync(folder, { recursive: true, force: true }));
 
   it('installs and starts in an empty folder, following the Dockerfile', async () => {
-    const lines = lastStage(readFileSync(join(ROOT, 'Dockerfile'), 'utf8'));
+    const lines = getLastStage(readFileSync(join(ROOT, 'Dockerfile'), 'utf8'));
     const install = lines.find((line) => line.startsWith('RUN npm install'))?.slice(4) ?? '';
     execFileSync('sh', ['-c', install], { cwd: join(folder, 'opt/parley'), stdio: 'ignore' });
     const settings = lines.find((line) => line.startsWith('ENV '))?.slice(4) ?? '';
     const start = JSON.parse(
       lines.find((line) => line.startsWith('CMD '))?.slice(4) ?? '',
     ) as string[];
-    await startsTwice(start.join(' '), variablesOf(settings.split(' ')));
+    await startsTwice(start.join(' '), parseVariables(settings.split(' ')));
     assert.ok(readdirSync(join(folder, 'key')).includes('parley.key'));
   });
 
@@ -62,16 +62,16 @@ describe('the packed server', () => {
 
   it('starts as specified in the systemd unit', async () => {
     const unit = readFileSync(join(ROOT, 'deploy/parley.service'), 'utf8').split('\n');
-    const valuesOf = (name: string): string[] =>
+    const getValues = (name: string): string[] =>
       unit.filter((line) => line.startsWith(`${name}=`)).map((line) => line.slice(name.length + 1));
-    const [start = ''] = valuesOf('ExecStart');
-    await startsTwice(here(start), variablesOf(valuesOf('Environment')));
+    const [start = ''] = getValues('ExecStart');
+    await startsTwice(here(start), parseVariables(getValues('Environment')));
   });
 
   it('includes the admin command, which prints its version', () => {
     const cwd = join(folder, 'opt/parley');
-    const said = execFileSync('npx', ['--no', '--', 'parley', '--version'], { cwd }).toString();
-    assert.match(said, /^\d+\.\d+\.\d+\n$/);
+    const output = execFileSync('npx', ['--no', '--', 'parley', '--version'], { cwd }).toString();
+    assert.match(output, /^\d+\.\d+\.\d+\n$/);
   });
 
   it('includes every document that its documents link to', () => {
@@ -90,9 +90,9 @@ describe('the packed server', () => {
   });
 
   it('simulates a cluster using the bundled cost data', () => {
-    const asked = ['--no', '--', 'parley', 'capacity', '--users', '1000', '--json'];
-    const said = execFileSync('npx', asked, { cwd: join(folder, 'opt/parley') }).toString();
-    assert.equal((JSON.parse(said) as { nodes: number }).nodes, 1);
+    const args = ['--no', '--', 'parley', 'capacity', '--users', '1000', '--json'];
+    const output = execFileSync('npx', args, { cwd: join(folder, 'opt/parley') }).toString();
+    assert.equal((JSON.parse(output) as { nodes: number }).nodes, 1);
   });
 
   async function startsTwice(start: string, env: Record<string, string>): Promise<void> {
@@ -104,7 +104,7 @@ describe('the packed server', () => {
     });
   }
 
-  function variablesOf(assignments: readonly string[]): Record<string, string> {
+  function parseVariables(assignments: readonly string[]): Record<string, string> {
     return Object.fromEntries(
       assignments.map((text) => {
         const [name = '', value = ''] = text.split('=');
@@ -119,6 +119,6 @@ describe('the packed server', () => {
   }
 });
 
-function lastStage(dockerfile: string): string[] {
+function getLastStage(dockerfile: string): string[] {
   return (dockerfile.split(/^FROM /m).at(-1) ?? '').split('\n');
 }

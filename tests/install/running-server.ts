@@ -35,28 +35,32 @@ class RunningCommand {
   readonly #child: ChildProcess;
   readonly #getOutput: () => string;
 
-  private constructor(child: ChildProcess, url: string, said: () => string) {
+  private constructor(child: ChildProcess, url: string, output: () => string) {
     this.#child = child;
     this.url = url;
-    this.#getOutput = said;
+    this.#getOutput = output;
   }
 
   /** Runs the command in its own shell and process group, and waits for the ready line. */
   static async start({ command, cwd, env }: Command): Promise<RunningCommand> {
     const child = spawn('sh', ['-c', command], { cwd, env, detached: true });
-    let said = '';
+    let output = '';
     child.stderr.on('data', (bytes: Buffer) => {
-      said = (said + bytes.toString()).slice(-OUTPUT_CHARS_MAX);
+      output = (output + bytes.toString()).slice(-OUTPUT_CHARS_MAX);
     });
     try {
-      return new RunningCommand(child, await waitForReadyUrl(child, READY_DEADLINE_MS), () => said);
+      return new RunningCommand(
+        child,
+        await waitForReadyUrl(child, READY_DEADLINE_MS),
+        () => output,
+      );
     } catch (thrown) {
-      throw new TypeError(`${command}: ${String(thrown)}\n${said}`);
+      throw new TypeError(`${command}: ${String(thrown)}\n${output}`);
     }
   }
 
   /** The command's stderr output. */
-  get said(): string {
+  get output(): string {
     return this.#getOutput();
   }
 
@@ -76,7 +80,7 @@ export async function assertChatSurvivesKill(command: Command): Promise<readonly
   const first = await RunningCommand.start(command);
   let again: (url: string) => Promise<void>;
   try {
-    again = await talk(first.url);
+    again = await exchangeMessage(first.url);
   } finally {
     await first.end('SIGKILL');
   }
@@ -86,11 +90,11 @@ export async function assertChatSurvivesKill(command: Command): Promise<readonly
   } finally {
     await second.end('SIGTERM');
   }
-  return [first.said, second.said];
+  return [first.output, second.output];
 }
 
 /** Two users sign up, one sends a message and the other reads it. Returns a function that reads it again. */
-async function talk(url: string): Promise<(url: string) => Promise<void>> {
+async function exchangeMessage(url: string): Promise<(url: string) => Promise<void>> {
   const ana = await call(url, 'signup', { username: 'ana', password: 'correct horse' });
   const bob = await call(url, 'signup', { username: 'bob', password: 'correct horse' });
   const message = { receiver_id: bob['user_id'], message_type: 'text', content: 'Hello Bob' };

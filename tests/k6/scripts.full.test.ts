@@ -19,7 +19,7 @@ const PARLEY = join(ROOT, 'tools/parley.ts');
 const run = promisify(execFile);
 
 /** The fields of each script's last output line. */
-interface Line {
+interface ScriptResult {
   readonly sendsPerSecond: number;
   readonly deliveriesPerSecond: number;
   readonly duplicates: number;
@@ -67,7 +67,7 @@ describe('k6', () => {
       const { stdout } = await run('k6', ['run', '--quiet', join(scripts, `${script}.ts`)], {
         env: { ...process.env, ...settings },
       });
-      const line = JSON.parse(stdout.trim().split('\n').at(-1) ?? '') as Line;
+      const line = JSON.parse(stdout.trim().split('\n').at(-1) ?? '') as ScriptResult;
       assert.ok(line.sendsPerSecond > 0 && line.deliveriesPerSecond > 0, stdout);
       assert.deepEqual([line.duplicates, line.disorder, line.refusals], [0, 0, 0], stdout);
     });

@@ -42,8 +42,8 @@ export class KafkaUnderTest {
   async prepare(properties = ''): Promise<void> {
     const directory = this.#directory;
     cpSync(POM, join(directory, 'pom.xml'));
-    const asked = ['-q', '-B', CLASSPATH, '-Dmdep.outputFile=classpath'];
-    await promisify(execFile)('mvn', asked, { cwd: directory, env: MAVEN_ENV });
+    const args = ['-q', '-B', CLASSPATH, '-Dmdep.outputFile=classpath'];
+    await promisify(execFile)('mvn', args, { cwd: directory, env: MAVEN_ENV });
     this.#classpath = readFileSync(join(directory, 'classpath'), 'utf8').trim();
     this.#makeKeys();
     this.#ports = {

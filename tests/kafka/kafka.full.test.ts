@@ -20,7 +20,7 @@ const START_MS_MAX = 180_000;
 /** Kafka is slow to start, so long runs only kill it on every Nth server kill. */
 const KAFKA_KILLED_EACH = 15;
 
-interface Got {
+interface ConsumedRecord {
   readonly key: string;
   readonly value: Readonly<Record<string, string>>;
   readonly headers: Readonly<Record<string, string>>;
@@ -60,12 +60,12 @@ describe('events in Kafka', function () {
   });
 
   /** Returns all events in the topic, in partition order. */
-  async function everything(): Promise<readonly Got[]> {
+  async function everything(): Promise<readonly ConsumedRecord[]> {
     const consumer = new Consumer({
       ...{ clientId: 'test', groupId: `test-${Date.now()}`, bootstrapBrokers: [kafka.address] },
       ...{ deserializers: stringDeserializers },
     });
-    const got: Got[] = [];
+    const got: ConsumedRecord[] = [];
     try {
       const stream = await consumer.consume({
         topics: [TOPIC],
@@ -75,7 +75,7 @@ describe('events in Kafka', function () {
       stream.on('data', ({ key, value, headers }) =>
         got.push({
           key,
-          value: JSON.parse(value) as Got['value'],
+          value: JSON.parse(value) as ConsumedRecord['value'],
           headers: Object.fromEntries(headers),
         }),
       );
@@ -119,7 +119,7 @@ describe('events in Kafka', function () {
   }
 
   it('an event is a CloudEvent keyed by its conversation', async () => {
-    let got: readonly Got[] = [];
+    let got: readonly ConsumedRecord[] = [];
     await waitFor(async () => (got = await everything()).length > 0, 'an event', {
       timeoutMs: WAIT_MS,
     });

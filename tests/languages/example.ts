@@ -99,23 +99,23 @@ export class Example {
     const to = `direct:${await writer.signIn()}`;
     const all = [...args, new URL(server.url).host, 'follower', PASSWORD, to, 'Hello'];
     const child = spawn(program, all, { cwd: this.folder, stdio: ['ignore', 'pipe', 'pipe'] });
-    let [out, said] = ['', ''];
+    let [out, stderr] = ['', ''];
     child.stdout.on('data', (bytes: Buffer) => (out += bytes.toString()));
-    child.stderr.on('data', (bytes: Buffer) => (said += bytes.toString()));
+    child.stderr.on('data', (bytes: Buffer) => (stderr += bytes.toString()));
     const exited = once(child, 'exit');
     try {
       const hasSent = (): boolean => /^sent with sequence 1\r?$/m.test(out);
       await waitFor(hasSent, 'its message', { timeoutMs: START_MS_MAX }).catch((error: unknown) => {
-        throw new Error(`${out}\n${said}`, { cause: error });
+        throw new Error(`${out}\n${stderr}`, { cause: error });
       });
       const id = /^signed in as (usr_\w+)\r?$/m.exec(out)?.[1] ?? '';
       // Messages from before the example's first connection are not delivered to it, so keep sending until it receives
       // one.
-      const hears = async (): Promise<boolean> => {
+      const isReceiving = async (): Promise<boolean> => {
         await writer.send(id, 'Are you there?');
         return out.includes(': Are you there?');
       };
-      await waitFor(hears, 'its first connection', {
+      await waitFor(isReceiving, 'its first connection', {
         timeoutMs: START_MS_MAX,
         intervalMs: CALL_MS,
       });
@@ -126,7 +126,7 @@ export class Example {
         timeoutMs: START_MS_MAX,
       }).catch(() => undefined);
       const written = Array.from({ length: count }, (_, i) => String(i + 1));
-      assert.deepEqual(seen(), written, said);
+      assert.deepEqual(seen(), written, stderr);
     } finally {
       child.kill('SIGKILL');
       await exited;
@@ -134,7 +134,7 @@ export class Example {
   }
 }
 
-interface Answer {
+interface AuthResponse {
   readonly tokens?: { readonly accessToken: string; readonly userId: string };
   readonly reason?: string;
 }
@@ -175,13 +175,13 @@ class Writer {
     while ((await this.#post(path, { body })).reason === 'TOKEN_EXPIRED') await this.signIn();
   }
 
-  async #post(path: string, body: object): Promise<Answer> {
+  async #post(path: string, body: object): Promise<AuthResponse> {
     const response = await fetch(`${this.#url}${path}`, {
       method: 'POST',
       headers: { 'content-type': 'application/json', authorization: `Bearer ${this.#token}` },
       body: JSON.stringify(body),
     });
-    const answer = (await response.json()) as Answer;
+    const answer = (await response.json()) as AuthResponse;
     assert.ok(response.ok || answer.reason === 'TOKEN_EXPIRED', `${path}: ${response.status}`);
     return answer;
   }

@@ -12,12 +12,12 @@ const SHARDS = 16;
 
 const started: { remove(): Promise<void> }[] = [];
 
-function postgres(servers: readonly PostgresUnderTest[]): string {
+function usePostgres(servers: readonly PostgresUnderTest[]): string {
   started.push(...servers);
   return buildUrl(servers);
 }
 
-async function kafka(isSynced: boolean): Promise<string> {
+async function startKafka(isSynced: boolean): Promise<string> {
   const broker = new KafkaUnderTest();
   started.push(broker);
   await broker.prepare();
@@ -31,10 +31,10 @@ async function kafka(isSynced: boolean): Promise<string> {
 }
 
 const ENGINES: Readonly<Record<string, () => Promise<string>>> = {
-  postgres: async () => postgres([await PostgresUnderTest.createPrimary()]),
-  'postgres-standby': async () => postgres(await PostgresUnderTest.createPair()),
-  kafka: () => kafka(true),
-  'kafka-unsynced': () => kafka(false),
+  postgres: async () => usePostgres([await PostgresUnderTest.createPrimary()]),
+  'postgres-standby': async () => usePostgres(await PostgresUnderTest.createPair()),
+  kafka: () => startKafka(true),
+  'kafka-unsynced': () => startKafka(false),
 };
 
 const [name = '', ...rest] = process.argv.slice(2);

@@ -66,7 +66,7 @@ describe('a node that disagrees with its cluster about the log engine', () => {
   it('exits if its data predates a recovery, both when the recovered node appears and on every later start', async () => {
     await first.stop();
     const recovered = await new BackupRunner(first).run(['recover', '--force']);
-    assert.equal(recovered.code, 0, recovered.said);
+    assert.equal(recovered.code, 0, recovered.output);
     await first.start({}, START_MS);
     await waitFor(() => second.log.includes(OLD_DATA), 'the reason', { timeoutMs: WAIT_MS });
     await second.kill();

@@ -22,7 +22,7 @@ const WAIT_MS_MAX = 60_000;
 
 describe('logs in Apache Kafka', () => {
   const kafka = new KafkaUnderTest();
-  const urlOf = (prefix: string): string => kafka.url.replace('/test?', `/${prefix}?`);
+  const buildUrl = (prefix: string): string => kafka.url.replace('/test?', `/${prefix}?`);
   let prefixes = 0;
   before(async () => {
     await kafka.prepare();
@@ -30,7 +30,7 @@ describe('logs in Apache Kafka', () => {
   });
   after(() => kafka.remove());
 
-  async function durabilityOf(url: string): Promise<Durability> {
+  async function getDurability(url: string): Promise<Durability> {
     const engine = await openLogEngine(url);
     try {
       return await withRetry(() => engine.open(LOGS));
@@ -41,7 +41,7 @@ describe('logs in Apache Kafka', () => {
 
   describe('the contract', () => {
     testLogEngineContract(() => {
-      const url = urlOf(`contract${prefixes++}`);
+      const url = buildUrl(`contract${prefixes++}`);
       return {
         connect: () => openLogEngine(url),
         waitUntil: async (holds, what) => {
@@ -61,21 +61,21 @@ describe('logs in Apache Kafka', () => {
   });
 
   it('creates a topic that is synced and retains everything, and warns about weaker settings of an operator’s topic', async () => {
-    const own = await durabilityOf(urlOf('own'));
+    const own = await getDurability(buildUrl('own'));
     assert.equal(own.promise, 'synced on 1 broker');
     assert.match(own.warnings.join('\n'), /^the topic own.log has one replica.*$/);
     const admin = new Admin({ clientId: 'test', bootstrapBrokers: [kafka.address] });
     await admin.createTopics({ topics: ['plain.log'], partitions: LOGS.shards, replicas: 1 });
     await admin.createTopics({ topics: ['narrow.log'], partitions: 2, replicas: 1 });
     await admin.close();
-    const plain = await durabilityOf(urlOf('plain'));
+    const plain = await getDurability(buildUrl('plain'));
     assert.equal(plain.promise, 'in the memory of 1 broker');
     assert.match(
       plain.warnings.join('\n'),
       /flush.messages=1\n.*one replica.*\n.*retention.ms=-1$/,
     );
     await assert.rejects(
-      durabilityOf(urlOf('narrow')),
+      getDurability(buildUrl('narrow')),
       matchesError('BAD_FIELD', /has 2 partitions/),
     );
   });
@@ -85,7 +85,7 @@ describe('logs in Apache Kafka', () => {
       const nodes = new EngineCluster();
       const admin = new Admin({ clientId: 'test', bootstrapBrokers: [kafka.address] });
       try {
-        await nodes.start(urlOf('cluster'));
+        await nodes.start(buildUrl('cluster'));
         await nodes.assertSurvives([
           async () => {
             await kafka.kill();
@@ -107,11 +107,11 @@ describe('logs in Apache Kafka', () => {
 
   it('reports a wrong password or CA without revealing the password', async () => {
     const wrong: [string, RegExp][] = [
-      [urlOf('own').replace('s%40cret', 's%40cret2'), /invalid credentials/],
-      [urlOf('own').replace(/&ca=.*/, ''), /self.signed certificate/],
+      [buildUrl('own').replace('s%40cret', 's%40cret2'), /invalid credentials/],
+      [buildUrl('own').replace(/&ca=.*/, ''), /self.signed certificate/],
     ];
     for (const [url, words] of wrong) {
-      const thrown: unknown = await durabilityOf(url).catch((error: unknown) => error);
+      const thrown: unknown = await getDurability(url).catch((error: unknown) => error);
       assert.ok(matchesError('BAD_FIELD', words)(thrown), inspect(thrown));
       assert.doesNotMatch(inspect(thrown, { depth: 20, showHidden: true }), /cret/);
     }

@@ -13,7 +13,7 @@ import { PASSWORD, PostgresUnderTest, buildUrl } from './postgres-under-test.ts'
 
 const WAIT_MS_MAX = 120_000;
 
-async function recordsIn(postgres: PostgresUnderTest): Promise<number> {
+async function countRecords(postgres: PostgresUnderTest): Promise<number> {
   const rows = await postgres.query('select sum(last)::int as records from parley_log.heads');
   return Number(rows[0]?.['records']);
 }
@@ -41,15 +41,15 @@ if (IS_SOAK)
       await nodes.assertSurvives([
         async (goesOn) => {
           await move(buildUrl([postgres]));
-          const before = await recordsIn(postgres);
+          const before = await countRecords(postgres);
           await goesOn();
-          assert.ok((await recordsIn(postgres)) > before);
+          assert.ok((await countRecords(postgres)) > before);
         },
         async (goesOn) => {
           await move('own');
-          const before = await recordsIn(postgres);
+          const before = await countRecords(postgres);
           await goesOn();
-          assert.equal(await recordsIn(postgres), before);
+          assert.equal(await countRecords(postgres), before);
         },
       ]);
     });
@@ -60,9 +60,9 @@ if (IS_SOAK)
       assert.ok(second && third);
       await nodes.assertSurvives([
         async () => {
-          const before = await recordsIn(postgres);
+          const before = await countRecords(postgres);
           const killing = waitFor(
-            async () => (await recordsIn(postgres)) > before,
+            async () => (await countRecords(postgres)) > before,
             'the first claim',
             { timeoutMs: WAIT_MS_MAX },
           ).then(() => cluster.kill(second));
@@ -83,7 +83,7 @@ describe('the migrated logs of a single server', () => {
   const parley = new BackupRunner(server);
   let postgres: PostgresUnderTest;
   let users: Account[] = [];
-  let said = 0;
+  let sentCount = 0;
   before(async () => {
     postgres = await PostgresUnderTest.createPrimary();
     await server.start({}, WAIT_MS_MAX);
@@ -106,7 +106,7 @@ describe('the migrated logs of a single server', () => {
   async function goesOn(): Promise<void> {
     const { status, body } = await send();
     assert.equal(status, 201, JSON.stringify(body));
-    assert.match(JSON.stringify(body), new RegExp(`"sequence":"?${++said}\\b`));
+    assert.match(JSON.stringify(body), new RegExp(`"sequence":"?${++sentCount}\\b`));
   }
 
   const ready = async (): Promise<string> => (await fetch(`${server.url}/readyz`)).text();
@@ -119,21 +119,21 @@ describe('the migrated logs of a single server', () => {
       [' ', /--to is empty/],
       [wrong, /node 1 cannot take part in this move: .*password/],
     ] as const) {
-      const { code, said: told } = await parley.run(['log', 'move', '--to', to]);
+      const { code, output: stderr } = await parley.run(['log', 'move', '--to', to]);
       assert.notEqual(code, 0);
-      assert.match(told, cause);
-      assert.doesNotMatch(told + server.log, /not-this-one/);
+      assert.match(stderr, cause);
+      assert.doesNotMatch(stderr + server.log, /not-this-one/);
     }
     assert.match((await parley.run(['log', 'status'])).out, /^1 +16 +0 +none$/m);
   });
 
   it('are found again after SIGKILL without any setting, and durability risks are reported', async () => {
-    const { code, said: told } = await parley.run(['log', 'move', '--to', 'setting'], {
+    const { code, output: stderr } = await parley.run(['log', 'move', '--to', 'setting'], {
       PARLEY_LOG_URL: buildUrl([postgres]),
     });
-    assert.equal(code, 0, told);
+    assert.equal(code, 0, stderr);
     assert.match(
-      told,
+      stderr,
       /all 16 shards are on postgres:\/\/127.*\nDurability: .* synced.*\nWarning: /,
     );
     await goesOn();
@@ -143,13 +143,13 @@ describe('the migrated logs of a single server', () => {
     assert.match(server.log, /the log engine can lose acknowledged writes/);
     const { out } = await parley.run(['log', 'status']);
     assert.match(out, /^1 +0 +16 +postgres:/m);
-    assert.doesNotMatch(told + out + server.log, /word-of-the-log/);
+    assert.doesNotMatch(stderr + out + server.log, /word-of-the-log/);
   });
 
   it('are backed up, and the backup test does not touch the engine', async () => {
     await parley.create();
-    const { code, said: told } = await parley.run(['backup', 'test', parley.place]);
-    assert.equal(code, 0, told);
+    const { code, output: stderr } = await parley.run(['backup', 'test', parley.place]);
+    assert.equal(code, 0, stderr);
     assert.doesNotMatch(server.log, /becomes follower/);
     await goesOn();
   });

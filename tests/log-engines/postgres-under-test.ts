@@ -83,11 +83,14 @@ export class PostgresUnderTest {
       stdio: ['ignore', 'ignore', 'pipe'],
     });
     this.#child = child;
-    let said = '';
-    child.stderr?.on('data', (bytes: Buffer) => (said = (said + bytes.toString()).slice(-8000)));
-    const isSettled = (): boolean => /ready to accept/.test(said) || child.exitCode !== null;
+    let stderr = '';
+    child.stderr?.on(
+      'data',
+      (bytes: Buffer) => (stderr = (stderr + bytes.toString()).slice(-8000)),
+    );
+    const isSettled = (): boolean => /ready to accept/.test(stderr) || child.exitCode !== null;
     await waitFor(isSettled, 'PostgreSQL', { timeoutMs: WAIT_MS_MAX });
-    if (child.exitCode !== null) throw new Error(said);
+    if (child.exitCode !== null) throw new Error(stderr);
   }
 
   /** Kills all of the server's processes at once, as in a machine failure. */
@@ -95,7 +98,7 @@ export class PostgresUnderTest {
     this.#child = undefined;
     const areGone = (): boolean => {
       const left = findPostgresProcesses(this.#data);
-      for (const pid of left) signal(pid, 'SIGKILL');
+      for (const pid of left) sendSignal(pid, 'SIGKILL');
       return left.length === 0;
     };
     await waitFor(areGone, 'the end of PostgreSQL', { timeoutMs: WAIT_MS_MAX });
@@ -153,7 +156,7 @@ export class PostgresUnderTest {
   }
 }
 
-function signal(pid: number, name: NodeJS.Signals): void {
+function sendSignal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
   } catch {

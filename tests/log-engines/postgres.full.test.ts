@@ -24,13 +24,13 @@ const WAIT_MS_MAX = 60_000;
 const WAITING = "from pg_stat_activity where wait_event = 'SyncRep'";
 
 const engines: LogEngine[] = [];
-async function connected(url: string): Promise<LogEngine> {
+async function connectEngine(url: string): Promise<LogEngine> {
   const engine = await openLogEngine(url);
   engines.push(engine);
   return engine;
 }
-async function opened(url: string): Promise<LogEngine> {
-  const engine = await connected(url);
+async function openEngine(url: string): Promise<LogEngine> {
+  const engine = await connectEngine(url);
   await withRetry(() => engine.open(LOGS));
   return engine;
 }
@@ -67,7 +67,7 @@ describe('logs in a single PostgreSQL server', () => {
   });
 
   it('writes records of many shards and calls in one commit, and removes trimmed records from the table', async () => {
-    const engine = await opened(buildUrl([server], 'commits'));
+    const engine = await openEngine(buildUrl([server], 'commits'));
     const many = Array.from({ length: 2500 }, () => createRecord(0, 'x'));
     await Promise.all([
       engine.append(many),
@@ -82,13 +82,13 @@ describe('logs in a single PostgreSQL server', () => {
 
   it('reports its durability and each setting that weakens it', async () => {
     const url = `${buildUrl([server])}&options=-c%20synchronous_commit%3Doff`;
-    const hasty = await (await connected(url)).open(LOGS);
+    const hasty = await (await connectEngine(url)).open(LOGS);
     assert.equal(hasty.promise, 'in the memory of the primary');
     assert.match(
       hasty.warnings.join('\n'),
       /synchronous_commit = on\n.*synchronous_standby_names$/,
     );
-    const usual = await (await connected(buildUrl([server]))).open(LOGS);
+    const usual = await (await connectEngine(buildUrl([server]))).open(LOGS);
     assert.deepEqual([usual.promise, usual.warnings.length], ['synced on the primary', 1]);
   });
 
@@ -98,8 +98,8 @@ describe('logs in a single PostgreSQL server', () => {
     );
     const as = (schema: string): string =>
       buildUrl([server], schema).replace(/parley:.*@/, 'modest:modest@');
-    assert.deepEqual(await (await opened(as('theirs'))).append([createRecord(0, 'a')]), [1]);
-    await assert.rejects(opened(as('other')), matchesError('BAD_FIELD', /permission denied/));
+    assert.deepEqual(await (await openEngine(as('theirs'))).append([createRecord(0, 'a')]), [1]);
+    await assert.rejects(openEngine(as('other')), matchesError('BAD_FIELD', /permission denied/));
   });
 
   it('reports a wrong password, database, port or TLS mode without revealing the password', async () => {
@@ -115,7 +115,7 @@ describe('logs in a single PostgreSQL server', () => {
       ],
     ];
     for (const [one, reason, words] of wrong) {
-      const thrown: unknown = await (await connected(one))
+      const thrown: unknown = await (await connectEngine(one))
         .open(LOGS)
         .catch((error: unknown) => error);
       assert.ok(matchesError(reason, words)(thrown), inspect(thrown));
@@ -140,14 +140,14 @@ describe('logs in PostgreSQL with a synchronous standby', () => {
     );
 
   it('finds the primary at any position in the URL, with no warnings', async () => {
-    const engine = await connected(buildUrl([standby, primary]));
+    const engine = await connectEngine(buildUrl([standby, primary]));
     const promise = 'synced on the primary and synced on 1 standby';
     assert.deepEqual(await engine.open(LOGS), { promise, warnings: [] });
   });
 
   it('neither acknowledges nor exposes a record that the standby lacks, even though the primary has it', async () => {
     const url = `${buildUrl([primary, standby])}&options=-c%20client_min_messages%3Derror`;
-    const [writer, other] = [await opened(url), await opened(url)];
+    const [writer, other] = [await openEngine(url), await openEngine(url)];
     await writer.append([createRecord(0, 'safe')]);
     await standby.kill();
     const refused = assert.rejects(
@@ -161,7 +161,7 @@ describe('logs in PostgreSQL with a synchronous standby', () => {
 
     const reader = new FeedRecorder(other, [0]);
     const unanswered = assert.rejects(writer.getBounds(), matchesError('BACKEND_UNAVAILABLE'));
-    await waitFor(() => reader.troubles.length + reader.records.length > 0, 'the feed', {
+    await waitFor(() => reader.errors.length + reader.records.length > 0, 'the feed', {
       timeoutMs: WAIT_MS_MAX,
     });
     await unanswered;

@@ -58,7 +58,7 @@ describe('snapshots of logs in PostgreSQL', () => {
 
   describe('on a single node', () => {
     let server: ServerUnderTest;
-    let talk: ChatPair;
+    let chat: ChatPair;
     let folder: string;
     let withMedia: Readonly<Record<string, string>>;
     const files = (): string[] =>
@@ -75,8 +75,8 @@ describe('snapshots of logs in PostgreSQL', () => {
       withMedia = { PARLEY_MEDIA_DIR: join(server.root, 'media') };
       folder = join(server.root, 'media', 'snapshots');
       await server.start(withMedia, START_MS);
-      talk = await ChatPair.create(server);
-      await talk.sendUntil(() => isTrimmed(postgres, 'one'));
+      chat = await ChatPair.create(server);
+      await chat.sendUntil(() => isTrimmed(postgres, 'one'));
     });
     after(() => server.remove());
 
@@ -85,7 +85,7 @@ describe('snapshots of logs in PostgreSQL', () => {
       assert.ok(files().length >= 4);
       for (const name of files()) assert.ok(!readFileSync(join(folder, name)).includes('message '));
       await server.start(withMedia, START_MS);
-      await talk.assertContinues();
+      await chat.assertContinues();
       assert.match(server.log, /restored a shard from its snapshot/);
     });
 
@@ -118,29 +118,32 @@ describe('snapshots of logs in PostgreSQL', () => {
       );
       assert.match(server.log, /snapshots\/0\/\S+ is damaged/);
       for (const part of parts) renameSync(`${part}.sound`, part);
-      await talk.assertContinues();
+      await chat.assertContinues();
     });
 
     it('are excluded from a backup, which is restored to local logs', async () => {
       const kit = new BackupRunner(server);
       const made = await kit.run(['backup', 'to', kit.place], withMedia);
-      assert.equal(made.code, 0, made.said);
+      assert.equal(made.code, 0, made.output);
       await server.stop();
       const own = { ...withMedia, PARLEY_LOG_URL: '' };
-      assert.match((await kit.run(['recover'], own)).said, /log engine may hold messages.*--force/);
+      assert.match(
+        (await kit.run(['recover'], own)).output,
+        /log engine may hold messages.*--force/,
+      );
       await loseDisk(server);
       assert.match(
-        (await kit.run(['restore', kit.place], withMedia)).said,
+        (await kit.run(['restore', kit.place], withMedia)).output,
         /remove PARLEY_LOG_URL/,
       );
       rmSync(folder, { recursive: true });
       const restored = await kit.run(['restore', kit.place], own);
-      assert.equal(restored.code, 0, restored.said);
+      assert.equal(restored.code, 0, restored.output);
       const heads = (): Promise<unknown> =>
         postgres.query('select * from one.heads order by shard');
       const left = await heads();
       await server.start(own, START_MS);
-      await talk.assertContinues();
+      await chat.assertContinues();
       assert.deepEqual(await heads(), left);
       assert.ok(!existsSync(folder));
     });

@@ -39,7 +39,7 @@ export function parseBlocks(page: string, markdown: string): Block[] {
     if (token.type === 'code') {
       const [language = ''] = String(token.lang ?? '').split(' ');
       const text = String(token.text);
-      const code = language === 'console' ? promptedCommands(text) : text;
+      const code = language === 'console' ? extractCommands(text) : text;
       const comment = previous?.type === 'html' ? previous.raw : '';
       blocks.push({ page, language, code, marker: /^\s*<!--(.*)-->/s.exec(comment)?.[1]?.trim() });
     }
@@ -48,6 +48,6 @@ export function parseBlocks(page: string, markdown: string): Block[] {
   return blocks;
 }
 
-function promptedCommands(transcript: string): string {
+function extractCommands(transcript: string): string {
   return [...transcript.matchAll(/^\$ ((?:.*\\\n)*.*)/gm)].map(([, line]) => line).join('\n');
 }

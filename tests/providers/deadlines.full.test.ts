@@ -30,14 +30,14 @@ const trickle =
     const timer = setInterval(() => socket.write(' '), 10);
     socket.on('close', () => clearInterval(timer));
   };
-const endlessBody = (socket: Socket): void =>
+const sendEndlessBody = (socket: Socket): void =>
   void socket.once('data', () =>
     trickle('HTTP/1.1 200 OK\r\ncontent-type: application/json\r\n\r\n')(socket),
   );
 
 describe('deadlines of outbound calls', () => {
   it('OpenID Connect', async () => {
-    for (const begin of [undefined, endlessBody])
+    for (const begin of [undefined, sendEndlessBody])
       await withSilentListener(async ({ address }) => {
         const provider = new OpenIdProvider(
           {
@@ -114,7 +114,7 @@ describe('deadlines of outbound calls', () => {
     for (const [scheme, begin] of [
       ['http', undefined],
       ['https', undefined],
-      ['http', endlessBody],
+      ['http', sendEndlessBody],
     ] as const)
       await withSilentListener(async ({ address, openConnections }) => {
         const outside = new PublicFetch({ ...REAL_NETWORK, allowsPrivate: true });

@@ -42,7 +42,7 @@ describe('a proxy configured as in the manual', () => {
     execFileSync('openssl', ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', ...subject], {
       stdio: 'ignore',
     });
-    const example = behind(exampleOf('nginx')).replace('listen 443 ssl;', () =>
+    const example = behind(readExample('nginx')).replace('listen 443 ssl;', () =>
       [
         `listen 127.0.0.1:${port} ssl;`,
         `ssl_certificate ${certificate};`,
@@ -55,18 +55,18 @@ describe('a proxy configured as in the manual', () => {
       `daemon off; pid ${server.root}/nginx.pid; error_log stderr;\nevents {}\nhttp { access_log off; ${example} }`,
     );
     proxy = spawn('nginx', ['-c', file], { stdio: 'ignore' });
-    await letsPeopleIn(port);
+    await assertUsersConnect(port);
   });
 
   it('Caddy: a user signs in and gets a live connection', async () => {
     const port = await findFreePort();
     const own = `{\n admin off\n local_certs\n skip_install_trust\n auto_https disable_redirects\n https_port ${port}\n storage file_system ${server.root}/caddy\n}\n`;
     const file = join(server.root, 'Caddyfile');
-    writeFileSync(file, own + behind(exampleOf('caddy')));
+    writeFileSync(file, own + behind(readExample('caddy')));
     proxy = spawn('caddy', ['run', '--adapter', 'caddyfile', '--config', file], {
       stdio: 'ignore',
     });
-    await letsPeopleIn(port);
+    await assertUsersConnect(port);
   });
 
   function behind(example: string): string {
@@ -75,17 +75,17 @@ describe('a proxy configured as in the manual', () => {
   }
 });
 
-function exampleOf(proxy: string): string {
+function readExample(proxy: string): string {
   const example = readFileSync(MANUAL, 'utf8').split(`\`\`\`${proxy}\n`)[1]?.split('```')[0];
   assert.ok(example !== undefined, `no example for ${proxy}`);
   return example;
 }
 
 /** Acts like a browser using the public address: signs up from a web page, then opens a WebSocket and waits for a response. */
-async function letsPeopleIn(port: number): Promise<void> {
+async function assertUsersConnect(port: number): Promise<void> {
   const page = { host: NAME, origin: `https://${NAME}`, 'content-type': 'application/json' };
   const target = { host: '127.0.0.1', port, servername: NAME, rejectUnauthorized: false };
-  await untilShakingHands(target);
+  await waitForHandshake(target);
   const username = `p${port}`;
   const status = await new Promise((done, fail) => {
     const post = request({ ...target, path: '/signup', method: 'POST', headers: page });
@@ -105,7 +105,7 @@ async function letsPeopleIn(port: number): Promise<void> {
 }
 
 /** An open port is not enough, because Caddy listens before it has generated its certificate. */
-function untilShakingHands(target: ConnectionOptions): Promise<boolean> {
+function waitForHandshake(target: ConnectionOptions): Promise<boolean> {
   const shakesHands = (): Promise<boolean> => {
     const socket = connect(target);
     return new Promise<boolean>((done) => {

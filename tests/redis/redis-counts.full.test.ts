@@ -20,7 +20,7 @@ class Node {
   readonly warnings: string[] = [];
   readonly counts: RedisCounts;
   readonly rate: RateLimiter;
-  isAsking = false;
+  isRequesting = false;
 
   constructor(url: string, hashKey: Uint8Array = new Uint8Array(32).fill(7)) {
     const log = { ...NOOP_LOGGER, warn: (message: string) => void this.warnings.push(message) };
@@ -28,9 +28,9 @@ class Node {
     this.counts = new RedisCounts({ urls, hashKey, timers: REAL_TIMERS, log });
     const add = this.counts.add.bind(this.counts);
     this.counts.add = (counts, done) => {
-      this.isAsking = true;
+      this.isRequesting = true;
       add(counts, (totals) => {
-        this.isAsking = false;
+        this.isRequesting = false;
         done(totals);
       });
     };
@@ -53,18 +53,18 @@ class Node {
  * Sends requests to the nodes in turn, ten at a time. Unless Redis is unavailable, each batch waits for Redis to
  * respond, because the nodes count locally whenever Redis is starved of CPU.
  */
-async function grantedOf(
+async function countGranted(
   nodes: readonly Node[],
   requests: number,
   caller?: string,
-  { isAway = false } = {},
+  { isAway: isUnavailable = false } = {},
 ): Promise<number> {
   let granted = 0;
   for (let i = 0; i < requests; i++) {
     if (nodes[i % nodes.length]?.take(caller) === true) granted++;
     if (i % 10 !== 0) continue;
     do await new Promise((done) => setTimeout(done, 1));
-    while (!isAway && nodes.some(({ isAsking }) => isAsking));
+    while (!isUnavailable && nodes.some(({ isRequesting }) => isRequesting));
   }
   return granted;
 }
@@ -95,9 +95,9 @@ describe('rate limits in Redis', () => {
   it('two nodes together allow the limit and barely more', async () => {
     const server = await redis();
     const both = await nodes(2, `redis://${server.address}`);
-    const granted = await grantedOf(both, 3 * QUOTA);
+    const granted = await countGranted(both, 3 * QUOTA);
     assert.ok(granted >= QUOTA && granted <= GRANTED_MAX, `${granted}`);
-    assert.equal(await grantedOf(both, 100, 'usr_b'), 100);
+    assert.equal(await countGranted(both, 100, 'usr_b'), 100);
     const keys = server.runCli('KEYS', '*');
     assert.match(keys, /^(parley:rate:\{[0-9a-f]\}:[0-9a-f]{24}\n){2}$/);
     for (const key of keys.trim().split('\n')) {
@@ -111,7 +111,7 @@ describe('rate limits in Redis', () => {
     ends.push(() => Promise.all(servers.map((server) => server.remove())));
     const both = await nodes(2, servers.map(({ address }) => `redis://${address}`).join(','));
     for (let i = 0; i < 20; i++) {
-      const granted = await grantedOf(both, 2 * QUOTA, `usr_${i}`);
+      const granted = await countGranted(both, 2 * QUOTA, `usr_${i}`);
       assert.ok(granted >= QUOTA && granted <= GRANTED_MAX, `${granted}`);
     }
     for (const server of servers) assert.ok(Number(server.runCli('DBSIZE')) > 0);
@@ -152,7 +152,7 @@ describe('rate limits in Redis', () => {
       const both = await nodes(2, `redis://${server.address}`);
       await leave(server);
       // Requests do not block on Redis.
-      const granted = await grantedOf(both, 3 * QUOTA, 'usr_a', { isAway: true });
+      const granted = await countGranted(both, 3 * QUOTA, 'usr_a', { isAway: true });
       assert.equal(granted, 2 * QUOTA);
       await waitFor(() => both.every(({ counts }) => !counts.isUp));
       assert.deepEqual(
@@ -162,7 +162,7 @@ describe('rate limits in Redis', () => {
       await server.kill();
       await server.start();
       await waitFor(() => both.every(({ counts }) => counts.isUp));
-      const again = await grantedOf(both, 3 * QUOTA, 'usr_b');
+      const again = await countGranted(both, 3 * QUOTA, 'usr_b');
       assert.ok(again >= QUOTA && again <= GRANTED_MAX, `${again}`);
     });
 

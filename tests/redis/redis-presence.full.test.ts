@@ -35,26 +35,26 @@ describe('presence in Redis (R054, R057)', () => {
     const presence = new RedisPresence(counts, NOOP_LOGGER);
     const user = newRawId(1);
     const key = `presence:${encodeId('usr', user)}`;
-    const tell = (server: string, status: string, here: boolean, nowMs: number): void =>
+    const publish = (server: string, status: string, here: boolean, nowMs: number): void =>
       presence.publish(server, [{ user, status, here }], nowMs);
     const listener = createClient({ url: `redis://${redis.address}` });
     const events: string[] = [];
     await listener.connect();
     await listener.subscribe('presence', (event) => events.push(event));
     const record = (): unknown => JSON.parse(redis.runCli('GET', key).trim() || 'null');
-    tell('1.0', 'busy', true, 1000);
-    tell('2.0', 'busy', true, 2000);
+    publish('1.0', 'busy', true, 1000);
+    publish('2.0', 'busy', true, 2000);
     await waitFor(() => redis.runCli('GET', key).includes('2.0'));
     assert.deepEqual(record(), { server: '2.0', status: 'busy', since: 1000 });
     const restMs = Number(redis.runCli('PTTL', key));
     assert.ok(restMs > 50_000 && restMs <= 60_000, `${restMs} ms`);
-    tell('1.0', 'busy', false, 3000);
-    tell('2.0', 'away', true, 4000);
+    publish('1.0', 'busy', false, 3000);
+    publish('2.0', 'away', true, 4000);
     await waitFor(() => redis.runCli('GET', key).includes('away'));
     assert.deepEqual(record(), { server: '2.0', status: 'away', since: 4000 });
-    tell('2.0', 'invisible', true, 5000);
+    publish('2.0', 'invisible', true, 5000);
     await waitFor(() => record() === null);
-    tell('2.0', 'hidden', true, 6000);
+    publish('2.0', 'hidden', true, 6000);
     assert.equal(record(), null);
     await waitFor(() => events.length === 3);
     listener.destroy();

@@ -52,7 +52,7 @@ export const CREDENTIALS: readonly Credential[] = [
   { row: 'Password', holder: 'user', issue: password },
   { row: 'Password reset link', holder: 'forgetful user', issue: resetLink },
   { row: 'Sign-in ticket', holder: 'user with 2FA', issue: signInTicket },
-  { row: 'Second factor', holder: 'user with 2FA', issue: secondFactor },
+  { row: 'Second factor', holder: 'user with 2FA', issue: twoFactorCode },
   { row: 'Email address', holder: 'user', issue: emailAddress },
   { row: 'Invitation link', variant: 'with an account', holder: 'user', issue: invitationLink },
   { row: 'Invitation link', variant: 'as a guest', holder: 'user', issue: guestInvitationLink },
@@ -65,10 +65,10 @@ export const CREDENTIALS: readonly Credential[] = [
 ];
 
 function accessToken(subject: Subject): Probe {
-  const { scene, session } = subject;
+  const { scene: scenario, session } = subject;
   const canRead = async (id: string): Promise<boolean> => {
     const line = `GET /v1/conversations/${id}/messages`;
-    const response = await scene.useNode.tryCall(line, session.accessToken);
+    const response = await scenario.useNode.tryCall(line, session.accessToken);
     return toOutcome(response, 'NOT_A_MEMBER', ...SESSION_ENDED) === 'keeps';
   };
   return () => probeGroups(subject, canRead);
@@ -83,10 +83,10 @@ function copiedRefreshToken(subject: Subject): Probe {
   return refreshProbe(subject, [...SESSION_ENDED, 'REFRESH_REUSED']);
 }
 
-function refreshProbe({ scene, session }: Subject, rejections: readonly string[]): Probe {
+function refreshProbe({ scene: scenario, session }: Subject, rejections: readonly string[]): Probe {
   let token = session.refreshToken;
   return async () => {
-    const response = await scene.useNode.tryCall('POST /v1/auth/refresh', '', {
+    const response = await scenario.useNode.tryCall('POST /v1/auth/refresh', '', {
       refreshToken: token,
     });
     if (response['reason'] === undefined) token = toSession(response).refreshToken;
@@ -156,9 +156,9 @@ async function pushSubscription(subject: Subject): Promise<Probe> {
   return deliveryProbe(subject, await register(subject.session), witness);
 }
 
-function adminAccess({ scene, session }: Subject): Probe {
+function adminAccess({ scene: scenario, session }: Subject): Probe {
   return async () => {
-    const response = await scene.useNode.tryCall(
+    const response = await scenario.useNode.tryCall(
       toAdminRoute('ListTokens'),
       session.accessToken,
       {},
@@ -189,8 +189,8 @@ async function downloadLink(subject: Subject): Promise<Probe> {
   return fileLink(String(url), async () => (await sender.fetch(url)).status);
 }
 
-async function uploadLink({ scene, session }: Subject): Promise<Probe> {
-  const sender = new MediaClient(scene.useNode, session.accessToken, session.userId);
+async function uploadLink({ scene: scenario, session }: Subject): Promise<Probe> {
+  const sender = new MediaClient(scenario.useNode, session.accessToken, session.userId);
   const bytes = createRandomBytes(100);
   const { parts, partBytes } = await sender.create(bytes);
   const [part = assert.fail('no upload link')] = parts;
@@ -220,10 +220,13 @@ async function deviceKeys(subject: Subject): Promise<Probe> {
   };
 }
 
-function password({ scene, username, password: issued }: Subject): Probe {
+function password({ scene: scenario, username, password: issued }: Subject): Probe {
   const request = { username, password: issued };
   return async () =>
-    toOutcome(await scene.useNode.tryCall('POST /v1/auth/login', '', request), ...SIGN_IN_REJECTED);
+    toOutcome(
+      await scenario.useNode.tryCall('POST /v1/auth/login', '', request),
+      ...SIGN_IN_REJECTED,
+    );
 }
 
 async function resetLink(subject: Subject): Promise<Probe> {
@@ -259,7 +262,7 @@ async function signInTicket(subject: Subject): Promise<Probe> {
   );
 }
 
-async function secondFactor(subject: Subject): Promise<Probe> {
+async function twoFactorCode(subject: Subject): Promise<Probe> {
   const { useNode } = subject.scene;
   await subject.enableTwoFactor();
   return async () => {
@@ -299,7 +302,7 @@ async function acceptInvite(subject: Subject, code: string, invitee: Session): P
   );
 }
 
-async function newInvitee(subject: Subject): Promise<Session> {
+async function createInvitee(subject: Subject): Promise<Session> {
   const invitee = await signUp(subject.scene.useNode, subject.scene.signupCode);
   subject.invitees.push(invitee.userId);
   return invitee;
@@ -307,7 +310,7 @@ async function newInvitee(subject: Subject): Promise<Session> {
 
 async function invitationLink(subject: Subject): Promise<Probe> {
   const code = await createInvite(subject);
-  const invitees = [await newInvitee(subject), await newInvitee(subject)] as const;
+  const invitees = [await createInvitee(subject), await createInvitee(subject)] as const;
   return singleUseProbe(invitees, (invitee) => acceptInvite(subject, code, invitee));
 }
 
@@ -322,7 +325,7 @@ async function guestInvitationLink(subject: Subject): Promise<Probe> {
 
 async function personalInvitation(subject: Subject): Promise<Probe> {
   const invite = async (): Promise<() => Promise<Outcome>> => {
-    const invitee = await newInvitee(subject);
+    const invitee = await createInvitee(subject);
     const code = await createInvite(subject, { targetUserId: invitee.userId });
     return () => acceptInvite(subject, code, invitee);
   };
@@ -338,10 +341,10 @@ async function incomingWebhook(subject: Subject): Promise<Probe> {
   };
 }
 
-function guestRequestId({ scene, guestRequest }: Subject): Probe {
+function guestRequestId({ scene: scenario, guestRequest }: Subject): Probe {
   return async () =>
     toOutcome(
-      await scene.useNode.tryCall('POST /v1/auth/guest', '', guestRequest),
+      await scenario.useNode.tryCall('POST /v1/auth/guest', '', guestRequest),
       ...SESSION_ENDED,
     );
 }

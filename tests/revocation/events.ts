@@ -17,7 +17,7 @@ export const EVENTS: readonly AccessEvent[] = [
     trigger: (subject) =>
       subject.kind === 'bot'
         ? subject.callAdmin('EndSessions', { sessionId: subject.session.sessionId })
-        : asSubject(subject, 'DELETE /v1/auth/sessions/current'),
+        : callAsSubject(subject, 'DELETE /v1/auth/sessions/current'),
   },
   {
     column: 'Password change',
@@ -63,7 +63,7 @@ export const EVENTS: readonly AccessEvent[] = [
     async trigger(subject) {
       const { eventNode, signupCode } = subject.scene;
       for (const userId of [(await signUp(eventNode, signupCode)).userId, ...subject.invitees])
-        await asSubject(subject, `PUT /v1/contacts/${userId}`, { state: 'blocked' });
+        await callAsSubject(subject, `PUT /v1/contacts/${userId}`, { state: 'blocked' });
     },
   },
   {
@@ -81,7 +81,8 @@ export const EVENTS: readonly AccessEvent[] = [
   },
   {
     column: 'Erasure',
-    trigger: (subject) => asSubject(subject, 'DELETE /v1/users/me', { password: subject.password }),
+    trigger: (subject) =>
+      callAsSubject(subject, 'DELETE /v1/users/me', { password: subject.password }),
   },
   {
     column: 'SSO rejection',
@@ -97,8 +98,12 @@ export const EVENTS: readonly AccessEvent[] = [
   },
 ];
 
-function asSubject({ scene, session }: Subject, line: string, body?: object): Promise<Json> {
-  return scene.eventNode.call(line, session.accessToken, body);
+function callAsSubject(
+  { scene: scenario, session }: Subject,
+  line: string,
+  body?: object,
+): Promise<Json> {
+  return scenario.eventNode.call(line, session.accessToken, body);
 }
 
 function changeMember(subject: Subject, method: string, body?: object): Promise<Json> {
@@ -107,7 +112,10 @@ function changeMember(subject: Subject, method: string, body?: object): Promise<
   return eventNode.call(`${method} ${path}`, owner.accessToken, body);
 }
 
-function signInWithGroups({ scene, username, email }: Subject, groups: string[]): Promise<Json> {
-  scene.deployment.provider.people.set(username, { name: username, email, groups });
-  return scene.deployment.signInWithProvider(scene.eventNode, username);
+function signInWithGroups(
+  { scene: scenario, username, email }: Subject,
+  groups: string[],
+): Promise<Json> {
+  scenario.deployment.provider.people.set(username, { name: username, email, groups });
+  return scenario.deployment.signInWithProvider(scenario.eventNode, username);
 }

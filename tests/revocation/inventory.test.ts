@@ -18,23 +18,23 @@ const STEP_KIND = /readonly is: '([\w-]+)'/g;
 function findSecrets(path: string, text: string): string[] {
   if (path.endsWith('.proto'))
     return [...text.matchAll(MESSAGE)].flatMap(([, message, body = '']) =>
-      captures(body, TEXT_FIELD)
+      findCaptures(body, TEXT_FIELD)
         .filter((field) => SECRET_NAME.test(field) && !CURSOR_NAME.test(field))
         .map((field) => `${message}.${field}`),
     );
-  const steps = path.startsWith('services/identity/sign-in/') ? captures(text, STEP_KIND) : [];
+  const steps = path.startsWith('services/identity/sign-in/') ? findCaptures(text, STEP_KIND) : [];
   return [
-    ...captures(text, TOKEN_PREFIX),
+    ...findCaptures(text, TOKEN_PREFIX),
     ...steps.map((kind) => `step:${kind}`),
     ...[...text.matchAll(GENERATOR)].map((_, i) => `${path}#${i + 1}`),
   ];
 }
 
-function captures(text: string, pattern: RegExp): string[] {
+function findCaptures(text: string, pattern: RegExp): string[] {
   return [...text.matchAll(pattern)].map(([, captured = '']) => captured);
 }
 
-function productFiles(): string[] {
+function listProductFiles(): string[] {
   return ['proto/parley', 'broker', 'gateways', 'server', 'services']
     .flatMap((folder) =>
       readdirSync(new URL(folder, ROOT), { recursive: true, encoding: 'utf8' }).map(
@@ -48,7 +48,7 @@ function productFiles(): string[] {
 describe('the inventory of secrets', () => {
   it('lists exactly the secrets in the API and the sources', () => {
     const found = new Set(
-      productFiles().flatMap((path) =>
+      listProductFiles().flatMap((path) =>
         findSecrets(path, readFileSync(new URL(path, ROOT), 'utf8')),
       ),
     );

@@ -17,7 +17,7 @@ interface Cell {
   readonly expected: Outcome;
 }
 
-type Observed = Map<Credential, Outcome | Error>;
+type Observations = Map<Credential, Outcome | Error>;
 
 /** `variants` controls whether all variants of a row or column are tested, or only the first. */
 export function describeRevocation(
@@ -36,23 +36,24 @@ export function describeRevocation(
       assert.deepEqual(new Set(EVENTS.map(({ column }) => column)), new Set(table.events));
     });
 
-    const events = variants === 'all' ? EVENTS : firstOfEach(EVENTS, ({ column }) => column);
-    const credentials =
-      variants === 'all' ? CREDENTIALS : firstOfEach(CREDENTIALS, ({ row }) => row);
+    const events = variants === 'all' ? EVENTS : uniqueBy(EVENTS, ({ column }) => column);
+    const credentials = variants === 'all' ? CREDENTIALS : uniqueBy(CREDENTIALS, ({ row }) => row);
     const runs = events.map((event, index) => {
       const cells = credentials.flatMap((credential) => {
         const expected = table.getExpected(credential.row, event.column);
         return expected === undefined ? [] : [{ credential, expected }];
       });
-      let result: Promise<Observed> | undefined;
-      const start = (): Promise<Observed> =>
-        (result ??= createScene(deployment, index).then((scene) => runEvent(scene, event, cells)));
+      let result: Promise<Observations> | undefined;
+      const start = (): Promise<Observations> =>
+        (result ??= createScenario(deployment, index).then((scenario) =>
+          runEvent(scenario, event, cells),
+        ));
       return { event, cells, start };
     });
 
     for (const [index, { event, cells, start }] of runs.entries())
       describe(withVariant(event.column, event.variant), () => {
-        let observed: Observed;
+        let observed: Observations;
         before(async () => {
           // Start the next few events in parallel. Any failures are reported by their own hooks.
           for (const next of runs.slice(index, index + PARALLEL_EVENTS))
@@ -71,7 +72,7 @@ export function describeRevocation(
 }
 
 /** `index` determines which nodes are used. In a cluster, the two nodes are always different. */
-async function createScene(deployment: Deployment, index: number): Promise<Scenario> {
+async function createScenario(deployment: Deployment, index: number): Promise<Scenario> {
   const [useNode, eventNode] = [deployment.node(index), deployment.node(index + 1)];
   const invite = { uses: 1000 };
   const { code } = await eventNode.call(
@@ -83,12 +84,16 @@ async function createScene(deployment: Deployment, index: number): Promise<Scena
   return { deployment, useNode, eventNode, signupCode, owner: await signUp(eventNode, signupCode) };
 }
 
-async function runEvent(scene: Scenario, event: AccessEvent, cells: Cell[]): Promise<Observed> {
-  const observed: Observed = new Map();
+async function runEvent(
+  scenario: Scenario,
+  event: AccessEvent,
+  cells: Cell[],
+): Promise<Observations> {
+  const observed: Observations = new Map();
   const probes = new Map<Credential, Probe>();
   const cleanups: (() => void)[] = [];
   const runHolder = async (holder: string): Promise<void> => {
-    const subject = new Subject(scene, holder === 'guest' || holder === 'bot' ? holder : 'user');
+    const subject = new Subject(scenario, holder === 'guest' || holder === 'bot' ? holder : 'user');
     await subject.create();
     await event.prepare?.(subject);
     for (const { credential } of cells.filter((cell) => cell.credential.holder === holder)) {
@@ -104,7 +109,7 @@ async function runEvent(scene: Scenario, event: AccessEvent, cells: Cell[]): Pro
   };
   const observe = async ({ credential, expected }: Cell): Promise<void> => {
     const probe = probes.get(credential);
-    if (probe !== undefined) observed.set(credential, await settle(probe, expected));
+    if (probe !== undefined) observed.set(credential, await waitForOutcome(probe, expected));
   };
   try {
     await Promise.all([...new Set(cells.map((cell) => cell.credential.holder))].map(runHolder));
@@ -119,7 +124,7 @@ async function runEvent(scene: Scenario, event: AccessEvent, cells: Cell[]): Pro
 }
 
 /** Waits for a revocation to propagate. A credential that is expected to keep working is only tried once. */
-async function settle(probe: Probe, expected: Outcome): Promise<Outcome | Error> {
+async function waitForOutcome(probe: Probe, expected: Outcome): Promise<Outcome | Error> {
   let outcome: Outcome | undefined;
   try {
     if (!isRevocation(expected)) return await probe();
@@ -138,7 +143,7 @@ function toError(error: unknown): Error {
   return error instanceof Error ? error : new Error(String(error));
 }
 
-function firstOfEach<T>(items: readonly T[], keyOf: (item: T) => string): T[] {
+function uniqueBy<T>(items: readonly T[], keyOf: (item: T) => string): T[] {
   return items.filter((item) => item === items.find((other) => keyOf(other) === keyOf(item)));
 }
 

@@ -59,8 +59,8 @@ export class Subject {
   readonly #recoveryCodes: string[] = [];
   #hasEmail = false;
 
-  constructor(scene: Scenario, kind: SubjectKind) {
-    this.scene = scene;
+  constructor(scenario: Scenario, kind: SubjectKind) {
+    this.scene = scenario;
     this.kind = kind;
   }
 
@@ -153,9 +153,9 @@ export class Subject {
   }
 
   async #createUser(): Promise<Session> {
-    const { username, password, scene } = this;
-    const account = { username, password, inviteCode: scene.signupCode };
-    const session = toSession(await scene.eventNode.call('POST /v1/auth/signup', '', account));
+    const { username, password, scene: scenario } = this;
+    const account = { username, password, inviteCode: scenario.signupCode };
+    const session = toSession(await scenario.eventNode.call('POST /v1/auth/signup', '', account));
     await this.callAdmin('SetUserRole', { user: username, role: 'admin' });
     return session;
   }

@@ -28,10 +28,10 @@ describe('backups in an S3 store', () => {
 
   it('are created, listed and restored without revealing any secret', async () => {
     const ana = await MediaClient.signUp(server, 'ana');
-    const { code, said } = await kit.run(['backup', 'to', to]);
-    assert.equal(code, 0, said);
-    assert.match(said, /in s3:\/\/127\.0\.0\.1:\d+\/files\/backups: /);
-    assert.ok(!said.includes('parley-test-secret'));
+    const { code, output } = await kit.run(['backup', 'to', to]);
+    assert.equal(code, 0, output);
+    assert.match(output, /in s3:\/\/127\.0\.0\.1:\d+\/files\/backups: /);
+    assert.ok(!output.includes('parley-test-secret'));
     const keys = await store.listKeys();
     assert.ok(keys.length > 5 && keys.every((key) => key.startsWith('backups/')), String(keys));
     await server.stop();
@@ -44,19 +44,22 @@ describe('backups in an S3 store', () => {
       AWS_SECRET_ACCESS_KEY: password,
     };
     const restored = await kit.run(['restore', `s3:/${pathname}`], environment);
-    assert.equal(restored.code, 0, restored.said);
+    assert.equal(restored.code, 0, restored.output);
     await server.start();
     assert.equal((await ana.request('GET /v1/users/me')).status, 200);
   });
 
   it('report problems with instructions for fixing them', async () => {
-    const said = async (place: string): Promise<string> =>
-      (await kit.run(['backup', 'to', place])).said;
-    assert.match(await said(to.replace('/files/', '/none/')), /NoSuchBucket\): create the bucket/);
+    const stderr = async (place: string): Promise<string> =>
+      (await kit.run(['backup', 'to', place])).output;
     assert.match(
-      await said(to.replace('-secret@', '-wrong@')),
+      await stderr(to.replace('/files/', '/none/')),
+      /NoSuchBucket\): create the bucket/,
+    );
+    assert.match(
+      await stderr(to.replace('-secret@', '-wrong@')),
       /secret does not match the access key/,
     );
-    assert.match(await said(to.replace('parley-test:', 'other:')), /unknown access key/);
+    assert.match(await stderr(to.replace('parley-test:', 'other:')), /unknown access key/);
   });
 });

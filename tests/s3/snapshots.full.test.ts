@@ -36,13 +36,13 @@ describe('snapshots in an S3 store', () => {
   });
 
   it('restore a node that lost everything', async () => {
-    const talk = await ChatPair.create(server);
-    await talk.sendUntil(() => isTrimmed(postgres, 'parley_log'));
+    const chat = await ChatPair.create(server);
+    await chat.sendUntil(() => isTrimmed(postgres, 'parley_log'));
     await loseDisk(server);
     const keys = await store.listKeys();
     assert.ok(keys.length > 4 && keys.every((key) => key.startsWith('snapshots/')), String(keys));
     await server.start({}, START_MS);
-    await talk.assertContinues();
+    await chat.assertContinues();
     assert.ok(!server.log.includes('parley-test-secret'));
   });
 });

@@ -21,7 +21,7 @@ export const CLUSTER_FAULTS = [
 ] as const;
 export type ClusterFaultKind = (typeof CLUSTER_FAULTS)[number];
 
-interface ClusterFaultsParts {
+interface ClusterFaultsOptions {
   readonly here: Scope;
   readonly cluster: VirtualCluster;
   readonly gateways: readonly VirtualGateway[];
@@ -38,13 +38,13 @@ const MEMBERS_MIN = 3;
 const POLL_INTERVAL_MS = 1000;
 
 export class ClusterFaults {
-  readonly #parts: ClusterFaultsParts;
+  readonly #options: ClusterFaultsOptions;
   /** The node that the operator is removing. */
   #leaving: VirtualNode | undefined;
   #isHealed = false;
 
-  constructor(parts: ClusterFaultsParts) {
-    this.#parts = parts;
+  constructor(options: ClusterFaultsOptions) {
+    this.#options = options;
   }
 
   /** Returns false if the fault cannot be injected right now. */
@@ -54,7 +54,7 @@ export class ClusterFaults {
         return this.#partition(random, node);
       case 'node-away':
         // The node comes back sooner if all faults are cleared in the meantime.
-        this.#parts.crash(
+        this.#options.crash(
           random.chance(0.5) ? 'kill' : 'power',
           random.between(3000, 60_000),
           node,
@@ -75,7 +75,7 @@ export class ClusterFaults {
 
   /** The operator finishes any operations in progress. */
   heal(): void {
-    const { cluster } = this.#parts;
+    const { cluster } = this.#options;
     this.#isHealed = true;
     for (const node of cluster.nodes) {
       this.#drained(node, false);
@@ -86,7 +86,7 @@ export class ClusterFaults {
 
   /** Partitions the node from one peer or from all peers, for inbound traffic, outbound traffic or both. */
   #partition(random: SimRandom, node: VirtualNode): boolean {
-    const { cluster } = this.#parts;
+    const { cluster } = this.#options;
     const ms = random.between(100, 10_000);
     const others = random.chance(0.5) ? cluster.nodes : [random.pick(cluster.nodes)];
     const ways = random.pick(['to', 'from', 'both']);
@@ -103,7 +103,7 @@ export class ClusterFaults {
    */
   #vanish(node: VirtualNode, ms: number): boolean {
     if (!node.isAlive) return false;
-    const { here, cluster, gateways, startLater } = this.#parts;
+    const { here, cluster, gateways, startLater } = this.#options;
     node.crash('power');
     const links = gateways.flatMap((gateway) =>
       gateway.home === node ? gateway.failSilently() : [gateway.getLink(node.replica - 1)],
@@ -119,7 +119,7 @@ export class ClusterFaults {
   /** Skipped while another node is missing data, because data that is lost on both nodes would be unrecoverable. */
   #loseDisk(node: VirtualNode, ms: number): boolean {
     if (!this.isQuiet) return false;
-    this.#parts.crash('power', ms, node);
+    this.#options.crash('power', ms, node);
     node.replaceDisk();
     return true;
   }
@@ -127,7 +127,7 @@ export class ClusterFaults {
   #drain(node: VirtualNode, ms: number): boolean {
     if (node.store === undefined || node === this.#leaving) return false;
     this.#drained(node, true);
-    this.#parts.here.after(ms, () => {
+    this.#options.here.after(ms, () => {
       if (node !== this.#leaving) this.#drained(node, false);
     });
     return true;
@@ -135,7 +135,7 @@ export class ClusterFaults {
 
   #drained(node: VirtualNode, isDrained: boolean): void {
     node.store?.drain(isDrained);
-    for (const { home, gateway } of this.#parts.gateways) {
+    for (const { home, gateway } of this.#options.gateways) {
       if (home !== node) continue;
       if (isDrained) gateway?.drain();
       else gateway?.undrain();
@@ -144,7 +144,7 @@ export class ClusterFaults {
 
   /** Transfers leadership of some of a node's shards to another node, if that node accepts. */
   #transfer(random: SimRandom): boolean {
-    const { cluster, reportViolation } = this.#parts;
+    const { cluster, reportViolation } = this.#options;
     const leads = cluster.members.flatMap((node) =>
       (node.store?.units ?? []).flatMap(({ shard }) => (shard.isServing ? [{ node, shard }] : [])),
     );
@@ -161,7 +161,7 @@ export class ClusterFaults {
 
   /** True if all nodes have their data and the last membership change has completed. */
   get isQuiet(): boolean {
-    const { cluster } = this.#parts;
+    const { cluster } = this.#options;
     const areWhole = cluster.members.every(
       (node) => node.isWhole && node.voters === cluster.wanted,
     );
@@ -170,7 +170,7 @@ export class ClusterFaults {
 
   /** Adds a spare machine or removes a node. The other nodes receive the new member list one at a time. */
   #changeMembers(random: SimRandom): boolean {
-    const { cluster, here } = this.#parts;
+    const { cluster, here } = this.#options;
     const { members, wanted, nodes } = cluster;
     const spares = nodes.filter((node) => !cluster.isMember(node));
     if (!this.isQuiet || (spares.length === 0 && members.length <= MEMBERS_MIN)) return false;
@@ -196,14 +196,14 @@ export class ClusterFaults {
     return true;
   }
 
-  #configure(node: VirtualNode, list: readonly ReplicaId[] = this.#parts.cluster.wanted): void {
+  #configure(node: VirtualNode, list: readonly ReplicaId[] = this.#options.cluster.wanted): void {
     node.voters = list;
-    if (node.isAlive) this.#parts.restart(node, 100);
+    if (node.isAlive) this.#options.restart(node, 100);
   }
 
   /** Stops the node that is being removed, once all shards have stopped depending on it. */
   #stopLeaving(): void {
-    const { cluster, here } = this.#parts;
+    const { cluster, here } = this.#options;
     const node = this.#leaving;
     if (node === undefined || this.#isHealed) return;
     if (!cluster.isSettled) return void here.after(POLL_INTERVAL_MS, () => this.#stopLeaving());

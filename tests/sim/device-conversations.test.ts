@@ -12,13 +12,13 @@ const EPOCH = 1_800_000_000;
 describe('a scripted device’s known conversations', () => {
   it('a group first seen in a gap is read from the point where the user joined it', () => {
     const broken: string[] = [];
-    const asked: Json[] = [];
+    const requests: Json[] = [];
     const time = new VirtualTime().createScope('device');
     const line = {
       isReady: true,
       reader: 'ana#1',
       send: () => undefined,
-      request: (frame: Json) => asked.push(frame),
+      request: (frame: Json) => requests.push(frame),
     };
     const calls = new DeviceCalls(time, line);
     const known = new DeviceConversations(
@@ -27,7 +27,7 @@ describe('a scripted device’s known conversations', () => {
         userId: 'usr_ana',
         token: '',
         time,
-        chance: new SimRandom(1),
+        random: new SimRandom(1),
         world: {
           nowMs: () => 0,
           open: () => undefined,
@@ -38,20 +38,20 @@ describe('a scripted device’s known conversations', () => {
       line,
       calls,
     );
-    const isAsked = (method: string, request: Json): void =>
-      assert.deepEqual(asked.at(-1), { call: { method, request } });
+    const assertRequested = (method: string, request: Json): void =>
+      assert.deepEqual(requests.at(-1), { call: { method, request } });
     const cursor = (sequence: number): Json => ({
       conversationId: GROUP,
       cursor: { epoch: EPOCH, sequence },
       limit: 50,
     });
     known.gap({ scope: 'conversation', conversationId: GROUP, from: 15, head: 15, epoch: EPOCH });
-    isAsked('Messages.ListRows', cursor(0));
+    assertRequested('Messages.ListRows', cursor(0));
     calls.onRejection(1, 'CURSOR_TRUNCATED');
-    isAsked('Conversations.Get', { conversationId: GROUP });
+    assertRequested('Conversations.Get', { conversationId: GROUP });
     const me = { role: 'member', historyFrom: 14 };
     calls.onResponse(2, { conversationId: GROUP, epoch: EPOCH, head: 15, me });
-    isAsked('Messages.ListRows', cursor(13));
+    assertRequested('Messages.ListRows', cursor(13));
     calls.onResponse(3, { rows: [{ sequence: 14 }, { sequence: 15 }], head: 15 });
     assert.equal(known.byId.get(GROUP)?.cursor, 15);
     assert.deepEqual(broken, []);

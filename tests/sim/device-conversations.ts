@@ -94,7 +94,7 @@ export class DeviceConversations {
     const c = this.byId.get(id);
     if (c === undefined || !c.isMember || c.cursor <= c.read) return;
     c.read = c.cursor;
-    if (this.#line.isReady) this.#line.send({ receipt: { read: [mark(c, c.read)] } });
+    if (this.#line.isReady) this.#line.send({ receipt: { read: [toMarker(c, c.read)] } });
   }
 
   token(holder: Json): void {
@@ -218,7 +218,7 @@ export class DeviceConversations {
     c.reported = Math.min(c.reported, asNumber(me['deliveredThrough']));
     this.#reportSoon();
     if (this.#line.isReady && asNumber(me['readThrough']) < c.read)
-      this.#line.send({ receipt: { read: [mark(c, c.read)] } });
+      this.#line.send({ receipt: { read: [toMarker(c, c.read)] } });
   }
 
   /**
@@ -293,7 +293,7 @@ export class DeviceConversations {
     c.isBehind = true;
     if (c.isFetching || !this.#line.isReady) return;
     c.isFetching = true;
-    const asked = this.#environment.nowMs();
+    const requestedMs = this.#environment.nowMs();
     const cursor = { epoch: c.epoch, sequence: c.cursor };
     this.#calls.call(
       'Messages.ListRows',
@@ -302,7 +302,7 @@ export class DeviceConversations {
         c.isFetching = false;
         if (answer === undefined) return this.#fetchRefused(c, reason);
         for (const row of asList(answer['rows'])) {
-          this.#note(c, row, { reader: this.#options.name, from: 'page', at: asked });
+          this.#note(c, row, { reader: this.#options.name, from: 'page', at: requestedMs });
           const sequence = asNumber(row['sequence']);
           if (sequence !== c.cursor + 1 && sequence > c.cursor)
             this.#environment.reportViolation(
@@ -353,7 +353,7 @@ export class DeviceConversations {
     for (const c of this.byId.values()) {
       if (!c.isMember || c.cursor <= c.reported || c.cursor === 0) continue;
       c.reported = c.cursor;
-      delivered.push(mark(c, c.cursor));
+      delivered.push(toMarker(c, c.cursor));
     }
     if (delivered.length > 0) this.#line.send({ receipt: { delivered } });
   }
@@ -362,7 +362,7 @@ export class DeviceConversations {
     this.#report();
     const read = [...this.byId.values()]
       .filter((c) => c.isMember && c.read > 0)
-      .map((c) => mark(c, c.read));
+      .map((c) => toMarker(c, c.read));
     if (read.length > 0) this.#line.send({ receipt: { read } });
   }
 
@@ -387,6 +387,6 @@ export class DeviceConversations {
   }
 }
 
-function mark(c: DeviceConversation, sequence: number): Json {
+function toMarker(c: DeviceConversation, sequence: number): Json {
   return { conversationId: c.id, epoch: c.epoch, sequence };
 }

@@ -8,7 +8,7 @@ import type { Json } from './wire.ts';
 
 /** The device's end of a connection, which is either simulated or a real WebSocket. */
 export interface DeviceSocket {
-  say(text: string): void;
+  sendText(text: string): void;
   disconnect(): void;
 }
 
@@ -29,7 +29,7 @@ export interface DeviceOptions<S extends DeviceSocket = DeviceSocket> {
   readonly userId: string;
   readonly token: string;
   readonly time: DeviceTime;
-  readonly chance: SimRandom;
+  readonly random: SimRandom;
   readonly world: DeviceEnvironment<S>;
 }
 

@@ -11,7 +11,7 @@ import {
 import { digestContent, asNumber, type Json } from './wire.ts';
 import { isFinal } from './device-calls.ts';
 
-interface Pending {
+interface PendingSend {
   readonly op: string;
   readonly to: string;
   readonly clientSeq: number;
@@ -46,14 +46,14 @@ export class DeviceOutbox {
   readonly #options: DeviceOptions;
   readonly #line: DeviceConnection;
   readonly #id: string;
-  readonly #pending: Pending[] = [];
+  readonly #pending: PendingSend[] = [];
   readonly #lanes = new Map<string, Lane>();
   #nextOp = 1;
 
   constructor(options: DeviceOptions, line: DeviceConnection) {
     this.#options = options;
     this.#line = line;
-    this.#id = encodeUuid(options.chance.uuid());
+    this.#id = encodeUuid(options.random.uuid());
   }
 
   get unanswered(): number {
@@ -61,18 +61,18 @@ export class DeviceOutbox {
   }
 
   send(to: string, body: Json, done?: (commit: Json | undefined) => void): string {
-    const { name, userId, chance, world } = this.#options;
+    const { name, userId, random, world: environment } = this.#options;
     const lane = this.#lane(to);
     const waiting = this.#pending.findLast((one) => one.to === to);
-    const clientSeq = (lane.last += chance.chance(0.1) ? 2 : 1);
+    const clientSeq = (lane.last += random.chance(0.1) ? 2 : 1);
     const op = `${name}/${this.#nextOp++}`;
-    const clientMessageId = encodeUuid(chance.uuid());
+    const clientMessageId = encodeUuid(random.uuid());
     const after = waiting?.clientSeq ?? lane.accepted;
     const send = { op, to, clientSeq, after, clientMessageId, body, done, frameId: 0 };
     this.#pending.push(send);
-    world.events.push({
+    environment.events.push({
       is: 'invoked',
-      at: world.nowMs(),
+      at: environment.nowMs(),
       op,
       user: userId,
       outbox: this.#id,
@@ -101,9 +101,9 @@ export class DeviceOutbox {
     const lane = this.#lane(send.to);
     lane.accepted = Math.max(lane.accepted, send.clientSeq);
     const [sequence, timeMs] = [asNumber(commit['sequence']), asNumber(commit['timeMs'])];
-    const { world } = this.#options;
-    const at = world.nowMs();
-    world.events.push({ is: 'committed', at, op: send.op, sequence, timeMs });
+    const { world: environment } = this.#options;
+    const at = environment.nowMs();
+    environment.events.push({ is: 'committed', at, op: send.op, sequence, timeMs });
     send.done?.(commit);
     this.#pump(send.to);
   }
@@ -143,7 +143,7 @@ export class DeviceOutbox {
     }
   }
 
-  #transmit(send: Pending): void {
+  #transmit(send: PendingSend): void {
     const { to, clientSeq, after, clientMessageId, body } = send;
     const outboxId = this.#id;
     send.frameId = this.#line.request({
@@ -151,25 +151,25 @@ export class DeviceOutbox {
     });
   }
 
-  #take(frameId: number): Pending | undefined {
+  #take(frameId: number): PendingSend | undefined {
     const i = this.#pending.findIndex((send) => send.frameId === frameId);
     return i < 0 ? undefined : this.#pending.splice(i, 1)[0];
   }
 
   /** Sets `after` to the previous message in the outbox or, if there is none, to the last message that was accepted. */
-  #renumber(send: Pending): void {
+  #renumber(send: PendingSend): void {
     const before = this.#pending.findLast(
       (one) => one.to === send.to && one.clientSeq < send.clientSeq,
     );
     send.after = before?.clientSeq ?? this.#lane(send.to).accepted;
   }
 
-  #sendRefused(send: Pending, reason: string): void {
+  #sendRefused(send: PendingSend, reason: string): void {
     this.#pending.splice(this.#pending.indexOf(send), 1);
-    const { world } = this.#options;
-    world.events.push({ is: 'refused', at: world.nowMs(), op: send.op, reason });
+    const { world: environment } = this.#options;
+    environment.events.push({ is: 'refused', at: environment.nowMs(), op: send.op, reason });
     if (!EXPECTED_REJECTIONS.has(reason))
-      world.reportViolation(`${send.op} was refused with ${reason}`);
+      environment.reportViolation(`${send.op} was refused with ${reason}`);
     send.done?.(undefined);
     this.#pump(send.to);
   }

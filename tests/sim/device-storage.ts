@@ -29,7 +29,7 @@ export class DeviceStorage {
 
   /** Opens the storage for one run of a client. Operations still pending when that run ends are lost. */
   open(scope: Scope, random: SimRandom): StorePort {
-    return new LivingStorage(this.#kept, scope, random);
+    return new ScopedStorage(this.#kept, scope, random);
   }
 
   /** Snapshots the current contents for a later restore, optionally without the cache, which a browser may drop. */
@@ -57,7 +57,7 @@ export class DeviceStorage {
   }
 }
 
-class LivingStorage implements StorePort {
+class ScopedStorage implements StorePort {
   readonly #kept: StorePort;
   readonly #scope: Scope;
   readonly #random: SimRandom;
@@ -108,18 +108,18 @@ class LivingStorage implements StorePort {
   #later<T>(work: () => Promise<T>): Promise<T> {
     this.#doneMs = this.#next(this.#doneMs, WRITE_MS_MAX);
     this.#notifiedMs = this.#next(Math.max(this.#notifiedMs, this.#doneMs), NOTIFY_MS_MAX);
-    const toldMs = this.#notifiedMs;
+    const notifyAtMs = this.#notifiedMs;
     return new Promise((resolve, reject) => {
       this.#scope.at(this.#doneMs, () => {
         work().then(
-          (value) => this.#scope.at(toldMs, () => resolve(value)),
-          (error: unknown) => this.#scope.at(toldMs, () => reject(error as Error)),
+          (value) => this.#scope.at(notifyAtMs, () => resolve(value)),
+          (error: unknown) => this.#scope.at(notifyAtMs, () => reject(error as Error)),
         );
       });
     });
   }
 
   #next(beforeMs: number, withinMs: number): number {
-    return Math.max(beforeMs, this.#scope.worldMs + this.#random.delay(0.05, withinMs));
+    return Math.max(beforeMs, this.#scope.globalMs + this.#random.delay(0.05, withinMs));
   }
 }

@@ -21,7 +21,7 @@ export const ENGINE_FAULTS = [
 ] as const;
 export type EngineFaultKind = (typeof ENGINE_FAULTS)[number];
 
-interface EngineFaultsParts {
+interface EngineFaultsOptions {
   readonly here: Scope;
   readonly cluster: VirtualCluster;
   readonly engine: VirtualEngine;
@@ -35,7 +35,7 @@ interface EngineFaultsParts {
 const STEP_MS = 200;
 
 export class EngineFaults {
-  readonly #parts: EngineFaultsParts;
+  readonly #options: EngineFaultsOptions;
   #isMoving = false;
   #hasMoved = false;
   /** Where the operator wants the logs to be stored. */
@@ -43,9 +43,9 @@ export class EngineFaults {
   /** The number of completed moves. */
   moves = 0;
 
-  constructor(parts: EngineFaultsParts) {
-    this.#parts = parts;
-    this.#url = parts.engine.setting;
+  constructor(options: EngineFaultsOptions) {
+    this.#options = options;
+    this.#url = options.engine.setting;
   }
 
   /** True while a move is in progress. The move continues after all faults have been cleared. */
@@ -55,7 +55,7 @@ export class EngineFaults {
 
   /** True if every shard is stored in the engine and has a snapshot, which is the case after `parley log move` completes. */
   get mayLoseDisks(): boolean {
-    const { cluster, isQuiet } = this.#parts;
+    const { cluster, isQuiet } = this.#options;
     if (this.#url === undefined || this.#isMoving) return false;
     // A cluster that started on the engine takes its first snapshots shortly afterward.
     return (
@@ -66,7 +66,7 @@ export class EngineFaults {
 
   /** Returns false if the fault cannot be injected right now. */
   inject(kind: EngineFaultKind, random: SimRandom, node: VirtualNode): boolean {
-    const { engine, cluster, here, crash } = this.#parts;
+    const { engine, cluster, here, crash } = this.#options;
     const ms = random.delay(100, 15_000);
     switch (kind) {
       case 'engine-away':
@@ -94,7 +94,7 @@ export class EngineFaults {
 
   /** Simulates disk loss on all nodes, or on all but one. The node that keeps its disk may be unavailable for a long time. */
   #loseDisks(random: SimRandom, node: VirtualNode): boolean {
-    const { cluster, engine, crash } = this.#parts;
+    const { cluster, engine, crash } = this.#options;
     if (!this.mayLoseDisks) return false;
     const { members } = cluster;
     const spared = members.length > 1 && random.chance(0.4) ? node : undefined;
@@ -107,7 +107,7 @@ export class EngineFaults {
   }
 
   #move(): boolean {
-    const { engine } = this.#parts;
+    const { engine } = this.#options;
     if (this.#isMoving) return false;
     this.#isMoving = true;
     this.#url = this.#url === undefined ? ENGINE_URL : undefined;
@@ -118,7 +118,7 @@ export class EngineFaults {
   }
 
   #step(): void {
-    const { cluster, here, reportViolation } = this.#parts;
+    const { cluster, here, reportViolation } = this.#options;
     const url = this.#url;
     if (
       this.#isEverywhere((one) => (url === undefined ? !isEngineEra(one.era) : one.hasSnapshot))
@@ -137,7 +137,7 @@ export class EngineFaults {
 
   /** Whether every shard has a leader that satisfies the predicate. */
   #isEverywhere(isSo: (shard: ShardReport) => boolean): boolean {
-    const reports = this.#parts.cluster.members.flatMap(
+    const reports = this.#options.cluster.members.flatMap(
       ({ store }) => store?.report().shards ?? [],
     );
     const arrived = reports.filter((one) => one.isLeading && isSo(one)).map(({ shard }) => shard);

@@ -8,18 +8,18 @@ import { SimRandom } from './sim-random.ts';
 import { withEngine, createSwarm } from './swarm.ts';
 import { Simulation, type Outcome } from './simulation.ts';
 
-const WORLDS = 4;
+const RUNS = 4;
 const ACTS = 60;
 
-function worldOf(seed: number, acts: number = ACTS): Simulation {
+function createSimulation(seed: number, acts: number = ACTS): Simulation {
   return new Simulation(withEngine(createSwarm(seed, new SimRandom(seed).fork('swarm'), acts)));
 }
 
 describe('a simulation on a weak engine (R016)', () => {
   it('holds every invariant, with the same history for the same seed', async () => {
     const outcomes: Outcome[] = [];
-    for (let seed = 1; seed <= WORLDS; seed++) {
-      const outcome = await worldOf(seed).run();
+    for (let seed = 1; seed <= RUNS; seed++) {
+      const outcome = await createSimulation(seed).run();
       assert.deepEqual(
         outcome.violations,
         [],
@@ -27,7 +27,7 @@ describe('a simulation on a weak engine (R016)', () => {
       );
       outcomes.push(outcome);
     }
-    assert.deepEqual(await worldOf(1).run(), outcomes[0]);
+    assert.deepEqual(await createSimulation(1).run(), outcomes[0]);
     for (const met of [
       'doubled',
       'rejected',
@@ -44,7 +44,8 @@ describe('a simulation on a weak engine (R016)', () => {
   });
 
   it('serves no deleted text from a block that was being read when the erasing flush finished', async () => {
-    for (const seed of [68, 85]) assert.deepEqual((await worldOf(seed, 100).run()).violations, []);
+    for (const seed of [68, 85])
+      assert.deepEqual((await createSimulation(seed, 100).run()).violations, []);
   });
 
   it('detects an engine that loses the tail of its logs together with all disks', async () => {

@@ -16,7 +16,7 @@ import type { VirtualGateway } from './virtual-gateway.ts';
 import type { VirtualNode } from './virtual-node.ts';
 import type { Scope } from './virtual-time.ts';
 
-export interface FaultsParts {
+export interface FaultInjectorOptions {
   readonly swarm: Swarm;
   readonly here: Scope;
   readonly cluster: VirtualCluster;
@@ -36,7 +36,7 @@ const DAY_MS = 86_400_000;
 const JUMPED_MS_MAX = 80 * DAY_MS;
 
 export class FaultInjector {
-  readonly #parts: FaultsParts;
+  readonly #options: FaultInjectorOptions;
   #isDiskGuilty = false;
   #isHealed = false;
   #haveLinksBroken: boolean;
@@ -47,24 +47,24 @@ export class FaultInjector {
   /** The number of injected faults of each kind. */
   readonly inflicted: Map<FaultKind, number> = new Map();
 
-  constructor(parts: FaultsParts) {
-    this.#parts = parts;
+  constructor(options: FaultInjectorOptions) {
+    this.#options = options;
     // As with a new Link, a new leader only pushes the entries that it applies from then on.
     this.#haveLinksBroken =
-      parts.swarm.node.linkWindowBytes < 1 << 20 ||
-      parts.cluster.nodes.length > 1 ||
-      parts.engine !== undefined;
+      options.swarm.node.linkWindowBytes < 1 << 20 ||
+      options.cluster.nodes.length > 1 ||
+      options.engine !== undefined;
     this.#cluster = new ClusterFaults({
-      ...parts,
+      ...options,
       crash: (how, restartMs, node) => this.crash(how, restartMs, node),
       restart: (node, restartMs) => this.#restart(restartMs, node),
       startLater: (restartMs, node) => this.#restartLater(restartMs, node),
     });
-    const { engine } = parts;
+    const { engine } = options;
     this.engine =
       engine &&
       new EngineFaults({
-        ...parts,
+        ...options,
         engine,
         isQuiet: () => this.#cluster.isQuiet,
         crash: (how, restartMs, node) => this.crash(how, restartMs, node),
@@ -101,12 +101,12 @@ export class FaultInjector {
   inject(fault: Fault): void {
     if (this.#isHealed) return;
     const random = new SimRandom(fault.seed);
-    const { cluster, swarm, here, gateways, devices, sdks } = this.#parts;
+    const { cluster, swarm, here, gateways, devices, sdks } = this.#options;
     const isAlone = cluster.nodes.length === 1;
     // Do not draw a random number if there is only one node, so that single-node runs are not affected.
     const node = isAlone ? cluster.first : random.pick(cluster.members);
     const store = node.replica - 1;
-    this.#parts.trace?.(`-- ${fault.kind}${isAlone ? '' : ` at node ${node.replica}`}`);
+    this.#options.trace?.(`-- ${fault.kind}${isAlone ? '' : ` at node ${node.replica}`}`);
     this.inflicted.set(fault.kind, (this.inflicted.get(fault.kind) ?? 0) + 1);
     switch (fault.kind) {
       case 'kill':
@@ -176,7 +176,7 @@ export class FaultInjector {
     random: SimRandom,
     node: VirtualNode,
   ): void {
-    const isDone = isOfEngine(kind)
+    const isDone = isEngineFault(kind)
       ? this.engine?.inject(kind, random, node) === true
       : this.#cluster.inject(kind, random, node);
     if (!isDone) this.inflicted.set(kind, (this.inflicted.get(kind) ?? 1) - 1);
@@ -191,7 +191,7 @@ export class FaultInjector {
    * messages expire an hour late.
    */
   alignClocks(): void {
-    const { nodes } = this.#parts.cluster;
+    const { nodes } = this.#options.cluster;
     const latestMs = Math.max(...nodes.map(({ wallOffsetMs }) => wallOffsetMs));
     for (const node of nodes) node.jumpClock(latestMs - node.wallOffsetMs);
   }
@@ -200,7 +200,7 @@ export class FaultInjector {
   crash(
     how: 'kill' | 'power',
     restartMs: number,
-    node: VirtualNode = this.#parts.cluster.first,
+    node: VirtualNode = this.#options.cluster.first,
   ): void {
     if (node.isAlive) node.crash(how);
     this.#nodeDown(node);
@@ -210,9 +210,9 @@ export class FaultInjector {
   /** Handles a store that exited on its own, which is allowed only after an injected disk fault. */
   onStoreExit(node: VirtualNode, error: Error): void {
     this.#storeEnds++;
-    this.#parts.trace?.(`-- the store of node ${node.replica} ended by itself: ${error.message}`);
+    this.#options.trace?.(`-- the store of node ${node.replica} ended by itself: ${error.message}`);
     if (!this.#isDiskGuilty)
-      this.#parts.reportViolation(`the store ended by itself: ${error.message}`);
+      this.#options.reportViolation(`the store ended by itself: ${error.message}`);
     this.#nodeDown(node);
     if (this.#storeEnds < STORE_ENDS_MAX) this.#restartLater(RESTART_MS, node);
   }
@@ -226,7 +226,7 @@ export class FaultInjector {
 
   /** Clears all faults. */
   heal(): void {
-    const { cluster, swarm, gateways, devices, sdks } = this.#parts;
+    const { cluster, swarm, gateways, devices, sdks } = this.#options;
     this.#isHealed = true;
     for (const node of cluster.nodes) {
       node.stallMs = 0;
@@ -235,7 +235,7 @@ export class FaultInjector {
       node.medium.faults = {};
     }
     cluster.heal();
-    this.#parts.engine?.heal();
+    this.#options.engine?.heal();
     this.#cluster.heal();
     for (const gateway of gateways) {
       for (const { replica } of cluster.nodes) {
@@ -263,7 +263,7 @@ export class FaultInjector {
   }
 
   #restartLater(ms: number, node: VirtualNode): void {
-    const { gateways, here, cluster } = this.#parts;
+    const { gateways, here, cluster } = this.#options;
     here.after(ms, () => {
       if (!node.isAlive && cluster.isMember(node)) node.start();
       for (const gateway of gateways)
@@ -272,7 +272,7 @@ export class FaultInjector {
   }
 
   #nodeDown(node: VirtualNode): void {
-    const { swarm, gateways, cluster } = this.#parts;
+    const { swarm, gateways, cluster } = this.#options;
     if (!swarm.isOneProcess || cluster.nodes.length > 1) this.#haveLinksBroken = true;
     if (swarm.isOneProcess)
       for (const gateway of gateways) if (gateway.home === node) gateway.kill();
@@ -281,7 +281,7 @@ export class FaultInjector {
 
   /** Peers are notified that the node is gone. */
   #cutLinks(node: VirtualNode): void {
-    const { gateways, cluster } = this.#parts;
+    const { gateways, cluster } = this.#options;
     for (const gateway of gateways) gateway.getLink(node.replica - 1)?.cut();
     cluster.cutLinks(node);
   }
@@ -306,6 +306,6 @@ export class FaultInjector {
   }
 }
 
-function isOfEngine(kind: FaultKind): kind is EngineFaultKind {
+function isEngineFault(kind: FaultKind): kind is EngineFaultKind {
   return ENGINE_FAULTS.some((one) => one === kind);
 }

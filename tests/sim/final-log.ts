@@ -19,7 +19,7 @@ import {
 const contents = getCodec(ContentSchema);
 const ROWS_MAX = 1_000_000;
 
-export interface TrueRow extends FinalRow {
+export interface ExpectedRow extends FinalRow {
   readonly isCountable: boolean;
   readonly isMessage: boolean;
   /** The message that an edit or delete applies to. */
@@ -41,13 +41,13 @@ export interface ExpectedConversation extends FinalLog {
   readonly raw: Uint8Array;
   readonly kind: 'direct' | 'group';
   readonly head: number;
-  readonly rows: readonly TrueRow[];
+  readonly rows: readonly ExpectedRow[];
   readonly isHistoryAll: boolean;
   /** Maps each user ID to the rows that the user can read and to their read and delivery markers. */
-  readonly members: ReadonlyMap<string, TrueMember>;
+  readonly members: ReadonlyMap<string, ExpectedMember>;
 }
 
-export interface TrueMember {
+export interface ExpectedMember {
   readonly intervals: { readonly from: number; to: number }[];
   isMember: boolean;
   readThrough: number;
@@ -64,7 +64,7 @@ export async function readConversation(
   if (view === undefined) return undefined;
   const { kind, head } = view;
   const isHistoryAll = view.settings.historyAll;
-  const members = new Map<string, TrueMember>();
+  const members = new Map<string, ExpectedMember>();
   view.forEachMember((user) => {
     const me = view.me(user);
     members.set(encodeId('usr', user), {
@@ -76,14 +76,14 @@ export async function readConversation(
     });
     return undefined;
   });
-  const standing = await reads.readRows(raw, {
+  const storedRows = await reads.readRows(raw, {
     from: 1,
     through: head,
     limit: ROWS_MAX,
     newest: false,
   });
-  const rows = standing.map(({ row }) => trueRow(new RowView(row)));
-  replay(rows, members, kind);
+  const rows = storedRows.map(({ row }) => toExpectedRow(new RowView(row)));
+  replayMembership(rows, members, kind);
   const id = encodeId('cnv', raw);
   return { conversation: id, id, raw, kind, head, rows, isHistoryAll, members };
 }
@@ -123,7 +123,7 @@ export function deriveMessages(log: ExpectedConversation): Map<number, ExpectedM
         reactions: new Map(),
       });
     const ended = messages.get(asNumber(asObject(body['trim'])['from']));
-    if (ended !== undefined) erase(ended);
+    if (ended !== undefined) applyDeletion(ended);
     const change = asObject(body['edit']);
     const target = messages.get(aimedAt);
     if (target === undefined || target.isDeleted) continue;
@@ -131,13 +131,13 @@ export function deriveMessages(log: ExpectedConversation): Map<number, ExpectedM
       target.text = asString(asObject(asObject(change['message'])['text'])['body']);
       target.editCount++;
     } else if ('delete' in body) {
-      erase(target);
-    } else if ('reaction' in body) react(target, sender, asObject(body['reaction']));
+      applyDeletion(target);
+    } else if ('reaction' in body) applyReaction(target, sender, asObject(body['reaction']));
   }
   return messages;
 }
 
-function erase(message: ExpectedMessage): void {
+function applyDeletion(message: ExpectedMessage): void {
   message.isDeleted = true;
   message.reactions.clear();
 }
@@ -163,7 +163,7 @@ export function derivePins({ rows }: ExpectedConversation): readonly number[] {
   return [...pins];
 }
 
-function react({ reactions }: ExpectedMessage, user: string, { emoji, op }: Json): void {
+function applyReaction({ reactions }: ExpectedMessage, user: string, { emoji, op }: Json): void {
   const name = asString(emoji);
   const who = reactions.get(name) ?? new Set();
   if (op === 'remove') who.delete(user);
@@ -179,7 +179,7 @@ export function getReactions({ reactions }: ExpectedMessage, userId: string): st
   );
 }
 
-function trueRow(row: RowView): TrueRow {
+function toExpectedRow(row: RowView): ExpectedRow {
   const isServer = row.has(ROW_FLAG.server);
   const isErased = row.has(ROW_FLAG.redacted) || row.body.length === 0;
   const body = isErased ? {} : asObject(contents.toJson(contents.decode(row.body)));
@@ -199,20 +199,20 @@ function trueRow(row: RowView): TrueRow {
   };
 }
 
-function replay(
-  rows: readonly TrueRow[],
-  members: Map<string, TrueMember>,
+function replayMembership(
+  rows: readonly ExpectedRow[],
+  members: Map<string, ExpectedMember>,
   kind: 'direct' | 'group',
 ): void {
   if (kind === 'direct') return;
   for (const { sequence, body, sender } of rows) {
     if ('created' in body)
       for (const user of new Set([sender, ...asStrings(asObject(body['created'])['userIds'])]))
-        memberOf(members, user).intervals.push({ from: sequence, to: Infinity });
+        getOrAddMember(members, user).intervals.push({ from: sequence, to: Infinity });
     for (const change of asList('member' in body ? [body['member']] : [])) {
       const what = asString(change['change']);
       for (const user of asStrings(change['userIds'])) {
-        const { intervals } = memberOf(members, user);
+        const { intervals } = getOrAddMember(members, user);
         const last = intervals.at(-1);
         if (what === '' || what === 'added' || what === 'joined')
           intervals.push({ from: sequence, to: Infinity });
@@ -222,7 +222,7 @@ function replay(
   }
 }
 
-function memberOf(members: Map<string, TrueMember>, user: string): TrueMember {
+function getOrAddMember(members: Map<string, ExpectedMember>, user: string): ExpectedMember {
   let member = members.get(user);
   if (member === undefined) {
     member = { intervals: [], isMember: false, readThrough: 0, deliveredThrough: 0, unread: 0 };

@@ -22,8 +22,8 @@ interface LongRunOptions extends Omit<LongScenario, 'seed'> {
 const HOUR_MS = 3_600_000;
 const REPORT_EVERY_HOURS = 5;
 /** A simulation only takes seconds of CPU time, but can take much longer in wall-clock time on a busy machine. */
-const WORLD_CPU_MS_MAX = 600_000;
-const WORLD_MS_MAX = HOUR_MS;
+const RUN_CPU_MS_MAX = 600_000;
+const RUN_MS_MAX = HOUR_MS;
 const POLL_INTERVAL_MS = 5_000;
 const VIOLATIONS_SHOWN = 8;
 
@@ -69,7 +69,7 @@ export class LongRun {
       const life = { seed: this.#next++, nodes, minutes, hasEngine };
       this.#running++;
       worker ??= new Worker(new URL('./long-run-thread.ts', import.meta.url));
-      const outcome = await outcomeOf(worker, life);
+      const outcome = await waitForOutcome(worker, life);
       this.#running--;
       if (typeof outcome !== 'string') this.#ended(life, outcome);
       else {
@@ -95,8 +95,8 @@ export class LongRun {
   }
 
   #ended(life: LongScenario, { counts, faults, violations }: Outcome): void {
-    add(this.#totals, { ...counts, worlds: 1 });
-    add(this.#faults, faults);
+    addCounts(this.#totals, { ...counts, worlds: 1 });
+    addCounts(this.#faults, faults);
     if (violations.length > 0) this.#broke(life, violations);
     if (this.#hours >= this.#reportedHours + REPORT_EVERY_HOURS) this.#report();
   }
@@ -127,21 +127,24 @@ export class LongRun {
 }
 
 /** If the run does not produce an outcome, resolves to a string that explains why. */
-function outcomeOf(worker: Worker, life: LongScenario): Promise<Outcome | string> {
+function waitForOutcome(worker: Worker, life: LongScenario): Promise<Outcome | string> {
   return new Promise((resolve) => {
     // A thread that has just started cannot report its CPU usage.
     let usedBefore: number | undefined;
-    const look = async (): Promise<void> => {
+    const checkProgress = async (): Promise<void> => {
       const { user, system } = await worker.cpuUsage();
       usedBefore ??= user + system;
-      if (user + system - usedBefore > WORLD_CPU_MS_MAX * 1000) done('it did not end');
+      if (user + system - usedBefore > RUN_CPU_MS_MAX * 1000) done('it did not end');
     };
-    const looks = setInterval(() => void look().catch(() => undefined), POLL_INTERVAL_MS);
-    const late = setTimeout(() => done('it did not end within an hour'), WORLD_MS_MAX);
+    const pollTimer = setInterval(
+      () => void checkProgress().catch(() => undefined),
+      POLL_INTERVAL_MS,
+    );
+    const late = setTimeout(() => done('it did not end within an hour'), RUN_MS_MAX);
     const failed = (error: Error): void => done(`it threw: ${error.stack ?? error.message}`);
     const done = (outcome: Outcome | string): void => {
       clearTimeout(late);
-      clearInterval(looks);
+      clearInterval(pollTimer);
       worker.off('message', done).off('error', failed);
       resolve(outcome);
     };
@@ -150,6 +153,6 @@ function outcomeOf(worker: Worker, life: LongScenario): Promise<Outcome | string
   });
 }
 
-function add(sums: Map<string, number>, counts: Readonly<Record<string, number>>): void {
+function addCounts(sums: Map<string, number>, counts: Readonly<Record<string, number>>): void {
   for (const [name, count] of Object.entries(counts)) sums.set(name, (sums.get(name) ?? 0) + count);
 }

@@ -16,10 +16,12 @@ const KEPT_BYTES_MIN = 32_768;
 const FIVE_NODES = 0.1;
 
 export function createLongSwarm(life: LongScenario): Swarm {
-  return life.hasEngine === true ? withEngine(ownLifeOf(life), 4 * MINUTE_MS) : ownLifeOf(life);
+  return life.hasEngine === true
+    ? withEngine(createNativeSwarm(life), 4 * MINUTE_MS)
+    : createNativeSwarm(life);
 }
 
-function ownLifeOf({ seed, nodes, minutes }: LongScenario): Swarm {
+function createNativeSwarm({ seed, nodes, minutes }: LongScenario): Swarm {
   const random = new SimRandom(seed).fork('swarm');
   const draw = random.fork('life');
   const count = nodes === 3 && draw.chance(FIVE_NODES) ? 5 : nodes;
@@ -31,7 +33,7 @@ function ownLifeOf({ seed, nodes, minutes }: LongScenario): Swarm {
     chaosMs,
     acts: Math.round(chaosMs / draw.pick([700, 1500, 3000])),
     spares: 1,
-    faults: faultsOf(draw, chaosMs),
+    faults: generateFaults(draw, chaosMs),
     node: {
       ...short.node,
       limits: {
@@ -45,7 +47,7 @@ function ownLifeOf({ seed, nodes, minutes }: LongScenario): Swarm {
   };
 }
 
-function faultsOf(random: SimRandom, chaosMs: number): Fault[] {
+function generateFaults(random: SimRandom, chaosMs: number): Fault[] {
   const kinds = [...FAULTS, ...CLUSTER_FAULTS].filter(() => random.chance(0.5));
   const pauseMs = random.pick([MINUTE_MS, 1.5 * MINUTE_MS, 2 * MINUTE_MS]);
   const faults: Fault[] = [];

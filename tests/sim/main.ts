@@ -28,13 +28,13 @@ const { values } = parseArgs({
   },
 });
 
-const [first, last] = rangeOf(values.seed ?? values.seeds ?? '1..100');
+const [first, last] = parseRange(values.seed ?? values.seeds ?? '1..100');
 const acts = Number(values.acts ?? ACTS);
 const nodes = values.nodes === undefined ? undefined : Number(values.nodes);
 const hasEngine = values.engine === true;
 const totals = new Map<string, number>();
 const started = performance.now();
-let worlds = 0;
+let runCount = 0;
 let failed = 0;
 let events = 0;
 let virtualMs = 0;
@@ -55,10 +55,10 @@ if (values.hours !== undefined) {
   process.exit((await run.run()) > 0 ? 1 : 0);
 }
 for (let seed = first; seed <= last; seed++) {
-  worlds++;
+  runCount++;
   const swarm =
     values.minutes === undefined
-      ? shortSwarmOf(seed)
+      ? createShortSwarm(seed)
       : createLongSwarm({ seed, nodes: nodes ?? 3, minutes: Number(values.minutes), hasEngine });
   const trace = values.trace === true ? print : undefined;
   const outcome = await new Simulation(swarm, trace).run();
@@ -78,18 +78,18 @@ for (let seed = first; seed <= last; seed++) {
   );
   for (const violation of outcome.violations.slice(0, 8)) print(`    ${violation}`);
 }
-if (hasEngine && worlds > 1) print(JSON.stringify(Object.fromEntries(totals)));
+if (hasEngine && runCount > 1) print(JSON.stringify(Object.fromEntries(totals)));
 const seconds = (performance.now() - started) / 1000;
 print(
-  `${worlds} worlds, ${failed} failed, ${events} events, ${(virtualMs / 3_600_000).toFixed(2)} virtual hours in ${seconds.toFixed(1)} s`,
+  `${runCount} worlds, ${failed} failed, ${events} events, ${(virtualMs / 3_600_000).toFixed(2)} virtual hours in ${seconds.toFixed(1)} s`,
 );
 
-function shortSwarmOf(seed: number): Swarm {
+function createShortSwarm(seed: number): Swarm {
   const swarm = createSwarm(seed, new SimRandom(seed).fork('swarm'), acts, nodes);
   return hasEngine ? withEngine(swarm) : swarm;
 }
 
-function rangeOf(given: string): [number, number] {
+function parseRange(given: string): [number, number] {
   const [low, high] = given.split('..').map(Number);
   return [low ?? 1, high ?? low ?? 1];
 }

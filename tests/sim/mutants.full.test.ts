@@ -10,11 +10,11 @@ import { createSwarm, type Swarm } from './swarm.ts';
 import * as twins from './mutants.ts';
 import { Simulation } from './simulation.ts';
 
-const WORLDS_MAX = 12;
+const RUNS_MAX = 12;
 const ACTS = 60;
 
 /** The only injected faults are power failures, so any violation must be caused by the faulty component. */
-function swarm(seed: number, nodes = 1): Swarm {
+function createPowerCutSwarm(seed: number, nodes = 1): Swarm {
   const made = createSwarm(seed, new SimRandom(seed).fork('swarm'), ACTS, nodes);
   const cut = { kind: 'power-cut', atMs: made.chaosMs / 2, seed } as const;
   return {
@@ -64,18 +64,22 @@ describe('deliberately faulty components in the simulation', () => {
   for (const { name, twin, seenAs } of BROKEN)
     it(`a node that ${name} is detected`, async () => {
       const seen: string[] = [];
-      for (let seed = 1; seed <= WORLDS_MAX; seed++) {
-        const { violations } = await new Simulation(swarm(seed), undefined, twin(seed)).run();
+      for (let seed = 1; seed <= RUNS_MAX; seed++) {
+        const { violations } = await new Simulation(
+          createPowerCutSwarm(seed),
+          undefined,
+          twin(seed),
+        ).run();
         if (violations.some((violation) => seenAs.test(violation))) return;
         seen.push(...violations);
       }
-      assert.fail(`not in ${WORLDS_MAX} worlds; seen instead: ${seen.slice(0, 5).join('; ')}`);
+      assert.fail(`not in ${RUNS_MAX} worlds; seen instead: ${seen.slice(0, 5).join('; ')}`);
     });
 
   it('a log that appends a send twice is not treated as broken, and nothing appears twice (G5)', async () => {
     for (let seed = 1; seed <= 4; seed++) {
       const { violations } = await new Simulation(
-        swarm(seed),
+        createPowerCutSwarm(seed),
         undefined,
         twins.duplicatesSends(seed),
       ).run();
@@ -88,7 +92,11 @@ describe('deliberately faulty components in the simulation', () => {
       const seen: string[] = [];
       for (let seed = 1; seed <= 4; seed++) {
         const weakness = { ...twins.regressesMarkers(seed), at: 2 };
-        const { violations } = await new Simulation(swarm(seed, 3), undefined, weakness).run();
+        const { violations } = await new Simulation(
+          createPowerCutSwarm(seed, 3),
+          undefined,
+          weakness,
+        ).run();
         if (violations.some((violation) => /^replica \d holds other/.test(violation))) return;
         seen.push(...violations);
       }
@@ -97,6 +105,10 @@ describe('deliberately faulty components in the simulation', () => {
 
   it('the same runs with correct components have no violations', async () => {
     for (let seed = 1; seed <= 4; seed++)
-      assert.deepEqual((await new Simulation(swarm(seed)).run()).violations, [], `seed ${seed}`);
+      assert.deepEqual(
+        (await new Simulation(createPowerCutSwarm(seed)).run()).violations,
+        [],
+        `seed ${seed}`,
+      );
   });
 });

@@ -36,7 +36,7 @@ export interface Mutant {
 /** Appends a send twice with the same client sequence number. The send window can tell the duplicate apart from a new send. */
 export function duplicatesSends(seed: number): Mutant {
   const random = new SimRandom(seed).fork('repeats');
-  return { log: (log) => new WeakLog(log, (sends) => sends.filter(() => random.chance(0.3))) };
+  return { log: (log) => new FaultyLog(log, (sends) => sends.filter(() => random.chance(0.3))) };
 }
 
 /** Behaves as if the send window had forgotten which sends it already accepted. */
@@ -52,7 +52,7 @@ export function appliesTwice(seed: number): Mutant {
         copy.fill(0, AFTER_AT, AFTER_AT + 8);
         return copy;
       });
-  return { log: (log) => new WeakLog(log, again) };
+  return { log: (log) => new FaultyLog(log, again) };
 }
 
 /** Applies proposals out of order, but responds as if they were applied in order. */
@@ -64,15 +64,16 @@ export function reorders(): Mutant {
 export function acknowledgesUnsynced(seed: number): Mutant {
   const random = new SimRandom(seed).fork('syncs');
   const lying = (file: DiskFile): DiskFile =>
-    instead(file, { sync: () => (random.chance(0.5) ? file.sync() : undefined) });
+    withOverrides(file, { sync: () => (random.chance(0.5) ? file.sync() : undefined) });
   return {
-    disk: (disk) => instead(disk, { open: (path, options) => lying(disk.open(path, options)) }),
+    disk: (disk) =>
+      withOverrides(disk, { open: (path, options) => lying(disk.open(path, options)) }),
   };
 }
 
 /** Loses the last entry of each shard on every startup. */
 export function losesTail(): Mutant {
-  return { recovery: (recovery) => eachLog(recovery, (log) => log.slice(0, -1)) };
+  return { recovery: (recovery) => mapLogs(recovery, (log) => log.slice(0, -1)) };
 }
 
 /** Swaps the order of two adjacent entries on every startup. */
@@ -83,7 +84,7 @@ export function replaysOutOfOrder(): Mutant {
     if (a === undefined || b === undefined) return log;
     return log.with(i, { ...a, payload: b.payload }).with(i + 1, { ...b, payload: a.payload });
   };
-  return { recovery: (recovery) => eachLog(recovery, swapped) };
+  return { recovery: (recovery) => mapLogs(recovery, swapped) };
 }
 
 /** Makes the read and delivery markers that are reported to members move backward. */
@@ -93,7 +94,7 @@ export function regressesMarkers(seed: number): Mutant {
     random.chance(0.3) ? { ...me, readThrough: 0, deliveredThrough: 0 } : me;
   return {
     machine: () =>
-      new WeakMachine((view) => ({
+      new FaultyMachine((view) => ({
         me: (user) => {
           const me = view.me(user);
           return me === undefined ? undefined : lower(me);
@@ -107,7 +108,7 @@ export function deliversToFormerMembers(): Mutant {
   const known = new Map<string, Map<string, Uint8Array>>();
   return {
     machine: () =>
-      new WeakMachine((view) => ({
+      new FaultyMachine((view) => ({
         forEachMember: (each) => {
           const id = hex(view.conversation);
           const before = known.get(id) ?? new Map<string, Uint8Array>();
@@ -126,10 +127,10 @@ export function deliversToFormerMembers(): Mutant {
 
 /** Logs a delete but leaves the message unchanged. */
 export function servesDeletedText(): Mutant {
-  return { machine: () => new UnerasingMachine(() => ({ overlayCount: 0 })) };
+  return { machine: () => new NonErasingMachine(() => ({ overlayCount: 0 })) };
 }
 
-class WeakLog implements ShardLog {
+class FaultyLog implements ShardLog {
   readonly #log: ShardLog;
   readonly #more: (sends: readonly Uint8Array[]) => readonly Uint8Array[];
 
@@ -164,19 +165,19 @@ class WeakLog implements ShardLog {
   }
 }
 
-class ReorderingLog extends WeakLog {
+class ReorderingLog extends FaultyLog {
   override append(payloads: readonly Uint8Array[]): AppendResult {
     const isAllSends = payloads.every((payload) => commandKind(payload) === COMMAND_KIND.send);
     return super.append(isAllSends ? payloads.toReversed() : payloads);
   }
 }
 
-type Weakening = (view: ConversationView) => Partial<ConversationView>;
+type ViewMutation = (view: ConversationView) => Partial<ConversationView>;
 
-class WeakMachine extends PackedConversationMachine {
-  readonly #weaken: Weakening;
+class FaultyMachine extends PackedConversationMachine {
+  readonly #weaken: ViewMutation;
 
-  constructor(weaken: Weakening) {
+  constructor(weaken: ViewMutation) {
     super({ newChunk: allocateChunk });
     this.#weaken = weaken;
   }
@@ -184,11 +185,11 @@ class WeakMachine extends PackedConversationMachine {
   override view(conversation: Uint8Array): ConversationView | undefined {
     const view = super.view(conversation);
     if (view === undefined) return undefined;
-    return instead(view, this.#weaken(view));
+    return withOverrides(view, this.#weaken(view));
   }
 }
 
-class UnerasingMachine extends WeakMachine {
+class NonErasingMachine extends FaultyMachine {
   override apply(
     index: number,
     command: Uint8Array,
@@ -200,7 +201,7 @@ class UnerasingMachine extends WeakMachine {
 }
 
 /** Returns the same object with some members replaced. */
-function instead<T extends object>(whole: T, weak: Partial<T>): T {
+function withOverrides<T extends object>(whole: T, weak: Partial<T>): T {
   return new Proxy(whole, {
     get: (target, name): unknown => {
       const from = name in weak ? weak : target;
@@ -218,7 +219,7 @@ function isSend(record: WalRecord | undefined): boolean {
   );
 }
 
-function eachLog(
+function mapLogs(
   recovery: WalRecovery,
   change: (log: readonly WalRecord[]) => readonly WalRecord[],
 ): WalRecovery {

@@ -23,7 +23,7 @@ export async function checkReplicas(
         const reads = store && createReplicaReads(store);
         const all: string[] = [];
         for (const { raw } of reads === undefined ? [] : logs)
-          all.push(textOf(await readConversation(reads as NonNullable<typeof reads>, raw)));
+          all.push(serializeLog(await readConversation(reads as NonNullable<typeof reads>, raw)));
         for (const { user } of reads === undefined ? [] : simulation.users)
           all.push(
             `${encodeId('usr', user)} ${String((await reads?.loadDirectory(user))?.open())}`,
@@ -35,10 +35,10 @@ export async function checkReplicas(
     if (String(cluster.applied) !== at || !cluster.isLevel) continue;
     const [first = []] = held;
     for (const [n, other] of held.entries())
-      for (const [what, said] of other.entries())
-        if (said !== first[what])
+      for (const [what, actual] of other.entries())
+        if (actual !== first[what])
           simulation.reportViolation(
-            `replica ${cluster.members[n]?.replica} holds other than ${cluster.members[0]?.replica}: ${said}, not ${first[what]}`,
+            `replica ${cluster.members[n]?.replica} holds other than ${cluster.members[0]?.replica}: ${actual}, not ${first[what]}`,
           );
     return;
   }
@@ -47,7 +47,7 @@ export async function checkReplicas(
   simulation.reportViolation(`the replicas are not level: ${JSON.stringify(cluster.applied)}`);
 }
 
-function textOf(log: ExpectedConversation | undefined): string {
+function serializeLog(log: ExpectedConversation | undefined): string {
   return JSON.stringify(log, (_, value: unknown) =>
     value instanceof Map ? [...value].sort(([a], [b]) => (a < b ? -1 : 1)) : value,
   );

@@ -169,8 +169,8 @@ export class ScriptedDevice<S extends DeviceSocket = DeviceSocket> {
   }
 
   #connectLater(): void {
-    const { time, chance } = this.#options;
-    time.after(RECONNECT_MS * (0.2 + chance.unit()), () => {
+    const { time, random } = this.#options;
+    time.after(RECONNECT_MS * (0.2 + random.unit()), () => {
       if (this.#events === undefined || this.#socket === undefined) this.#connect();
     });
   }
@@ -185,7 +185,7 @@ export class ScriptedDevice<S extends DeviceSocket = DeviceSocket> {
   }
 
   #writeFrame(frame: Json): void {
-    this.#socket?.say(JSON.stringify(frame));
+    this.#socket?.sendText(JSON.stringify(frame));
   }
 
   #message(message: string): void {

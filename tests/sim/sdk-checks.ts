@@ -29,14 +29,14 @@ export async function readShownRows(
   for (const log of logs) {
     if (log.members.get(device.userId)?.isMember !== true) continue;
     const timeline = client.conversation(log.id).timeline('latest');
-    shown.set(log.id, await wholeOf(timeline, device));
+    shown.set(log.id, await collectAllRows(timeline, device));
     timeline.close();
   }
   return shown;
 }
 
 /** Collects all rows by paging backward from the newest, because a timeline holds only 200 at a time. */
-async function wholeOf(timeline: Timeline, device: SdkDevice): Promise<readonly Row[]> {
+async function collectAllRows(timeline: Timeline, device: SdkDevice): Promise<readonly Row[]> {
   const rows = new Map<string, Row>();
   await timeline.moveTo('latest');
   for (let pages = 0; pages < PAGES_MAX; pages++) {
@@ -87,13 +87,13 @@ function checkSends(
   broken: (what: string) => void,
 ): void {
   const there = new Set(logs.flatMap(({ rows }) => rows.map((row) => row.clientMessageId)));
-  for (const said of device.said) {
-    const { key, conversation, is, isKept, outcome, reason } = said;
+  for (const send of device.sends) {
+    const { key, conversation, is, isKept, outcome, reason } = send;
     const log = logs.find(({ id }) => id === conversation);
     const isForNoReason = reason === 'COMMIT_UNKNOWN' && !hasLeft(log, device.userId);
     if (outcome === 'failed' && (!EXPECTED.has(reason) || isForNoReason))
       broken(`${device.name}: ${key} in ${conversation} failed with ${reason}`);
-    if (is === 'message' && device.mustExist(said) && !there.has(key))
+    if (is === 'message' && device.mustExist(send) && !there.has(key))
       broken(`${device.name}: ${key} in ${conversation} was kept, and is neither there nor failed`);
     // Only check messages and edits. Deleting a message that was already deleted is accepted without creating a row,
     // and so is a duplicate reaction.
@@ -108,14 +108,14 @@ function hasLeft(log: ExpectedConversation | undefined, userId: string): boolean
   return log?.kind === 'group' && (member?.isMember !== true || member.intervals.length > 1);
 }
 
-interface Place {
+interface CheckContext {
   readonly where: string;
   readonly log: ExpectedConversation;
   readonly userId: string;
   readonly broken: (what: string) => void;
 }
 
-function checkRows({ where, log, userId, broken }: Place, rows: readonly Row[]): void {
+function checkRows({ where, log, userId, broken }: CheckContext, rows: readonly Row[]): void {
   const truth = deriveMessages(log);
   const found = new Set<number>();
   for (const row of rows) {
@@ -132,8 +132,8 @@ function checkRows({ where, log, userId, broken }: Place, rows: readonly Row[]):
       broken(`${where}: shows ${row.key} at ${row.sequence}, where something else stands`);
     else if (row.deleted !== message.isDeleted)
       broken(`${where}/${row.sequence}: deleted is ${row.deleted}`);
-    else if (shownReactions(row) !== getReactions(message, userId).sort().join())
-      broken(`${where}/${row.sequence}: shows reactions ${shownReactions(row)}`);
+    else if (formatReactions(row) !== getReactions(message, userId).sort().join())
+      broken(`${where}/${row.sequence}: shows reactions ${formatReactions(row)}`);
     else if (!row.deleted && message.text !== '' && row.content?.text?.body !== message.text)
       broken(`${where}/${row.sequence}: shows "${row.content?.text?.body?.slice(0, 30)}"`);
   }
@@ -147,7 +147,7 @@ function checkRows({ where, log, userId, broken }: Place, rows: readonly Row[]):
 }
 
 /** The reactions are sorted, because a client that receives two emoji at once may put them in a different order. */
-function shownReactions({ reactions }: MessageRow): string {
+function formatReactions({ reactions }: MessageRow): string {
   return reactions
     .map(({ emoji, count = 0, me }) => `${emoji} ${count}${me === true ? ' and mine' : ''}`)
     .sort()

@@ -29,7 +29,7 @@ import {
   type Json,
 } from './wire.ts';
 
-export interface SdkWorld {
+export interface SdkEnvironment {
   nowMs(): number;
   newScope(): Scope;
   /** Returns undefined if no gateway is reachable. */
@@ -38,15 +38,15 @@ export interface SdkWorld {
   reportViolation(what: string): void;
 }
 
-export interface SdkDeviceParts {
+export interface SdkDeviceOptions {
   readonly name: string;
   readonly userId: string;
   readonly deviceId: string;
   readonly token: string;
-  readonly chance: SimRandom;
+  readonly random: SimRandom;
   /** Whether the device is subjected to crashes, network outages and restores from backup. */
   readonly isRough: boolean;
-  readonly world: SdkWorld;
+  readonly world: SdkEnvironment;
 }
 
 /** A send made through this device. */
@@ -58,7 +58,7 @@ export interface TrackedSend {
   isKept: boolean;
   outcome: 'open' | 'accepted' | 'failed';
   reason: string;
-  readonly saidMs: number;
+  readonly sentMs: number;
   failedMs: number;
 }
 
@@ -66,7 +66,7 @@ export interface TrackedSend {
  * A backup that was restored. It may contain sends from before the backup was taken, but it does not know about any
  * that failed afterward.
  */
-interface Restored {
+interface RestoredBackup {
   readonly madeMs: number;
   readonly atMs: number;
 }
@@ -75,7 +75,7 @@ interface Restored {
 const STORED_MS = 5_000;
 
 /** The probability of each thing that can happen to the device. */
-export interface Habits {
+export interface DeviceProfile {
   /** The probabilities of losing the network and of crashing the device. */
   readonly unplugs: number;
   readonly kills: number;
@@ -88,7 +88,7 @@ export interface Habits {
 }
 
 /** Returns true if the server has not confirmed the creation of this group yet. */
-function isBeingMade(client: Client, id: string): boolean {
+function isCreationPending(client: Client, id: string): boolean {
   const info = client.conversation(id).info.get();
   const isMine = info.kind === 'group' && info.role !== undefined;
   return isMine && !info.onServer && info.failed === undefined;
@@ -97,16 +97,16 @@ function isBeingMade(client: Client, id: string): boolean {
 export class SdkDevice {
   readonly name: string;
   readonly userId: string;
-  readonly said: TrackedSend[] = [];
-  readonly habits: Habits;
+  readonly sends: TrackedSend[] = [];
+  readonly habits: DeviceProfile;
   readonly storage: DeviceStorage = new DeviceStorage();
-  readonly #parts: SdkDeviceParts;
+  readonly #options: SdkDeviceOptions;
   #scope: Scope;
   #client: Client | undefined;
   #socket: VirtualSocket | undefined;
   #signal: ((signal: HostSignal) => void)[] = [];
   #lives = 0;
-  readonly #restored: Restored[] = [];
+  readonly #restored: RestoredBackup[] = [];
   readonly #diedMs: number[] = [];
   #backupMs = 0;
   #pluggedInMs = 0;
@@ -115,20 +115,20 @@ export class SdkDevice {
   /** Restores the storage from the last backup. Undefined if there is no backup yet. */
   #restore: (() => Promise<void>) | undefined;
 
-  constructor(parts: SdkDeviceParts) {
-    this.name = parts.name;
-    this.userId = parts.userId;
-    this.#parts = parts;
-    this.#scope = parts.world.newScope();
-    const chance = parts.chance.fork('habits');
-    const { isRough } = parts;
+  constructor(options: SdkDeviceOptions) {
+    this.name = options.name;
+    this.userId = options.userId;
+    this.#options = options;
+    this.#scope = options.world.newScope();
+    const random = options.random.fork('habits');
+    const { isRough } = options;
     this.habits = {
       unplugs: isRough ? 0.25 : 0.05,
       kills: isRough ? 0.25 : 0.06,
       backups: isRough ? 0.8 : 0.3,
       restores: isRough ? 0.7 : 0.2,
-      wholes: chance.pick([1, 0.5, 0]),
-      again: chance.pick([0, 0.5]),
+      wholes: random.pick([1, 0.5, 0]),
+      again: random.pick([0, 0.5]),
     };
   }
 
@@ -157,7 +157,7 @@ export class SdkDevice {
     all.close();
     return (
       freshness === 'live' &&
-      rows.every(({ id, waiting }) => waiting === 0 && !isBeingMade(client, id))
+      rows.every(({ id, waiting }) => waiting === 0 && !isCreationPending(client, id))
     );
   }
 
@@ -176,10 +176,10 @@ export class SdkDevice {
 
   /** Disconnects the network for a while. The user keeps sending and may take a backup during that time. */
   goOffline(ms: number): void {
-    const { world, chance } = this.#parts;
-    this.#pluggedInMs = world.nowMs() + ms;
+    const { world: environment, random } = this.#options;
+    this.#pluggedInMs = environment.nowMs() + ms;
     this.#socket?.cut(false);
-    const fate = chance.fork(`unplugged-${world.nowMs()}`);
+    const fate = random.fork(`unplugged-${environment.nowMs()}`);
     if (!fate.chance(this.habits.backups)) return;
     const isWhole = fate.chance(this.habits.wholes);
     this.#scope.after(fate.between(1, ms), () => void this.backup(isWhole));
@@ -187,10 +187,10 @@ export class SdkDevice {
 
   /** Starts from the persisted state or, occasionally, from a backup of an earlier run (case 11). */
   start(): void {
-    const { world, chance } = this.#parts;
+    const { world: environment, random } = this.#options;
     this.#lives++;
-    const fate = chance.fork(`backup-${this.#lives}`);
-    const scope = world.newScope();
+    const fate = random.fork(`backup-${this.#lives}`);
+    const scope = environment.newScope();
     this.#scope = scope;
     const { backups, restores, wholes, again } = this.habits;
     const isWhole = fate.chance(wholes);
@@ -198,16 +198,17 @@ export class SdkDevice {
     const restore = fate.chance(restores) ? this.#restore : undefined;
     if (restore === undefined) return this.#begin(scope);
     if (!fate.chance(again)) this.#restore = undefined;
-    this.#restored.push({ madeMs: this.#backupMs, atMs: world.nowMs() });
+    this.#restored.push({ madeMs: this.#backupMs, atMs: environment.nowMs() });
     restore().then(
       () => scope.after(0, () => this.#begin(scope)),
-      (error: unknown) => world.reportViolation(`${this.name} was not restored: ${String(error)}`),
+      (error: unknown) =>
+        environment.reportViolation(`${this.name} was not restored: ${String(error)}`),
     );
   }
 
   /** Snapshots the storage so that a later run can start from it. */
   async backup(isWhole: boolean): Promise<void> {
-    const atMs = this.#parts.world.nowMs();
+    const atMs = this.#options.world.nowMs();
     this.#restore = await this.storage.backup(isWhole);
     this.#backupMs = atMs;
   }
@@ -218,29 +219,30 @@ export class SdkDevice {
   }
 
   #begin(scope: Scope): void {
-    const { world, userId, deviceId, token, chance } = this.#parts;
+    const { world: environment, userId, deviceId, token, random } = this.#options;
     this.#hasStarted = false;
     const client = createClient({
       url: 'http://world',
       credential: () => Promise.resolve({ token, userId, deviceId }),
-      store: this.storage.open(scope, chance.fork(`storage-${this.#lives}`)),
+      store: this.storage.open(scope, random.fork(`storage-${this.#lives}`)),
       transports: [this.#transport(scope)],
-      host: this.#host(scope, chance.fork(`host-${this.#lives}`)),
+      host: this.#host(scope, random.fork(`host-${this.#lives}`)),
     });
     this.#client = client;
     client.on('failed', ({ key, reason }) => {
-      const said = this.said.find((one) => one.key === key);
-      if (said !== undefined) this.#failed(said, reason);
+      const tracked = this.sends.find((one) => one.key === key);
+      if (tracked !== undefined) this.#failed(tracked, reason);
     });
     client.start().then(
       () => {
         if (this.#client !== client) return;
         this.#hasStarted = true;
-        for (const id of new Set(this.said.map(({ conversation }) => conversation)))
+        for (const id of new Set(this.sends.map(({ conversation }) => conversation)))
           this.#reconcileSends(client.conversation(id));
       },
       (error: unknown) => {
-        if (!scope.isDead) world.reportViolation(`${this.name} did not start: ${String(error)}`);
+        if (!scope.isDead)
+          environment.reportViolation(`${this.name} did not start: ${String(error)}`);
       },
     );
   }
@@ -253,15 +255,15 @@ export class SdkDevice {
     const timeline = conversation.timeline('latest');
     for (const row of timeline.get().rows) {
       const state = row.is === 'message' ? row.pending?.state.get() : undefined;
-      const said = this.said.find(({ key }) => key === row.key);
-      if (state?.is === 'FAILED' && said !== undefined) this.#failed(said, state.reason);
+      const tracked = this.sends.find(({ key }) => key === row.key);
+      if (state?.is === 'FAILED' && tracked !== undefined) this.#failed(tracked, state.reason);
     }
     timeline.close();
   }
 
   /** Kills the client, so that it does not run any more code. */
   kill(): void {
-    this.#diedMs.push(this.#parts.world.nowMs());
+    this.#diedMs.push(this.#options.world.nowMs());
     this.#scope.kill();
     this.#client = undefined;
     this.#hasStarted = false;
@@ -272,7 +274,7 @@ export class SdkDevice {
 
   /** Forwards a platform signal: online, offline or focus. */
   emitSignal(signal: HostSignal): void {
-    for (const hear of [...this.#signal]) hear(signal);
+    for (const listener of [...this.#signal]) listener(signal);
   }
 
   /** Sends a message to a conversation. The message's row exists when this returns. */
@@ -301,25 +303,25 @@ export class SdkDevice {
   }
 
   /** Retries a failed send, as a user would from the UI. */
-  retry(said: TrackedSend): void {
-    const ref = this.#waiting(said);
+  retry(tracked: TrackedSend): void {
+    const ref = this.#waiting(tracked);
     if (ref?.state.get().is !== 'FAILED') return;
-    said.outcome = 'open';
+    tracked.outcome = 'open';
     ref.retry();
-    this.#follow(said, ref);
+    this.#follow(tracked, ref);
   }
 
   /** Cancels a send unless it may already have been transmitted. A failed send can always be cancelled. */
-  cancel(said: TrackedSend): void {
-    const ref = this.#waiting(said);
+  cancel(tracked: TrackedSend): void {
+    const ref = this.#waiting(tracked);
     if (ref === undefined) return;
     const hasFailed = ref.state.get().is === 'FAILED';
     if (!ref.cancel()) {
       if (hasFailed)
-        this.#parts.world.reportViolation(
-          `${this.name}: ${said.key} failed and cannot be given up`,
+        this.#options.world.reportViolation(
+          `${this.name}: ${tracked.key} failed and cannot be given up`,
         );
-    } else if (!hasFailed) this.#failed(said, 'CANCELED');
+    } else if (!hasFailed) this.#failed(tracked, 'CANCELED');
   }
 
   #waiting({ conversation, key }: TrackedSend): MessageRef | undefined {
@@ -330,24 +332,24 @@ export class SdkDevice {
   }
 
   #note(conversation: string, ref: MessageRef, body: Json): void {
-    const { events } = this.#parts.world;
+    const { events } = this.#options.world;
     const op = `${this.name}/${ref.key}`;
     const is = (['message', 'edit', 'reaction'] as const).find((kind) => kind in body) ?? 'delete';
     const { key } = ref;
-    const said: TrackedSend = {
+    const tracked: TrackedSend = {
       key,
       conversation,
       is,
       isKept: false,
       outcome: 'open',
       reason: '',
-      saidMs: this.#parts.world.nowMs(),
+      sentMs: this.#options.world.nowMs(),
       failedMs: 0,
     };
-    this.said.push(said);
+    this.sends.push(tracked);
     events.push({
       is: 'invoked',
-      at: this.#parts.world.nowMs(),
+      at: this.#options.world.nowMs(),
       op,
       user: this.userId,
       outbox: '',
@@ -358,38 +360,38 @@ export class SdkDevice {
     });
     const kept = (): void => {
       const state = ref.state.get();
-      if (state.is !== 'SENDING' || state.step !== 'saving') said.isKept = true;
+      if (state.is !== 'SENDING' || state.step !== 'saving') tracked.isKept = true;
     };
     ref.state.subscribe(kept);
     kept();
-    this.#follow(said, ref);
+    this.#follow(tracked, ref);
   }
 
-  #follow(said: TrackedSend, ref: MessageRef): void {
-    const op = `${this.name}/${said.key}`;
+  #follow(tracked: TrackedSend, ref: MessageRef): void {
+    const op = `${this.name}/${tracked.key}`;
     ref.accepted.then(
       ({ sequence, timeMs }) => {
-        said.outcome = 'accepted';
-        const at = this.#parts.world.nowMs();
-        this.#parts.world.events.push({ is: 'committed', at, op, sequence, timeMs });
+        tracked.outcome = 'accepted';
+        const at = this.#options.world.nowMs();
+        this.#options.world.events.push({ is: 'committed', at, op, sequence, timeMs });
       },
-      (error: unknown) => this.#failed(said, asString(asObject(error)['reason'])),
+      (error: unknown) => this.#failed(tracked, asString(asObject(error)['reason'])),
     );
   }
 
-  #failed(said: TrackedSend, reason: string): void {
-    said.outcome = 'failed';
-    said.reason = reason;
-    said.failedMs = this.#parts.world.nowMs();
+  #failed(tracked: TrackedSend, reason: string): void {
+    tracked.outcome = 'failed';
+    tracked.reason = reason;
+    tracked.failedMs = this.#options.world.nowMs();
   }
 
   /** Called at the end of the run. Rejected or cancelled sends must not appear in the log. */
   finish(): void {
-    const { events, nowMs } = this.#parts.world;
-    for (const said of this.said) {
-      if (said.outcome !== 'failed' || !this.#isCertain(said)) continue;
-      const op = `${this.name}/${said.key}`;
-      events.push({ is: 'refused', at: nowMs(), op, reason: said.reason });
+    const { events, nowMs } = this.#options.world;
+    for (const tracked of this.sends) {
+      if (tracked.outcome !== 'failed' || !this.#isCertain(tracked)) continue;
+      const op = `${this.name}/${tracked.key}`;
+      events.push({ is: 'refused', at: nowMs(), op, reason: tracked.reason });
     }
   }
 
@@ -397,12 +399,12 @@ export class SdkDevice {
    * Returns true if the send must still exist. A send may be lost if the device was restored from a backup that does
    * not include it.
    */
-  mustExist({ isKept, outcome, saidMs }: TrackedSend): boolean {
-    const isForgotten = this.#restored.some(({ madeMs }) => madeMs <= saidMs + STORED_MS);
+  mustExist({ isKept, outcome, sentMs }: TrackedSend): boolean {
+    const isForgotten = this.#restored.some(({ madeMs }) => madeMs <= sentMs + STORED_MS);
     return isKept && outcome === 'open' && !isForgotten;
   }
 
-  #isCertain({ reason, saidMs, failedMs }: TrackedSend): boolean {
+  #isCertain({ reason, sentMs, failedMs }: TrackedSend): boolean {
     if (reason === 'COMMIT_UNKNOWN') return false;
     // The device may have crashed before recording the failure, and then resent the message.
     if (this.#diedMs.some((ms) => failedMs <= ms && ms < failedMs + STORED_MS)) return false;
@@ -410,7 +412,7 @@ export class SdkDevice {
     // abandoned attempt.
     return !this.#restored.some(
       ({ madeMs, atMs }) =>
-        saidMs <= madeMs && (failedMs >= atMs || madeMs <= failedMs + STORED_MS),
+        sentMs <= madeMs && (failedMs >= atMs || madeMs <= failedMs + STORED_MS),
     );
   }
 
@@ -441,15 +443,15 @@ export class SdkDevice {
       open: (_url, events) => {
         const reader = `${this.name}#${++this.#connections}`;
         let isDone = false;
-        const { world } = this.#parts;
-        const isUnplugged = world.nowMs() < this.#pluggedInMs;
+        const { world: environment } = this.#options;
+        const isUnplugged = environment.nowMs() < this.#pluggedInMs;
         const listener = this.#listen(reader, events, () => isDone);
-        const socket = isUnplugged ? undefined : world.open(scope, listener);
+        const socket = isUnplugged ? undefined : environment.open(scope, listener);
         this.#socket = socket;
         if (socket === undefined) scope.after(1, () => !isDone && events.closed(1006, ''));
         return {
           send: (frames) => {
-            if (!isDone) for (const frame of frames) socket?.say(JSON.stringify(frame));
+            if (!isDone) for (const frame of frames) socket?.sendText(JSON.stringify(frame));
           },
           close: () => {
             isDone = true;
@@ -478,8 +480,8 @@ export class SdkDevice {
 
   /** Records what the connection delivered, for the checker. */
   #watch(reader: string, frame: Json): void {
-    const at = this.#parts.world.nowMs();
-    const { events } = this.#parts.world;
+    const at = this.#options.world.nowMs();
+    const { events } = this.#options.world;
     const jumped = (conversation: string): void => {
       events.push({ is: 'jumped', at, reader, conversation, to: 0 });
     };

@@ -5,8 +5,8 @@ import { EMOJIS, type Deletion } from './user-actions.ts';
 import type { SdkDevice } from './sdk-device.ts';
 import type { Account } from './virtual-accounts.ts';
 
-export interface SdkPeopleParts {
-  readonly chance: SimRandom;
+export interface SdkActionsOptions {
+  readonly random: SimRandom;
   readonly accounts: readonly Account[];
   /** The groups in this simulation run. Groups created here are added to the set. */
   readonly groups: Set<string>;
@@ -15,52 +15,52 @@ export interface SdkPeopleParts {
 }
 
 export class SdkUserActions {
-  readonly #parts: SdkPeopleParts;
+  readonly #options: SdkActionsOptions;
   #sent = 0;
 
-  constructor(parts: SdkPeopleParts) {
-    this.#parts = parts;
+  constructor(options: SdkActionsOptions) {
+    this.#options = options;
   }
 
   act(device: SdkDevice): void {
-    const { chance } = this.#parts;
+    const { random } = this.#options;
     if (device.client === undefined) {
       if (!device.isAlive) device.start();
       return;
     }
     const { unplugs, kills } = device.habits;
-    if (chance.chance(kills)) return device.kill();
-    if (chance.chance(unplugs)) return device.goOffline(chance.between(50, 2000));
-    const u = chance.unit();
-    if (u < 0.5) this.#talk(device);
+    if (random.chance(kills)) return device.kill();
+    if (random.chance(unplugs)) return device.goOffline(random.between(50, 2000));
+    const u = random.unit();
+    if (u < 0.5) this.#sendMessages(device);
     else if (u < 0.56) this.#createGroup(device);
     else if (u < 0.64) this.#changeMembers(device);
     else if (u < 0.74) this.#changeMessage(device);
     else if (u < 0.86) this.#thinkAgain(device);
     else if (u < 0.94) this.#read(device);
-    else device.emitSignal(chance.pick(['online', 'offline', 'wake']));
+    else device.emitSignal(random.pick(['online', 'offline', 'wake']));
   }
 
-  #talk(device: SdkDevice): void {
-    const { chance } = this.#parts;
+  #sendMessages(device: SdkDevice): void {
+    const { random } = this.#options;
     const conversation = this.#somewhere(device);
     if (conversation === undefined || !conversation.info.get().canSend) return;
-    for (let left = chance.chance(0.3) ? chance.between(2, 20) : 1; left > 0; left--) {
-      const more = chance.chance(0.1) ? 'y'.repeat(chance.between(100, 2000)) : '';
+    for (let left = random.chance(0.3) ? random.between(2, 20) : 1; left > 0; left--) {
+      const more = random.chance(0.1) ? 'y'.repeat(random.between(100, 2000)) : '';
       device.sendText(conversation, `${device.name} ${++this.#sent} ${more}`);
     }
   }
 
   #somewhere(device: SdkDevice): Conversation | undefined {
-    const { chance, accounts } = this.#parts;
+    const { random, accounts } = this.#options;
     const { client } = device;
     if (client === undefined) return undefined;
-    const groups = this.#groupsOf(device);
-    if (groups.length > 0 && chance.chance(0.6)) return client.conversation(chance.pick(groups));
-    return client.direct(chance.pick(accounts).userId);
+    const groups = this.#getGroups(device);
+    if (groups.length > 0 && random.chance(0.6)) return client.conversation(random.pick(groups));
+    return client.direct(random.pick(accounts).userId);
   }
 
-  #groupsOf(device: SdkDevice): readonly string[] {
+  #getGroups(device: SdkDevice): readonly string[] {
     const { client } = device;
     if (client === undefined) return [];
     const all = client.conversations({ filter: 'groups' });
@@ -71,23 +71,23 @@ export class SdkUserActions {
   }
 
   #createGroup(device: SdkDevice): void {
-    const { chance, accounts, groups } = this.#parts;
+    const { random, accounts, groups } = this.#options;
     const { client } = device;
     if (client === undefined) return;
-    const members = accounts.filter(() => chance.chance(0.6)).map(({ userId }) => userId);
+    const members = accounts.filter(() => random.chance(0.6)).map(({ userId }) => userId);
     const made = client.createGroup({ name: `s${++this.#sent}`, members });
     groups.add(made.id);
-    if (chance.chance(0.5)) device.sendText(made, `${device.name} ${++this.#sent} first`);
+    if (random.chance(0.5)) device.sendText(made, `${device.name} ${++this.#sent} first`);
   }
 
   #changeMembers(device: SdkDevice): void {
-    const { chance, accounts } = this.#parts;
+    const { random, accounts } = this.#options;
     const { client } = device;
-    const groups = this.#groupsOf(device);
+    const groups = this.#getGroups(device);
     if (client === undefined || groups.length === 0) return;
-    const { members } = client.conversation(chance.pick(groups));
-    const { userId } = chance.pick(accounts);
-    const u = chance.unit();
+    const { members } = client.conversation(random.pick(groups));
+    const { userId } = random.pick(accounts);
+    const u = random.unit();
     const change =
       u < 0.5 ? members.add([userId]) : u < 0.85 ? members.remove(userId) : members.leave();
     // Ignore errors. The log shows whether the change actually took effect.
@@ -95,22 +95,22 @@ export class SdkUserActions {
   }
 
   #react(device: SdkDevice): void {
-    const { chance } = this.#parts;
+    const { random } = this.#options;
     const conversation = this.#somewhere(device);
     const timeline = conversation?.timeline('latest');
     const rows = (timeline?.get().rows ?? []).filter((row) => row.is === 'message' && !row.deleted);
     timeline?.close();
     if (conversation === undefined || rows.length === 0) return;
-    device.react(conversation, chance.pick(rows).key, chance.pick(EMOJIS), chance.chance(0.7));
+    device.react(conversation, random.pick(rows).key, random.pick(EMOJIS), random.chance(0.7));
   }
 
   #changeMessage(device: SdkDevice): void {
-    const { chance, deleted, nowMs } = this.#parts;
+    const { random, deleted, nowMs } = this.#options;
     const { client } = device;
-    if (chance.chance(0.4)) return this.#react(device);
-    const said = device.said.filter(({ is, outcome }) => is === 'message' && outcome !== 'failed');
-    if (client === undefined || said.length === 0) return;
-    const { key, conversation: id } = chance.pick(said);
+    if (random.chance(0.4)) return this.#react(device);
+    const sent = device.sends.filter(({ is, outcome }) => is === 'message' && outcome !== 'failed');
+    if (client === undefined || sent.length === 0) return;
+    const { key, conversation: id } = random.pick(sent);
     const conversation = client.conversation(id);
     const timeline = conversation.timeline('latest');
     const row = timeline
@@ -118,7 +118,7 @@ export class SdkUserActions {
       .rows.find((one): one is MessageRow => one.is === 'message' && one.key === key);
     timeline.close();
     if (row === undefined || row.deleted || !row.mine) return;
-    if (chance.chance(0.6)) device.edit(conversation, key, `edited ${++this.#sent}`);
+    if (random.chance(0.6)) device.edit(conversation, key, `edited ${++this.#sent}`);
     else
       device.remove(conversation, key, () => {
         if (row.sequence !== undefined)
@@ -128,12 +128,12 @@ export class SdkUserActions {
 
   /** Retries or cancels a failed send, and cancels a pending one. */
   #thinkAgain(device: SdkDevice): void {
-    const { chance } = this.#parts;
-    const failed = device.said.filter(({ outcome }) => outcome === 'failed');
-    const open = device.said.filter(({ outcome }) => outcome === 'open').slice(-10);
-    if (failed.length > 0 && chance.chance(0.7)) device.retry(chance.pick(failed));
-    else if (failed.length > 0) device.cancel(chance.pick(failed));
-    if (open.length > 0) device.cancel(chance.pick(open));
+    const { random } = this.#options;
+    const failed = device.sends.filter(({ outcome }) => outcome === 'failed');
+    const open = device.sends.filter(({ outcome }) => outcome === 'open').slice(-10);
+    if (failed.length > 0 && random.chance(0.7)) device.retry(random.pick(failed));
+    else if (failed.length > 0) device.cancel(random.pick(failed));
+    if (open.length > 0) device.cancel(random.pick(open));
   }
 
   #read(device: SdkDevice): void {

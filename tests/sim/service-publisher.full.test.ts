@@ -7,7 +7,7 @@ import { Simulation } from './simulation.ts';
 
 const SEEDS = [1, 2, 3];
 
-function publishingSwarm(seed: number, nodes: number): Swarm {
+function createPublisherSwarm(seed: number, nodes: number): Swarm {
   const swarm = createSwarm(seed, new SimRandom(seed).fork('swarm'), 20, nodes);
   const kinds = ['kill', 'power-cut', 'link-cut', 'gateway-kill'] as const;
   const faults = kinds.map((kind, i) => ({ kind, atMs: (swarm.chaosMs * (i + 1)) / 5, seed }));
@@ -19,7 +19,9 @@ describe('a simulated service that retries pipelined publishes', () => {
     it(`stores each message once through broken streams and crashes (nodes: ${nodes})`, async () => {
       let breaks = 0;
       for (const seed of SEEDS) {
-        const { violations, counts } = await new Simulation(publishingSwarm(seed, nodes)).run();
+        const { violations, counts } = await new Simulation(
+          createPublisherSwarm(seed, nodes),
+        ).run();
         assert.deepEqual(violations, [], `seed ${seed}`);
         breaks += counts['publishBreaks'] ?? 0;
       }
@@ -27,7 +29,7 @@ describe('a simulated service that retries pipelined publishes', () => {
     });
 
   it('stores duplicates at a feature level without recent ids, and the checker reports them', async () => {
-    const swarm = publishingSwarm(1, 1);
+    const swarm = createPublisherSwarm(1, 1);
     const settings = { ...swarm.node.settings, featureLevel: FEATURE_LEVEL.hardening - 1 };
     const { violations } = await new Simulation({
       ...swarm,

@@ -19,7 +19,7 @@ import { digestContent, asNumber, asObject, asString, type Json } from './wire.t
 
 interface PublisherOptions {
   readonly time: Scope;
-  readonly chance: SimRandom;
+  readonly random: SimRandom;
   readonly users: readonly Account[];
   readonly gateways: readonly VirtualGateway[];
   readonly events: HistoryEvent[];
@@ -59,13 +59,13 @@ export class ServicePublisher {
    * message IDs.
    */
   publishBurst(): void {
-    const { time, chance, users, events, nowMs } = this.#options;
+    const { time, random, users, events, nowMs } = this.#options;
     if (this.#published === 0) time.every(RECONNECT_MS, () => this.#reconnect());
-    const as = chance.pick(users).userId;
-    const to = `direct:${chance.pick(users).userId}`;
-    for (let left = chance.between(70, 140); left > 0; left--) {
+    const as = random.pick(users).userId;
+    const to = `direct:${random.pick(users).userId}`;
+    for (let left = random.between(70, 140); left > 0; left--) {
       const op = `service/${++this.#published}`;
-      const clientMessageId = encodeUuid(chance.uuid());
+      const clientMessageId = encodeUuid(random.uuid());
       const body = { message: { text: { body: op } } };
       this.#unanswered.add({ op, as, send: { to, clientMessageId, body } });
       events.push({
@@ -78,17 +78,17 @@ export class ServicePublisher {
   #reconnect(): void {
     if (this.#gatewayScope?.isDead === true) this.#disconnect?.();
     if (this.#disconnect !== undefined || this.#unanswered.size === 0) return;
-    const target = this.#options.chance.pick(this.#options.gateways);
+    const target = this.#options.random.pick(this.#options.gateways);
     const { gateway, scope } = target;
     if (gateway === undefined) return;
     this.#gatewayScope = scope;
     const stream = this.#openStream([...this.#unanswered], scope);
     const requireImportSupport = (): Promise<void> => Promise.resolve();
-    const { stores, users, surroundings } = gateway;
+    const { stores, users, surroundings: environment } = gateway;
     const deps: Parameters<typeof publish>[1] = {
       stores,
       users,
-      surroundings,
+      surroundings: environment,
       requireImportSupport,
       senders: { isDisabled: (_user, done) => done(false) },
     };
@@ -97,9 +97,9 @@ export class ServicePublisher {
 
   /** The server's end of a stream. It may break after some responses, while the server is still processing the requests. */
   #openStream(requests: Request[], gatewayScope: Scope): Parameters<typeof publish>[0] {
-    const { chance } = this.#options;
+    const { random } = this.#options;
     const all = requests.length;
-    let answersLeft = chance.chance(BREAK_PROBABILITY) ? chance.between(1, 20) : all;
+    let answersLeft = random.chance(BREAK_PROBABILITY) ? random.between(1, 20) : all;
     const disconnect = (): void => {
       if (requests.length > 0) this.breaks++;
       this.#disconnect = undefined;
@@ -118,7 +118,7 @@ export class ServicePublisher {
     });
     const codec = getCodec(PublishRequestSchema);
     const received = requests.map(({ as, send }) => codec.decode(codec.encode({ as, send })));
-    gatewayScope.after(chance.delay(0, 20), () => {
+    gatewayScope.after(random.delay(0, 20), () => {
       for (const request of received) stream.emit('data', request);
     });
     return stream as unknown as Parameters<typeof publish>[0];

@@ -5,7 +5,7 @@ import { SimRandom } from './sim-random.ts';
 import { createSwarm } from './swarm.ts';
 import { Simulation, type Outcome } from './simulation.ts';
 
-const WORLDS = 10;
+const RUNS = 10;
 const ACTS = 60;
 const AT_ONCE = 10;
 /**
@@ -43,7 +43,7 @@ describe('a simulation run (R016, R138, R139, R141, R144, S1, S5, S7)', () => {
     }
   });
 
-  for (let from = 1; from <= WORLDS; from += AT_ONCE)
+  for (let from = 1; from <= RUNS; from += AT_ONCE)
     it(`holds every invariant under swarms of faults: seeds ${from} to ${from + AT_ONCE - 1}`, async () => {
       for (let seed = from; seed < from + AT_ONCE; seed++) {
         const { violations } = await run(seed);

@@ -55,7 +55,7 @@ const QUIET_MAX_MS = 60_000;
 export class Simulation {
   readonly swarm: Swarm;
   readonly time: VirtualTime = new VirtualTime();
-  readonly chance: SimRandom;
+  readonly random: SimRandom;
   readonly accounts: VirtualAccounts;
   readonly users: Account[] = [];
   readonly devices: ScriptedDevice<VirtualSocket>[] = [];
@@ -79,20 +79,20 @@ export class Simulation {
     holdReferences();
     this.swarm = swarm;
     this.trace = trace;
-    this.chance = new SimRandom(swarm.seed).fork('world');
+    this.random = new SimRandom(swarm.seed).fork('world');
     this.#here = this.time.createScope('world');
     this.time.onThrow = (error, scope) =>
       this.reportViolation(
         `${scope.name} threw: ${error instanceof Error ? (error.stack ?? '') : String(error)}`,
       );
-    this.accounts = new VirtualAccounts(this.chance.fork('accounts'));
+    this.accounts = new VirtualAccounts(this.random.fork('accounts'));
     this.engine =
       swarm.engine &&
-      new VirtualEngine(swarm.engine, this.time.createScope('engine'), this.chance.fork('engine'));
+      new VirtualEngine(swarm.engine, this.time.createScope('engine'), this.random.fork('engine'));
     const options: VirtualNodeOptions = {
       engine: this.engine,
       time: this.time,
-      chance: this.chance.fork('node'),
+      random: this.random.fork('node'),
       accounts: this.accounts,
       settings: swarm.node,
       log: this.#logger(),
@@ -110,7 +110,7 @@ export class Simulation {
     for (let i = 0; i < swarm.users; i++) this.users.push(this.accounts.signUp(`user${i}`));
     for (const account of this.users) {
       for (let i = 0; i < swarm.devicesEach; i++) this.#addDevice(account, i);
-      if (this.chance.chance(swarm.sdkShare)) this.#addSdk(account);
+      if (this.random.chance(swarm.sdkShare)) this.#addSdk(account);
     }
     this.faults = new FaultInjector({
       swarm,
@@ -124,14 +124,14 @@ export class Simulation {
       reportViolation: (what) => this.reportViolation(what),
     });
     this.people = new UserActions({
-      chance: this.chance.fork('people'),
+      random: this.random.fork('people'),
       accounts: this.users,
       devices: this.devices,
       nowMs: () => this.time.nowMs,
       reportViolation: (what) => this.reportViolation(what),
     });
     this.sdkPeople = new SdkUserActions({
-      chance: this.chance.fork('sdk-people'),
+      random: this.random.fork('sdk-people'),
       accounts: this.users,
       groups: this.people.groups,
       deleted: this.people.deleted,
@@ -148,7 +148,7 @@ export class Simulation {
     const { swarm } = this;
     this.start();
     for (let i = 0; i < swarm.acts; i++)
-      this.#here.after(this.chance.unit() * swarm.chaosMs, () => this.act());
+      this.#here.after(this.random.unit() * swarm.chaosMs, () => this.act());
     this.#schedulePublishes();
     for (const fault of swarm.faults) this.#here.after(fault.atMs, () => this.faults.inject(fault));
     await this.time.runUntil(swarm.chaosMs, () => this.violations.length > 20);
@@ -167,7 +167,7 @@ export class Simulation {
   act(): void {
     const even = this.sdks.length / (this.sdks.length + this.devices.length);
     const share = this.swarm.isAboutPhones ? 0.9 : even;
-    if (this.chance.chance(share)) this.sdkPeople.act(this.chance.pick(this.sdks));
+    if (this.random.chance(share)) this.sdkPeople.act(this.random.pick(this.sdks));
     else this.people.act();
   }
 
@@ -256,10 +256,10 @@ export class Simulation {
     // Skip runs with clock jumps. If the clock jumps by a day, the deduplication window expires and retries are stored
     // twice.
     if (publishBursts === 0 || faults.some(({ kind }) => kind === 'clock-jump')) return;
-    const chance = this.chance.fork('service');
+    const random = this.random.fork('service');
     const publisher = new ServicePublisher({
       time: this.#here,
-      chance,
+      random,
       users: this.users,
       gateways: this.gateways,
       events: this.events,
@@ -268,7 +268,7 @@ export class Simulation {
     });
     this.#publisher = publisher;
     for (let i = 0; i < publishBursts; i++)
-      this.#here.after(chance.unit() * chaosMs, () => publisher.publishBurst());
+      this.#here.after(random.unit() * chaosMs, () => publisher.publishBurst());
   }
 
   // ---- devices
@@ -276,19 +276,19 @@ export class Simulation {
   #addDevice(account: Account, i: number): void {
     const name = `${account.name}.${i}`;
     const scope = this.time.createScope(name);
-    const chance = this.chance.fork(name);
+    const random = this.random.fork(name);
     const { token } = this.accounts.signIn(account);
     const device = new ScriptedDevice({
       name,
       userId: account.userId,
       token,
       time: scope,
-      chance,
+      random,
       world: {
         nowMs: () => this.time.nowMs,
         events: this.events,
         reportViolation: (what) => this.reportViolation(what),
-        open: (events) => this.#openSocket({ name, scope, chance }, events),
+        open: (events) => this.#openSocket({ name, scope, random }, events),
       },
     });
     this.devices.push(device);
@@ -296,21 +296,21 @@ export class Simulation {
 
   #addSdk(account: Account): void {
     const name = `${account.name}.sdk`;
-    const chance = this.chance.fork(name);
+    const random = this.random.fork(name);
     const { token, deviceId } = this.accounts.signIn(account);
     const sdk = new SdkDevice({
       name,
       userId: account.userId,
       deviceId,
       token,
-      chance,
+      random,
       isRough: this.swarm.isAboutPhones,
       world: {
         nowMs: () => this.time.nowMs,
         newScope: () => this.time.createScope(name),
         events: this.events,
         reportViolation: (what) => this.reportViolation(what),
-        open: (scope, events) => this.#openSocket({ name, scope, chance }, events),
+        open: (scope, events) => this.#openSocket({ name, scope, random }, events),
       },
     });
     this.sdks.push(sdk);
@@ -318,17 +318,17 @@ export class Simulation {
 
   /** Connects to a running gateway. Returns undefined if there is none. */
   #openSocket(
-    from: { readonly name: string; readonly scope: Scope; readonly chance: SimRandom },
+    from: { readonly name: string; readonly scope: Scope; readonly random: SimRandom },
     events: DeviceSocketEvents,
   ): VirtualSocket | undefined {
-    const { name, scope, chance } = from;
+    const { name, scope, random } = from;
     const alive = this.gateways.filter(({ isAlive }) => isAlive);
     if (alive.length === 0) return undefined;
-    const gateway = chance.pick(alive);
+    const gateway = random.pick(alive);
     const socket = new VirtualSocket({
       device: scope,
       gateway: gateway.scope,
-      chance: chance.fork(`socket-${this.time.fired}`),
+      random: random.fork(`socket-${this.time.fired}`),
       delayMaxMs: this.swarm.socketDelayMaxMs,
       events,
       trace: (direction, message) => this.#traceMessage(name, direction, message),
@@ -440,16 +440,16 @@ export class Simulation {
   }
 
   #logger(): Logger {
-    const say = (level: string, message: string, fields?: object): void =>
+    const writeLog = (level: string, message: string, fields?: object): void =>
       this.trace?.(
         `${this.time.nowMs.toFixed(1)} ${level} ${message} ${JSON.stringify(fields ?? {})}`,
       );
     const log: Logger = {
       debug: () => undefined,
-      info: (message, fields) => say('info', message, fields),
-      warn: (message, fields) => say('warn', message, fields),
+      info: (message, fields) => writeLog('info', message, fields),
+      warn: (message, fields) => writeLog('warn', message, fields),
       error: (message, fields) => {
-        say('error', message, fields);
+        writeLog('error', message, fields);
         // The engine is allowed to fail occasionally, so these logged errors are expected.
         if (this.engine !== undefined && message.startsWith('the log engine is unavailable'))
           return;

@@ -71,8 +71,8 @@ const CLUSTERS = 1 / 3;
 
 export function createSwarm(seed: number, random: SimRandom, acts: number, nodes?: number): Swarm {
   const count = nodes ?? (random.fork('nodes').chance(CLUSTERS) ? 3 : 1);
-  const swarm = swarmOfOne(seed, random, acts);
-  return count === 1 ? swarm : clusterOf(swarm, count, random.fork('cluster'));
+  const swarm = createSingleNodeSwarm(seed, random, acts);
+  return count === 1 ? swarm : toClusterSwarm(swarm, count, random.fork('cluster'));
 }
 
 /**
@@ -113,7 +113,7 @@ export function withEngine(swarm: Swarm, pauseMs = 4000): Swarm {
 }
 
 /** Returns a configuration with the same users and phones, but with several nodes. */
-function clusterOf(swarm: Swarm, nodes: number, random: SimRandom): Swarm {
+function toClusterSwarm(swarm: Swarm, nodes: number, random: SimRandom): Swarm {
   const { chaosMs, node } = swarm;
   const kinds = CLUSTER_FAULTS.filter(() => random.chance(0.5));
   const faults = kinds.flatMap((kind) =>
@@ -141,7 +141,7 @@ function clusterOf(swarm: Swarm, nodes: number, random: SimRandom): Swarm {
   };
 }
 
-function swarmOfOne(seed: number, random: SimRandom, acts: number): Swarm {
+function createSingleNodeSwarm(seed: number, random: SimRandom, acts: number): Swarm {
   const kinds = FAULTS.filter(() => random.chance(0.35));
   const chaosMs = Math.max(2000, acts * random.between(20, 120));
   const count = kinds.length === 0 ? 0 : Math.ceil((chaosMs / 1000) * random.between(1, 3) * 0.4);
@@ -166,14 +166,14 @@ function swarmOfOne(seed: number, random: SimRandom, acts: number): Swarm {
     socketDelayMaxMs: random.pick([2, 30, 200]),
     isOneProcess: random.chance(0.5),
     faults,
-    node: nodeSettings(random),
+    node: generateNodeSettings(random),
   };
 }
 
 /** Higher than the number of nodes in any run, so that every node has a replica of every shard. */
 const REPLICAS = 16;
 
-function nodeSettings(random: SimRandom): NodeSettings {
+function generateNodeSettings(random: SimRandom): NodeSettings {
   const small = (size: number, often = 0.3): number => (random.chance(often) ? size : 64 << 20);
   return {
     limits: {

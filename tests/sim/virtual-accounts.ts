@@ -65,7 +65,7 @@ export class VirtualAccounts {
     return new ScopedAccounts(this, scope, this.#random.fork(scope.name));
   }
 
-  callerOf(token: string): Caller {
+  getCaller(token: string): Caller {
     const caller = this.#callers.get(token);
     if (caller === undefined) throw new ParleyError('TOKEN_INVALID', 'not a token of this server');
     return caller;
@@ -105,7 +105,7 @@ class ScopedAccounts implements IdentityPort, TokenVerifier {
   }
 
   verify(token: string): Promise<Caller> {
-    return this.#later(() => this.#accounts.callerOf(token));
+    return this.#later(() => this.#accounts.getCaller(token));
   }
 
   findUnknownUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
@@ -150,9 +150,9 @@ class ScopedAccounts implements IdentityPort, TokenVerifier {
       if (method === 'Users.Get') {
         const raw =
           userId === 'me' || userId === undefined ? context.caller?.user : decodeId('usr', userId);
-        return userOf(this.#accounts.find(raw));
+        return toUser(this.#accounts.find(raw));
       }
-      return { users: this.#accounts.all.map(userOf) };
+      return { users: this.#accounts.all.map(toUser) };
     });
   }
 
@@ -197,7 +197,7 @@ class ScopedAccounts implements IdentityPort, TokenVerifier {
   }
 }
 
-function userOf(account: Account): object {
+function toUser(account: Account): object {
   const { userId, name } = account;
   return { userId, kind: 'person', username: name, displayName: name, etag: '1' };
 }

@@ -13,7 +13,7 @@ import { VirtualNode, type NodeNetwork, type VirtualNodeOptions } from './virtua
 import type { Scope } from './virtual-time.ts';
 
 /** A connection between two nodes, in the direction in which the Link was opened. */
-interface Way {
+interface NodeLink {
   readonly from: VirtualNode;
   readonly to: VirtualNode;
   readonly link: VirtualLink;
@@ -28,7 +28,7 @@ export class VirtualCluster implements NodeNetwork {
   /** The desired set of replicas, according to the operator's latest configuration. */
   wanted: readonly ReplicaId[];
   readonly #here: Scope;
-  #ways: Way[] = [];
+  #ways: NodeLink[] = [];
   /** Node pairs for which traffic from the first node to the second is blocked. */
   readonly #closed = new Map<string, number>();
 
@@ -80,7 +80,7 @@ export class VirtualCluster implements NodeNetwork {
   }
 
   /** Returns the store that currently serves this conversation or user. */
-  leaderOf(key: Uint8Array): Store | undefined {
+  findLeader(key: Uint8Array): Store | undefined {
     for (const { store } of this.nodes)
       if (store?.units[store.map.getShard(key)]?.shard.isServing === true) return store;
     return undefined;
@@ -89,7 +89,8 @@ export class VirtualCluster implements NodeNetwork {
   /** Reads from the key's leader. With several nodes, the leader may change during the read, in which case the read is retried. */
   async read<T>(key: Uint8Array, work: (reads: StoreReads) => Promise<T>): Promise<T> {
     for (;;) {
-      const store = this.leaderOf(key) ?? (this.nodes.length === 1 ? this.first.store : undefined);
+      const store =
+        this.findLeader(key) ?? (this.nodes.length === 1 ? this.first.store : undefined);
       try {
         if (store !== undefined) return await work(store.reads);
       } catch (error) {
@@ -143,7 +144,7 @@ export class VirtualCluster implements NodeNetwork {
   /** Temporarily blocks traffic from one node to the other. The reverse direction stays open. */
   block(from: VirtualNode, to: VirtualNode, ms: number): void {
     if (from === to) return;
-    const untilMs = this.#here.worldMs + ms;
+    const untilMs = this.#here.globalMs + ms;
     this.#closed.set(`${from.replica} ${to.replica}`, untilMs);
     for (const way of this.#ways) {
       if (way.from === from && way.to === to) way.link.stall(ms);
@@ -165,7 +166,7 @@ export class VirtualCluster implements NodeNetwork {
   /** Reconnects stalled Links, because the data already queued on them would otherwise still arrive late. */
   heal(): void {
     for (const [pair, untilMs] of this.#closed) {
-      if (untilMs <= this.#here.worldMs) continue;
+      if (untilMs <= this.#here.globalMs) continue;
       for (const { from, to, link } of this.#ways)
         if (pair === `${from.replica} ${to.replica}` || pair === `${to.replica} ${from.replica}`)
           link.cut();
@@ -174,7 +175,7 @@ export class VirtualCluster implements NodeNetwork {
   }
 
   #isClosed(from: VirtualNode, to: VirtualNode): boolean {
-    return (this.#closed.get(`${from.replica} ${to.replica}`) ?? 0) > this.#here.worldMs;
+    return (this.#closed.get(`${from.replica} ${to.replica}`) ?? 0) > this.#here.globalMs;
   }
 }
 

@@ -43,7 +43,7 @@ export class VirtualEngine {
   /** Returns the options for one process of a node. */
   buildOptions(replica: number, scope: Scope): EngineOptions {
     const { snapshots, storageMaxMs } = this.#settings;
-    const chance = this.#random.fork(scope.name);
+    const random = this.#random.fork(scope.name);
     for (const end of this.#ends.get(replica) ?? []) void end.close();
     const ends: MemoryLogEngine[] = [];
     this.#ends.set(replica, ends);
@@ -61,7 +61,7 @@ export class VirtualEngine {
       },
       snapshots: this.storage.createOptions(
         snapshots,
-        (run) => void scope.after(chance.delay(0.1, storageMaxMs), run),
+        (run) => void scope.after(random.delay(0.1, storageMaxMs), run),
       ),
     };
   }

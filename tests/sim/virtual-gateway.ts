@@ -58,7 +58,7 @@ export class VirtualGateway {
   }
 
   start(): void {
-    const { time, chance, accounts, settings, log } = this.#options;
+    const { time, random, accounts, settings, log } = this.#options;
     const scope = time.createScope(`${this.#name}-${++this.#lives}`);
     scope.wallOffsetMs = this.home.wallOffsetMs;
     this.#scope = scope;
@@ -72,7 +72,7 @@ export class VirtualGateway {
       verifier: identity,
       clock: scope,
       timers: scope,
-      random: chance.fork(scope.name),
+      random: random.fork(scope.name),
       log,
       epoch,
       shardCount: settings.limits.shards,

@@ -11,7 +11,7 @@ import type { SimRandom } from './sim-random.ts';
 import type { Scope } from './virtual-time.ts';
 
 export interface LinkSettings {
-  readonly chance: SimRandom;
+  readonly random: SimRandom;
   readonly windowBytes: number;
   readonly delayMaxMs: number;
   /** If true, the Link is between machines, so consumed slabs are not returned for reuse. */
@@ -71,11 +71,11 @@ export class VirtualLink implements Link {
     const size = slab.used;
     this.#inFlight += size;
     if (!this.isWritable) this.#wasFull = true;
-    const now = this.#scope.worldMs;
-    const { chance, delayMaxMs, isRemote = false } = this.#settings;
+    const now = this.#scope.globalMs;
+    const { random, delayMaxMs, isRemote = false } = this.#settings;
     const buffer = slab.buffer.transfer(isRemote ? (size + 7) & ~7 : undefined);
     const atMs = Math.max(
-      now + chance.delay(0.01, delayMaxMs),
+      now + random.delay(0.01, delayMaxMs),
       this.#stalledUntilMs,
       this.#lastAtMs,
     );
@@ -95,14 +95,14 @@ export class VirtualLink implements Link {
     this.#isClosed = true;
     const other = this.#other;
     this.#scope.soon(() => this.#events?.closed(reason));
-    const now = this.#scope.worldMs;
+    const now = this.#scope.globalMs;
     const atMs = Math.max(now + 0.01, this.#lastAtMs, this.#stalledUntilMs);
     if (other !== undefined) other.#scope.at(atMs, () => other.#ended(reason));
   }
 
   /** Simulates a slow connection. Data sent from now on is held until this duration has elapsed. */
   stall(ms: number): void {
-    this.#stalledUntilMs = this.#scope.worldMs + ms;
+    this.#stalledUntilMs = this.#scope.globalMs + ms;
   }
 
   /** Like `stall`, but for data sent by the other end, which runs out of credit and must report what it dropped. */
@@ -113,11 +113,11 @@ export class VirtualLink implements Link {
   /** Breaks the connection. Each end notices after its own delay. */
   cut(): void {
     const broken = new ParleyError('SHARD_UNAVAILABLE', 'the link broke');
-    const { chance } = this.#settings;
+    const { random } = this.#settings;
     for (const end of [this, this.#other]) {
       if (end === undefined || end.#isClosed) continue;
       end.#isClosed = true;
-      end.#scope.after(chance.delay(0.01, 300), () => end.#events?.closed(broken));
+      end.#scope.after(random.delay(0.01, 300), () => end.#events?.closed(broken));
     }
   }
 
@@ -126,15 +126,15 @@ export class VirtualLink implements Link {
     if (this.#events === undefined) this.#waiting.push(slab);
     else this.#events.onSlab(slab);
     if (from.#isClosed || from.#scope.isDead) return;
-    const { chance, isRemote } = this.#settings;
-    const delayMs = chance.delay(0.01, 1);
-    if (isRemote === true) from.#credits.push({ atMs: this.#scope.worldMs + delayMs, size });
+    const { random, isRemote } = this.#settings;
+    const delayMs = random.delay(0.01, 1);
+    if (isRemote === true) from.#credits.push({ atMs: this.#scope.globalMs + delayMs, size });
     else from.#scope.after(delayMs, () => from.#credit(size));
   }
 
   #settle(): void {
     const credits = this.#credits;
-    while (credits[0] !== undefined && credits[0].atMs <= this.#scope.worldMs)
+    while (credits[0] !== undefined && credits[0].atMs <= this.#scope.globalMs)
       this.#inFlight -= credits.shift()?.size ?? 0;
   }
 

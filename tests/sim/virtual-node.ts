@@ -46,7 +46,7 @@ export interface NodeSettings {
 
 export interface VirtualNodeOptions {
   readonly time: VirtualTime;
-  readonly chance: SimRandom;
+  readonly random: SimRandom;
   readonly accounts: VirtualAccounts;
   readonly settings: NodeSettings;
   readonly log: Logger;
@@ -92,7 +92,7 @@ export class VirtualNode {
     this.replica = replica;
     this.voters = options.replicas;
     this.#network = network;
-    this.#random = options.chance.fork(replica === 1 ? 'node' : `node-${replica}`);
+    this.#random = options.random.fork(replica === 1 ? 'node' : `node-${replica}`);
     this.disk = this.#newDisk();
     this.#scope = options.time.createScope(this.#name);
     this.#scope.kill();
@@ -226,7 +226,7 @@ export class VirtualNode {
     if (store === undefined || this.#scope.isDead) throw new TypeError('no store');
     const { settings } = this.#options;
     const [near, far] = VirtualLink.pair(from, this.#scope, {
-      chance: this.#random.fork(`${from.name}-${this.#options.time.fired}`),
+      random: this.#random.fork(`${from.name}-${this.#options.time.fired}`),
       windowBytes: settings.linkWindowBytes,
       delayMaxMs: settings.linkDelayMaxMs,
       isRemote: as === 'peer',
@@ -261,15 +261,15 @@ export class VirtualNode {
   #storage(scope: Scope): StoreStorage {
     const { settings } = this.#options;
     const { disk, medium } = this;
-    const chance = this.#random.fork(`storage-${this.#lives}`);
-    const keys = new KeyRing(disk, testKek(), chance);
+    const random = this.#random.fork(`storage-${this.#lives}`);
+    const keys = new KeyRing(disk, testKek(), random);
     keys.open();
     keys.create('state', scope.nowMs());
     const state = new MemoryStateStore({
       medium,
       defer: (run) =>
         void scope.after(
-          chance.delay(0.02, settings.stateMaxMs) + this.stallMs * chance.unit(),
+          random.delay(0.02, settings.stateMaxMs) + this.stallMs * random.unit(),
           run,
         ),
     });
@@ -279,18 +279,18 @@ export class VirtualNode {
         const recovery = recoverWal({ disk, keys, applied, replaced });
         return this.#weakness.recovery?.(recovery) ?? recovery;
       },
-      openWal: (recovery, listener) => this.#openWal({ scope, keys, chance }, recovery, listener),
+      openWal: (recovery, listener) => this.#openWal({ scope, keys, random }, recovery, listener),
       openLog: (after) => DiskLog.open({ disk, keys }, after),
     };
   }
 
   #openWal(
-    life: { readonly scope: Scope; readonly keys: KeyRing; readonly chance: SimRandom },
+    life: { readonly scope: Scope; readonly keys: KeyRing; readonly random: SimRandom },
     recovery: WalRecovery,
     listener: WalListener,
   ): LocalWal {
     const { settings } = this.#options;
-    const { scope, keys, chance } = life;
+    const { scope, keys, random } = life;
     const { disk } = this;
     const key = keys.create('wal', scope.nowMs());
     keys.retain('wal', new Set([...recovery.keyNumbers, key.number]));
@@ -307,7 +307,7 @@ export class VirtualNode {
       writer,
       listener,
       defer: (run) =>
-        void scope.after(chance.delay(0.1, settings.syncMaxMs) + this.stallMs * chance.unit(), run),
+        void scope.after(random.delay(0.1, settings.syncMaxMs) + this.stallMs * random.unit(), run),
     });
     scope.every(IDLE_MARK_MS, () => wal.tick());
     return wal;

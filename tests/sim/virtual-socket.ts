@@ -14,10 +14,10 @@ export interface DeviceSocketEvents {
   onClose(code: number, reason: string): void;
 }
 
-export interface SocketParts {
+export interface VirtualSocketOptions {
   readonly device: Scope;
   readonly gateway: Scope;
-  readonly chance: SimRandom;
+  readonly random: SimRandom;
   readonly delayMaxMs: number;
   readonly events: DeviceSocketEvents;
   /** Called with every message, so that it can be included in the run's digest. */
@@ -27,7 +27,7 @@ export interface SocketParts {
 export class VirtualSocket implements Socket {
   readonly format: Format = 'json';
   readonly address: string = '192.0.2.1';
-  readonly #parts: SocketParts;
+  readonly #options: VirtualSocketOptions;
   #server: SocketEvents | undefined;
   #upAtMs = 0;
   #downAtMs = 0;
@@ -38,8 +38,8 @@ export class VirtualSocket implements Socket {
   /** The device stops reading until the stall ends. */
   #stalledForMs = 0;
 
-  constructor(parts: SocketParts) {
-    this.#parts = parts;
+  constructor(options: VirtualSocketOptions) {
+    this.#options = options;
   }
 
   get isOver(): boolean {
@@ -54,8 +54,8 @@ export class VirtualSocket implements Socket {
 
   /** `accept` creates the gateway's session. It throws if there is no gateway. */
   open(accept: (socket: VirtualSocket) => SocketEvents): void {
-    const { device, gateway, chance, events, delayMaxMs } = this.#parts;
-    device.after(chance.delay(0.1, delayMaxMs), () => {
+    const { device, gateway, random, events, delayMaxMs } = this.#options;
+    device.after(random.delay(0.1, delayMaxMs), () => {
       if (this.#isDeviceDone) return;
       if (gateway.isDead) return this.#endDevice(1006, '');
       this.#server = accept(this);
@@ -65,12 +65,12 @@ export class VirtualSocket implements Socket {
     });
   }
 
-  say(text: string): void {
-    const { device, gateway, chance, delayMaxMs, trace } = this.#parts;
+  sendText(text: string): void {
+    const { device, gateway, random, delayMaxMs, trace } = this.#options;
     if (this.#isDeviceDone) return;
     trace('up', text);
-    const now = device.worldMs;
-    this.#upAtMs = Math.max(this.#upAtMs, now + chance.delay(0.1, delayMaxMs));
+    const now = device.globalMs;
+    this.#upAtMs = Math.max(this.#upAtMs, now + random.delay(0.1, delayMaxMs));
     gateway.at(this.#upAtMs, () => {
       if (!this.#isBroken && !this.#isServerDone) this.#server?.message(Buffer.from(text), true);
     });
@@ -80,8 +80,8 @@ export class VirtualSocket implements Socket {
   disconnect(): void {
     if (this.#isDeviceDone) return;
     this.#isDeviceDone = true;
-    const { device, gateway } = this.#parts;
-    const now = device.worldMs;
+    const { device, gateway } = this.#options;
+    const now = device.globalMs;
     gateway.at(Math.max(this.#upAtMs, now + 0.1), () => {
       if (!this.#isBroken) this.#endServer();
     });
@@ -94,25 +94,25 @@ export class VirtualSocket implements Socket {
     const text = batch.payload().toString();
     const size = batch.size;
     this.#buffered += size;
-    const { device, gateway, chance, delayMaxMs } = this.#parts;
-    const now = device.worldMs;
-    const delayMs = chance.delay(0.1, delayMaxMs) + this.#stalledForMs;
+    const { device, gateway, random, delayMaxMs } = this.#options;
+    const now = device.globalMs;
+    const delayMs = random.delay(0.1, delayMaxMs) + this.#stalledForMs;
     this.#downAtMs = Math.max(this.#downAtMs, now + delayMs);
     device.at(this.#downAtMs, () => {
       if (this.#isBroken) return;
       this.#buffered -= size;
       if (!gateway.isDead && !this.#isServerDone) gateway.soon(() => this.#drained());
       if (this.#isDeviceDone) return;
-      this.#parts.trace('down', text);
-      this.#parts.events.message(text);
+      this.#options.trace('down', text);
+      this.#options.events.message(text);
     });
   }
 
   close(code: number, reason: string): void {
     if (this.#isServerDone) return;
     this.#isServerDone = true;
-    const { device } = this.#parts;
-    const now = device.worldMs;
+    const { device } = this.#options;
+    const now = device.globalMs;
     device.at(Math.max(this.#downAtMs, now + 0.1), () => {
       if (!this.#isBroken) this.#endDevice(code, reason);
     });
@@ -125,16 +125,16 @@ export class VirtualSocket implements Socket {
     if (this.#isBroken) return;
     this.#isBroken = true;
     if (isSilent) return;
-    const { device, gateway, chance } = this.#parts;
-    device.after(chance.delay(0.1, 2000), () => this.#endDevice(1006, ''));
-    gateway.after(chance.delay(0.1, 2000), () => this.#endServer());
+    const { device, gateway, random } = this.#options;
+    device.after(random.delay(0.1, 2000), () => this.#endDevice(1006, ''));
+    gateway.after(random.delay(0.1, 2000), () => this.#endServer());
   }
 
   /** The gateway process has exited. The device notices shortly afterward. */
   onPeerExit(): void {
     this.#isBroken = true;
-    const { device, chance } = this.#parts;
-    device.after(chance.delay(0.1, 50), () => this.#endDevice(1006, ''));
+    const { device, random } = this.#options;
+    device.after(random.delay(0.1, 50), () => this.#endDevice(1006, ''));
   }
 
   /** Adds this delay to everything sent from now on. 0 restores the normal delay. */
@@ -149,7 +149,7 @@ export class VirtualSocket implements Socket {
   #endDevice(code: number, reason: string): void {
     if (this.#isDeviceDone) return;
     this.#isDeviceDone = true;
-    this.#parts.events.onClose(code, reason);
+    this.#options.events.onClose(code, reason);
   }
 
   #endServer(): void {

@@ -53,7 +53,7 @@ export class VirtualTime {
 
   /** Advances time to `untilMs`, or until `isDone` returns true (checked after every event). */
   async runUntil(untilMs: number, isDone: () => boolean = () => false): Promise<void> {
-    await breathed();
+    await yieldToEventLoop();
     while (!isDone()) {
       const next = this.#heap[0];
       if (next === undefined || next.atMs > untilMs) {
@@ -69,7 +69,7 @@ export class VirtualTime {
       } catch (error) {
         this.onThrow(error, next.scope);
       }
-      await (this.fired % BREATH_EVENTS === 0 ? breathed() : drained());
+      await (this.fired % BREATH_EVENTS === 0 ? yieldToEventLoop() : drainMicrotasks());
     }
   }
 
@@ -135,13 +135,13 @@ export class Scope implements Clock, Timers {
   }
 
   /** The global simulation time, identical for all processes. Used to order events across processes. */
-  get worldMs(): number {
+  get globalMs(): number {
     return this.#time.nowMs;
   }
 
   /** Runs `fire` in this process at the given global time. */
-  at(worldMs: number, fire: () => void): void {
-    this.#time.schedule(this, worldMs, fire);
+  at(globalMs: number, fire: () => void): void {
+    this.#time.schedule(this, globalMs, fire);
   }
 
   every(periodMs: number, fire: () => void): Timer {
@@ -168,11 +168,11 @@ function isBefore(a: Entry, b: Entry): boolean {
   return a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order);
 }
 
-function drained(): Promise<void> {
+function drainMicrotasks(): Promise<void> {
   return new Promise((resolve) => process.nextTick(resolve));
 }
 
 /** Yields to the real event loop, so that the process can handle signals, messages and rejected promises. */
-function breathed(): Promise<void> {
+function yieldToEventLoop(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

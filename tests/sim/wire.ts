@@ -42,8 +42,8 @@ export function digestContent(body: unknown): string {
   if ('message' in content) return digest(`message ${asString(asObject(message['text'])['body'])}`);
   if ('edit' in content) {
     const edit = asObject(content['edit']);
-    const said = asString(asObject(asObject(edit['message'])['text'])['body']);
-    return digest(`edit ${said}`);
+    const text = asString(asObject(asObject(edit['message'])['text'])['body']);
+    return digest(`edit ${text}`);
   }
   if ('delete' in content) return DELETE_DIGEST;
   if ('reaction' in content || 'pin' in content) return MINOR_CHANGE_DIGEST;

@@ -31,24 +31,24 @@ const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const TOKEN_MS = 30_000;
 
 /** The owner's resources, which other users try to access. */
-interface Owned {
+interface OwnedResources {
   readonly conversationId: string;
   readonly epoch: number;
   readonly owner: Account;
 }
 
-type Refused = readonly [stranger: string, former: string];
+type RejectionReasons = readonly [stranger: string, former: string];
 interface Access {
   /** The allowed callers: everyone, any signed-in user, or only the owners of the requested object. */
-  readonly serves: 'all' | 'signed-in' | Refused;
-  readonly request?: (owned: Owned) => Json;
+  readonly serves: 'all' | 'signed-in' | RejectionReasons;
+  readonly request?: (owned: OwnedResources) => Json;
 }
 
-const MEMBERS: Refused = ['CONVERSATION_UNKNOWN', 'NOT_A_MEMBER'];
+const MEMBERS: RejectionReasons = ['CONVERSATION_UNKNOWN', 'NOT_A_MEMBER'];
 const INVITE = encodeId('inv', newRawId(1));
-const FILE: Refused = ['MEDIA_UNKNOWN', 'MEDIA_UNKNOWN'];
-const ofFile = (): Json => ({ mediaId: encodeId('med', newRawId(1)) });
-const inIt = ({ conversationId }: Owned): Json => ({ conversationId });
+const FILE: RejectionReasons = ['MEDIA_UNKNOWN', 'MEDIA_UNKNOWN'];
+const mediaRequest = (): Json => ({ mediaId: encodeId('med', newRawId(1)) });
+const conversationRequest = ({ conversationId }: OwnedResources): Json => ({ conversationId });
 
 const ACCESS: Readonly<Record<string, Access>> = {
   'Auth.SignUp': { serves: 'all' },
@@ -99,10 +99,10 @@ const ACCESS: Readonly<Record<string, Access>> = {
     request: ({ owner }) => ({ deviceId: owner.deviceId }),
   },
   'Media.Create': { serves: 'signed-in' },
-  'Media.OpenParts': { serves: FILE, request: ofFile },
-  'Media.Complete': { serves: FILE, request: ofFile },
-  'Media.Get': { serves: FILE, request: ofFile },
-  'Media.Delete': { serves: FILE, request: ofFile },
+  'Media.OpenParts': { serves: FILE, request: mediaRequest },
+  'Media.Complete': { serves: FILE, request: mediaRequest },
+  'Media.Get': { serves: FILE, request: mediaRequest },
+  'Media.Delete': { serves: FILE, request: mediaRequest },
   // The URL is invalid, so that the server does not make an outbound request.
   'Media.MakeLinkCard': { serves: ['BAD_FIELD', 'BAD_FIELD'], request: () => ({ url: 'x' }) },
   'Devices.TestPush': {
@@ -127,7 +127,7 @@ const ACCESS: Readonly<Record<string, Access>> = {
     request: ({ owner }) => ({ userId: owner.userId, title: 'x' }),
   },
   'Sync.ListConversations': { serves: 'signed-in' },
-  'Sync.SyncConversation': { serves: MEMBERS, request: inIt },
+  'Sync.SyncConversation': { serves: MEMBERS, request: conversationRequest },
   'Messages.Send': {
     serves: MEMBERS,
     request: ({ conversationId }) => ({
@@ -136,8 +136,8 @@ const ACCESS: Readonly<Record<string, Access>> = {
       body: textBody('x'),
     }),
   },
-  'Messages.List': { serves: MEMBERS, request: inIt },
-  'Messages.ListRows': { serves: MEMBERS, request: inIt },
+  'Messages.List': { serves: MEMBERS, request: conversationRequest },
+  'Messages.ListRows': { serves: MEMBERS, request: conversationRequest },
   // Does not return results from conversations that the caller cannot read.
   'Messages.Search': {
     serves: 'signed-in',
@@ -154,13 +154,13 @@ const ACCESS: Readonly<Record<string, Access>> = {
     request: ({ conversationId }) => ({ conversationId, sequence: 1 }),
   },
   'Conversations.Create': { serves: 'signed-in' },
-  'Conversations.Get': { serves: MEMBERS, request: inIt },
+  'Conversations.Get': { serves: MEMBERS, request: conversationRequest },
   'Conversations.Update': {
     serves: MEMBERS,
     request: ({ conversationId }) => ({ conversationId, conversation: { name: 'mine' } }),
   },
-  'Conversations.Close': { serves: MEMBERS, request: inIt },
-  'Conversations.ListMembers': { serves: MEMBERS, request: inIt },
+  'Conversations.Close': { serves: MEMBERS, request: conversationRequest },
+  'Conversations.ListMembers': { serves: MEMBERS, request: conversationRequest },
   'Conversations.AddMembers': {
     serves: MEMBERS,
     request: ({ conversationId, owner }) => ({ conversationId, userIds: [owner.userId] }),
@@ -181,8 +181,8 @@ const ACCESS: Readonly<Record<string, Access>> = {
     serves: MEMBERS,
     request: ({ conversationId }) => ({ conversationId, me: { pinned: true } }),
   },
-  'Conversations.CreateInvite': { serves: MEMBERS, request: inIt },
-  'Conversations.ListInvites': { serves: MEMBERS, request: inIt },
+  'Conversations.CreateInvite': { serves: MEMBERS, request: conversationRequest },
+  'Conversations.ListInvites': { serves: MEMBERS, request: conversationRequest },
   'Conversations.RevokeInvite': {
     serves: MEMBERS,
     request: ({ conversationId }) => ({ conversationId, inviteId: INVITE }),
@@ -206,7 +206,7 @@ const ACCESS: Readonly<Record<string, Access>> = {
     serves: MEMBERS,
     request: ({ conversationId }) => ({ conversationId, name: 'x' }),
   },
-  'Bots.ListHooks': { serves: MEMBERS, request: inIt },
+  'Bots.ListHooks': { serves: MEMBERS, request: conversationRequest },
   'Bots.RevokeHook': {
     serves: MEMBERS,
     request: ({ conversationId, owner }) => ({ conversationId, hookId: owner.userId }),
@@ -231,7 +231,7 @@ describe('the access matrix', () => {
     },
   });
   let transports: readonly ClientTransport[] = [];
-  let people: AccountPool;
+  let users: AccountPool;
   let methods: readonly DescMethod[] = [];
   let late: Account;
   const speakers: TestClient[] = [];
@@ -246,24 +246,24 @@ describe('the access matrix', () => {
     const { url } = server;
     const { body } = await fetchJson(url, { line: 'GET /v1/meta' });
     transports = createTransports(url, String(body['webSocketUrl']));
-    people = new AccountPool({ url, inviteCode: '', accounts: [] });
-    [late] = (await people.create(1)) as [Account];
-    methods = await allMethods();
+    users = new AccountPool({ url, inviteCode: '', accounts: [] });
+    [late] = (await users.create(1)) as [Account];
+    methods = await listMethods();
   });
   after(async () => {
-    for (const speaker of speakers) speaker.disconnect();
+    for (const client of speakers) client.disconnect();
     for (const transport of transports) transport.close?.();
     await server.remove();
   });
 
   /** Creates a group for the owner, with one former member who has been removed from it. */
-  async function owned(): Promise<{ owned: Owned; stranger: Account; former: Account }> {
-    const [owner, stranger, former] = (await people.create(3)) as [Account, Account, Account];
+  async function owned(): Promise<{ owned: OwnedResources; stranger: Account; former: Account }> {
+    const [owner, stranger, former] = (await users.create(3)) as [Account, Account, Account];
     const rest = transports.find(({ name }) => name === 'REST') as ClientTransport;
-    const speaker = on(rest, owner);
-    const { conversationId, epoch } = await speaker.createGroup([on(rest, former)]);
+    const client = on(rest, owner);
+    const { conversationId, epoch } = await client.createGroup([on(rest, former)]);
     const { removeMember } = ConversationsService.method;
-    await speaker.call(removeMember, { conversationId, userId: former.userId });
+    await client.call(removeMember, { conversationId, userId: former.userId });
     return { owned: { conversationId, epoch, owner }, stranger, former };
   }
 
@@ -277,12 +277,12 @@ describe('the access matrix', () => {
   /** Asserts that this token is rejected by every method on every transport. */
   async function refusedEverywhere(account: Account, reason: string): Promise<void> {
     for (const transport of transports) {
-      const speaker = on(transport, account);
+      const client = on(transport, account);
       if (transport.open !== undefined) {
-        const { reason: told } = await speaker
-          .open({ hello: { token: speaker.token } })
+        const { reason: actual } = await client
+          .open({ hello: { token: client.token } })
           .waitForClose();
-        assert.equal(told, reason, `hello on ${transport.name}`);
+        assert.equal(actual, reason, `hello on ${transport.name}`);
       }
       if (transport.call === undefined) continue;
       for (const method of methods) {
@@ -290,8 +290,8 @@ describe('the access matrix', () => {
         if (method.methodKind !== 'unary' || ACCESS[name]?.serves === 'all') continue;
         if (transport.name === 'REST' && name.startsWith('Session.')) continue;
         const request = name === 'Session.Open' ? { hello: {} } : {};
-        const told = await speaker.expectRejection(method as DescMethodUnary, request);
-        assert.equal(told, reason, `${name} on ${transport.name}`);
+        const actual = await client.expectRejection(method as DescMethodUnary, request);
+        assert.equal(actual, reason, `${name} on ${transport.name}`);
       }
     }
   }
@@ -306,8 +306,8 @@ describe('the access matrix', () => {
   });
 
   it('rejects a revoked session', async () => {
-    const [ann] = (await people.create(1)) as [Account];
-    const lost = await people.addDevice(ann);
+    const [ann] = (await users.create(1)) as [Account];
+    const lost = await users.addDevice(ann);
     const rest = transports.find(({ name }) => name === 'REST') as ClientTransport;
     const { sessionId } = lost;
     await on(rest, ann).call(AuthService.method.revokeSession, { sessionId });
@@ -315,7 +315,7 @@ describe('the access matrix', () => {
   });
 
   it('rejects a suspended account, whose sign-in fails with that reason until it is enabled', async () => {
-    const [ann] = (await people.create(1)) as [Account];
+    const [ann] = (await users.create(1)) as [Account];
     const { username, password, refreshToken } = ann;
     const operator = (...words: string[]): Promise<unknown> =>
       promisify(execFile)(process.execPath, [PARLEY, 'user', ...words, username], {
@@ -327,12 +327,12 @@ describe('the access matrix', () => {
     const { logIn, refresh } = AuthService.method;
     const callers = transports.filter(({ call }) => call !== undefined);
     for (const transport of callers) {
-      const speaker = on(transport, { ...late, accessToken: '' });
-      const told = [
-        await speaker.expectRejection(logIn, { username, password }),
-        await speaker.expectRejection(refresh, { refreshToken }),
+      const client = on(transport, { ...late, accessToken: '' });
+      const actual = [
+        await client.expectRejection(logIn, { username, password }),
+        await client.expectRejection(refresh, { refreshToken }),
       ];
-      assert.deepEqual(told, ['ACCOUNT_SUSPENDED', 'SESSION_REVOKED'], transport.name);
+      assert.deepEqual(actual, ['ACCOUNT_SUSPENDED', 'SESSION_REVOKED'], transport.name);
     }
     await operator('enable');
     for (const transport of callers)
@@ -347,19 +347,19 @@ describe('the access matrix', () => {
       const found = await owned();
       const wrong: string[] = [];
       for (const transport of transports) {
-        const speaker = on(transport, found[who]);
+        const client = on(transport, found[who]);
         for (const method of methods) {
           const name = getMethodName(method);
           const { serves, request } = ACCESS[name] as Access;
           if (request === undefined) continue;
           if (typeof serves === 'string') {
-            await speaker.call(method as DescMethodUnary, request(found.owned));
+            await client.call(method as DescMethodUnary, request(found.owned));
             continue;
           }
-          const told = await speaker
+          const actual = await client
             .expectRejection(method as DescMethodUnary, request(found.owned))
             .catch(String);
-          if (told !== serves[place]) wrong.push(`${name} on ${transport.name}: ${told}`);
+          if (actual !== serves[place]) wrong.push(`${name} on ${transport.name}: ${actual}`);
         }
       }
       assert.deepEqual(wrong, []);
@@ -370,8 +370,8 @@ describe('the access matrix', () => {
     });
 
   it("treats another device's connection as unknown, even for the same user", async () => {
-    const [ann, bob] = (await people.create(2)) as [Account, Account];
-    const tablet = await people.addDevice(ann);
+    const [ann, bob] = (await users.create(2)) as [Account, Account];
+    const tablet = await users.addDevice(ann);
     const { url } = server;
     const post = async (what: string, token: string, body: Json): Promise<Json> =>
       (await fetchJson(url, { line: `POST ${what}`, token, body })).body;
@@ -381,8 +381,8 @@ describe('the access matrix', () => {
       for (const path of ['/v1/session:', '/parley.client.v1.SessionService/'])
         for (const step of ['poll', 'submit']) {
           const name = path.startsWith('/v1') ? step : step.replace(/^./, (s) => s.toUpperCase());
-          const told = await post(`${path}${name}`, accessToken, { connectionId });
-          assert.equal(told['reason'], 'CONNECTION_UNKNOWN', `${path}${name}`);
+          const actual = await post(`${path}${name}`, accessToken, { connectionId });
+          assert.equal(actual['reason'], 'CONNECTION_UNKNOWN', `${path}${name}`);
         }
   });
 
@@ -393,7 +393,7 @@ describe('the access matrix', () => {
 });
 
 /** Returns the methods of all client-facing services. */
-async function allMethods(): Promise<DescMethod[]> {
+async function listMethods(): Promise<DescMethod[]> {
   const methods: DescMethod[] = [];
   for (const name of readdirSync(GENERATED)) {
     const module = (await import(new URL(name, GENERATED).href)) as Record<string, unknown>;

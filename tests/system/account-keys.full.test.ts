@@ -10,12 +10,16 @@ import { captureRejection, assertRejected } from './rejection.ts';
 const DAY_MS = 24 * 3_600_000;
 const KEY = new Uint8Array(32).fill(1);
 const NONE = new Uint8Array(0);
-const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
-const textIn = (given: Uint8Array): string => new TextDecoder().decode(given);
-const put = (packages: readonly string[], lastPackage = '', replace = false): PutKeysRequest => ({
+const toBytes = (text: string): Uint8Array => new TextEncoder().encode(text);
+const toText = (given: Uint8Array): string => new TextDecoder().decode(given);
+const buildPutRequest = (
+  packages: readonly string[],
+  lastPackage = '',
+  replace = false,
+): PutKeysRequest => ({
   accountKey: KEY,
-  packages: packages.map(bytes),
-  lastPackage: bytes(lastPackage),
+  packages: packages.map(toBytes),
+  lastPackage: toBytes(lastPackage),
   replace,
 });
 type PutKeysRequest = Parameters<Identity['putKeys']>[1];
@@ -36,7 +40,7 @@ describe('account keys', () => {
       found.map(({ userId }) => userId),
       users.map(({ userId }) => userId),
     );
-    return found.map((one) => textIn(one.package));
+    return found.map((one) => toText(one.package));
   };
   const isReady = async (of: Caller): Promise<boolean | undefined> =>
     (await node.identity.findKeys(bob, [of.userId]))[0]?.ready;
@@ -48,7 +52,9 @@ describe('account keys', () => {
   it('each package goes to only one caller, even concurrently, and then all callers get the last-resort package', async () => {
     const { identity } = node;
     const names = Array.from({ length: 10 }, (_, i) => `package ${i}`);
-    assert.deepEqual(await identity.putKeys(ann, put(names, 'the last')), { packages: 10 });
+    assert.deepEqual(await identity.putKeys(ann, buildPutRequest(names, 'the last')), {
+      packages: 10,
+    });
     const got = (await Promise.all(names.map(() => claimed(ann)))).flat();
     const others = got.filter((name) => name !== 'the last');
     assert.equal(new Set(others).size, others.length);
@@ -61,10 +67,10 @@ describe('account keys', () => {
 
   it('a user without packages is reported, and the other users keep theirs', async () => {
     const { identity } = node;
-    await identity.putKeys(ann, put(['a']));
+    await identity.putKeys(ann, buildPutRequest(['a']));
     const { reason, details } = await captureRejection(claimed(ann, bob));
     assert.deepEqual([reason, details], ['KEYS_EXHAUSTED', { userId: bob.userId }]);
-    await identity.putKeys(bob, put(['b']));
+    await identity.putKeys(bob, buildPutRequest(['b']));
     assert.deepEqual(await claimed(bob, ann), ['b', 'a']);
     await assertRejected(claimed(ann), 'KEYS_EXHAUSTED');
   });
@@ -73,19 +79,21 @@ describe('account keys', () => {
     const { identity } = node;
     for (const replace of [false, true]) {
       const names = [`first ${replace}`, `second ${replace}`];
-      await identity.putKeys(ann, put(names, '', replace));
+      await identity.putKeys(ann, buildPutRequest(names, '', replace));
       const [taken] = await claimed(ann);
-      assert.deepEqual(await identity.putKeys(ann, put(names, '', replace)), { packages: 1 });
+      assert.deepEqual(await identity.putKeys(ann, buildPutRequest(names, '', replace)), {
+        packages: 1,
+      });
       assert.deepEqual(new Set([taken, ...(await claimed(ann))]), new Set(names));
     }
   });
 
   it('the newest hundred packages are kept', async () => {
     const { identity, clock } = node;
-    await identity.putKeys(ann, put(['old']));
+    await identity.putKeys(ann, buildPutRequest(['old']));
     await clock.advance(1000);
     const names = Array.from({ length: 100 }, (_, i) => `new ${i}`);
-    assert.deepEqual(await identity.putKeys(ann, put(names)), { packages: 100 });
+    assert.deepEqual(await identity.putKeys(ann, buildPutRequest(names)), { packages: 100 });
     assert.match((await claimed(ann)).join(), /^new /);
     const [{ packages } = {}] = await identity.findKeys(ann, []);
     assert.equal(packages, 99);
@@ -100,9 +108,9 @@ describe('account keys', () => {
     const { identity, clock } = node;
     assert.equal(await isReady(ann), undefined);
     const phone = await anotherDevice('ann');
-    await identity.putKeys(ann, put(['a']));
+    await identity.putKeys(ann, buildPutRequest(['a']));
     assert.equal(await isReady(ann), false);
-    await identity.putKeys(phone, put([]));
+    await identity.putKeys(phone, buildPutRequest([]));
     assert.equal(await isReady(ann), true);
 
     const script = await anotherDevice('ann');
@@ -124,11 +132,11 @@ describe('account keys', () => {
   it('a different account key is accepted only on a reset, after which other devices upload keys again', async () => {
     const { identity, clock } = node;
     const phone = await anotherDevice('ann');
-    await identity.putKeys(ann, put(['a'], 'last'));
-    await identity.putKeys(phone, put(['b']));
+    await identity.putKeys(ann, buildPutRequest(['a'], 'last'));
+    await identity.putKeys(phone, buildPutRequest(['b']));
     const since = clock.nowMs();
     await clock.advance(5000);
-    const other = { ...put([], 'new last'), accountKey: new Uint8Array(32).fill(2) };
+    const other = { ...buildPutRequest([], 'new last'), accountKey: new Uint8Array(32).fill(2) };
     await assertRejected(identity.putKeys(phone, other), 'VERSION_CONFLICT');
     const found = async (): Promise<object | undefined> =>
       (await identity.findKeys(ann, [ann.userId]))[0];
@@ -140,21 +148,22 @@ describe('account keys', () => {
     const after = { userId, accountKey, ready: false, sinceTimeMs: since + 5000, packages: 0 };
     assert.deepEqual(await found(), after);
     assert.deepEqual(await claimed(ann), ['new last']);
-    await assertRejected(identity.putKeys(ann, put([])), 'VERSION_CONFLICT');
+    await assertRejected(identity.putKeys(ann, buildPutRequest([])), 'VERSION_CONFLICT');
   });
 
   it('malformed keys are rejected', async () => {
     const { identity } = node;
-    const asked: readonly [Partial<PutKeysRequest>, string][] = [
+    const input: readonly [Partial<PutKeysRequest>, string][] = [
       [{ accountKey: new Uint8Array(31) }, 'BAD_FIELD'],
       [{ packages: [NONE] }, 'BAD_FIELD'],
       [{ packages: Array.from({ length: 101 }, () => KEY) }, 'BAD_FIELD'],
       [{ packages: [new Uint8Array(4097)] }, 'PAYLOAD_TOO_LARGE'],
       [{ lastPackage: new Uint8Array(4097) }, 'PAYLOAD_TOO_LARGE'],
     ];
-    for (const [wrong, reason] of asked)
+    for (const [wrong, reason] of input)
       assert.equal(
-        (await captureRejection(identity.putKeys(ann, { ...put([]), ...wrong }))).reason,
+        (await captureRejection(identity.putKeys(ann, { ...buildPutRequest([]), ...wrong })))
+          .reason,
         reason,
         JSON.stringify(Object.keys(wrong)),
       );
@@ -168,14 +177,14 @@ describe('account keys', () => {
       version = 0,
       by = ann,
     ): Promise<{ version: number }> =>
-      node.identity.putVault(by, { name, sealed: bytes(text), version });
+      node.identity.putVault(by, { name, sealed: toBytes(text), version });
     const read = async (
       of: Caller,
       names: string[],
       prefix = '',
     ): Promise<(string | number)[][]> => {
       const { entries } = await node.identity.getVault(of, { names, prefix, pageToken: '' });
-      return entries.map(({ name, version, sealed }) => [name, version, textIn(sealed)]);
+      return entries.map(({ name, version, sealed }) => [name, version, toText(sealed)]);
     };
 
     it('when two devices write concurrently, one has to read again', async () => {
@@ -221,8 +230,8 @@ describe('account keys', () => {
       );
       const pages: string[][] = [];
       for (let pageToken = ''; pages.length === 0 || pageToken !== ''; ) {
-        const asked = { names: [], prefix: 'c/', pageToken };
-        const { entries, nextPageToken } = await node.identity.getVault(ann, asked);
+        const input = { names: [], prefix: 'c/', pageToken };
+        const { entries, nextPageToken } = await node.identity.getVault(ann, input);
         pages.push(entries.map(({ name }) => name));
         pageToken = nextPageToken;
       }
@@ -254,7 +263,7 @@ describe('account keys', () => {
   });
 
   it('everything is removed with the account', async () => {
-    await node.identity.putKeys(ann, put(['a']));
+    await node.identity.putKeys(ann, buildPutRequest(['a']));
     await node.identity.putVault(ann, { name: 'recovery', sealed: KEY, version: 0 });
     await fixture.bench.query(fixture.target, 'delete from users');
     const tables = ['account_keys', 'key_packages', 'keyed_devices', 'vault_entries'];

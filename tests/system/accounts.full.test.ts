@@ -25,10 +25,10 @@ const CLI = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const HERE = { address: '127.0.0.1' };
 const SECRET: Uint8Array = new Uint8Array(32).fill(1);
 
-interface Ran {
+interface CliResult {
   readonly status: number | null;
   readonly out: string;
-  readonly said: string;
+  readonly output: string;
 }
 
 describe('the accounts service and the admin commands', () => {
@@ -50,16 +50,16 @@ describe('the accounts service and the admin commands', () => {
       areNodesUpgraded: () => Promise.resolve(true),
     });
 
-  const parley = (...args: string[]): Ran => parleyWith({}, ...args);
+  const parley = (...args: string[]): CliResult => parleyWith({}, ...args);
 
-  function parleyWith(more: Readonly<Record<string, string>>, ...args: string[]): Ran {
+  function parleyWith(more: Readonly<Record<string, string>>, ...args: string[]): CliResult {
     const env = { ...CLEAN_ENV, PARLEY_DATA_DIR: dataDir, ...more };
     const { status, stdout, stderr } = spawnSync(process.execPath, [CLI, ...args], {
       encoding: 'utf8',
       env,
       cwd: place,
     });
-    return { status, out: stdout, said: stderr };
+    return { status, out: stdout, output: stderr };
   }
 
   function externalUrl(): string {
@@ -74,15 +74,15 @@ describe('the accounts service and the admin commands', () => {
   });
 
   it('the commands reject a directory in which no server has run', () => {
-    const { status, said } = parley('token', 'create', '--scope', 'broker', '--name', 'x');
+    const { status, output } = parley('token', 'create', '--scope', 'broker', '--name', 'x');
     assert.equal(status, 1);
-    assert.match(said, /start the server once.*--data-dir/);
+    assert.match(output, /start the server once.*--data-dir/);
   });
 
   it('the server starts without configuration, and a token created alongside it is valid immediately', async () => {
     running = await start();
     const made = parley('token', 'create', '--scope', 'broker', 'act_as', '--name', 'billing');
-    assert.equal(made.status, 0, made.said);
+    assert.equal(made.status, 0, made.output);
     const token = made.out.trim();
     assert.match(token, /^pst_[\w-]{43}$/);
     const { name, scopes, tokenId } = await running.identity.verifyServiceToken(token);
@@ -99,7 +99,7 @@ describe('the accounts service and the admin commands', () => {
     await running?.stop();
     assert.equal(findRunningPostgres(dataDir), undefined);
     const made = parley('--data-dir', dataDir, 'token', 'create', '--scope', 'chat', '--name', 'b');
-    assert.equal(made.status, 0, made.said);
+    assert.equal(made.status, 0, made.output);
     assert.equal(findRunningPostgres(dataDir), undefined);
     assert.ok(!existsSync(join(dataDir, 'lock')), 'and the directory is given up');
     running = await start();
@@ -143,33 +143,33 @@ describe('the accounts service and the admin commands', () => {
   it('while a server is starting, the commands fail immediately and report which process holds the directory', async () => {
     await running?.stop();
     const server = lockDataDirectory(dataDir);
-    const { status, said } = parley('token', 'list');
+    const { status, output } = parley('token', 'list');
     server.release();
     running = await start();
     assert.equal(status, 1);
-    assert.match(said, new RegExp(`in use by process ${process.pid}`));
+    assert.match(output, new RegExp(`in use by process ${process.pid}`));
   });
 
   it('an unresponsive database at PARLEY_POSTGRES_URL is reported without its password', () => {
     const env = { PARLEY_POSTGRES_URL: 'postgresql://parley:top-secret@127.0.0.1:9/parley' };
-    const { status, said } = parleyWith(env, 'token', 'list');
+    const { status, output } = parleyWith(env, 'token', 'list');
     assert.equal(status, 1);
-    assert.match(said, /ECONNREFUSED.*PARLEY_POSTGRES_URL/);
-    assert.ok(!said.includes('top-secret'));
+    assert.match(output, /ECONNREFUSED.*PARLEY_POSTGRES_URL/);
+    assert.ok(!output.includes('top-secret'));
   });
 
   it('a usage error exits with 2, a rejection with 1 and its reason, and help with 0', () => {
     const short = parley('token', 'create', '--name', 'x');
     assert.equal(short.status, 2);
     assert.match(
-      short.said,
+      short.output,
       /'--scope <scope\.\.\.>' not specified[\s\S]*Usage: parley token create/,
     );
     assert.equal(parley('tokn').status, 2);
     assert.equal(parley('--help').status, 0);
     const refused = parley('token', 'create', '--scope', 'root', '--name', 'x');
     assert.equal(refused.status, 1);
-    assert.match(refused.said, /scope must be one of chat,.*BAD_FIELD/);
+    assert.match(refused.output, /scope must be one of chat,.*BAD_FIELD/);
     assert.equal(parley('token', 'revoke', '0190aaaa-0000-7000-8000-000000000000').status, 1);
     assert.equal(refused.out, '');
   });

@@ -72,7 +72,7 @@ describe('account administration on PostgreSQL', () => {
 
   it('a quota accepts common size notations and rejects ambiguous ones', async () => {
     const { userId } = (await fixture.signUp('ann')).tokens;
-    const { office } = administration;
+    const { office: accountService } = administration;
     for (const [size, bytes] of [
       ['500MB', 5e8],
       [' 1.5 gb ', 1.5e9],
@@ -81,11 +81,11 @@ describe('account administration on PostgreSQL', () => {
       ['0', 0],
       ['default', undefined],
     ] as const) {
-      await office.setQuota(userId, size);
-      assert.equal((await office.getFileUsage(userId)).ownBytesMax, bytes, size);
+      await accountService.setQuota(userId, size);
+      assert.equal((await accountService.getFileUsage(userId)).ownBytesMax, bytes, size);
     }
     for (const size of ['', '5', '-1 GB', '1,000 MB', 'much', '2000 TB'])
-      await assertRejected(office.setQuota(userId, size), 'BAD_FIELD');
+      await assertRejected(accountService.setQuota(userId, size), 'BAD_FIELD');
   });
 
   it('a supplied password must meet the same rules and is not echoed', async () => {

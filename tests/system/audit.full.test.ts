@@ -21,7 +21,7 @@ const ALL: AuditQuery = {
 };
 const START = Date.UTC(2026, 0);
 
-function did(act: string, more: Partial<TimedAuditEvent> = {}): TimedAuditEvent {
+function createEvent(act: string, more: Partial<TimedAuditEvent> = {}): TimedAuditEvent {
   const about = { by: 'system root', from: 'node 1', about: ANA, outcome: 'done' };
   return { act, timeMs: START, ...about, ...more };
 }
@@ -38,8 +38,11 @@ describe('the audit log', () => {
 
   it('filters entries by actor, target, action and time, newest first, with pagination', async () => {
     const { audit } = fresh.stores;
-    await audit.append([did('sign-in'), did('sign-in.failed', { by: '', from: '203.0.113.9' })]);
-    await audit.append([did('sign-up', { timeMs: START + 5_000, by: ANA, about: '' })]);
+    await audit.append([
+      createEvent('sign-in'),
+      createEvent('sign-in.failed', { by: '', from: '203.0.113.9' }),
+    ]);
+    await audit.append([createEvent('sign-up', { timeMs: START + 5_000, by: ANA, about: '' })]);
     assert.deepEqual(await acts(), ['sign-up', 'sign-in.failed', 'sign-in']);
     assert.deepEqual(await acts({ by: [ANA, 'nobody'] }), ['sign-up']);
     assert.deepEqual(await acts({ about: [ANA], act: 'sign-in' }), ['sign-in.failed', 'sign-in']);
@@ -53,10 +56,10 @@ describe('the audit log', () => {
 
   it('shows a started action and its outcome as one entry', async () => {
     const { audit } = fresh.stores;
-    const [closes = ''] = await audit.append([did('admin.a', { outcome: 'begun' })]);
-    await audit.append([did('admin.b', { outcome: 'begun' })]);
+    const [closes = ''] = await audit.append([createEvent('admin.a', { outcome: 'begun' })]);
+    await audit.append([createEvent('admin.b', { outcome: 'begun' })]);
     assert.deepEqual(await acts(), ['admin.b', 'admin.a']);
-    await audit.append([did('admin.a', { closes })]);
+    await audit.append([createEvent('admin.a', { closes })]);
     const found = await audit.list(ALL);
     assert.deepEqual(
       found.map(({ act, outcome }) => `${act} ${outcome}`),
@@ -65,7 +68,7 @@ describe('the audit log', () => {
   });
 
   it('does not reveal actors or their addresses in the database', async () => {
-    await fresh.stores.audit.append([did('sign-in', { from: '203.0.113.9' })]);
+    await fresh.stores.audit.append([createEvent('sign-in', { from: '203.0.113.9' })]);
     const [row] = await sql('select row_to_json(a)::text as text from audit_log a');
     assert.doesNotMatch(String(row?.['text']), /usr_|root|203\.0/);
   });
@@ -74,8 +77,8 @@ describe('the audit log', () => {
     const other = await fresh.bench.createNode(fresh.target);
     const many = Array.from({ length: 40 }, (_, i) =>
       (i % 2 === 0 ? fresh.stores : other.stores).audit.append([
-        did(`act-${i}`, { timeMs: START - (i % 2) * 30_000 }),
-        did(`more-${i}`),
+        createEvent(`act-${i}`, { timeMs: START - (i % 2) * 30_000 }),
+        createEvent(`more-${i}`),
       ]),
     );
     await Promise.all(many);
@@ -107,9 +110,9 @@ describe('the audit log', () => {
   for (const [what, [change, expected]] of Object.entries(CHANGES))
     it(`detects tampering: ${what}`, async () => {
       await fresh.stores.audit.append([
-        did('a'),
-        did('b', { outcome: 'X' }),
-        did('c', { by: ANA }),
+        createEvent('a'),
+        createEvent('b', { outcome: 'X' }),
+        createEvent('c', { by: ANA }),
       ]);
       assert.equal(await fault(), '');
       await sql(change);
@@ -132,11 +135,11 @@ describe('the audit log', () => {
     await identity.removeDevice(caller, tokens.deviceId);
     // The targeted account is looked up after the response is sent.
     await waitFor(() => acts.length >= 8, 'all acts');
-    const told = acts.map(({ act, by, from, about, outcome }) =>
+    const summaries = acts.map(({ act, by, from, about, outcome }) =>
       [act, by === tokens.userId ? 'ana' : by, from, about === '' ? '' : 'ana', outcome].join(' '),
     );
     const { deviceId } = tokens;
-    assert.deepEqual(told.toSorted(), [
+    assert.deepEqual(summaries.toSorted(), [
       `device.removed ana ${deviceId} ana done`,
       `password.changed ana ${deviceId} ana done`,
       `password.failed ana ${deviceId} ana LOGIN_FAILED`,
@@ -151,13 +154,13 @@ describe('the audit log', () => {
 
   it('prunes old entries from the start, and the rest still verifies', async () => {
     const { audit } = fresh.stores;
-    await audit.append([did('old'), did('older')]);
-    await audit.append([did('new', { timeMs: START + 10_000 })]);
+    await audit.append([createEvent('old'), createEvent('older')]);
+    await audit.append([createEvent('new', { timeMs: START + 10_000 })]);
     await audit.prune(START + 5_000);
     assert.deepEqual(await acts(), ['new']);
     assert.equal(await fault(), '');
     await audit.prune(START + 50_000);
-    await audit.append([did('newest', { timeMs: START + 60_000 })]);
+    await audit.append([createEvent('newest', { timeMs: START + 60_000 })]);
     assert.deepEqual([await acts(), await fault()], [['newest'], '']);
   });
 });

@@ -26,28 +26,28 @@ describe('backups taken while users write and processes are killed', function ()
     await waitForResponse(load.events);
     for (let kill = 0; kill < (IS_SOAK ? 3 : 1); kill++) {
       const killed = waitForExit(kit.start(['backup', 'to', kit.place]));
-      await waitFor(() => backupProcess(server.pid) !== undefined, 'its process', {
+      await waitFor(() => findBackupPid(server.pid) !== undefined, 'its process', {
         timeoutMs: 60_000,
       });
       await deliberatePause(random() * 1500, 'the moment of the kill');
-      const pid = backupProcess(server.pid);
+      const pid = findBackupPid(server.pid);
       if (pid !== undefined) process.kill(pid, 'SIGKILL');
-      const { code, said } = await killed;
-      assert.ok(code === 0 || /the backup process exited before it finished/.test(said), said);
+      const { code, output } = await killed;
+      assert.ok(code === 0 || /the backup process exited before it finished/.test(output), output);
     }
     const whole = await kit.run(['backup', 'list', kit.place, '--json']);
-    assert.equal(whole.code, 0, whole.said);
+    assert.equal(whole.code, 0, whole.output);
     await kit.create();
     // The server dies during a backup, which also terminates the backup.
     const orphan = waitForExit(kit.start(['backup', 'to', kit.place]));
-    await waitFor(() => backupProcess(server.pid) !== undefined, 'its process', {
+    await waitFor(() => findBackupPid(server.pid) !== undefined, 'its process', {
       timeoutMs: 60_000,
     });
     await deliberatePause(random() * 1000, 'the moment of the kill');
     await server.killAll();
     await server.start();
-    const { code, said } = await orphan;
-    assert.ok(code === 0 || /^parley: .* \(BACKEND_UNAVAILABLE\)$/m.test(said), said);
+    const { code, output: stderr } = await orphan;
+    assert.ok(code === 0 || /^parley: .* \(BACKEND_UNAVAILABLE\)$/m.test(stderr), stderr);
     await waitForResponse(load.events);
     const { timeMs } = await kit.create();
     await waitForResponse(load.events);
@@ -55,9 +55,9 @@ describe('backups taken while users write and processes are killed', function ()
     await server.killAll();
     renameSync(server.dataDir, `${server.dataDir}-lost`);
     const restored = await kit.run(['restore', kit.place]);
-    assert.equal(restored.code, 0, restored.said);
+    assert.equal(restored.code, 0, restored.output);
     await server.start();
-    await judge(load, timeMs);
+    await assertValidHistory(load, timeMs);
     assert.deepEqual(readdirSync(`${server.dataDir}-lost/backup`), ['lock'], 'nothing is held');
   });
 });
@@ -66,7 +66,7 @@ describe('backups taken while users write and processes are killed', function ()
  * Checks the history, ignoring anything that was seen or acknowledged after `timeMs`. Sends that were in flight at that
  * time may be present.
  */
-async function judge(load: Load, timeMs: number): Promise<void> {
+async function assertValidHistory(load: Load, timeMs: number): Promise<void> {
   const clockMs = Date.now() - performance.now();
   const isBefore = (event: HistoryEvent): boolean =>
     event.is === 'invoked' || event.at + clockMs < timeMs;
@@ -78,7 +78,7 @@ async function judge(load: Load, timeMs: number): Promise<void> {
 }
 
 /** Returns the pid of the backup that this server is running. */
-function backupProcess(server: number): number | undefined {
+function findBackupPid(server: number): number | undefined {
   return getProcessTree(server).find((pid) => {
     try {
       return readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('backup-process');

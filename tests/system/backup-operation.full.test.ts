@@ -22,12 +22,12 @@ describe('operating backups', () => {
   after(() => server.remove());
 
   it('nothing is restored over existing data, with a different key, or from corrupt parts', async () => {
-    assert.match((await kit.run(['restore', kit.place])).said, /in use by process/);
+    assert.match((await kit.run(['restore', kit.place])).output, /in use by process/);
     const other = join(server.root, 'other');
     const to = { PARLEY_DATA_DIR: join(other, 'data') };
     mkdirSync(other);
     const rejection = async (more = {}): Promise<string> =>
-      (await kit.run(['restore', kit.place], { ...to, ...more })).said;
+      (await kit.run(['restore', kit.place], { ...to, ...more })).output;
     assert.match(await rejection(), /other\/data\.key is missing: restore your saved copy/);
     writeFileSync(join(other, 'data.key'), readFileSync(`${server.dataDir}.key`));
     const stranger = new ServerUnderTest();
@@ -36,9 +36,9 @@ describe('operating backups', () => {
     const theirs = { PARLEY_KEY_FILE: `${stranger.dataDir}.key` };
     assert.match(await rejection(theirs), /does not match the backup from/);
     const theirBackup = new BackupRunner(stranger).run(['backup', 'to', kit.place]);
-    assert.match((await theirBackup).said, /holds the backups of another server/);
+    assert.match((await theirBackup).output, /holds the backups of another server/);
     await stranger.remove();
-    const [part = ''] = largestPart(kit.place);
+    const [part = ''] = findLargestPart(kit.place);
     const bytes = readFileSync(part);
     writeFileSync(part, Buffer.alloc(bytes.length));
     assert.match(await rejection(), /parts\/.*, a part of (store-0|media)\/.*, is corrupt/);
@@ -47,11 +47,11 @@ describe('operating backups', () => {
     writeFileSync(part, bytes);
     assert.ok(!existsSync(to.PARLEY_DATA_DIR) || readdirSync(to.PARLEY_DATA_DIR).length === 0);
     assert.match(
-      (await kit.run(['restore', kit.place, '--at', '2001-01-01'], to)).said,
+      (await kit.run(['restore', kit.place, '--at', '2001-01-01'], to)).output,
       /the oldest/,
     );
     assert.match(
-      (await kit.run(['restore', kit.place, '--at', 'noon'], to)).said,
+      (await kit.run(['restore', kit.place, '--at', 'noon'], to)).output,
       /Expected a time/,
     );
   });
@@ -81,7 +81,7 @@ describe('operating backups', () => {
   });
 });
 
-function largestPart(place: string): readonly string[] {
+function findLargestPart(place: string): readonly string[] {
   const parts = join(place, 'parts');
   return readdirSync(parts, { recursive: true })
     .map((name) => join(parts, String(name)))

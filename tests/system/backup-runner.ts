@@ -6,10 +6,10 @@ import type { ServerUnderTest } from './server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 
-export interface Ran {
+export interface CliResult {
   readonly code: number | null;
   readonly out: string;
-  readonly said: string;
+  readonly output: string;
 }
 
 export class BackupRunner {
@@ -30,21 +30,21 @@ export class BackupRunner {
     });
   }
 
-  run(args: readonly string[], more: Readonly<Record<string, string>> = {}): Promise<Ran> {
+  run(args: readonly string[], more: Readonly<Record<string, string>> = {}): Promise<CliResult> {
     return waitForExit(this.start(args, more));
   }
 
   /** Creates a backup and returns its details. On failure, throws an error with the command's output. */
   async create(): Promise<{ readonly timeMs: number; readonly newBytes: number }> {
-    const { code, out, said } = await this.run(['backup', 'to', this.place, '--json']);
-    if (code !== 0) throw new TypeError(said);
+    const { code, out, output } = await this.run(['backup', 'to', this.place, '--json']);
+    if (code !== 0) throw new TypeError(output);
     return JSON.parse(out) as { timeMs: number; newBytes: number };
   }
 }
 
-export function waitForExit(child: ChildProcess): Promise<Ran> {
-  let [out, said] = ['', ''];
+export function waitForExit(child: ChildProcess): Promise<CliResult> {
+  let [out, output] = ['', ''];
   child.stdout?.on('data', (bytes: Buffer) => (out += bytes.toString()));
-  child.stderr?.on('data', (bytes: Buffer) => (said += bytes.toString()));
-  return new Promise((done) => child.once('close', (code) => done({ code, out, said })));
+  child.stderr?.on('data', (bytes: Buffer) => (output += bytes.toString()));
+  return new Promise((done) => child.once('close', (code) => done({ code, out, output })));
 }

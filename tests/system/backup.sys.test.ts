@@ -35,7 +35,7 @@ describe('backups of a running server', () => {
   });
   after(() => server.remove());
 
-  async function say(...texts: readonly string[]): Promise<void> {
+  async function sendTexts(...texts: readonly string[]): Promise<void> {
     for (const body of texts)
       await ana.requestOk(`POST /v1/conversations/direct:${bob.userId}/messages`, {
         body: { message: { text: { body } } },
@@ -55,13 +55,13 @@ describe('backups of a running server', () => {
   it('a second backup stores only new data', async () => {
     mediaId = await ana.upload(file);
     await ana.send(`direct:${bob.userId}`, mediaId);
-    await say('one');
+    await sendTexts('one');
     const first = await kit.create();
     assert.ok(first.newBytes > file.length);
-    await say('two');
+    await sendTexts('two');
     betweenMs = Date.now();
     await new Promise((done) => setTimeout(done, 20));
-    await say('three');
+    await sendTexts('three');
     const second = await kit.create();
     assert.ok(second.newBytes < first.newBytes - file.length / 2, JSON.stringify([first, second]));
     const { out } = await kit.run(['backup', 'list', kit.place]);
@@ -86,9 +86,9 @@ describe('backups of a running server', () => {
   });
 
   it('a test restores the backup and finds the same data as on the server', async () => {
-    const { code, said } = await kit.run(['backup', 'test', kit.place]);
-    assert.equal(code, 0, said);
-    assert.match(said, /passed on .*: 1 conversation, 1 compared/);
+    const { code, output } = await kit.run(['backup', 'test', kit.place]);
+    assert.equal(code, 0, output);
+    assert.match(output, /passed on .*: 1 conversation, 1 compared/);
     assert.deepEqual(readdirSync(join(server.dataDir, 'backup')), ['lock']);
   });
 
@@ -96,12 +96,12 @@ describe('backups of a running server', () => {
     await server.killAll();
     renameSync(server.dataDir, `${server.dataDir}-lost`);
     const at = new Date(betweenMs).toISOString();
-    const { code, said } = await kit.run(['restore', kit.place, '--at', at]);
-    assert.equal(code, 0, said);
-    assert.match(said, /data to its state at /);
+    const { code, output } = await kit.run(['restore', kit.place, '--at', at]);
+    assert.equal(code, 0, output);
+    assert.match(output, /data to its state at /);
     await server.start();
     assert.deepEqual((await texts(bob)).toSorted(), ['one', 'two']);
-    await say('four');
+    await sendTexts('four');
     assert.deepEqual((await texts(ana)).toSorted(), ['four', 'one', 'two']);
     const found = async (): Promise<number> => {
       const { results } = await bob.requestOk('GET /search-messages?q=two');

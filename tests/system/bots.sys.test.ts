@@ -30,13 +30,13 @@ interface ReceivedRequest {
 
 /** This test's receiver, listening on a free local port. */
 class Receiver {
-  readonly heard: ReceivedRequest[] = [];
+  readonly received: ReceivedRequest[] = [];
   answer: (body: string) => readonly [status: number, body: string] = () => [200, ''];
   readonly #server: Server = createServer((request, response) => {
     let body = '';
     request.on('data', (bytes: Buffer) => (body += bytes.toString()));
     request.on('end', () => {
-      this.heard.push({ headers: request.headers, body });
+      this.received.push({ headers: request.headers, body });
       const [status, text] = this.answer(body);
       response.writeHead(status).end(text);
     });
@@ -100,7 +100,7 @@ describe('bots', () => {
     return String(made['conversationId']);
   }
 
-  async function say(at: string, body: string): Promise<Record<string, unknown>> {
+  async function sendText(at: string, body: string): Promise<Record<string, unknown>> {
     const message = { text: { body } };
     return api(ana.accessToken, `POST /v1/conversations/${at}/messages`, { body: { message } });
   }
@@ -135,13 +135,13 @@ describe('bots', () => {
     const bot = spawn(process.execPath, ['docs/examples/bot.mjs', token, server.url], {
       cwd: ROOT,
     });
-    let said = '';
+    let output = '';
     for (const stream of [bot.stdout, bot.stderr])
-      stream.on('data', (bytes: Buffer) => (said += bytes.toString()));
+      stream.on('data', (bytes: Buffer) => (output += bytes.toString()));
     try {
-      await waitFor(() => said.includes('coin is connected'), 'the bot');
+      await waitFor(() => output.includes('coin is connected'), 'the bot');
       const at = await groupWith(userId);
-      await say(at, '/flip @coin');
+      await sendText(at, '/flip @coin');
       await waitFor(async () => (await textsIn(at)).has('Heads or tails?'), 'its question');
       const sequence = (await textsIn(at)).get('Heads or tails?') ?? 0;
       const pressed = `POST /v1/conversations/${at}/messages/${sequence}:press`;
@@ -150,10 +150,10 @@ describe('bots', () => {
         [...(await textsIn(at)).keys()].some((text) =>
           /^(heads: you win|tails: you lose)$/.test(text),
         );
-      await waitFor(isAnswered, `its answer; it said ${said}`);
+      await waitFor(isAnswered, `its answer; it said ${output}`);
       await parley('bot', 'remove', 'coin');
       await waitFor(
-        () => /ended (SESSION_REVOKED|ACCOUNT_SUSPENDED)/.test(said),
+        () => /ended (SESSION_REVOKED|ACCOUNT_SUSPENDED)/.test(output),
         'the end of its connection',
       );
       assert.equal((await api(token, 'GET /v1/users/me'))['reason'], 'SESSION_REVOKED');
@@ -175,20 +175,20 @@ describe('bots', () => {
     let isDown = true;
     called.answer = () => [isDown ? 500 : 200, ''];
     const at = await groupWith(userId);
-    await say(at, 'while it is down');
-    await waitFor(() => called.heard.length > 0, 'the first try');
+    await sendText(at, 'while it is down');
+    await waitFor(() => called.received.length > 0, 'the first try');
     isDown = false;
-    const tried = called.heard.length;
-    await waitFor(() => called.heard.length > tried, 'another one');
-    await say(at, 'afterwards');
+    const tried = called.received.length;
+    await waitFor(() => called.received.length > tried, 'another one');
+    await sendText(at, 'afterwards');
     const texts = (): string =>
-      called.heard
+      called.received
         .slice(tried)
         .map(({ body }) => body)
         .join();
     await waitFor(() => texts().includes('afterwards'), 'the next message');
     assert.ok(texts().indexOf('while it is down') < texts().indexOf('afterwards'));
-    const [{ headers, body } = { headers: {}, body: '' }] = called.heard;
+    const [{ headers, body } = { headers: {}, body: '' }] = called.received;
     const key = Buffer.from(secret.replace('whsec_', ''), 'base64');
     const signed = `${String(headers['webhook-id'])}.${String(headers['webhook-timestamp'])}.${body}`;
     const mac = createHmac('sha256', key).update(signed).digest('base64');
@@ -205,7 +205,7 @@ describe('bots', () => {
     });
     assert.equal(await posted.text(), 'ok');
     assert.ok((await textsIn(at)).has('🎉 Build 7 passed'));
-    const { sequence } = await say(at, 'Well done');
+    const { sequence } = await sendText(at, 'Well done');
     const read = { read: [{ conversationId: at, sequence }] };
     await api(bob.accessToken, 'POST /v1/receipts', read);
     const receipts = `GET /v1/conversations/${at}/messages/${String(sequence)}/receipts`;
@@ -230,12 +230,12 @@ describe('bots', () => {
     const isInTime = async (): Promise<boolean> => {
       at = await groupWith(cid.userId);
       const missed = await missedByRules();
-      refused = await say(at, 'a secret');
+      refused = await sendText(at, 'a secret');
       return (await missedByRules()) === missed;
     };
     await waitFor(isInTime, 'the rules to answer in time', { timeoutMs: 90_000 });
     assert.deepEqual([refused['reason'], refused['message']], ['MESSAGE_REFUSED', 'Not here']);
-    await say(at, 'the weather');
+    await sendText(at, 'the weather');
     assert.deepEqual([...(await textsIn(at)).keys()], ['the weather']);
     rules.answer = () => [200, ''];
   });

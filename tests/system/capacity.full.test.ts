@@ -33,14 +33,14 @@ describe('parley capacity', function () {
       PARLEY_POSTGRES_URL: `postgresql://parley@localhost/parley?host=${folder}`,
     };
     const child = spawn(process.execPath, [PARLEY, 'capacity', ...flags.split(' ')], { env });
-    let [out, said] = ['', ''];
+    let [out, stderr] = ['', ''];
     child.stdout.on('data', (bytes: Buffer) => (out += bytes.toString()));
     child.stderr.on('data', (bytes: Buffer) => {
-      said += bytes.toString();
-      if (interruptAt?.test(said) === true && !child.killed) child.kill('SIGINT');
+      stderr += bytes.toString();
+      if (interruptAt?.test(stderr) === true && !child.killed) child.kill('SIGINT');
     });
     await once(child, 'close');
-    return { status: child.exitCode, out, said };
+    return { status: child.exitCode, out, said: stderr };
   }
 
   function leftNothing(): void {
@@ -49,9 +49,9 @@ describe('parley capacity', function () {
   }
 
   it('measures with its own server next to the data directory, and leaves nothing behind', async () => {
-    const { status, out, said } = await capacity('--json');
-    assert.equal(status, 0, said);
-    assert.ok(said.includes(`a temporary server in ${folder}.`), said);
+    const { status, out, said: stderr } = await capacity('--json');
+    assert.equal(status, 0, stderr);
+    assert.ok(stderr.includes(`a temporary server in ${folder}.`), stderr);
     const { users, limits, tried } = JSON.parse(out) as MachineCapacity;
     assert.ok(tried.some((one) => one.messagesPerSecond > 0 && one.cores > 0 && one.p99Ms > 0));
     assert.equal(users, Math.min(...limits.map((one) => one.users)));
@@ -59,9 +59,9 @@ describe('parley capacity', function () {
   });
 
   it('leaves nothing behind after Ctrl-C', async () => {
-    const { status, said } = await capacity('--no-search', /Measuring/);
+    const { status, said: stderr } = await capacity('--no-search', /Measuring/);
     assert.equal(status, 1);
-    assert.match(said, /the measurement was interrupted/);
+    assert.match(stderr, /the measurement was interrupted/);
     leftNothing();
   });
 
@@ -85,8 +85,8 @@ describe('parley capacity', function () {
       [`--save-costs ${folder}/data.env`, 1, /not a regular file/],
     ] as const;
     for (const [flags, wanted, cause] of refused) {
-      const { status, said } = await capacity(flags);
-      assert.match(said, cause);
+      const { status, said: stderr } = await capacity(flags);
+      assert.match(stderr, cause);
       assert.equal(status, wanted, flags);
     }
     leftNothing();

@@ -55,7 +55,7 @@ describe('npm run conformance', function () {
 
   it('runs every case, and all of them pass on every transport', async () => {
     const { code, report } = await runConformance(['--url', wide?.url ?? '']);
-    assert.deepEqual(failuresIn(report), []);
+    assert.deepEqual(listFailures(report), []);
     assert.equal(code, 0);
     assert.equal(report.carriers.length, TRANSPORTS);
     const listed = [...readFileSync(CASES, 'utf8').matchAll(/^(\d+) (.+)$/gm)];
@@ -77,14 +77,14 @@ describe('npm run conformance', function () {
   it('passes without editing and profiles, skipping their cases', async () => {
     const cases = IS_SOAK ? [] : ['--cases', ...[...OFF_CASES, SWITCHED_CASE].map(String)];
     const { code, report } = await runConformance(['--url', bare?.url ?? '', ...cases]);
-    assert.deepEqual(failuresIn(report), []);
+    assert.deepEqual(listFailures(report), []);
     assert.equal(code, 0);
-    const verdictsOf = (number: number): string[] => {
+    const getVerdicts = (number: number): string[] => {
       const found = report.cases.find((one) => one.number === number);
       return [...new Set(Object.values(found?.verdicts ?? {}).map(({ is }) => is))];
     };
-    for (const number of OFF_CASES) assert.deepEqual(verdictsOf(number), ['later'], `${number}`);
-    assert.deepEqual(verdictsOf(SWITCHED_CASE), ['passed']);
+    for (const number of OFF_CASES) assert.deepEqual(getVerdicts(number), ['later'], `${number}`);
+    assert.deepEqual(getVerdicts(SWITCHED_CASE), ['passed']);
   });
 
   it('checks tokens, groups and rates on a server with low limits', async () => {
@@ -94,7 +94,7 @@ describe('npm run conformance', function () {
       '--cases',
       ...NARROW_CASES.map(String),
     ]);
-    assert.deepEqual(failuresIn(report), []);
+    assert.deepEqual(listFailures(report), []);
     assert.equal(code, 0);
     assert.equal(report.counts.needs, 0);
   });
@@ -105,14 +105,14 @@ describe('npm run conformance', function () {
       try {
         // Nodes only discover each other by polling every few seconds.
         for (const { url } of cluster.nodes)
-          await waitFor(async () => (await gatewaysOf(url)).length >= cluster.nodes.length);
+          await waitFor(async () => (await fetchGateways(url)).length >= cluster.nodes.length);
         const { code, report } = await runConformance([
           '--url',
           cluster.url,
           '--cases',
           ...CLUSTER_CASES.map(String),
         ]);
-        assert.deepEqual(failuresIn(report), []);
+        assert.deepEqual(listFailures(report), []);
         assert.equal(code, 0);
         assert.equal(report.counts.needs, 0);
       } finally {
@@ -121,19 +121,19 @@ describe('npm run conformance', function () {
     });
 
   it('explains why a server cannot be checked', async () => {
-    const nobody = createServer().listen(0, '127.0.0.1');
-    await once(nobody, 'listening');
-    const { port } = nobody.address() as AddressInfo;
-    nobody.close();
+    const placeholder = createServer().listen(0, '127.0.0.1');
+    await once(placeholder, 'listening');
+    const { port } = placeholder.address() as AddressInfo;
+    placeholder.close();
     const child = spawn(process.execPath, [PROGRAM, '--url', `http://127.0.0.1:${port}`]);
     const exited = once(child, 'exit') as Promise<[number]>;
-    const [said, [code]] = await Promise.all([text(child.stderr), exited]);
-    assert.match(said, /^Cannot test the server: .*ECONNREFUSED/);
+    const [output, [code]] = await Promise.all([text(child.stderr), exited]);
+    assert.match(output, /^Cannot test the server: .*ECONNREFUSED/);
     assert.equal(code, 1);
   });
 });
 
-async function gatewaysOf(url: string): Promise<readonly unknown[]> {
+async function fetchGateways(url: string): Promise<readonly unknown[]> {
   return (await (await fetch(`${url}/v1/gateways`)).json()) as readonly unknown[];
 }
 
@@ -141,16 +141,16 @@ async function runConformance(
   flags: readonly string[],
 ): Promise<{ readonly code: unknown; readonly report: Report }> {
   const child = spawn(process.execPath, [PROGRAM, '--json', ...flags]);
-  const [said, problem, [code]] = await Promise.all([
+  const [output, problem, [code]] = await Promise.all([
     text(child.stdout),
     text(child.stderr),
     once(child, 'exit') as Promise<unknown[]>,
   ]);
-  assert.notEqual(said, '', problem);
-  return { code, report: JSON.parse(said) as Report };
+  assert.notEqual(output, '', problem);
+  return { code, report: JSON.parse(output) as Report };
 }
 
-function failuresIn({ cases }: Report): string[] {
+function listFailures({ cases }: Report): string[] {
   return cases.flatMap(({ number, verdicts }) =>
     Object.entries(verdicts)
       .filter(([, { is }]) => is === 'failed')

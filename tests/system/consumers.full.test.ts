@@ -37,7 +37,7 @@ describe('workers that share shards', () => {
     return positions;
   }
 
-  const shardsOf = async (positions: SharedPositions): Promise<readonly number[]> =>
+  const acquireShards = async (positions: SharedPositions): Promise<readonly number[]> =>
     (await positions.acquire()).map((each) => (typeof each === 'number' ? each : each.shard));
   /** Ages all leases by the given time. */
   const pass = (ms: number): Promise<unknown> =>
@@ -51,11 +51,11 @@ describe('workers that share shards', () => {
 
   it('hold all shards when alone and half each when there are two, without overlap', async () => {
     const one = await worker('one');
-    assert.equal((await shardsOf(one)).length, SHARDS);
+    assert.equal((await acquireShards(one)).length, SHARDS);
     const two = await worker('two');
-    assert.deepEqual(await shardsOf(two), []);
-    const left = await shardsOf(one);
-    const taken = await shardsOf(two);
+    assert.deepEqual(await acquireShards(two), []);
+    const left = await acquireShards(one);
+    const taken = await acquireShards(two);
     assert.equal(left.length, SHARDS / 2);
     assert.equal(new Set([...left, ...taken]).size, SHARDS);
   });
@@ -76,7 +76,7 @@ describe('workers that share shards', () => {
     for (const each of [one, two]) await each.acquire();
     await one.save([at(3, 77)]);
     await pass(6000);
-    const before = (await shardsOf(two)).length;
+    const before = (await acquireShards(two)).length;
     // The database's clock also keeps running, so a slow machine may use up the last second of the lease.
     const passedMs = 6000 + performance.now() - renewedMs;
     assert.ok(before < SHARDS || passedMs >= 7000, 'not while it may live');
@@ -91,17 +91,19 @@ describe('workers that share shards', () => {
     const database = new StallingDatabase({ target, poolMax: 1 });
     const [one, two] = [await worker('one', false, database), await worker('two')];
     await one.acquire();
-    const stands = database.stallBeforeCommit();
+    const stalled = database.stallBeforeCommit();
     const late = assert.rejects(one.save([at(3, 77)]), { reason: 'BACKEND_UNAVAILABLE' });
-    const goOn = await stands;
-    await waitFor(async () => (await shardsOf(two)).length === SHARDS, 'all shards').finally(goOn);
+    const goOn = await stalled;
+    await waitFor(async () => (await acquireShards(two)).length === SHARDS, 'all shards').finally(
+      goOn,
+    );
     await late;
     assert.equal((await two.acquire())[3], 3);
   });
 
   it('renew all shards with one statement when alone, until anything changes', async () => {
     const one = await worker('one');
-    const all = (await shardsOf(one)).map((shard) => at(shard, 7));
+    const all = (await acquireShards(one)).map((shard) => at(shard, 7));
     await one.save(all);
     for (let round = 0; round < 3; round++) {
       await pass(2500);
@@ -115,7 +117,7 @@ describe('workers that share shards', () => {
     assert.ok(!(await one.renewIfSettled()), 'its leases ran out');
     await one.acquire();
     assert.ok(await one.renewIfSettled());
-    assert.deepEqual(await shardsOf(await worker('two')), []);
+    assert.deepEqual(await acquireShards(await worker('two')), []);
     assert.ok(!(await one.renewIfSettled()), 'another one waits for its part');
   });
 
@@ -139,15 +141,15 @@ describe('workers that share shards', () => {
     const [one, two] = [await worker('one'), await worker('two')];
     await one.acquire();
     await one.release();
-    assert.equal((await shardsOf(two)).length, SHARDS);
+    assert.equal((await acquireShards(two)).length, SHARDS);
   });
 
   it('stay idle as helpers while a dedicated worker is available', async () => {
     const helper = await worker('helper', true);
-    assert.equal((await shardsOf(helper)).length, SHARDS);
+    assert.equal((await acquireShards(helper)).length, SHARDS);
     const own = await worker('own');
     await own.acquire();
-    assert.deepEqual(await shardsOf(helper), []);
-    assert.equal((await shardsOf(own)).length, SHARDS);
+    assert.deepEqual(await acquireShards(helper), []);
+    assert.equal((await acquireShards(own)).length, SHARDS);
   });
 });

@@ -21,22 +21,22 @@ describe('contacts', () => {
 
   it('apply a block once the log has it, and resend a block that the log missed', async () => {
     const { identity, clock } = fixture.node;
-    const told: string[] = [];
-    let isAway = true;
+    const notified: string[] = [];
+    let isUnavailable = true;
     fixture.bench.propagateContact = ({ state }: ContactChange) => {
-      told.push(state);
-      return isAway
+      notified.push(state);
+      return isUnavailable
         ? Promise.reject(new ParleyError('SHARD_UNAVAILABLE', 'nobody leads'))
         : Promise.resolve();
     };
     await assertRejected(identity.setContact(ann, bob.userId, 'blocked'), 'SHARD_UNAVAILABLE');
-    isAway = false;
+    isUnavailable = false;
     await identity.reconcileContacts();
-    assert.deepEqual(told, ['blocked'], 'a call may still be in progress');
+    assert.deepEqual(notified, ['blocked'], 'a call may still be in progress');
     await clock.advance(61_000);
     await identity.reconcileContacts();
     await identity.reconcileContacts();
-    assert.deepEqual(told, ['blocked', 'blocked']);
+    assert.deepEqual(notified, ['blocked', 'blocked']);
   });
 
   it('are fully covered by pagination, and a returning device gets only the changes', async () => {
@@ -60,9 +60,9 @@ describe('contacts', () => {
     ]);
     assert.deepEqual([first.syncToken, second.nextPageToken, second.whole], ['', '', true]);
     await set(cid.userId, 'none');
-    const news = await list(second.syncToken, '', 0);
+    const changes = await list(second.syncToken, '', 0);
     assert.deepEqual(
-      [news.whole, news.contacts.map(({ userId, state }) => [userId, state])],
+      [changes.whole, changes.contacts.map(({ userId, state }) => [userId, state])],
       [false, [[cid.userId, 'none']]],
     );
     assert.deepEqual(

@@ -28,7 +28,7 @@ describe("starting a second container on a server's data", () => {
   it("finds the store locked until the first server's PostgreSQL has exited", async () => {
     await server.start();
     const ana = await createUser(server.url, 'ana');
-    const checkpointer = checkpointerOf(server.readPostmasterPid() ?? assert.fail());
+    const checkpointer = findCheckpointer(server.readPostmasterPid() ?? assert.fail());
     process.kill(checkpointer, 'SIGSTOP');
     const ended = server.stop();
     try {
@@ -98,7 +98,7 @@ describe("starting a second container on a server's data", () => {
  * Returns the checkpointer's pid. The checkpointer writes the final checkpoint on shutdown, so PostgreSQL cannot exit
  * while the checkpointer is stopped.
  */
-function checkpointerOf(postmaster: number): number {
+function findCheckpointer(postmaster: number): number {
   const isIt = (pid: number): boolean =>
     readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('checkpointer');
   return getProcessTree(postmaster).find(isIt) ?? assert.fail('no checkpointer');

@@ -59,16 +59,16 @@ describe('accounts copied to another PostgreSQL', () => {
     const put = async (path: string, body: object): Promise<number> => {
       const headers = { authorization, 'content-type': 'application/json' };
       const method = path === 'keys' ? 'POST' : 'PUT';
-      const asked = { method, headers, body: JSON.stringify(body) };
-      return (await fetch(`${server.url}/v1/${path}`, asked)).status;
+      const init = { method, headers, body: JSON.stringify(body) };
+      return (await fetch(`${server.url}/v1/${path}`, init)).status;
     };
     const accountKey = Buffer.alloc(32, 7).toString('base64');
     assert.equal(await put('keys', { accountKey, packages: ['AAEC'] }), 200);
     const entry = { name: `device/${tokens.deviceId}`, sealed: 'AAED' };
     assert.equal(await put('keys/vault', entry), 200);
-    const [status, said] = copy({ PARLEY_POSTGRES_URL: url });
+    const [status, output] = copy({ PARLEY_POSTGRES_URL: url });
     assert.equal(status, 1, 'a running server keeps its accounts');
-    assert.match(said, /in use by process/);
+    assert.match(output, /in use by process/);
 
     await server.stop();
     assert.match(copy({})[1], /set PARLEY_POSTGRES_URL/);

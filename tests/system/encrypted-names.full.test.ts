@@ -16,7 +16,7 @@ const SECRETS = ['marisol', 'quetzal', 'fjordtelefon', 'vandaag vrij'];
 describe('names in PostgreSQL', () => {
   const fixture = useFreshIdentity();
 
-  interface House {
+  interface Deployment {
     readonly identity: Identity;
     readonly stores: PgStores;
     readonly sql: (text: string) => Promise<Record<string, unknown>[]>;
@@ -24,10 +24,10 @@ describe('names in PostgreSQL', () => {
     readonly found: () => Promise<string[]>;
   }
 
-  async function house(): Promise<House> {
+  async function createDeployment(): Promise<Deployment> {
     const target = await fixture.bench.createDatabase();
     const { identity, stores } = await fixture.bench.createNode(target);
-    const sql: House['sql'] = (text) => fixture.bench.query(target, text);
+    const sql: Deployment['sql'] = (text) => fixture.bench.query(target, text);
     const found = async (): Promise<string[]> => {
       await sql('checkpoint');
       const tables = ['users', 'user_words', 'devices', 'contacts', 'reports'];
@@ -46,7 +46,7 @@ describe('names in PostgreSQL', () => {
     return { identity, stores, sql, found };
   }
 
-  async function people({ identity }: House): Promise<{ ann: Caller; bob: Caller }> {
+  async function users({ identity }: Deployment): Promise<{ ann: Caller; bob: Caller }> {
     const [ann, bob] = await Promise.all(
       [
         { username: 'marisol', displayName: 'Marisol Quetzal' },
@@ -63,7 +63,7 @@ describe('names in PostgreSQL', () => {
   }
 
   /** Runs the checks that must pass whether or not the names are encrypted. */
-  async function isWhole({ identity }: House, ann: Caller, bob: Caller): Promise<void> {
+  async function isWhole({ identity }: Deployment, ann: Caller, bob: Caller): Promise<void> {
     const find = async (query: string): Promise<string[]> =>
       (await identity.searchUsers(bob, { query })).map(({ username }) => username);
     for (const query of ['m', 'mari', 'marisol', 'Quetz', 'quetzal marisol'])
@@ -87,9 +87,9 @@ describe('names in PostgreSQL', () => {
   }
 
   it('are unreadable for a new account, but still fully searchable', async () => {
-    const fresh = await house();
+    const fresh = await createDeployment();
     await fresh.stores.beginNameEncryption();
-    const { ann, bob } = await people(fresh);
+    const { ann, bob } = await users(fresh);
     await fresh.identity.setContact(bob, ann.userId, 'friend');
     await isWhole(fresh, ann, bob);
     assert.deepEqual(await fresh.found(), []);
@@ -102,8 +102,8 @@ describe('names in PostgreSQL', () => {
   });
 
   it('are encrypted in the background for existing accounts, with no effect on users', async () => {
-    const old = await house();
-    const { ann, bob } = await people(old);
+    const old = await createDeployment();
+    const { ann, bob } = await users(old);
     await isWhole(old, ann, bob);
     assert.deepEqual(await old.found(), SECRETS);
     await old.stores.beginNameEncryption();
@@ -131,7 +131,7 @@ describe('names in PostgreSQL', () => {
   });
 
   it('do not use up an invite when they are already taken, whether encrypted or not', async () => {
-    const { stores, identity } = await house();
+    const { stores, identity } = await createDeployment();
     await identity.signUp({ username: 'early', password: PASSWORD }, CLIENT_ORIGIN);
     await stores.beginNameEncryption();
     const node = await fixture.bench.createNodeOnPool(stores, { signup: 'invite' });
@@ -144,7 +144,7 @@ describe('names in PostgreSQL', () => {
   });
 
   it('are decrypted only for prefix matches when an operator searches many accounts', async () => {
-    const { stores, identity, sql } = await house();
+    const { stores, identity, sql } = await createDeployment();
     const signUp = (username: string, displayName: string): Promise<unknown> =>
       identity.signUp({ username, displayName, password: PASSWORD }, CLIENT_ORIGIN);
     await signUp('early', 'Eva Müller');

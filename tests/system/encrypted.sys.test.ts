@@ -15,27 +15,27 @@ import { MediaClient, createRandomBytes, type Json } from './media-client.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 /** The interface that the client uses to decrypt rows. */
-type SealingPort = ReturnType<EndToEnd['connect']>;
+type EncryptionPort = ReturnType<EndToEnd['connect']>;
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const WELCOME = Buffer.from('0001000300010000', 'hex');
 const SCHEME = { scheme: 'parley.mls', version: 1 };
 
-function commit(mlsEpoch: number, more: Json = {}): Json {
+function createMlsCommit(mlsEpoch: number, more: Json = {}): Json {
   const ciphertext = WELCOME.toString('base64');
   return { sealed: { ...SCHEME, kind: 'commit', mlsEpoch, ciphertext, ...more } };
 }
 
-function noise(mlsEpoch: number, more: Json = {}): Json {
+function createRandomCiphertext(mlsEpoch: number, more: Json = {}): Json {
   const ciphertext = createRandomBytes(300).toString('base64');
   return { sealed: { ...SCHEME, kind: 'app', mlsEpoch, ciphertext, countable: true, ...more } };
 }
 
 /** An SDK client in Node, which does not persist anything across restarts. */
-class Program {
+class SdkClient {
   readonly e2ee = endToEnd();
   /** The text of each incoming message that this client was notified about. */
-  readonly heard: string[] = [];
+  readonly received: string[] = [];
   client!: Client;
 
   async start(
@@ -47,27 +47,27 @@ class Program {
     const credential = typeof token === 'string' ? botCredential({ url, token }) : token;
     const transports = [await nodeWebSocket()];
     this.client = createClient({ url, credential, store: memoryStore(), transports, e2ee });
-    this.client.on('message', ({ row }) => this.heard.push(row.content?.text?.body ?? ''));
+    this.client.on('message', ({ row }) => this.received.push(row.content?.text?.body ?? ''));
     await this.client.start();
     await waitFor(() => e2ee.state.get().phase === phase, `the keys are ${phase}`);
   }
 
   waitForText(text: string): Promise<boolean> {
-    return waitFor(() => this.heard.includes(text), `"${text}" is heard`);
+    return waitFor(() => this.received.includes(text), `"${text}" is heard`);
   }
 
   /** Tries to decrypt messages supplied by someone else, using this client's keys. */
   async opens(id: string, messages: readonly Json[]): Promise<readonly string[]> {
     const rows = messages.map((one) => ({ ...one, ...(one['content'] as Json) }));
     const sealed = rows.filter((row) => 'sealed' in row) as unknown as Parameters<
-      SealingPort['open']
+      EncryptionPort['open']
     >[1];
-    const bodies = await (this.e2ee as unknown as SealingPort).open(id, sealed);
+    const bodies = await (this.e2ee as unknown as EncryptionPort).open(id, sealed);
     return bodies.flatMap((body) => body?.message?.text?.body ?? []);
   }
 }
 
-async function write(chat: Conversation, body: string): Promise<void> {
+async function sendText(chat: Conversation, body: string): Promise<void> {
   await chat.send({ text: { body } }).accepted;
 }
 
@@ -85,27 +85,27 @@ describe('encrypted conversations', () => {
     const keys = { accountKey: createRandomBytes(32).toString('base64'), lastPackage: 'AAAA' };
     for (const each of [ana, bob, cyd]) await each.requestOk('POST /v1/keys', keys);
   });
-  const programs = [new Program(), new Program(), new Program()] as const;
-  const extras: Program[] = [];
+  const programs = [new SdkClient(), new SdkClient(), new SdkClient()] as const;
+  const extras: SdkClient[] = [];
   after(async () => {
     for (const { client } of [...programs, ...extras]) await (client as Client | undefined)?.stop();
     await server.remove();
   });
 
-  const say = (who: MediaClient, to: string, body: Json): Promise<Json> =>
+  const postMessage = (who: MediaClient, to: string, body: Json): Promise<Json> =>
     who.requestOk(`POST /v1/conversations/${to}/messages`, { body });
   const rejection = async (who: MediaClient, line: string, body?: unknown): Promise<string> => {
-    const { status, body: said } = await who.request(line, body);
-    return `${status} ${String(said['reason'])}`;
+    const { status, body: responseBody } = await who.request(line, body);
+    return `${status} ${String(responseBody['reason'])}`;
   };
   const founded = async (who: MediaClient, with_: MediaClient): Promise<string> => {
-    const made = await say(who, `direct:${with_.userId}`, commit(0));
+    const made = await postMessage(who, `direct:${with_.userId}`, createMlsCommit(0));
     return String(made['conversationId']);
   };
 
   it('start with a commit that provides new secrets, and are excluded from search', async () => {
     const line = `POST /v1/conversations/direct:${bob.userId}/messages`;
-    const empty = { body: commit(0, { ciphertext: 'AAAA' }) };
+    const empty = { body: createMlsCommit(0, { ciphertext: 'AAAA' }) };
     assert.equal(await rejection(ana, line, empty), '400 BAD_FIELD');
     const id = await founded(ana, bob);
     // A commit for a hundred members is about this large.
@@ -114,12 +114,14 @@ describe('encrypted conversations', () => {
       Buffer.from([0x80, 0x01, 0x86, 0xa0]),
       createRandomBytes(100_000),
     ]);
-    await say(bob, id, commit(1, { ciphertext: large.toString('base64') }));
-    await say(bob, id, noise(2));
+    await postMessage(bob, id, createMlsCommit(1, { ciphertext: large.toString('base64') }));
+    await postMessage(bob, id, createRandomCiphertext(2));
     const { conversations } = await ana.requestOk('GET /v1/conversations');
     const listed = (conversations as Json[]).find((one) => one['conversationId'] === id);
-    const told = ['encryption', 'mlsEpoch', 'mlsCommit', 'messageCount'].map((at) => listed?.[at]);
-    assert.deepEqual(told, ['mls', 2, 2, 1]);
+    const fields = ['encryption', 'mlsEpoch', 'mlsCommit', 'messageCount'].map(
+      (at) => listed?.[at],
+    );
+    assert.deepEqual(fields, ['mls', 2, 2, 1]);
     const search = `GET /v1/search/messages?query=hello&conversationId=${id}`;
     assert.equal(await rejection(ana, search), '400 ENCRYPTED_NO_SEARCH');
   });
@@ -134,7 +136,7 @@ describe('encrypted conversations', () => {
     });
     const id = String(made['conversationId']);
     const plaintext = { message: { text: { body: 'before' } } };
-    await say(bob, id, plaintext);
+    await postMessage(bob, id, plaintext);
     const line = `PATCH /v1/conversations/${id}`;
     const enable = { conversation: { encryption: 'mls' }, updateMask: ['encryption'] };
     assert.match(await rejection(bob, line, enable), /ROLE_REQUIRED/);
@@ -160,7 +162,11 @@ describe('encrypted conversations', () => {
     const mediaId = await bob.upload(createRandomBytes(1000), { encrypted: true });
     const file = `GET /v1/media/${mediaId}`;
     assert.equal(await rejection(cyd, file), '404 MEDIA_UNKNOWN');
-    const { sequence } = await say(bob, id, noise(1, { mediaIds: [mediaId] }));
+    const { sequence } = await postMessage(
+      bob,
+      id,
+      createRandomCiphertext(1, { mediaIds: [mediaId] }),
+    );
     await cyd.requestOk(file);
     await bob.requestOk(`DELETE /v1/conversations/${id}/messages/${String(sequence)}`);
     assert.equal(await rejection(cyd, file), '404 MEDIA_UNKNOWN');
@@ -168,7 +174,11 @@ describe('encrypted conversations', () => {
 
   it('remove expired messages', async () => {
     const id = await founded(ana, cyd);
-    const { sequence, timeMs } = await say(ana, id, noise(1, { expireAfterMs: 1000 }));
+    const { sequence, timeMs } = await postMessage(
+      ana,
+      id,
+      createRandomCiphertext(1, { expireAfterMs: 1000 }),
+    );
     const isDeleted = async (): Promise<boolean> => {
       const { messages } = await cyd.requestOk(`GET /v1/conversations/${id}/messages`);
       const found = (messages as Json[]).find((one) => one['sequence'] === sequence);
@@ -180,7 +190,11 @@ describe('encrypted conversations', () => {
 
   it('mark a deleted edit as a control row, so that clients show no placeholder', async () => {
     const id = await founded(ana, ana);
-    const { sequence } = await say(ana, id, noise(1, { countable: false }));
+    const { sequence } = await postMessage(
+      ana,
+      id,
+      createRandomCiphertext(1, { countable: false }),
+    );
     await ana.requestOk(`DELETE /v1/conversations/${id}/messages/${String(sequence)}`);
     const { messages } = await ana.requestOk(`GET /v1/conversations/${id}/messages`);
     const found = (messages as Json[]).find((one) => one['sequence'] === sequence);
@@ -192,10 +206,10 @@ describe('encrypted conversations', () => {
   it('lose their other devices and get new keys after a password change or reset', async () => {
     const account = { username: 'frida', password: 'correct horse battery' };
     await MediaClient.signUp(server, account.username);
-    const signIn = async (phase: 'ready' | 'locked'): Promise<[Program, Auth]> => {
+    const signIn = async (phase: 'ready' | 'locked'): Promise<[SdkClient, Auth]> => {
       const auth = createAuth({ url: server.url });
       await auth.logIn(account);
-      const program = new Program();
+      const program = new SdkClient();
       await program.start(server.url, (why) => auth.credential(why), phase);
       extras.push(program);
       return [program, auth];
@@ -211,7 +225,7 @@ describe('encrypted conversations', () => {
     await auth.changePassword({ oldPassword: account.password, newPassword });
     // Without `removeOtherDevices`, a device only sees the server's request the next time it connects. Rotating the
     // keys invalidates the recovery code.
-    (laptop.e2ee as unknown as SealingPort).onOnline();
+    (laptop.e2ee as unknown as EncryptionPort).onOnline();
     await waitFor(() => !laptop.e2ee.state.get().hasRecovery, 'the keys are rotated');
     assert.equal((await laptop.e2ee.keyHolders()).length, 1);
 
@@ -256,19 +270,19 @@ describe('encrypted conversations', () => {
     const { userId } = await botCredential({ url: server.url, token })();
     const { accessToken, userId: eveId } = await createUser(server.url, 'eve');
     const [eve, first, bot] = programs;
-    const eveAsks = new MediaClient(server, accessToken, eveId);
+    const eveClient = new MediaClient(server, accessToken, eveId);
     await eve.start(server.url, accessToken, 'ready');
     const group = eve.client.encrypted?.createGroup({ name: 'crew', members: [] }) ?? assert.fail();
     const { id } = group;
-    await write(group, 'before');
+    await sendText(group, 'before');
     await assert.rejects(group.members.add([userId]), { reason: 'ENCRYPTION_MISMATCH' });
 
     await first.start(server.url, token, 'ready');
     const code = await first.e2ee.newRecoveryCode();
     await group.members.add([userId]);
-    await write(group, 'ping');
+    await sendText(group, 'ping');
     await first.waitForText('ping');
-    await write(first.client.conversation(id), 'pong');
+    await sendText(first.client.conversation(id), 'pong');
     await eve.waitForText('pong');
     await group.members.load();
     assert.ok(group.members.get().items.some((member) => member.userId === userId));
@@ -276,22 +290,22 @@ describe('encrypted conversations', () => {
     await assert.rejects(group.bots.run(userId, '/secret'), /this cannot be encrypted/);
     const run = { userId, text: '/secret', requestId: crypto.randomUUID() };
     const line = `POST /v1/conversations/${id}:run`;
-    assert.equal(await rejection(eveAsks, line, run), '400 ENCRYPTION_MISMATCH');
+    assert.equal(await rejection(eveClient, line, run), '400 ENCRYPTION_MISMATCH');
     const direct = eve.client.direct(userId);
-    await write(direct, 'alone');
+    await sendText(direct, 'alone');
     await first.waitForText('alone');
     assert.equal(direct.info.get().encrypted, false);
 
     await first.client.stop();
     await bot.start(server.url, token, 'locked');
     await bot.e2ee.recover(code);
-    await write(group, 'again');
+    await sendText(group, 'again');
     await bot.waitForText('again');
 
     await group.members.remove(userId);
-    await write(group, 'behind');
-    const { messages } = await eveAsks.requestOk(`GET /v1/conversations/${id}/messages`);
-    const opened = async (who: Program): Promise<readonly string[]> =>
+    await sendText(group, 'behind');
+    const { messages } = await eveClient.requestOk(`GET /v1/conversations/${id}/messages`);
+    const opened = async (who: SdkClient): Promise<readonly string[]> =>
       (await who.opens(id, messages as Json[])).toSorted();
     assert.deepEqual(await opened(eve), ['again', 'before', 'behind', 'ping', 'pong']);
     assert.deepEqual(await opened(bot), ['again', 'ping', 'pong']);
@@ -305,10 +319,10 @@ describe('encrypted conversations', () => {
     const { conversationId, mlsEpoch } = await ana.requestOk(create, group);
     const id = String(conversationId);
     assert.equal(mlsEpoch, 1);
-    await say(bob, id, commit(1));
-    await say(ana, id, noise(2));
+    await postMessage(bob, id, createMlsCommit(1));
+    await postMessage(ana, id, createRandomCiphertext(2));
     await ana.requestOk(`POST /v1/conversations/${id}/members`, { userIds: [cyd.userId] });
-    const late = { body: noise(2) };
+    const late = { body: createRandomCiphertext(2) };
     const line = `POST /v1/conversations/${id}/messages`;
     assert.equal(await rejection(ana, line, late), '409 STALE_MLS_EPOCH');
     const patch = { conversation: { name: 'crew' } };

@@ -22,7 +22,7 @@ import type { ServerUnderTest } from './server-under-test.ts';
 export type ReceivedEvent = Pick<Event, 'eventId' | 'type' | 'key' | 'data'>;
 
 /** An additional service that receives the events. */
-export interface Follower {
+export interface ExtraConsumer {
   readonly name: string;
   /** Whether the service has received an event since the server last started. */
   isConsuming(): Promise<boolean>;
@@ -53,7 +53,7 @@ const TOPIC = 'message-events';
 
 export class KillsUnderLoad {
   readonly #server: ServerUnderTest;
-  readonly #other: Follower | undefined;
+  readonly #other: ExtraConsumer | undefined;
   readonly #seen = {
     REST: [] as ReceivedEvent[],
     gRPC: [] as ReceivedEvent[],
@@ -66,7 +66,7 @@ export class KillsUnderLoad {
   #isWriting = true;
 
   /** The server must be running with KILL_TEST_SETTINGS. */
-  constructor(server: ServerUnderTest, other?: Follower) {
+  constructor(server: ServerUnderTest, other?: ExtraConsumer) {
     this.#server = server;
     this.#other = other;
   }
@@ -75,13 +75,13 @@ export class KillsUnderLoad {
   async run(): Promise<number> {
     const { url } = this.#server;
     this.#token = await createServiceToken(this.#server, 'events:read');
-    const people = await Promise.all(
+    const users = await Promise.all(
       Array.from({ length: PAIRS * 2 }, (_, i) => new RestUser(url, `writer${i}`).signUp()),
     );
     const receiver = await this.#receive();
     const following = [this.#read('archive', this.#seen.REST), this.#stream()];
     try {
-      const writing = people.slice(0, PAIRS).map((one, i) => this.#write(one, people[i + PAIRS]));
+      const writing = users.slice(0, PAIRS).map((one, i) => this.#write(one, users[i + PAIRS]));
       for (let kill = 0; kill < KILLS; kill++) await this.#kill(kill);
       await this.#atWork();
       this.#isWriting = false;
@@ -110,10 +110,10 @@ export class KillsUnderLoad {
   /** Waits until every consumer is active, so that a kill interrupts all of them. */
   async #atWork(): Promise<void> {
     const before = Object.entries(this.#seen).map(
-      ([name, told]) => [name, told, told.length] as const,
+      ([name, received]) => [name, received, received.length] as const,
     );
-    for (const [name, told, count] of before)
-      await waitFor(() => told.length > count, `events for ${name}`, { timeoutMs: WAIT_MS });
+    for (const [name, received, count] of before)
+      await waitFor(() => received.length > count, `events for ${name}`, { timeoutMs: WAIT_MS });
     const other = this.#other;
     if (other !== undefined)
       await waitFor(() => other.isConsuming(), `events for ${other.name}`, { timeoutMs: WAIT_MS });
@@ -121,9 +121,9 @@ export class KillsUnderLoad {
 
   async #checkHistories(late: readonly ReceivedEvent[]): Promise<void> {
     const followers = Object.entries({ 'a late reader': late, ...this.#seen }).map(
-      ([name, told]): Pick<Follower, 'name' | 'listEvents'> => ({
+      ([name, received]): Pick<ExtraConsumer, 'name' | 'listEvents'> => ({
         name,
-        listEvents: async () => told,
+        listEvents: async () => received,
       }),
     );
     let first: ReadonlyMap<string, readonly ReceivedEvent[]> | undefined;
@@ -138,8 +138,8 @@ export class KillsUnderLoad {
       };
       await waitFor(hasAll, `the last events for ${follower.name}`, { timeoutMs: WAIT_MS });
       for (const [key, ids] of this.#acknowledged) {
-        const told = history.get(key)?.map(({ data }) => data['messageId']);
-        assert.deepEqual(told, ids, `${follower.name}: each message in order, under one id`);
+        const received = history.get(key)?.map(({ data }) => data['messageId']);
+        assert.deepEqual(received, ids, `${follower.name}: each message in order, under one id`);
       }
       first ??= history;
       assert.deepEqual(history, first, `${follower.name} has seen what a late reader sees`);
@@ -175,13 +175,13 @@ export class KillsUnderLoad {
   }
 
   /** Commits after each page. */
-  async #read(group: string, told: ReceivedEvent[]): Promise<void> {
+  async #read(group: string, received: ReceivedEvent[]): Promise<void> {
     const reader = new TopicReader(this.#server.url, this.#token, group);
     for (;;) {
-      const asked = { waitMs: '1000', from: 'earliest' };
-      const page = await this.#answered(() => reader.read(TOPIC, asked));
+      const query = { waitMs: '1000', from: 'earliest' };
+      const page = await this.#answered(() => reader.read(TOPIC, query));
       if (page === undefined) return;
-      told.push(...(page.events ?? []));
+      received.push(...(page.events ?? []));
       await this.#answered(async () => ({ status: await reader.commit(TOPIC, page.position) }));
     }
   }
@@ -190,11 +190,11 @@ export class KillsUnderLoad {
   async #stream(): Promise<void> {
     const topics = createClient(TopicsService, createGrpcTransport({ baseUrl: this.#server.url }));
     const call = { headers: { authorization: `Bearer ${this.#token}` }, signal: this.#end.signal };
-    const asked = { topic: TOPIC, group: 'stream' };
+    const query = { topic: TOPIC, group: 'stream' };
     await this.#answered(async () => {
-      for await (const page of topics.subscribe({ ...asked, from: 'earliest' }, call)) {
+      for await (const page of topics.subscribe({ ...query, from: 'earliest' }, call)) {
         this.#seen.gRPC.push(...page.events);
-        await topics.commit({ ...asked, position: page.position }, call);
+        await topics.commit({ ...query, position: page.position }, call);
       }
       return undefined;
     });
@@ -220,9 +220,9 @@ export class KillsUnderLoad {
   }
 
   /** Retries until there is a response, because the server may be down. Returns undefined if the run is over. */
-  async #answered<T extends object>(ask: () => Promise<T | undefined>): Promise<T | undefined> {
+  async #answered<T extends object>(request: () => Promise<T | undefined>): Promise<T | undefined> {
     while (!this.#end.signal.aborted) {
-      const answer = await ask().catch(() => undefined);
+      const answer = await request().catch(() => undefined);
       if (answer !== undefined && !('reason' in answer)) return answer;
       await deliberatePause(AGAIN_MS, 'the retry interval of the simulated client');
     }

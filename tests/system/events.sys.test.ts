@@ -14,7 +14,7 @@ import { ServerUnderTest } from './server-under-test.ts';
 describe('topics for other services', () => {
   const server = new ServerUnderTest({ env: { PARLEY_REQUEST_RATE: '1000000' } });
   let token = '';
-  let people = 0;
+  let users = 0;
 
   before(async () => {
     await server.start();
@@ -22,14 +22,14 @@ describe('topics for other services', () => {
   });
   after(() => server.remove());
 
-  const somebody = (): Promise<RestUser> =>
-    new RestUser(server.url, `somebody${++people}`).signUp();
+  const createUser = (): Promise<RestUser> =>
+    new RestUser(server.url, `somebody${++users}`).signUp();
   const reader = (group: string): TopicReader => new TopicReader(server.url, token, group);
-  const told = (events: readonly Event[], ...fields: readonly string[]): unknown[][] =>
+  const summarize = (events: readonly Event[], ...fields: readonly string[]): unknown[][] =>
     events.map(({ type, data }) => [type, ...fields.map((field) => data[field])]);
 
   it('R170 report sent, changed, delivered and read messages with their text', async () => {
-    const [ana, ben] = [await somebody(), await somebody()];
+    const [ana, ben] = [await createUser(), await createUser()];
     const archive = reader('archive');
     await archive.read('message-events');
     const sent = await ana.sendText(`direct:${ben.userId}`, 'land in sight');
@@ -38,7 +38,7 @@ describe('topics for other services', () => {
     const changed = { clientMessageId: randomUUID(), message: { text: { body: 'land ahoy' } } };
     assert.equal((await ana.request('PATCH', at, changed))['status'], 200);
     const events = await archive.readUntil('message-events', 'message_edited');
-    assert.deepEqual(told(events, 'sequence', 'content'), [
+    assert.deepEqual(summarize(events, 'sequence', 'content'), [
       ['message_sent', '1', 'land in sight'],
       ['message_edited', '1', 'land ahoy'],
     ]);
@@ -51,22 +51,22 @@ describe('topics for other services', () => {
     );
     await ben.request('POST', '/v1/receipts', { delivered: [{ conversationId, sequence: 1 }] });
     const delivered = await archive.readUntil('message-events', 'message_delivered');
-    assert.deepEqual(told(delivered, 'userId', 'sequence'), [
+    assert.deepEqual(summarize(delivered, 'userId', 'sequence'), [
       ['message_delivered', ben.userId, '1'],
     ]);
     await ben.request('POST', '/v1/receipts', { read: [{ conversationId, sequence: 2 }] });
     const read = await archive.readUntil('message-events', 'message_read');
-    assert.deepEqual(told(read, 'userId', 'sequence'), [['message_read', ben.userId, '2']]);
+    assert.deepEqual(summarize(read, 'userId', 'sequence'), [['message_read', ben.userId, '2']]);
     await ana.request('DELETE', at);
     const gone = await archive.readUntil('message-events', 'message_deleted');
-    assert.deepEqual(told(gone, 'userId', 'sequence'), [['message_deleted', ana.userId, '1']]);
+    assert.deepEqual(summarize(gone, 'userId', 'sequence'), [['message_deleted', ana.userId, '1']]);
     const late = await reader('late').read('message-events', { from: 'earliest' });
     const again = late.events?.find(({ eventId }) => eventId === first.eventId);
     assert.deepEqual([again?.data['state'], again?.data['content']], ['deleted', undefined]);
   });
 
   it('R172 R173 R175 report groups, joins, leaves and every conversation change', async () => {
-    const [ana, ben, cem] = [await somebody(), await somebody(), await somebody()];
+    const [ana, ben, cem] = [await createUser(), await createUser(), await createUser()];
     const topics = ['group-events', 'group-member-events', 'conversation-events'];
     const crm = reader('crm');
     for (const topic of topics) await crm.read(topic);
@@ -76,12 +76,15 @@ describe('topics for other services', () => {
     await ana.request('POST', `${at}/members`, { userIds: [cem.userId] });
     await ben.request('DELETE', `${at}/members/${ben.userId}`);
     await ana.request('PATCH', at, { name: 'sailors' });
-    assert.deepEqual(told(await crm.readUntil('group-events', 'group_updated'), 'name', 'userId'), [
-      ['group_created', 'crew', ana.userId],
-      ['group_updated', 'sailors', ana.userId],
-    ]);
+    assert.deepEqual(
+      summarize(await crm.readUntil('group-events', 'group_updated'), 'name', 'userId'),
+      [
+        ['group_created', 'crew', ana.userId],
+        ['group_updated', 'sailors', ana.userId],
+      ],
+    );
     const members = await crm.readUntil('group-member-events', 'member_left_group');
-    assert.deepEqual(told(members, 'userId', 'change', 'role'), [
+    assert.deepEqual(summarize(members, 'userId', 'change', 'role'), [
       ['member_joined_group', ana.userId, 'created', 'owner'],
       ['member_joined_group', ben.userId, 'created', 'member'],
       ['member_joined_group', cem.userId, 'added', 'member'],
@@ -100,7 +103,7 @@ describe('topics for other services', () => {
   });
 
   it('report presence changes (R171) and uploaded and processed files (R174)', async () => {
-    const [ana, ben] = [await somebody(), await somebody()];
+    const [ana, ben] = [await createUser(), await createUser()];
     const watch = reader('watch');
     await watch.read('user-status-updates');
     await watch.read('media-events');
@@ -109,7 +112,7 @@ describe('topics for other services', () => {
     await new Promise((done) => socket.addEventListener('open', done));
     socket.send(JSON.stringify({ id: 1, hello: { token: ben.token } }));
     const here = await watch.readUntil('user-status-updates', 'user_status_changed');
-    assert.deepEqual(told(here, 'userId', 'status'), [
+    assert.deepEqual(summarize(here, 'userId', 'status'), [
       ['user_status_changed', ben.userId, 'online'],
     ]);
     socket.close();
@@ -122,14 +125,14 @@ describe('topics for other services', () => {
     });
     const { media_id: mediaId } = (await uploaded.json()) as { media_id: string };
     const files = await watch.readUntil('media-events', 'media_processed');
-    assert.deepEqual(told(files, 'mediaId', 'userId', 'mimeType', 'sizeBytes'), [
+    assert.deepEqual(summarize(files, 'mediaId', 'userId', 'mimeType', 'sizeBytes'), [
       ['media_uploaded', mediaId, ana.userId, 'text/csv', '8'],
       ['media_processed', mediaId, ana.userId, 'text/csv', '8'],
     ]);
   });
 
   it('stream events live over Connect and gRPC, starting from the last commit', async () => {
-    const [ana, ben] = [await somebody(), await somebody()];
+    const [ana, ben] = [await createUser(), await createUser()];
     const topic = 'message-events';
     const headers = { authorization: `Bearer ${token}` };
     const stream = reader('stream');
@@ -168,41 +171,41 @@ describe('topics for other services', () => {
 
   it("divide conversations among a group's members and reassign those of a member that leaves", async () => {
     const topic = 'message-events';
-    const crew = reader('crew');
-    await crew.read(topic);
+    const crewReader = reader('crew');
+    await crewReader.read(topic);
     const share = async (member: string): Promise<readonly Event[]> => {
-      const page = await crew.read(topic, { member, waitMs: '500' });
+      const page = await crewReader.read(topic, { member, waitMs: '500' });
       return page.events ?? [];
     };
     // The shards are balanced once both members have read twice.
     const areBalanced = async (): Promise<boolean> => {
       const sizes = await Promise.all([
-        crew.countShards(topic, 'ana'),
-        crew.countShards(topic, 'bo'),
+        crewReader.countShards(topic, 'ana'),
+        crewReader.countShards(topic, 'bo'),
       ]);
       return sizes.every((size) => size === 8);
     };
     // The interval keeps the requests below the rate limit.
     const both = (): Promise<boolean> => waitFor(areBalanced, 'equal shares', { intervalMs: 200 });
     await both();
-    const people = await Promise.all(Array.from({ length: 12 }, somebody));
+    const people = await Promise.all(Array.from({ length: 12 }, createUser));
     const [writer, ...others] = people;
     for (const { userId } of others) await writer?.sendText(`direct:${userId}`, 'hello');
     await both();
     const [anas, bos] = await Promise.all([share('ana'), share('bo')]);
-    const keysOf = (events: readonly Event[]): ReadonlySet<string> =>
+    const getKeys = (events: readonly Event[]): ReadonlySet<string> =>
       new Set(events.map(({ key }) => key));
-    assert.equal(keysOf(anas).size + keysOf(bos).size, others.length);
-    assert.equal(keysOf([...anas, ...bos]).size, others.length, 'each is read by one of them');
+    assert.equal(getKeys(anas).size + getKeys(bos).size, others.length);
+    assert.equal(getKeys([...anas, ...bos]).size, others.length, 'each is read by one of them');
     await waitFor(
-      async () => keysOf(await share('ana')).size >= others.length,
+      async () => getKeys(await share('ana')).size >= others.length,
       'the share of the member that left',
       { intervalMs: 200 },
     );
   });
 
   it('R177 redeliver uncommitted events, even after a crash, and allow reading ahead without committing', async () => {
-    const [ana, ben] = [await somebody(), await somebody()];
+    const [ana, ben] = [await createUser(), await createUser()];
     const mailer = reader('mailer');
     const begun = await mailer.read('message-events');
     const write = (text: string) => ana.sendText(`direct:${ben.userId}`, text);
@@ -210,7 +213,7 @@ describe('topics for other services', () => {
     const one = await mailer.read('message-events', { waitMs: '5000' });
     await write('two');
     const two = await mailer.read('message-events', { waitMs: '5000', after: one.position });
-    assert.deepEqual(told(two.events ?? [], 'content'), [['message_sent', 'two']]);
+    assert.deepEqual(summarize(two.events ?? [], 'content'), [['message_sent', 'two']]);
     await server.kill();
     await server.start();
     const again = await mailer.read('message-events', { waitMs: '5000' });

@@ -74,15 +74,15 @@ describe('the examples in the documentation', () => {
   it('two users chat over gRPC on the HTTP port', async () => {
     const example = 'docs/examples/grpc-client.mjs';
     const address = new URL(server.url).host;
-    const [flo, said] = follow([example, 'flo', '', address]);
+    const [flo, output] = startProgram([example, 'flo', '', address]);
     try {
-      await waitFor(() => said().includes('flo is usr_'), 'flo');
-      const to = `direct:${/usr_\w+/.exec(said())?.[0] ?? ''}`;
-      const [gus, saidByGus] = follow([example, 'gus', to, address]);
-      await waitFor(() => saidByGus().includes('sent with sequence 1'), 'the commit').finally(() =>
+      await waitFor(() => output().includes('flo is usr_'), 'flo');
+      const to = `direct:${/usr_\w+/.exec(output())?.[0] ?? ''}`;
+      const [gus, gusOutput] = startProgram([example, 'gus', to, address]);
+      await waitFor(() => gusOutput().includes('sent with sequence 1'), 'the commit').finally(() =>
         gus.kill(),
       );
-      await waitFor(() => said().includes('new: Hello from gus'), 'the message');
+      await waitFor(() => output().includes('new: Hello from gus'), 'the message');
     } finally {
       flo.kill();
     }
@@ -90,15 +90,15 @@ describe('the examples in the documentation', () => {
 
   it('a service publishes for a user with an operator-issued token and reads the message back', async () => {
     const [ana, bob] = [await createUser(server.url, 'ana'), await createUser(server.url, 'bob')];
-    const token = await newToken(server);
+    const token = await createToken(server);
     const address = /gRPC (\S+),/.exec(server.readyLine)?.[1] ?? '';
     const args = ['docs/examples/service.mjs', token, ana.userId, `direct:${bob.userId}`, address];
-    const [service, said] = follow(args);
+    const [service, output] = startProgram(args);
     try {
-      await waitFor(() => /subscribed [\s\S]*Your order/.test(said()), 'its own message').catch(
-        (error: unknown) => assert.fail(`${String(error)}: ${said()}`),
+      await waitFor(() => /subscribed [\s\S]*Your order/.test(output()), 'its own message').catch(
+        (error: unknown) => assert.fail(`${String(error)}: ${output()}`),
       );
-      assert.match(said(), /published \{[\s\S]*sequence: 1/);
+      assert.match(output(), /published \{[\s\S]*sequence: 1/);
     } finally {
       service.kill();
     }
@@ -111,7 +111,7 @@ describe('the examples in the documentation', () => {
       await createUser(server.url, 'dee'),
     ] as const;
     const [from, to] = [users[0].userId, users[1].userId];
-    const token = await newToken(server);
+    const token = await createToken(server);
     for (const [args, words] of [
       [['talk.mjs', 'http://127.0.0.1:9'], /^the server cannot be reached at http:\S+$/],
       [['service.mjs', token, from, to, grpc], /^to is a user ID: use direct:usr_\w+$/],
@@ -132,15 +132,15 @@ describe('the examples in the documentation', () => {
 });
 
 /** Starts a program that runs until it is killed. Also returns a function that returns the program's output so far. */
-function follow(args: readonly string[]): [ChildProcess, () => string] {
+function startProgram(args: readonly string[]): [ChildProcess, () => string] {
   const child = spawn(process.execPath, args, { cwd: ROOT });
-  let said = '';
+  let output = '';
   for (const stream of [child.stdout, child.stderr])
-    stream.on('data', (bytes: Buffer) => (said += bytes.toString()));
-  return [child, () => said];
+    stream.on('data', (bytes: Buffer) => (output += bytes.toString()));
+  return [child, () => output];
 }
 
-async function newToken(server: ServerUnderTest): Promise<string> {
+async function createToken(server: ServerUnderTest): Promise<string> {
   const env = { ...process.env, ...server.settings };
   const command = ['tools/parley.ts', 'token', 'create', '--name', 'shop'];
   const made = await run(process.execPath, [...command, '--scope', 'broker,act_as'], {

@@ -16,7 +16,7 @@ export interface ReceivedSpan {
 type Fields = ReadonlyMap<number, readonly (Uint8Array | bigint)[]>;
 
 /** Wire types: 0 varint, 1 fixed64, 2 bytes, 5 fixed32. */
-function fieldsOf(bytes: Uint8Array): Fields {
+function decodeFields(bytes: Uint8Array): Fields {
   const reader = new BinaryReader(bytes);
   const fields = new Map<number, (Uint8Array | bigint)[]>();
   while (reader.pos < reader.len) {
@@ -41,19 +41,19 @@ function parts(fields: Fields, field: number): readonly Uint8Array[] {
   });
 }
 
-const text = (fields: Fields, field: number): string =>
+const readText = (fields: Fields, field: number): string =>
   Buffer.from(parts(fields, field)[0] ?? []).toString();
-const hex = (fields: Fields, field: number): string =>
+const readHex = (fields: Fields, field: number): string =>
   Buffer.from(parts(fields, field)[0] ?? []).toString('hex');
 
-function attributesOf(pairs: readonly Uint8Array[]): Readonly<Record<string, string>> {
+function decodeAttributes(pairs: readonly Uint8Array[]): Readonly<Record<string, string>> {
   return Object.fromEntries(
     pairs.map((pair) => {
-      const fields = fieldsOf(pair);
+      const fields = decodeFields(pair);
       const [value = new Uint8Array()] = parts(fields, 2);
-      const [[kind, [first = '']] = [0, ['']]] = fieldsOf(value);
+      const [[kind, [first = '']] = [0, ['']]] = decodeFields(value);
       return [
-        text(fields, 1),
+        readText(fields, 1),
         kind === 1 ? Buffer.from(first as Uint8Array).toString() : String(first),
       ];
     }),
@@ -61,22 +61,22 @@ function attributesOf(pairs: readonly Uint8Array[]): Readonly<Record<string, str
 }
 
 /** Decodes an ExportTraceServiceRequest from opentelemetry-proto. */
-function spansIn(body: Uint8Array): readonly ReceivedSpan[] {
-  return parts(fieldsOf(body), 1).flatMap((resourceSpans) => {
-    const ofResource = fieldsOf(resourceSpans);
+function decodeSpans(body: Uint8Array): readonly ReceivedSpan[] {
+  return parts(decodeFields(body), 1).flatMap((resourceSpans) => {
+    const ofResource = decodeFields(resourceSpans);
     const [resource = new Uint8Array()] = parts(ofResource, 1);
-    const service = attributesOf(parts(fieldsOf(resource), 1))['service.name'] ?? '';
+    const service = decodeAttributes(parts(decodeFields(resource), 1))['service.name'] ?? '';
     return parts(ofResource, 2).flatMap((scopeSpans) =>
-      parts(fieldsOf(scopeSpans), 2).map((span) => {
-        const fields = fieldsOf(span);
-        const [traceId, parentId] = [hex(fields, 1), hex(fields, 4)];
+      parts(decodeFields(scopeSpans), 2).map((span) => {
+        const fields = decodeFields(span);
+        const [traceId, parentId] = [readHex(fields, 1), readHex(fields, 4)];
         const [startNs = 0n] = (fields.get(7) ?? []) as bigint[];
         const [endNs = 0n] = (fields.get(8) ?? []) as bigint[];
-        if (traceId.length !== 32 || hex(fields, 2).length !== 16 || endNs < startNs)
+        if (traceId.length !== 32 || readHex(fields, 2).length !== 16 || endNs < startNs)
           throw new TypeError('a span is not of the protocol');
-        const attributes = attributesOf(parts(fields, 9));
+        const attributes = decodeAttributes(parts(fields, 9));
         const tookMs = Number(endNs - startNs) / 1e6;
-        return { service, name: text(fields, 5), traceId, parentId, tookMs, attributes };
+        return { service, name: readText(fields, 5), traceId, parentId, tookMs, attributes };
       }),
     );
   });
@@ -99,7 +99,7 @@ export class FakeOtlpReceiver {
             throw new TypeError(`${method} ${url} ${headers['content-type']}`);
           const body = Buffer.concat(chunks);
           this.spans.push(
-            ...spansIn(headers['content-encoding'] === 'gzip' ? gunzipSync(body) : body),
+            ...decodeSpans(headers['content-encoding'] === 'gzip' ? gunzipSync(body) : body),
           );
           response.writeHead(200, { 'content-type': 'application/x-protobuf' }).end();
         } catch (error) {

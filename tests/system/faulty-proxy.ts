@@ -102,7 +102,7 @@ export class FaultyProxy {
   #forward(req: IncomingMessage, res: ServerResponse): void {
     const path = new URL(req.url ?? '/', 'http://x').pathname;
     this.#calls.set(path, this.countRequests(path) + 1);
-    const transport = transportOf(path);
+    const transport = findTransport(path);
     const isApi = transport !== undefined || path.startsWith('/v1/');
     if (this.#isCut && isApi) {
       res.destroy();
@@ -167,7 +167,7 @@ export class FaultyProxy {
   }
 }
 
-function transportOf(path: string): RequestTransport | undefined {
+function findTransport(path: string): RequestTransport | undefined {
   const names = Object.keys(REQUEST_TRANSPORTS) as RequestTransport[];
   return names.find((name) => path.startsWith(REQUEST_TRANSPORTS[name]));
 }

@@ -14,14 +14,14 @@ const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const PASSWORD = 'correct horse';
 const PAGE = 'https://console.example';
 
-interface Answer {
+interface JsonResponse {
   readonly status: number;
   readonly headers: Headers;
   readonly json: Readonly<Record<string, unknown>>;
 }
 
 /** Returns an access token's subject. */
-function userOf(token: string): string {
+function getTokenSubject(token: string): string {
   const [, claims = ''] = token.split('.');
   return (JSON.parse(Buffer.from(claims, 'base64url').toString()) as { sub: string }).sub;
 }
@@ -50,14 +50,14 @@ describe('the operator API over HTTP and the audit log', () => {
     return stdout.trim();
   }
 
-  async function post(path: string, body: object, headers = {}): Promise<Answer> {
+  async function post(path: string, body: object, headers = {}): Promise<JsonResponse> {
     const response = await fetch(`${server.url}${path}`, {
       method: 'POST',
       headers: { 'content-type': 'application/json', ...headers },
       body: JSON.stringify(body),
     });
-    const { status, headers: told } = response;
-    return { status, headers: told, json: (await response.json()) as Answer['json'] };
+    const { status, headers: received } = response;
+    return { status, headers: received, json: (await response.json()) as JsonResponse['json'] };
   }
 
   async function enter(how: 'signup' | 'login', username: string): Promise<string> {
@@ -65,7 +65,12 @@ describe('the operator API over HTTP and the audit log', () => {
     return (json['tokens'] as { accessToken: string }).accessToken;
   }
 
-  const ask = (method: string, token: string, body = {}, headers = {}): Promise<Answer> =>
+  const callAdmin = (
+    method: string,
+    token: string,
+    body = {},
+    headers = {},
+  ): Promise<JsonResponse> =>
     post(`/parley.admin.v1.AdminService/${method}`, body, {
       ...(token === '' ? {} : { authorization: `Bearer ${token}` }),
       ...headers,
@@ -74,14 +79,14 @@ describe('the operator API over HTTP and the audit log', () => {
   /** Returns the reason why ana's request is rejected, or undefined if it is allowed. */
   async function refused(path: string, body?: object): Promise<unknown> {
     const headers = { authorization: `Bearer ${ana}`, 'content-type': 'application/json' };
-    const asked = body && { method: 'POST', body: JSON.stringify(body) };
-    const response = await fetch(`${server.url}/v1/${path}`, { headers, ...asked });
+    const init = body && { method: 'POST', body: JSON.stringify(body) };
+    const response = await fetch(`${server.url}/v1/${path}`, { headers, ...init });
     return ((await response.json()) as { reason?: string }).reason;
   }
 
   /** Creates a group of three. */
   const newGroup = (): Promise<unknown> => {
-    const members = [bob, cid].map(userOf);
+    const members = [bob, cid].map(getTokenSubject);
     return refused('conversations', { requestId: randomUUID(), name: 'Crew', members });
   };
 
@@ -90,7 +95,7 @@ describe('the operator API over HTTP and the audit log', () => {
     for (const { name } of AdminService.methods) {
       const reasons = await Promise.all(
         ['', 'pst_nonsense', bob, weak].map(
-          async (token) => (await ask(name, token)).json['reason'],
+          async (token) => (await callAdmin(name, token)).json['reason'],
         ),
       );
       assert.deepEqual(
@@ -104,7 +109,7 @@ describe('the operator API over HTTP and the audit log', () => {
   it('gives admins and scoped tokens the same results as the commands, from allowed origins', async () => {
     const token = await parley('token', 'create', '--name', 'ci', '--scope', 'admin');
     for (const who of [ana, token]) {
-      const { status, headers, json } = await ask(
+      const { status, headers, json } = await callAdmin(
         'ListUsers',
         who,
         { search: 'bo' },
@@ -115,9 +120,9 @@ describe('the operator API over HTTP and the audit log', () => {
       assert.equal(headers.get('access-control-allow-origin'), PAGE);
       assert.match(headers.get('ratelimit-policy') ?? '', /q=1000/);
     }
-    const foreign = await ask('ListUsers', ana, {}, { origin: 'https://elsewhere.example' });
+    const foreign = await callAdmin('ListUsers', ana, {}, { origin: 'https://elsewhere.example' });
     assert.equal(foreign.json['reason'], 'ORIGIN_DENIED');
-    const odd = await ask('ListUsers', ana, { nobody: 1 });
+    const odd = await callAdmin('ListUsers', ana, { nobody: 1 });
     assert.equal(odd.json['reason'], 'UNKNOWN_FIELD');
     const me = await fetch(`${server.url}/v1/users/me`, {
       headers: { authorization: `Bearer ${ana}` },
@@ -126,19 +131,19 @@ describe('the operator API over HTTP and the audit log', () => {
   });
 
   it('rejects a former admin immediately', async () => {
-    const { json } = await ask('SetUserRole', ana, { user: 'bob', role: 'admin' });
+    const { json } = await callAdmin('SetUserRole', ana, { user: 'bob', role: 'admin' });
     assert.equal(json['changed'], true);
-    assert.equal((await ask('GetStatus', bob)).status, 200);
-    await ask('SetUserRole', ana, { user: 'bob', role: 'none' });
-    assert.equal((await ask('GetStatus', bob)).json['reason'], 'ROLE_REQUIRED');
+    assert.equal((await callAdmin('GetStatus', bob)).status, 200);
+    await callAdmin('SetUserRole', ana, { user: 'bob', role: 'none' });
+    assert.equal((await callAdmin('GetStatus', bob)).json['reason'], 'ROLE_REQUIRED');
   });
 
   it('records who performed each action and proves that the log was not altered', async () => {
     await post('/v1/auth/login', { username: 'bob', password: 'a wrong one' });
-    await ask('DisableUser', ana, { user: 'bob' });
+    await callAdmin('DisableUser', ana, { user: 'bob' });
     await parley('user', 'enable', 'bob');
     const list = async (filters: object): Promise<string[]> => {
-      const { json } = await ask('ListAudit', ana, filters);
+      const { json } = await callAdmin('ListAudit', ana, filters);
       const entries = json['entries'] as Record<string, string>[];
       return entries.map(({ act, outcome, byName = '' }) => `${act} ${outcome} ${byName}`.trim());
     };
@@ -170,7 +175,8 @@ describe('the operator API over HTTP and the audit log', () => {
   });
 
   it('applies valid settings immediately under traffic, and reports all invalid ones together without applying any', async () => {
-    const set = (...wanted: string[]): Promise<Answer> => ask('SetSettings', ana, { set: wanted });
+    const set = (...wanted: string[]): Promise<JsonResponse> =>
+      callAdmin('SetSettings', ana, { set: wanted });
     const wrong = await set('PARLEY_SIGNUP=maybe', 'PARLEY_GROUP_MEMBERS_MAX=1');
     assert.match(String(wrong.json['message']), /SIGNUP: "maybe".*\n.*MEMBERS_MAX: "1"/);
     assert.equal(await newGroup(), undefined);
@@ -195,7 +201,7 @@ describe('the operator API over HTTP and the audit log', () => {
       async () => (await refused('search/messages?query=tide')) === undefined,
       'it searches',
     );
-    const noted = await ask('ListAudit', ana, { act: 'settings.started' });
+    const noted = await callAdmin('ListAudit', ana, { act: 'settings.started' });
     const [started] = noted.json['entries'] as { details: string }[];
     assert.match(started?.details ?? '', /PARLEY_REQUEST_RATE=1000/);
   });
@@ -203,7 +209,10 @@ describe('the operator API over HTTP and the audit log', () => {
   it('also records actions performed while no server is running', async () => {
     await server.stop();
     await parley('user', 'disable', 'bob');
-    const told = await parley('audit', 'list', '--about', 'bob', '--limit', '1', '--json');
-    assert.match(told, /"admin.disable-user".*"by":"system .*"from":"node 1".*"outcome":"done"/);
+    const received = await parley('audit', 'list', '--about', 'bob', '--limit', '1', '--json');
+    assert.match(
+      received,
+      /"admin.disable-user".*"by":"system .*"from":"node 1".*"outcome":"done"/,
+    );
   });
 });

@@ -16,8 +16,8 @@ describe('the name of an erased user in a held conversation', () => {
     const { userId } = ana.tokens;
     await identity.updateMe(toCaller(ana.tokens), { displayName: 'Ana Ruiz' });
     const times = { askTimeMs: 1, dueMs: 1, endTimeMs: 2 };
-    const asked = { userId, askedBy: 'self', messages: false, walked: '', parts: [] };
-    await erasures.begin({ ...asked, ...times, stage: 'account' });
+    const request = { userId, askedBy: 'self', messages: false, walked: '', parts: [] };
+    await erasures.begin({ ...request, ...times, stage: 'account' });
     const exported = async (held: boolean): Promise<readonly string[]> => {
       const getUsers: ExportSelection['getUsers'] = (ids) =>
         identity.getUsers(toCaller(bob.tokens), ids);

@@ -47,20 +47,20 @@ const BOARD = [
   })),
 ];
 
-function fieldOf(object: Json | undefined, name: string): Json {
+function getField(object: Json | undefined, name: string): Json {
   return (object?.[name] ?? {}) as Json;
 }
 
-function listOf(object: Json | undefined, name: string): readonly Json[] {
+function getList(object: Json | undefined, name: string): readonly Json[] {
   return (object?.[name] ?? []) as readonly Json[];
 }
 
-const ending = (child: ChildProcess): Promise<unknown> => once(child, 'close');
+const waitForClose = (child: ChildProcess): Promise<unknown> => once(child, 'close');
 
-interface Ran {
+interface CommandResult {
   readonly status: number | null;
   readonly out: string;
-  readonly said: string;
+  readonly output: string;
 }
 
 describe('imported history', function () {
@@ -76,13 +76,16 @@ describe('imported history', function () {
     return spawn(process.execPath, [QUIET, PARLEY, ...args], { env });
   }
 
-  async function parley(server: ServerUnderTest, ...args: readonly string[]): Promise<Ran> {
+  async function parley(
+    server: ServerUnderTest,
+    ...args: readonly string[]
+  ): Promise<CommandResult> {
     const child = begin(server, args);
-    let [out, said] = ['', ''];
+    let [out, output] = ['', ''];
     child.stdout?.on('data', (bytes: Buffer) => (out += bytes.toString()));
-    child.stderr?.on('data', (bytes: Buffer) => (said += bytes.toString()));
-    await ending(child);
-    return { status: child.exitCode, out, said };
+    child.stderr?.on('data', (bytes: Buffer) => (output += bytes.toString()));
+    await waitForClose(child);
+    return { status: child.exitCode, out, output };
   }
 
   async function call(line: string, token = '', body?: object): Promise<Json> {
@@ -139,7 +142,7 @@ describe('imported history', function () {
   it('keeps its times and authors, is marked as read, and goes to accounts that users can claim', async () => {
     const links = join(first.root, 'links.csv');
     const ran = await parley(first, 'import', writeSlack(), '--links', links);
-    assert.equal(ran.status, 0, ran.said);
+    assert.equal(ran.status, 0, ran.output);
     assert.equal(ran.out, 'Imported 4 messages in 2 conversations from 3 users.\n');
     const [header, ana = '', bob] = readFileSync(links, 'utf8').split('\r\n');
     assert.equal(header, '\ufeffusername,name,link');
@@ -168,15 +171,15 @@ describe('imported history', function () {
     );
     const [created, anybody, reply, picture] = page['messages'] as Json[];
     assert.equal(created?.['timeMs'], START_S * 1000);
-    const contentOf = (message: Json | undefined): Json =>
-      fieldOf(fieldOf(message, 'content'), 'message');
-    const text = contentOf(anybody)['text'] as Json;
+    const getContent = (message: Json | undefined): Json =>
+      getField(getField(message, 'content'), 'message');
+    const text = getContent(anybody)['text'] as Json;
     assert.equal(text['body'], 'Does anybody read this, @Ana?');
     assert.deepEqual(
-      [contentOf(reply)['replyTo'], listOf(reply, 'reactions')[0]],
+      [getContent(reply)['replyTo'], getList(reply, 'reactions')[0]],
       [anybody?.['sequence'], { emoji: '🎉', count: 2, me: true }],
     );
-    const [attachment] = contentOf(picture)['attachments'] as Json[];
+    const [attachment] = getContent(picture)['attachments'] as Json[];
     assert.equal(attachment?.['name'], 'dot.png');
   });
 
@@ -192,20 +195,20 @@ describe('imported history', function () {
     ];
     const path = join(first.root, 'big.jsonl');
     writeFileSync(path, lines.map((line) => JSON.stringify(line)).join('\n'));
-    const asked = await parley(first, 'import', path);
-    assert.match(asked.said, /usernames already exist: ana\. .*--existing same/);
+    const importResult = await parley(first, 'import', path);
+    assert.match(importResult.output, /usernames already exist: ana\. .*--existing same/);
     const options = ['--existing', 'new', '--source'];
     const once = await parley(first, 'import', path, ...options, 'one');
-    assert.equal(once.status, 0, once.said);
+    assert.equal(once.status, 0, once.output);
     for (let i = 0; i < 2; i++) {
       const killed = begin(first, ['import', path, ...options, 'two']);
       killed.stderr?.on('data', () => setTimeout(() => killed.kill('SIGKILL'), 600 + i * 500));
-      await ending(killed);
+      await waitForClose(killed);
     }
     // On the second run, everything already exists.
     for (let i = 0; i < 2; i++) {
       const ended = await parley(first, 'import', path, ...options, 'two');
-      assert.equal(ended.status, 0, ended.said);
+      assert.equal(ended.status, 0, ended.output);
     }
     const saved = join(first.root, 'all.zip');
     assert.equal((await parley(first, 'export', '--everything', '--output', saved)).status, 0);
@@ -243,10 +246,10 @@ describe('imported history', function () {
     const saved = join(first.root, 'all.zip');
     await second.start({}, START_MS);
     const refused = await parley(first, 'import', saved);
-    assert.match(refused.said, /created by this server/);
+    assert.match(refused.output, /created by this server/);
     const taken = await parley(second, 'import', saved);
-    assert.equal(taken.status, 0, taken.said);
-    assert.ok(!/WARNING|ERROR/.test(taken.said), taken.said);
+    assert.equal(taken.status, 0, taken.output);
+    assert.ok(!/WARNING|ERROR/.test(taken.output), taken.output);
     const again = join(second.root, 'all.zip');
     assert.equal((await parley(second, 'export', '--everything', '--output', again)).status, 0);
     const [before, now] = await Promise.all([read(saved), read(again)]);
@@ -254,7 +257,7 @@ describe('imported history', function () {
       const kinds = new Map(conversations.map(({ id, name, kind }) => [id, name ?? kind]));
       return messages
         .map(({ conversation, files, replyTo, editTimeMs, ...rest }) => {
-          const sizes = listOf({ files: files ?? [] }, 'files').map(({ name }) => name);
+          const sizes = getList({ files: files ?? [] }, 'files').map(({ name }) => name);
           const place = kinds.get(conversation);
           return JSON.stringify({
             ...rest,
@@ -274,7 +277,7 @@ describe('imported history', function () {
   it('keeps the settings, roles and history limits of a group through export and import', async () => {
     const path = join(second.root, 'of-lea.zip');
     const made = await parley(second, 'export', '--user', 'lea', '--output', path);
-    assert.equal(made.status, 0, made.said);
+    assert.equal(made.status, 0, made.output);
     const { conversations, messages } = await read(path);
     assert.deepEqual(
       messages.map(({ text, reactions }) => [text, reactions]),
@@ -283,9 +286,9 @@ describe('imported history', function () {
     assert.deepEqual(conversations[0]?.['settings'], SETTINGS);
     assert.equal(conversations[0]?.['keepMs'], 3e12);
     assert.notEqual(conversations[0]?.['keptByOperator'], true);
-    const membersOf = (group: Json | undefined): Json[] =>
-      listOf(group, 'members').toSorted((a, b) => String(a['id']).localeCompare(String(b['id'])));
-    assert.deepEqual(membersOf(conversations[0]), [
+    const getMembers = (group: Json | undefined): Json[] =>
+      getList(group, 'members').toSorted((a, b) => String(a['id']).localeCompare(String(b['id'])));
+    assert.deepEqual(getMembers(conversations[0]), [
       { id: 'eve', role: 'member' },
       { id: 'gus', role: 'guest' },
       { id: 'lea', role: 'owner', historyFromMs: JOIN_MS },
@@ -293,7 +296,7 @@ describe('imported history', function () {
     const all = await read(join(second.root, 'all.zip'));
     const lobby = all.conversations.find(({ name }) => name === 'lobby');
     assert.deepEqual(
-      [lobby?.['description'], lobby?.['keepMs'], membersOf(lobby).map(({ role }) => role)],
+      [lobby?.['description'], lobby?.['keepMs'], getMembers(lobby).map(({ role }) => role)],
       ['Hello', 3e12, ['owner', 'guest']],
     );
   });
@@ -311,7 +314,7 @@ describe('imported history', function () {
     writeFileSync(path, lines.map((line) => JSON.stringify(line)).join('\n'));
     const predicted = await parley(second, 'import', path, '--json', '--dry-run');
     const real = await parley(second, 'import', path, '--json');
-    assert.deepEqual([predicted.status, real.status], [1, 1], real.said);
+    assert.deepEqual([predicted.status, real.status], [1, 1], real.output);
     const summary = JSON.parse(real.out) as Json;
     assert.deepEqual(JSON.parse(predicted.out), { ...summary, newAccounts: 0 });
     assert.deepEqual([summary['messages'], summary['conversations']], [1, 1]);
@@ -336,12 +339,12 @@ describe('imported history', function () {
     archive.close();
     const forOperator = join(first.root, 'of-ana.zip');
     const made = await parley(first, 'export', '--user', 'ana', '--output', forOperator);
-    assert.equal(made.status, 0, made.said);
-    const told = await openArchive(forOperator, () => undefined);
-    const people = (await readText(await told.open('people.jsonl'))) ?? '';
-    told.close();
+    assert.equal(made.status, 0, made.output);
+    const operatorArchive = await openArchive(forOperator, () => undefined);
+    const users = (await readText(await operatorArchive.open('people.jsonl'))) ?? '';
+    operatorArchive.close();
     assert.match(
-      people,
+      users,
       /"username":"old",.*"gone":true/,
       'an import gives nobody a link who is gone',
     );

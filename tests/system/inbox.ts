@@ -22,7 +22,7 @@ export class Inbox {
       const to = envelope.rcptTo.map(({ address }) => address).join();
       text(stream).then(
         (raw) => {
-          this.#mails.push({ to, text: readable(raw) });
+          this.#mails.push({ to, text: decodeQuotedPrintable(raw) });
           done();
         },
         (error: Error) => done(error),
@@ -64,7 +64,7 @@ export class Inbox {
 }
 
 /** Decodes the ASCII subset of quoted-printable (RFC 2045 §6.7). */
-function readable(raw: string): string {
+function decodeQuotedPrintable(raw: string): string {
   return raw
     .replaceAll(/=\r?\n/g, '')
     .replaceAll(/=([0-9A-F]{2})/g, (_, hex: string) =>

@@ -9,7 +9,7 @@ import type { ServerUnderTest } from './server-under-test.ts';
 const MAIN = fileURLToPath(new URL('../../server/main.ts', import.meta.url));
 const END_DEADLINE_MS = 30_000;
 
-export interface EndedStart {
+export interface ExitResult {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
   readonly stdout: string;
@@ -21,7 +21,7 @@ export function runUntilExit(
   env: Readonly<Record<string, string>>,
   flags: readonly string[] = [],
   below: readonly string[] = [],
-): Promise<EndedStart> {
+): Promise<ExitResult> {
   const [program = '', ...args] = [...below, process.execPath, MAIN, ...flags];
   const child = spawn(program, args, {
     env: { ...process.env, UV_THREADPOOL_SIZE: '16', ...env },
@@ -45,7 +45,7 @@ export async function assertStartFails(
   words: readonly RegExp[],
   env: Readonly<Record<string, string>> = {},
   code = 1,
-): Promise<EndedStart> {
+): Promise<ExitResult> {
   const ended = await runUntilExit({ ...server.settings, ...env });
   assert.equal(ended.code, code, `${ended.signal ?? ''} ${ended.stderr}`);
   assert.equal(ended.stdout, '', 'no ready line');

@@ -160,8 +160,8 @@ describe('a server that is shutting down (R144, R224; case 31)', () => {
       const ended = server.stop(signal);
       process.kill(server.pid, signal);
       await waitFor(async () => (await readyStatus()) === 503, 'not ready');
-      const told = await stays.waitFor((frame) => frame.drain !== undefined);
-      assert.ok((told.drain?.reconnectAfterMs ?? -1) >= 0);
+      const drainFrame = await stays.waitFor((frame) => frame.drain !== undefined);
+      assert.ok((drainFrame.drain?.reconnectAfterMs ?? -1) >= 0);
       assert.equal(await ended, 0);
       assert.equal(server.readPostmasterPid(), undefined, 'PostgreSQL ended too');
       const { code } = await stays.ended;
@@ -178,13 +178,13 @@ describe('a server that is shutting down (R144, R224; case 31)', () => {
       2 * SEEN_BATCH_MS,
       'the connection must outlast the write of its first last-seen time',
     );
-    const toldToEndMs = Date.now();
+    const stopRequestedMs = Date.now();
     assert.equal(await server.stop(), 0);
     await server.start();
     const watcher = await createUser(server.url, 'dan');
     const { body } = await call(server.url, 'GET', path, { token: watcher.accessToken });
     const lastMs = Number(body['lastSeenTimeMs']);
-    assert.ok(lastMs >= toldToEndMs, `${toldToEndMs - lastMs} ms before`);
+    assert.ok(lastMs >= stopRequestedMs, `${stopRequestedMs - lastMs} ms before`);
   });
 
   it('stops cleanly on a signal forwarded by npm start, and npm exits with 0', async () => {
@@ -255,10 +255,10 @@ describe('a server that is shutting down (R144, R224; case 31)', () => {
   }
 
   async function sendAgain(account: Account, to: string, known: readonly boolean[]): Promise<void> {
-    const speaker = await goOnline(server.url, account);
+    const client = await goOnline(server.url, account);
     const sequences: number[] = [];
     for (let clientSeq = 1; clientSeq <= SENDS; clientSeq++) {
-      const { commit, error } = await speaker.socket.request({ send: frame(to, clientSeq) });
+      const { commit, error } = await client.socket.request({ send: frame(to, clientSeq) });
       // The server only remembers the 32 most recent commits. Older ones are only in the log.
       if (error?.reason === 'TOO_OLD' && known[clientSeq - 1]) continue;
       assert.ok(commit !== undefined, `${clientSeq}: ${JSON.stringify(error)}`);
@@ -266,7 +266,7 @@ describe('a server that is shutting down (R144, R224; case 31)', () => {
       sequences.push(commit.sequence);
     }
     assert.equal(sequences.at(-1), SENDS, 'each once, none twice');
-    const { messages } = await speaker.callOk('Messages.List', { conversationId: to, limit: 200 });
+    const { messages } = await client.callOk('Messages.List', { conversationId: to, limit: 200 });
     assert.deepEqual(
       messages.map((message) => message.content?.message?.text?.body),
       Array.from({ length: SENDS }, (_, i) => `m${i + 1}`),
@@ -310,12 +310,12 @@ describe('accounts on an external PostgreSQL', () => {
   });
 
   it('work with PARLEY_POSTGRES_URL without starting the bundled PostgreSQL', async () => {
-    await server.start({ PARLEY_POSTGRES_URL: urlOf(target) });
+    await server.start({ PARLEY_POSTGRES_URL: toPostgresUrl(target) });
     assert.equal(server.readPostmasterPid(), undefined);
     const ana = await createUser(server.url, 'ana');
-    const speaker = await goOnline(server.url, ana);
-    assert.equal((await speaker.sendText(`direct:${ana.userId}`, 'noted')).sequence, 1);
-    speaker.socket.close();
+    const client = await goOnline(server.url, ana);
+    assert.equal((await client.sendText(`direct:${ana.userId}`, 'noted')).sequence, 1);
+    client.socket.close();
     assert.equal(await server.stop(), 0);
     assert.ok(isAlive(postgres.pid ?? 0), 'it is not ours to end');
     assert.ok(!server.log.includes(target.password.reveal()), 'the password is in no log');
@@ -323,7 +323,7 @@ describe('accounts on an external PostgreSQL', () => {
 
   it('are shared by two nodes that start concurrently on an empty database', async () => {
     const name = 'shared';
-    const empty = new pg.Client({ ...connectionOf(target), database: 'postgres' });
+    const empty = new pg.Client({ ...toClientConfig(target), database: 'postgres' });
     await empty.connect();
     await empty.query(`create database ${name}`);
     await empty.end();
@@ -331,7 +331,7 @@ describe('accounts on an external PostgreSQL', () => {
     writeFileSync(keyFile, formatKey(randomBytes(KEY_BYTES)), { mode: 0o600 });
     const nodes = [new ServerUnderTest(), new ServerUnderTest()];
     try {
-      const shared = { PARLEY_POSTGRES_URL: urlOf({ ...target, database: name }) };
+      const shared = { PARLEY_POSTGRES_URL: toPostgresUrl({ ...target, database: name }) };
       await Promise.all(nodes.map((node) => node.start({ ...shared, PARLEY_KEY_FILE: keyFile })));
       const [one, two] = nodes;
       assert.ok(one !== undefined && two !== undefined);
@@ -347,7 +347,7 @@ describe('accounts on an external PostgreSQL', () => {
   });
 
   it('let signed-in users keep chatting if the database is down at startup, and only sign-ins wait', async () => {
-    const env = { PARLEY_POSTGRES_URL: urlOf(target) };
+    const env = { PARLEY_POSTGRES_URL: toPostgresUrl(target) };
     await server.start(env);
     const ana = await createUser(server.url, 'ana.away');
     const bo = await createUser(server.url, 'bo.away');
@@ -360,9 +360,9 @@ describe('accounts on an external PostgreSQL', () => {
     const token = ana.accessToken;
     const listed = await call(server.url, 'GET', '/v1/conversations', { token });
     assert.equal(listed.status, 200);
-    const speaker = await goOnline(server.url, ana);
-    assert.equal((await speaker.sendText(`direct:${bo.userId}`, 'noted')).sequence, 2);
-    speaker.socket.close();
+    const client = await goOnline(server.url, ana);
+    assert.equal((await client.sendText(`direct:${bo.userId}`, 'noted')).sequence, 2);
+    client.socket.close();
     const message = {
       clientMessageId: randomUUID(),
       body: { message: { text: { body: 'by REST' } } },
@@ -378,7 +378,7 @@ describe('accounts on an external PostgreSQL', () => {
     assert.match(JSON.stringify(refused.body), /BACKEND_UNAVAILABLE/);
     assert.match(server.log, /the accounts database is unavailable/);
     target = await postgres.start();
-    assert.equal(urlOf(target), env.PARLEY_POSTGRES_URL, 'the same one is back');
+    assert.equal(toPostgresUrl(target), env.PARLEY_POSTGRES_URL, 'the same one is back');
     await waitFor(async () => (await logIn()).status === 200, 'sign-ins go on');
     assert.equal(await server.stop(), 0);
   });
@@ -399,11 +399,11 @@ describe('accounts on an external PostgreSQL', () => {
   });
 });
 
-function connectionOf({ host, port, user, password }: PostgresConnection): pg.ClientConfig {
+function toClientConfig({ host, port, user, password }: PostgresConnection): pg.ClientConfig {
   return { host, port, user, password: password.reveal() };
 }
 
-function urlOf({ host, port, user, password, database }: PostgresConnection): string {
+function toPostgresUrl({ host, port, user, password, database }: PostgresConnection): string {
   const secret = encodeURIComponent(password.reveal());
   return `postgresql://${user}:${secret}@/${database}?host=${encodeURIComponent(host)}&port=${port}`;
 }

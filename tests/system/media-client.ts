@@ -5,7 +5,7 @@ import { call } from '../../bench/accounts.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 
 /** A standalone server or a single cluster node. */
-interface Reached {
+interface ServerAddress {
   readonly url: string;
 }
 
@@ -26,24 +26,24 @@ export interface OpenUpload {
 export const sha256 = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest();
 
 export class MediaClient {
-  readonly #server: Reached;
+  readonly #server: ServerAddress;
   readonly #token: string;
   readonly userId: string;
 
-  constructor(server: Reached, token: string, userId: string) {
+  constructor(server: ServerAddress, token: string, userId: string) {
     this.#server = server;
     this.#token = token;
     this.userId = userId;
   }
 
-  static async signUp(server: Reached, username: string): Promise<MediaClient> {
+  static async signUp(server: ServerAddress, username: string): Promise<MediaClient> {
     const body = { username, password: 'correct horse battery' };
     const made = (await call(server.url, 'POST', '/signup', { body })).body;
     return new MediaClient(server, String(made['access_token']), String(made['user_id']));
   }
 
   /** Returns the same user, connected to another node. */
-  withServer(server: Reached): MediaClient {
+  withServer(server: ServerAddress): MediaClient {
     return new MediaClient(server, this.#token, this.userId);
   }
 
@@ -70,9 +70,9 @@ export class MediaClient {
     numbers?: readonly number[],
   ): Promise<OpenUpload> {
     // Do not use an image type, because images are validated first and these bytes are not a valid image.
-    const asked = { mimeType: 'video/mp4', sizeBytes: bytes.length, ...more };
-    const parts = hashesOf(bytes, 8_388_736, numbers);
-    return openedOf(await this.requestOk('POST /v1/media', { ...asked, parts }));
+    const request = { mimeType: 'video/mp4', sizeBytes: bytes.length, ...more };
+    const parts = hashParts(bytes, 8_388_736, numbers);
+    return toOpenUpload(await this.requestOk('POST /v1/media', { ...request, parts }));
   }
 
   async openUpload(
@@ -80,8 +80,8 @@ export class MediaClient {
     bytes: Uint8Array,
     numbers?: readonly number[],
   ): Promise<OpenUpload> {
-    const parts = hashesOf(bytes, 8_388_736, numbers);
-    return openedOf(await this.requestOk(`POST /v1/media/${mediaId}/parts`, { parts }));
+    const parts = hashParts(bytes, 8_388_736, numbers);
+    return toOpenUpload(await this.requestOk(`POST /v1/media/${mediaId}/parts`, { parts }));
   }
 
   async putPart(link: PartLink, bytes: Uint8Array, partBytes: number): Promise<number> {
@@ -152,7 +152,7 @@ export function createRandomBytes(count: number): Buffer {
   return randomBytes(count);
 }
 
-function hashesOf(
+function hashParts(
   bytes: Uint8Array,
   partBytes: number,
   numbers: readonly number[] = Array.from(
@@ -166,7 +166,7 @@ function hashesOf(
   });
 }
 
-function openedOf(answer: Json): OpenUpload {
+function toOpenUpload(answer: Json): OpenUpload {
   const media = answer['media'] as Json;
   return {
     mediaId: String(media['mediaId']),

@@ -25,7 +25,7 @@ import { sha256 } from './media-client.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
-const TALK = newRawId(1);
+const CONVERSATION = newRawId(1);
 
 describe('unreferenced files (R033)', () => {
   const fixture = useFreshIdentity();
@@ -118,7 +118,12 @@ describe('unreferenced files (R033)', () => {
   /** Registers that a message is going to reference the file, and then sends that message. */
   async function name(mediaId: string, isSent = true): Promise<void> {
     const clientMessageId = newRawId(nowMs);
-    const naming = { mediaIds: [mediaId], conversation: TALK, clientMessageId, sequence: 0 };
+    const naming = {
+      mediaIds: [mediaId],
+      conversation: CONVERSATION,
+      clientMessageId,
+      sequence: 0,
+    };
     assert.deepEqual(await media.nameMedia(ana, { ...naming, readable: [] }), []);
     if (!isSent) return;
     messages.push(
@@ -150,10 +155,12 @@ describe('unreferenced files (R033)', () => {
     const file = await upload();
     await name(file);
     assert.equal(await isThere(file, 2 * DAY), true);
-    assert.deepEqual(await media.placesOfMedia(file), [{ conversation: TALK, sequence: 1 }]);
+    assert.deepEqual(await media.placesOfMedia(file), [
+      { conversation: CONVERSATION, sequence: 1 },
+    ]);
     assert.equal(await isThere(file, 60 * DAY), true);
     messages.length = 0;
-    await media.mediaChanged({ conversation: TALK, sequence: 1 });
+    await media.mediaChanged({ conversation: CONVERSATION, sequence: 1 });
     assert.equal(await isThere(file, 60_000), false);
   });
 
@@ -167,7 +174,7 @@ describe('unreferenced files (R033)', () => {
     const file = await upload();
     await name(file);
     deleteFirstMessage();
-    await media.mediaChanged({ conversation: TALK, sequence: 1 });
+    await media.mediaChanged({ conversation: CONVERSATION, sequence: 1 });
     await isThere(file, 60_000);
     assert.equal(await isThere(file, 60_000), false);
   });
@@ -175,7 +182,7 @@ describe('unreferenced files (R033)', () => {
   it('are removed within minutes if they are fetched while their message is being deleted', async () => {
     const file = await upload();
     await name(file);
-    await media.mediaChanged({ conversation: TALK, sequence: 1 });
+    await media.mediaChanged({ conversation: CONVERSATION, sequence: 1 });
     assert.equal((await media.placesOfMedia(file)).length, 1);
     deleteFirstMessage();
     assert.equal(await isThere(file, 60_000), false);
@@ -303,7 +310,7 @@ describe('unreferenced files (R033)', () => {
     const file = await upload();
     const setPicture = async (): Promise<void> => {
       picture = file;
-      const naming = { conversation: TALK, clientMessageId: GROUP_IMAGE, sequence: 0 };
+      const naming = { conversation: CONVERSATION, clientMessageId: GROUP_IMAGE, sequence: 0 };
       await media.nameMedia(ana, { ...naming, mediaIds: [file], readable: [] });
     };
     isHeld = true;

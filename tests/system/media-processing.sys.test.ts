@@ -7,7 +7,7 @@ import { MediaClient, type Json } from './media-client.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 /** Returns a photo with GPS metadata. */
-function photo(): Promise<Buffer> {
+function createPhoto(): Promise<Buffer> {
   return sharp({ create: { width: 900, height: 600, channels: 3, background: '#0a6670' } })
     .withExif({ IFD0: { Model: 'Spyglass' }, IFD3: { GPSLatitude: '54/1 10/1 0/1' } })
     .jpeg()
@@ -28,7 +28,7 @@ describe('file processing (R067, R068)', () => {
     ana.waitForProcessed(await ana.upload(bytes, { mimeType }));
 
   it('strips camera metadata from images and creates a thumbnail', async () => {
-    const bytes = await photo();
+    const bytes = await createPhoto();
     assert.notEqual((await sharp(bytes).metadata()).exif, undefined);
     const media = await shown(bytes, 'image/jpeg');
     assert.equal(media['state'], 'ready');

@@ -26,8 +26,8 @@ describe('files that users send (R060, R062-R066, R070)', () => {
   let cyd: MediaClient;
 
   const rejection = async (who: MediaClient, line: string, body?: unknown): Promise<string> => {
-    const { status, body: said } = await who.request(line, body);
-    return `${status} ${String(said['reason'])}`;
+    const { status, body: responseBody } = await who.request(line, body);
+    return `${status} ${String(responseBody['reason'])}`;
   };
 
   before(async () => {

@@ -19,7 +19,7 @@ const OFFLINE_MS = 6000;
 const BACK_MS = 60_000;
 const run = promisify(execFile);
 
-interface Person {
+interface TestUser {
   readonly client: Client;
   readonly id: string;
 }
@@ -34,7 +34,7 @@ describe('monitoring', () => {
     await server.remove();
   });
 
-  async function person(username: string): Promise<Person> {
+  async function user(username: string): Promise<TestUser> {
     const auth = createAuth({ url: server.url });
     const { userId: id } = await auth.signUp({ username, password: PASSWORD, displayName: 'X' });
     const client = createClient({
@@ -69,7 +69,7 @@ describe('monitoring', () => {
   }
 
   it('traces a message that was queued on its device from there to its readers', async () => {
-    const [ana, ben] = [await person('ana'), await person('ben')];
+    const [ana, ben] = [await user('ana'), await user('ben')];
     const direct = ana.client.direct(ben.id);
     const place = async (ref: MessageRef): Promise<string> =>
       `${direct.id}/${(await ref.accepted).sequence}`;

@@ -86,7 +86,7 @@ export async function startLoad(
       userId: user.userId,
       name: `device-${i}`,
       token: user.accessToken,
-      chance: new SimRandom(Math.floor(random() * 2 ** 32)),
+      random: new SimRandom(Math.floor(random() * 2 ** 32)),
       events,
       reportViolation: (what) => broken.push(what),
     }),
@@ -114,7 +114,7 @@ export async function startLoad(
         () => undefined,
       );
       const unanswered = devices.reduce((sum, device) => sum + device.unanswered, 0);
-      if (mustCatchUp) broken.push(...(await lackingInTheEnd(devices, conversations, events)));
+      if (mustCatchUp) broken.push(...(await findLaggingDevices(devices, conversations, events)));
       for (const device of devices) device.disconnect();
       return unanswered;
     },
@@ -137,7 +137,7 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisReport
   const unanswered = await load.stop({ mustCatchUp: true });
   const finals = await load.readAll();
   const verdict = checkHistory({ events, finals, mayLosePushes: options.mayLosePushes ?? false });
-  const broken = [...load.broken, ...emptied(finals)];
+  const broken = [...load.broken, ...findEmptyRows(finals)];
   return {
     ...verdict,
     faults: options.faults,
@@ -148,7 +148,7 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisReport
 }
 
 /** Returns the last acknowledged sequence number in each conversation. */
-function committedHeads(events: readonly HistoryEvent[]): ReadonlyMap<string, number> {
+function getCommittedHeads(events: readonly HistoryEvent[]): ReadonlyMap<string, number> {
   const sentTo = new Map<string, string>();
   const heads = new Map<string, number>();
   for (const event of events) {
@@ -161,12 +161,12 @@ function committedHeads(events: readonly HistoryEvent[]): ReadonlyMap<string, nu
 }
 
 /** The checker detects a missing row only when a later row arrives, so without this check a device that stops receiving rows would pass. */
-async function lackingInTheEnd(
+async function findLaggingDevices(
   devices: readonly ScriptedDevice[],
   conversations: readonly (readonly string[])[],
   events: readonly HistoryEvent[],
 ): Promise<string[]> {
-  const heads = committedHeads(events);
+  const heads = getCommittedHeads(events);
   const lacking = (): string[] =>
     devices.flatMap((device, i) =>
       (conversations[i] ?? []).flatMap((id) => {
@@ -180,7 +180,7 @@ async function lackingInTheEnd(
 }
 
 /** The checker treats a row without content as deleted, but this test never deletes messages. */
-function emptied(finals: readonly FinalLog[]): string[] {
+function findEmptyRows(finals: readonly FinalLog[]): string[] {
   return finals.flatMap(({ conversation, rows }) =>
     rows
       .filter(({ server, content }) => !server && content === '')
@@ -259,7 +259,7 @@ async function readLog(url: string, user: Account, conversation: string): Promis
       throw new TypeError(`rows of ${conversation}: ${status} ${JSON.stringify(body)}`);
     head = Number(body['head'] ?? 0);
     const page = (body['rows'] ?? []) as Readonly<Record<string, unknown>>[];
-    rows.push(...page.map(finalRow));
+    rows.push(...page.map(toFinalRow));
     const cursor = body['cursor'] as Readonly<Record<string, unknown>>;
     query = `&cursor.epoch=${Number(cursor['epoch'])}&cursor.sequence=${Number(cursor['sequence'])}`;
     if (page.length === 0) break;
@@ -267,7 +267,7 @@ async function readLog(url: string, user: Account, conversation: string): Promis
   return { conversation, rows };
 }
 
-function finalRow(row: Readonly<Record<string, unknown>>): FinalRow {
+function toFinalRow(row: Readonly<Record<string, unknown>>): FinalRow {
   const seen = toSeenRow(row);
   return { ...seen, sender: asString(row['senderUserId']), server: seen.clientMessageId === '' };
 }

@@ -26,7 +26,7 @@ function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-async function kills(count: number, seed: number): Promise<NemesisReport> {
+async function runKills(count: number, seed: number): Promise<NemesisReport> {
   const server = new ServerUnderTest({ env: NEMESIS_ENV });
   const random = createRandom(seed);
   try {
@@ -42,7 +42,7 @@ async function kills(count: number, seed: number): Promise<NemesisReport> {
   }
 }
 
-async function cuts(count: number, seed: number): Promise<NemesisReport> {
+async function runPowerCuts(count: number, seed: number): Promise<NemesisReport> {
   const server = new ServerUnderTest({ env: NEMESIS_ENV });
   const random = createRandom(seed);
   try {
@@ -71,7 +71,7 @@ function report(name: string, result: NemesisReport): boolean {
  */
 const CLUSTER_EVERY_MS = 30;
 
-async function clusterFaults(count: number, seed: number): Promise<NemesisReport> {
+async function runClusterFaults(count: number, seed: number): Promise<NemesisReport> {
   const cluster = await ClusterProcess.start(NEMESIS_ENV);
   const random = createRandom(seed);
   const fault = async (): Promise<void> => print(await injectFault(cluster, random));
@@ -83,7 +83,7 @@ async function clusterFaults(count: number, seed: number): Promise<NemesisReport
   }
 }
 
-async function machineFaults(count: number, seed: number): Promise<NemesisReport> {
+async function runMachineFaults(count: number, seed: number): Promise<NemesisReport> {
   const machines = new Machines();
   const random = createRandom(seed);
   const faults = new MachineFaults(machines, random);
@@ -110,10 +110,10 @@ interface Options {
 }
 
 async function main(options: Options): Promise<void> {
-  if (options.nodes === 3) return ofCluster(options);
+  if (options.nodes === 3) return runClusterNemesis(options);
   if (options.nodes !== 1) throw new TypeError('--nodes is 1 or 3');
-  const killed = await kills(options.kills, options.seed);
-  const cut = await cuts(options.cuts, options.seed + 1);
+  const killed = await runKills(options.kills, options.seed);
+  const cut = await runPowerCuts(options.cuts, options.seed + 1);
   const isGood = [report('kills', killed), report('cuts', cut)].every(Boolean);
   print(
     JSON.stringify({
@@ -126,7 +126,7 @@ async function main(options: Options): Promise<void> {
   process.exitCode = isGood ? 0 : 1;
 }
 
-async function ofCluster({ faults, seed }: Options): Promise<void> {
+async function runClusterNemesis({ faults, seed }: Options): Promise<void> {
   const hasMachines = findCompiler() !== undefined && canCreateNetworks();
   if (hasMachines && !hasEmptyNetwork()) {
     // A Node process cannot switch network namespaces, so restart the run in a new namespace.
@@ -136,7 +136,7 @@ async function ofCluster({ faults, seed }: Options): Promise<void> {
   }
   if (!hasMachines)
     print('Skipped partitions and power cuts: they need root, ip and a C compiler.');
-  const result = await (hasMachines ? machineFaults : clusterFaults)(faults, seed);
+  const result = await (hasMachines ? runMachineFaults : runClusterFaults)(faults, seed);
   const isGood = report('cluster', result);
   print(JSON.stringify({ seed, nodes: 3, faults: result.faults, ...result.counts, good: isGood }));
   process.exitCode = isGood ? 0 : 1;

@@ -20,10 +20,10 @@ const PASSWORD = 'correct horse';
 /** A name with awkward characters that the server accepts: C1 controls, a line break and a direction override. */
 const HOSTILE = 'Eve\u009b2J\u0085\u202e\u2028漢';
 
-interface Ran {
+interface CommandResult {
   readonly status: number | null;
   readonly out: string;
-  readonly said: string;
+  readonly output: string;
 }
 
 describe('operator commands', () => {
@@ -31,15 +31,15 @@ describe('operator commands', () => {
   before(() => server.start());
   after(() => server.remove());
 
-  async function parley(args: readonly string[], input = ''): Promise<Ran> {
+  async function parley(args: readonly string[], input = ''): Promise<CommandResult> {
     const env = { ...CLEAN_ENV, ...server.settings };
     const child = spawn(process.execPath, [QUIET, PARLEY, ...args], { env });
-    let [out, said] = ['', ''];
+    let [out, output] = ['', ''];
     child.stdout.on('data', (bytes: Buffer) => (out += bytes.toString()));
-    child.stderr.on('data', (bytes: Buffer) => (said += bytes.toString()));
+    child.stderr.on('data', (bytes: Buffer) => (output += bytes.toString()));
     child.stdin.end(input);
     await once(child, 'close');
-    return { status: child.exitCode, out, said };
+    return { status: child.exitCode, out, output };
   }
 
   /** Returns the response status, along with either the error reason or the access token. */
@@ -65,10 +65,10 @@ describe('operator commands', () => {
     const env = { ...CLEAN_ENV, ...server.settings };
     const child = spawn(process.execPath, [QUIET, PARLEY, 'status'], { env });
     child.stdout.destroy();
-    let said = '';
-    child.stderr.on('data', (bytes: Buffer) => (said += bytes.toString()));
+    let stderr = '';
+    child.stderr.on('data', (bytes: Buffer) => (stderr += bytes.toString()));
     await once(child, 'close');
-    assert.deepEqual([child.exitCode, said], [0, '']);
+    assert.deepEqual([child.exitCode, stderr], [0, '']);
   });
 
   it('`start` runs the server, and `status` shows its start time, address and counts', async () => {
@@ -109,19 +109,19 @@ describe('operator commands', () => {
   it('resetting a forgotten password signs out sessions that used the old one', async () => {
     const [, token] = await post('signup', { username: 'ana', password: PASSWORD });
     assert.ok(await isSignedIn(token));
-    const { out, said, status } = await parley(['user', 'reset-password', 'ana']);
-    assert.equal(status, 0, said);
-    assert.match(said, /^ana has a new password, shown only once\. 1 session revoked\.\n$/);
+    const { out, output, status } = await parley(['user', 'reset-password', 'ana']);
+    assert.equal(status, 0, output);
+    assert.match(output, /^ana has a new password, shown only once\. 1 session revoked\.\n$/);
     await waitFor(async () => !(await isSignedIn(token)), 'the old session to be refused');
     assert.equal((await post('login', { username: 'ana', password: PASSWORD }))[1], 'LOGIN_FAILED');
     assert.equal((await post('login', { username: 'ana', password: out.trim() }))[0], 200);
     const given = await parley(['user', 'reset-password', 'ana', '--password-stdin'], PASSWORD);
-    assert.deepEqual([given.status, given.out], [0, ''], given.said);
+    assert.deepEqual([given.status, given.out], [0, ''], given.output);
     assert.equal((await post('login', { username: 'ana', password: PASSWORD }))[0], 200);
   });
 
   /** Returns a live connection's close code and reason. */
-  async function endOf(token: string, act: () => Promise<unknown>): Promise<unknown[]> {
+  async function captureClose(token: string, act: () => Promise<unknown>): Promise<unknown[]> {
     const socket = new WebSocket(`${server.url.replace('http', 'ws')}/v1/ws`);
     const ended = new Promise<unknown[]>((done) => {
       socket.onclose = ({ code, reason }) => done([code, reason]);
@@ -141,28 +141,28 @@ describe('operator commands', () => {
       devices: readonly { deviceId: string }[];
     };
     const device = `${server.url}/v1/devices/${devices[0]?.deviceId}`;
-    const removed = await endOf(token, () => fetch(device, { method: 'DELETE', headers }));
+    const removed = await captureClose(token, () => fetch(device, { method: 'DELETE', headers }));
     assert.deepEqual(removed, [4503, 'DEVICE_UNKNOWN']);
     const [, again] = await post('login', { username: 'cora', password: PASSWORD });
-    const suspended = await endOf(again, () => parley(['user', 'disable', 'cora']));
+    const suspended = await captureClose(again, () => parley(['user', 'disable', 'cora']));
     assert.deepEqual(suspended, [4504, 'ACCOUNT_SUSPENDED']);
   });
 
   it('a disabled user is disconnected with a reason within two seconds, and stays out until enabled', async () => {
     const [, token] = await post('signup', { username: 'bob', password: PASSWORD });
-    const { said } = await parley(['user', 'disable', 'bob']);
-    assert.match(said, /^bob is disabled\. 1 session revoked\. .*ACCOUNT_SUSPENDED/);
+    const { output } = await parley(['user', 'disable', 'bob']);
+    assert.match(output, /^bob is disabled\. 1 session revoked\. .*ACCOUNT_SUSPENDED/);
     await waitFor(async () => !(await isSignedIn(token)), 'the session to be refused');
     const logIn = (): Promise<readonly [number, string]> =>
       post('login', { username: 'bob', password: PASSWORD });
     assert.deepEqual(await logIn(), [403, 'ACCOUNT_SUSPENDED']);
-    assert.match((await parley(['user', 'disable', 'bob'])).said, /already disabled/);
+    assert.match((await parley(['user', 'disable', 'bob'])).output, /already disabled/);
     assert.equal((await parley(['user', 'enable', 'bob'])).status, 0);
     assert.equal((await logIn())[0], 200);
   });
 
   it('a reported message is shown as it was, the report is closed with a note, and each view is audited', async () => {
-    const people = await Promise.all(
+    const users = await Promise.all(
       ['rita', 'troll'].map(async (username) => {
         const [, token] = await post('signup', { username, password: PASSWORD });
         return async (
@@ -178,7 +178,7 @@ describe('operator commands', () => {
         };
       }),
     );
-    const [rita, troll] = people;
+    const [rita, troll] = users;
     assert.ok(rita !== undefined && troll !== undefined);
     const { userId } = await rita('GET', 'users/me');
     const place = `conversations/direct:${userId}/messages`;
@@ -198,26 +198,26 @@ describe('operator commands', () => {
     assert.ok(shown.out.includes('\n  you\\u{202e} are nobody\n'), shown.out);
     assert.match(shown.out, / UTC {2}read by \w/);
     const closed = await parley(['report', 'close', reportId, '--note', 'warned him']);
-    assert.match(closed.said, /^The report is closed\./);
+    assert.match(closed.output, /^The report is closed\./);
     assert.match(
-      (await parley(['report', 'close', reportId])).said,
+      (await parley(['report', 'close', reportId])).output,
       /^The report was already closed/,
     );
-    assert.match((await parley(['report', 'list'])).said, /No open reports/);
+    assert.match((await parley(['report', 'list'])).output, /No open reports/);
     assert.match((await parley(['report', 'list', '--all'])).out, / closed +troll /);
     const again = await parley(['report', 'show', reportId]);
     assert.match(again.out, / read by .*\n.* closed by .*: warned him\n.* read by /);
-    assert.match((await parley(['report', 'show', 'rpt_x'])).said, /invalid report id/);
+    assert.match((await parley(['report', 'show', 'rpt_x'])).output, /invalid report id/);
   });
 
   it('an account is created for a user, and the audit log records only its id', async () => {
-    const { out, said } = await parley(['user', 'create', 'Dora', '--name', 'Dora Pike']);
+    const { out, output } = await parley(['user', 'create', 'Dora', '--name', 'Dora Pike']);
     assert.equal(
-      said,
+      output,
       'Created an account for dora with this password, which is shown only once.\n',
     );
     assert.equal((await post('login', { username: 'dora', password: out.trim() }))[0], 200);
-    assert.match((await parley(['user', 'create', 'dora'])).said, /\(USERNAME_TAKEN\)/);
+    assert.match((await parley(['user', 'create', 'dora'])).output, /\(USERNAME_TAKEN\)/);
     const noted = async (): Promise<string> =>
       (await parley(['audit', 'list', '--about', 'dora', '--act', 'admin.create-user'])).out;
     await waitFor(async () => /admin\.create-user/.test(await noted()), 'its entry');
@@ -231,7 +231,7 @@ describe('operator commands', () => {
     const file = { mimeType: 'image/png', sizeBytes: 3e6 };
     await finn.requestOk('POST /v1/media', file);
     const set = await parley(['user', 'quota', 'finn', '5', 'MB']);
-    assert.equal(set.out, '3 MB of 5 MB used (custom quota)\n', set.said);
+    assert.equal(set.out, '3 MB of 5 MB used (custom quota)\n', set.output);
     const { body } = await finn.request('POST /v1/media', file);
     assert.equal(body['reason'], 'QUOTA_EXCEEDED');
     assert.match(JSON.stringify(body), /"max":"5000000"/);
@@ -264,11 +264,11 @@ describe('operator commands', () => {
   it('revoking something that is already revoked reports that', async () => {
     const token = await parley(['token', 'create', '--name', 'x', '--scope', 'chat', '--json']);
     const { tokenId } = (JSON.parse(token.out) as { token: { tokenId: string } }).token;
-    assert.match((await parley(['token', 'revoke', tokenId])).said, /\(x\) is revoked/);
-    assert.match((await parley(['token', 'revoke', tokenId])).said, /\(x\) was already revoked/);
+    assert.match((await parley(['token', 'revoke', tokenId])).output, /\(x\) is revoked/);
+    assert.match((await parley(['token', 'revoke', tokenId])).output, /\(x\) was already revoked/);
     const code = (await parley(['invite', 'create'])).out.trim();
-    assert.match((await parley(['invite', 'revoke', code])).said, /is revoked/);
-    assert.match((await parley(['invite', 'revoke', code])).said, /was already revoked/);
+    assert.match((await parley(['invite', 'revoke', code])).output, /is revoked/);
+    assert.match((await parley(['invite', 'revoke', code])).output, /was already revoked/);
     assert.match((await parley(['invite', 'list'])).out, /1 of 1 +revoked/);
   });
 
@@ -278,11 +278,11 @@ describe('operator commands', () => {
     const { status, out } = await parley(['status']);
     assert.equal(status, 3);
     assert.match(out, /is not running: no server is running on this data directory/);
-    assert.match((await parley(['user', 'disable', 'ana'])).said, /^ana is disabled/);
+    assert.match((await parley(['user', 'disable', 'ana'])).output, /^ana is disabled/);
     assert.match((await parley(['user', 'list', '--disabled'])).out, /\nana +disabled /);
     const unknown = await parley(['user', 'show', 'nobody']);
     assert.deepEqual([unknown.status, unknown.out], [1, '']);
-    assert.match(unknown.said, /^parley: there is no user with this name.*\(USER_UNKNOWN\)\n$/);
+    assert.match(unknown.output, /^parley: there is no user with this name.*\(USER_UNKNOWN\)\n$/);
     await server.start();
     assert.equal((await parley(['status'])).status, 0, 'the socket that was left is replaced');
     assert.equal(await isSignedIn(token), false);

@@ -9,20 +9,20 @@ type Json = Readonly<Record<string, unknown>>;
 
 describe('the plain API from sign-up to read (R120, R121, R124, R125, R126, R127; case 55)', () => {
   const server = new ServerUnderTest();
-  const people: Record<string, { token: string; userId: string; refreshToken: string }> = {};
+  const users: Record<string, { token: string; userId: string; refreshToken: string }> = {};
   let group = '';
 
   before(() => server.start());
   after(() => server.remove());
 
-  async function ask(
+  async function request(
     who: string,
     what: string,
     body: Json | undefined,
     status: number,
   ): Promise<Json> {
     const [verb = '', path = ''] = what.split(' ');
-    const token = people[who]?.token;
+    const token = users[who]?.token;
     const answer = await call(server.url, verb, path, {
       ...(body === undefined ? {} : { body }),
       ...(token === undefined ? {} : { token }),
@@ -30,10 +30,11 @@ describe('the plain API from sign-up to read (R120, R121, R124, R125, R126, R127
     assert.equal(answer.status, status, `${what}: ${JSON.stringify(answer.body)}`);
     return answer.body;
   }
-  const get = (who: string, path: string): Promise<Json> => ask(who, `GET ${path}`, undefined, 200);
+  const get = (who: string, path: string): Promise<Json> =>
+    request(who, `GET ${path}`, undefined, 200);
   const post = (who: string, path: string, body: Json, status = 200): Promise<Json> =>
-    ask(who, `POST ${path}`, body, status);
-  const idOf = (who: string): string => people[who]?.userId ?? '';
+    request(who, `POST ${path}`, body, status);
+  const getUserId = (who: string): string => users[who]?.userId ?? '';
 
   function contents(answer: Json): unknown[] {
     return (answer['messages'] as Json[]).map((message) => message['content']);
@@ -49,26 +50,30 @@ describe('the plain API from sign-up to read (R120, R121, R124, R125, R126, R127
       const made = await post('', '/signup', { username, password }, 201);
       const inside = await post('', '/login', { username, password });
       assert.equal(inside['user_id'], made['user_id']);
-      people[username] = {
+      users[username] = {
         token: String(inside['access_token']),
         userId: String(inside['user_id']),
         refreshToken: String(inside['refresh_token']),
       };
     }
-    const fresh = await post('', '/refresh-token', { refresh_token: people['ana']?.refreshToken });
+    const fresh = await post('', '/refresh-token', { refresh_token: users['ana']?.refreshToken });
     assert.ok(Number(fresh['expires_in']) > 0);
-    Object.assign(people['ana'] ?? {}, { token: String(fresh['access_token']) });
+    Object.assign(users['ana'] ?? {}, { token: String(fresh['access_token']) });
   });
 
   it('R126: /update-status and /get-status', async () => {
     await post('ana', '/update-status', { status: 'busy', status_text: 'At the helm' });
-    const seen = await get('bob', `/get-status?user_id=${idOf('ana')}`);
+    const seen = await get('bob', `/get-status?user_id=${getUserId('ana')}`);
     assert.deepEqual([seen['status'], seen['status_text']], ['busy', 'At the helm']);
   });
 
   it('R120, R125: /send-message and POST /messages store messages for an offline peer', async () => {
     for (const [i, path] of ['/send-message', '/messages'].entries()) {
-      const body = { receiver_id: idOf('bob'), message_type: 'text', content: `ahoy ${i + 1}` };
+      const body = {
+        receiver_id: getUserId('bob'),
+        message_type: 'text',
+        content: `ahoy ${i + 1}`,
+      };
       const sent = await post('ana', path, body, 201);
       assert.deepEqual([sent['sequence'], sent['status']], [i + 1, 'stored']);
     }
@@ -78,32 +83,32 @@ describe('the plain API from sign-up to read (R120, R121, R124, R125, R126, R127
     const made = await post(
       'ana',
       '/create-group',
-      { group_name: 'Crew', member_ids: [idOf('bob')] },
+      { group_name: 'Crew', member_ids: [getUserId('bob')] },
       201,
     );
     group = String(made['group_id']);
-    const joined = await post('ana', '/add-member', { group_id: group, user_id: idOf('cyd') });
+    const joined = await post('ana', '/add-member', { group_id: group, user_id: getUserId('cyd') });
     assert.equal(joined['role'], 'member');
     await post('cyd', '/messages', { group_id: group, content: 'hello crew' }, 201);
-    await post('ana', '/remove-member', { group_id: group, user_id: idOf('cyd') });
-    const refused = await ask('cyd', 'POST /messages', { group_id: group, content: 'x' }, 403);
+    await post('ana', '/remove-member', { group_id: group, user_id: getUserId('cyd') });
+    const refused = await request('cyd', 'POST /messages', { group_id: group, content: 'x' }, 403);
     assert.equal(refused['reason'], 'NOT_A_MEMBER');
-    await post('ana', '/add-member', { group_id: group, user_id: idOf('cyd') });
+    await post('ana', '/add-member', { group_id: group, user_id: getUserId('cyd') });
   });
 
   it('after kill -9, signed-in users see every message once and in order', async () => {
     await server.killAll();
     await server.start();
-    const history = await get('ana', `/get-chat-history?user_id=${idOf('bob')}`);
+    const history = await get('ana', `/get-chat-history?user_id=${getUserId('bob')}`);
     assert.deepEqual(contents(history), ['ahoy 1', 'ahoy 2']);
-    const crew = await get('bob', `/get-chat-history?conversation_id=${group}`);
-    assert.deepEqual(contents(crew), ['hello crew'], 'what people wrote, no service rows');
-    const seen = await get('bob', `/get-status?user_id=${idOf('ana')}`);
+    const groupHistory = await get('bob', `/get-chat-history?conversation_id=${group}`);
+    assert.deepEqual(contents(groupHistory), ['hello crew'], 'what people wrote, no service rows');
+    const seen = await get('bob', `/get-status?user_id=${getUserId('ana')}`);
     assert.equal(seen['status_text'], 'At the helm');
   });
 
   it('R121, R125: GET /messages reports stored, then delivered after /get-messages, then read after a receipt', async () => {
-    const place = `/messages?user_id=${idOf('bob')}`;
+    const place = `/messages?user_id=${getUserId('bob')}`;
     assert.deepEqual(statuses(await get('ana', place)), ['stored', 'stored']);
     const fetched = await get('bob', '/get-messages');
     assert.deepEqual(new Set(contents(fetched)), new Set(['ahoy 1', 'ahoy 2', 'hello crew']));
@@ -115,7 +120,7 @@ describe('the plain API from sign-up to read (R120, R121, R124, R125, R126, R127
     assert.deepEqual(statuses(await get('ana', place)), ['delivered', 'delivered']);
     const unread = await get('bob', '/messages');
     assert.equal(unread['unread_count'], 3);
-    const resource = await get('bob', `/v1/conversations/direct:${idOf('ana')}`);
+    const resource = await get('bob', `/v1/conversations/direct:${getUserId('ana')}`);
     const { conversationId, epoch } = resource;
     await post('bob', '/v1/receipts', { read: [{ conversationId, epoch, sequence: 2 }] }, 204);
     assert.deepEqual(statuses(await get('ana', place)), ['read', 'read']);
@@ -123,7 +128,7 @@ describe('the plain API from sign-up to read (R120, R121, R124, R125, R126, R127
   });
 
   it('R159, R160: GET /conversations lists both conversations, newest first', async () => {
-    await post('bob', '/messages', { receiver_id: idOf('ana'), content: 'aye' }, 201);
+    await post('bob', '/messages', { receiver_id: getUserId('ana'), content: 'aye' }, 201);
     const { conversations } = await get('ana', '/conversations');
     assert.deepEqual(
       (conversations as Json[]).map((one) => one['type']),

@@ -75,20 +75,20 @@ export function buildInterposer(root: string, workDir: string): Interposer {
     holdSyncs: () => writeFileSync(hold, ''),
     cut: (random) => {
       rmSync(hold, { force: true });
-      return cut(root, journal, random);
+      return simulatePowerCut(root, journal, random);
     },
   };
 }
 
-function cut(root: string, journal: string, random: () => number): CutReport {
+function simulatePowerCut(root: string, journal: string, random: () => number): CutReport {
   const { writes, syncs } = readJournals(journal);
-  const files = filesByIdentity(root);
+  const files = indexFilesByIdentity(root);
   const unsynced = writes.filter(
     ({ time, file }) => time > (syncs.get(file) ?? 0n) && files.has(file),
   );
   const report = { writes: writes.length, unsynced: unsynced.length, lost: 0, torn: 0 };
   // Undo all unsynced writes, newest first. Then reapply the ones that reached the disk, oldest first.
-  for (const write of unsynced.toReversed()) undo(files.get(write.file) ?? '', write);
+  for (const write of unsynced.toReversed()) undoWrite(files.get(write.file) ?? '', write);
   for (const [i, write] of unsynced.entries()) {
     const fate = random();
     // A power cut that does not lose any writes is no different from a kill, so drop the newest write if nothing else
@@ -97,19 +97,19 @@ function cut(root: string, journal: string, random: () => number): CutReport {
     if (fate < 0.4 || mustBeLost) report.lost++;
     else if (fate < 0.6) {
       const sectors = Math.floor((random() * write.next.length) / SECTOR_BYTES);
-      put(
+      writeAt(
         files.get(write.file) ?? '',
         write.offset,
         write.next.subarray(0, sectors * SECTOR_BYTES),
       );
       report.torn++;
-    } else put(files.get(write.file) ?? '', write.offset, write.next);
+    } else writeAt(files.get(write.file) ?? '', write.offset, write.next);
   }
   for (const name of readdirSync(journal)) rmSync(join(journal, name));
   return report;
 }
 
-function undo(path: string, write: Write): void {
+function undoWrite(path: string, write: Write): void {
   const file = openSync(path, 'r+');
   try {
     if (write.old.length > 0) writeSync(file, write.old, 0, write.old.length, write.offset);
@@ -120,7 +120,7 @@ function undo(path: string, write: Write): void {
   }
 }
 
-function put(path: string, offset: number, bytes: Buffer): void {
+function writeAt(path: string, offset: number, bytes: Buffer): void {
   if (bytes.length === 0) return;
   const file = openSync(path, 'r+');
   try {
@@ -131,7 +131,7 @@ function put(path: string, offset: number, bytes: Buffer): void {
 }
 
 /** Identifies files by inode and birth time, because inode numbers can be reused after a file is deleted. */
-function filesByIdentity(root: string): Map<string, string> {
+function indexFilesByIdentity(root: string): Map<string, string> {
   const files = new Map<string, string>();
   const walk = (folder: string): void => {
     for (const entry of readdirSync(folder, { withFileTypes: true })) {

@@ -21,12 +21,12 @@ const QUIET = '--disable-warning=ExperimentalWarning';
 const PASSWORD = 'correct horse battery';
 const ERASED_MS = 8_000;
 
-function uuidOf(id: string): string {
+function toUuid(id: string): string {
   return encodeUuid(decodeId('cnv', id) ?? assert.fail(id));
 }
 
 /** The server is running, so a listed file may be gone by the time it is read. */
-function contentOf(path: string): Buffer {
+function tryReadFile(path: string): Buffer {
   try {
     return readFileSync(path);
   } catch (thrown) {
@@ -35,7 +35,7 @@ function contentOf(path: string): Buffer {
   }
 }
 
-interface Person {
+interface TestUser {
   readonly token: string;
   readonly userId: string;
 }
@@ -60,19 +60,19 @@ describe('privacy', () => {
     return text === '' ? {} : (JSON.parse(text) as Json);
   }
 
-  async function signUp(username: string): Promise<Person> {
+  async function signUp(username: string): Promise<TestUser> {
     const answer = await call('POST /v1/auth/signup', {}, { username, password: PASSWORD });
     const tokens = (answer['tokens'] ?? {}) as { accessToken?: string; userId?: string };
     assert.ok(tokens.accessToken !== undefined && tokens.userId, JSON.stringify(answer));
     return { token: tokens.accessToken, userId: tokens.userId };
   }
 
-  async function say(from: Person, to: string, body: string): Promise<Json> {
+  async function sendText(from: TestUser, to: string, body: string): Promise<Json> {
     const path = `/v1/conversations/${encodeURIComponent(to)}/messages`;
     return call(`POST ${path}`, from, { body: { message: { text: { body } } } });
   }
 
-  async function textsIn(reader: Person, id: string): Promise<readonly unknown[]> {
+  async function textsIn(reader: TestUser, id: string): Promise<readonly unknown[]> {
     const { messages = [] } = await call(`GET /v1/conversations/${id}/messages`, reader);
     return (messages as Json[]).flatMap(({ content, deleted }) => {
       const { message } = (content ?? {}) as { message?: { text?: { body?: string } } };
@@ -80,14 +80,14 @@ describe('privacy', () => {
     });
   }
 
-  async function parley(...args: readonly string[]): Promise<{ out: string; said: string }> {
+  async function parley(...args: readonly string[]): Promise<{ out: string; output: string }> {
     const env = { ...CLEAN_ENV, ...server.settings };
     const child = spawn(process.execPath, [QUIET, PARLEY, ...args], { env });
-    let [out, said] = ['', ''];
+    let [out, output] = ['', ''];
     child.stdout.on('data', (bytes: Buffer) => (out += bytes.toString()));
-    child.stderr.on('data', (bytes: Buffer) => (said += bytes.toString()));
+    child.stderr.on('data', (bytes: Buffer) => (output += bytes.toString()));
     await once(child, 'close');
-    return { out, said };
+    return { out, output };
   }
 
   async function sql(text: string): Promise<Record<string, unknown>[]> {
@@ -108,7 +108,7 @@ describe('privacy', () => {
     return entries
       .filter((entry) => entry.isFile())
       .map((entry) => join(entry.parentPath, entry.name))
-      .filter((path) => contentOf(path).includes(bytes));
+      .filter((path) => tryReadFile(path).includes(bytes));
   }
 
   it('hides a deleted account from everyone immediately, and later removes it from the account files', async () => {
@@ -122,17 +122,19 @@ describe('privacy', () => {
       name: 'crew',
       members: [bob.userId, cem.userId],
     });
-    const crew = String(group['conversationId']);
-    await say(ana, crew, 'from ana');
-    await say(bob, crew, 'from bob');
-    const direct = String((await say(ana, `direct:${bob.userId}`, 'hi bob'))['conversationId']);
-    await say(bob, direct, 'hi ana');
+    const groupId = String(group['conversationId']);
+    await sendText(ana, groupId, 'from ana');
+    await sendText(bob, groupId, 'from bob');
+    const direct = String(
+      (await sendText(ana, `direct:${bob.userId}`, 'hi bob'))['conversationId'],
+    );
+    await sendText(bob, direct, 'hi ana');
 
     const notes = String(
-      (await say(ana, `direct:${ana.userId}`, 'the code is 4711'))['conversationId'],
+      (await sendText(ana, `direct:${ana.userId}`, 'the code is 4711'))['conversationId'],
     );
     const indexed = (): Promise<readonly object[]> =>
-      sql(`select 1 from parley_search.filters where conversation_id = '${uuidOf(notes)}'`);
+      sql(`select 1 from parley_search.filters where conversation_id = '${toUuid(notes)}'`);
     await waitFor(async () => (await indexed()).length === 1, 'notes are in the index');
 
     const [row] = await sql(
@@ -167,20 +169,20 @@ describe('privacy', () => {
     );
 
     await waitFor(
-      async () => (await textsIn(bob, crew)).join() === 'deleted,from bob',
+      async () => (await textsIn(bob, groupId)).join() === 'deleted,from bob',
       'messages go',
     );
     await waitFor(async () => (await indexed()).length === 0, 'nothing of the notes is indexed');
     const taken: string[] = [];
     const isClosed = async (): Promise<boolean> => {
-      const { reason } = await say(bob, direct, 'still there?');
+      const { reason } = await sendText(bob, direct, 'still there?');
       if (reason === undefined) taken.push('still there?');
       return reason === 'CONVERSATION_CLOSED';
     };
     await waitFor(isClosed, 'the direct closes');
     assert.deepEqual(await textsIn(bob, direct), ['deleted', 'hi ana', ...taken]);
     const members = async (): Promise<Json[]> =>
-      (await call(`GET /v1/conversations/${crew}/members`, bob))['members'] as Json[];
+      (await call(`GET /v1/conversations/${groupId}/members`, bob))['members'] as Json[];
     // The user only leaves a group after their messages have been deleted, and this group may be processed last.
     await waitFor(async () => (await members()).length < 3, 'the group is left');
     const roles = (await members()).map(({ userId, role }) => [userId, role]);
@@ -200,29 +202,32 @@ describe('privacy', () => {
 
   it('retains deleted data and an erased account until a hold ends', async () => {
     const [dan, eva] = [await signUp('dan'), await signUp('eva')];
-    const sent = await say(dan, `direct:${eva.userId}`, 'burn the papers');
-    const talk = String(sent['conversationId']);
+    const sent = await sendText(dan, `direct:${eva.userId}`, 'burn the papers');
+    const conversationId = String(sent['conversationId']);
     await parley('hold', 'add', 'dan', '--reason', 'case 12');
     await waitFor(
       async () => (await parley('hold', 'list')).out.includes(' active '),
       'the hold is on',
     );
-    await call(`DELETE /v1/conversations/${talk}/messages/${String(sent['sequence'])}`, dan);
-    assert.deepEqual(await textsIn(eva, talk), ['deleted']);
+    await call(
+      `DELETE /v1/conversations/${conversationId}/messages/${String(sent['sequence'])}`,
+      dan,
+    );
+    assert.deepEqual(await textsIn(eva, conversationId), ['deleted']);
     const path = join(server.root, 'held.zip');
-    let people: string | undefined;
+    let users: string | undefined;
     const held = async (): Promise<string> => {
-      const { said } = await parley('export', '--user', dan.userId, '--held', '--output', path);
+      const { output } = await parley('export', '--user', dan.userId, '--held', '--output', path);
       const archive = await openArchive(path, () => undefined);
-      const name = `held/${talk}.ndjson`;
+      const name = `held/${conversationId}.ndjson`;
       const found = archive.files.has(name) ? await readText(await archive.open(name)) : '';
-      people = await readText(await archive.open('people.jsonl'));
+      users = await readText(await archive.open('people.jsonl'));
       archive.close();
-      return found ?? said;
+      return found ?? output;
     };
     await waitFor(async () => (await held()).includes('burn the papers'), 'it is exported');
-    const asked = await parley('user', 'erase', 'dan');
-    assert.match(asked.said, /add --yes/);
+    const eraseResult = await parley('user', 'erase', 'dan');
+    assert.match(eraseResult.output, /add --yes/);
     await parley('user', 'erase', 'dan', '--yes', '--messages');
     await call('DELETE /v1/users/me', eva, { password: PASSWORD, messages: 'keep' });
     await waitFor(
@@ -240,19 +245,24 @@ describe('privacy', () => {
     );
     assert.match(await held(), /burn the papers/);
     for (const name of ['dan', 'eva'])
-      assert.match(people ?? '', new RegExp(`"username":"${name}"`));
+      assert.match(users ?? '', new RegExp(`"username":"${name}"`));
     await parley('hold', 'remove', dan.userId);
-    assert.match((await parley('hold', 'list')).said, /No holds found/);
+    assert.match((await parley('hold', 'list')).output, /No holds found/);
   });
 
   it('lets an operator set the retention period of a single conversation', async () => {
     const [fay, gus] = [await signUp('fay'), await signUp('gus')];
-    const talk = String((await say(fay, `direct:${gus.userId}`, 'hello'))['conversationId']);
-    const kept = await parley('conversation', 'keep', talk, '24h');
-    assert.match(kept.said, /Older messages in this conversation will be deleted within an hour/);
-    const seen = await call(`GET /v1/conversations/${talk}`, gus);
+    const conversationId = String(
+      (await sendText(fay, `direct:${gus.userId}`, 'hello'))['conversationId'],
+    );
+    const kept = await parley('conversation', 'keep', conversationId, '24h');
+    assert.match(kept.output, /Older messages in this conversation will be deleted within an hour/);
+    const seen = await call(`GET /v1/conversations/${conversationId}`, gus);
     assert.deepEqual([seen['keepMs'], seen['keptByOperator']], [86_400_000, true]);
-    assert.match((await parley('conversation', 'keep', talk, 'soon')).said, /h, d, w or y/);
+    assert.match(
+      (await parley('conversation', 'keep', conversationId, 'soon')).output,
+      /h, d, w or y/,
+    );
   });
 
   it('discards and counts unshared files on erasure, and leaves no file name on disk', async () => {
@@ -264,7 +274,7 @@ describe('privacy', () => {
       const response = await fetch(`${server.url}/upload`, { method: 'POST', headers, body });
       return String(((await response.json()) as Json)['media_id']);
     };
-    const send = async (to: Person, mediaId: string): Promise<void> => {
+    const send = async (to: TestUser, mediaId: string): Promise<void> => {
       const body = { message: { attachments: [{ mediaId }] } };
       const sent = await call(`POST /v1/conversations/direct:${to.userId}/messages`, fay, { body });
       assert.equal(sent['sequence'], 1, JSON.stringify(sent));
@@ -292,27 +302,27 @@ describe('privacy', () => {
 
   it('allows an export link to be used once, and expires it with its session', async () => {
     const hal = await signUp('hal');
-    const logIn = async (): Promise<Person> => {
+    const logIn = async (): Promise<TestUser> => {
       const login = { username: 'hal', password: PASSWORD };
       const { tokens } = await call('POST /v1/auth/login', {}, login);
       return { ...hal, token: String((tokens as Json)['accessToken']) };
     };
-    const linkOf = async (person: Person): Promise<string> =>
-      server.url + String((await call('POST /v1/export', person))['url']);
-    const statusOf = async (link: string): Promise<number> => {
+    const createExportLink = async (user: TestUser): Promise<string> =>
+      server.url + String((await call('POST /v1/export', user))['url']);
+    const fetchStatus = async (link: string): Promise<number> => {
       const response = await fetch(link);
       await response.arrayBuffer();
       return response.status;
     };
-    const link = await linkOf(hal);
-    assert.deepEqual([await statusOf(link), await statusOf(link)], [200, 401]);
-    assert.equal(await statusOf(await linkOf(hal)), 200);
+    const link = await createExportLink(hal);
+    assert.deepEqual([await fetchStatus(link), await fetchStatus(link)], [200, 401]);
+    assert.equal(await fetchStatus(await createExportLink(hal)), 200);
 
     const owner = await logIn();
-    const [stolen, own] = [await linkOf(hal), await linkOf(owner)];
+    const [stolen, own] = [await createExportLink(hal), await createExportLink(owner)];
     await call('DELETE /v1/auth/sessions/current', hal);
-    assert.equal(await statusOf(stolen), 401);
+    assert.equal(await fetchStatus(stolen), 401);
     await parley('user', 'disable', 'hal');
-    assert.equal(await statusOf(own), 401);
+    assert.equal(await fetchStatus(own), 401);
   });
 });

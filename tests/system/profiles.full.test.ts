@@ -11,7 +11,7 @@ import { useFreshIdentity, CLIENT_ORIGIN, PASSWORD } from './identity-setup.ts';
 import { assertRejected } from './rejection.ts';
 
 /** Runs `text` in a transaction and holds its locks until the returned function is called, which commits it. */
-async function held(target: DatabaseTarget, text: string): Promise<() => Promise<void>> {
+async function holdLocks(target: DatabaseTarget, text: string): Promise<() => Promise<void>> {
   const client = new pg.Client('url' in target ? target.url : target);
   client.on('error', () => undefined);
   await client.connect();
@@ -143,12 +143,12 @@ describe('profiles on PostgreSQL', () => {
   it('are all listed by an empty search on a small server, but none on a large one', async () => {
     const many = await fixture.bench.createDatabase();
     const { identity } = await fixture.bench.createNode(many);
-    const people = await Promise.all(
+    const users = await Promise.all(
       ['cy', 'ann', 'bob'].map((stem) =>
         identity.signUp({ username: `${stem}.x`, password: PASSWORD }, CLIENT_ORIGIN),
       ),
     );
-    const caller = toCaller((people[0] ?? assert.fail()).tokens);
+    const caller = toCaller((users[0] ?? assert.fail()).tokens);
     const list = async (pageSize: number): Promise<string[]> =>
       (await identity.searchUsers(caller, { query: ' ', pageSize })).map((user) => user.username);
     assert.deepEqual(
@@ -314,7 +314,10 @@ describe('profiles on PostgreSQL', () => {
     const position = async (): Promise<Record<string, unknown> | undefined> =>
       (await fixture.bench.query(old, 'select position, finished_at from backfills'))[0];
     // The last batch blocks on this row, so the backfill cannot finish before it is killed.
-    const release = await held(old, 'select from users order by user_id desc limit 1 for update');
+    const release = await holdLocks(
+      old,
+      'select from users order by user_id desc limit 1 for update',
+    );
     const first = stores.runBackfills(killed.signal);
     while ((await position()) === undefined);
     killed.abort();
@@ -336,7 +339,7 @@ describe('profiles on PostgreSQL', () => {
     const { identity, stores } = await fixture.bench.createNode(old);
     const names = { username: 'wei_1', displayName: 'Łukasz' };
     await identity.signUp({ ...names, password: PASSWORD }, CLIENT_ORIGIN);
-    const commit = await held(
+    const commit = await holdLocks(
       old,
       `update users set display_name = 'Nora', search_text = 'wei_1 nora', version = version + 1;
         delete from user_words where word = 'lukasz'; insert into user_words select user_id, 'nora' from users`,
@@ -378,10 +381,10 @@ describe('profiles on PostgreSQL', () => {
   it('are fetched by id, 200 at a time, omitting unknown users', async () => {
     const { tokens } = await fixture.signUp('ann');
     const caller = toCaller(tokens);
-    const nobody = newUserId(1);
+    const unknownUser = newUserId(1);
     const users = await fixture.node.identity.getUsers(caller, [
       tokens.userId,
-      nobody,
+      unknownUser,
       tokens.userId,
     ]);
     assert.deepEqual(
@@ -389,13 +392,13 @@ describe('profiles on PostgreSQL', () => {
       [tokens.userId],
     );
     await assertRejected(
-      fixture.node.identity.getUsers(caller, Array(201).fill(nobody)),
+      fixture.node.identity.getUsers(caller, Array(201).fill(unknownUser)),
       'BAD_FIELD',
     );
     await assertRejected(fixture.node.identity.getUsers(caller, ['usr_1']), 'BAD_ID');
-    await assertRejected(fixture.node.identity.getUser(caller, nobody), 'USER_UNKNOWN');
-    assert.deepEqual(await fixture.node.identity.findUnknownUsers([tokens.userId, nobody]), [
-      nobody,
+    await assertRejected(fixture.node.identity.getUser(caller, unknownUser), 'USER_UNKNOWN');
+    assert.deepEqual(await fixture.node.identity.findUnknownUsers([tokens.userId, unknownUser]), [
+      unknownUser,
     ]);
     assert.deepEqual(await fixture.node.identity.findUnknownUsers([tokens.userId]), []);
   });

@@ -17,7 +17,7 @@ type Json = Readonly<Record<string, unknown>>;
 
 const CLI = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 
-function uuid(id: unknown): string {
+function toUuid(id: unknown): string {
   const text = String(id);
   const raw = decodeId(text.slice(0, 3) as IdPrefix, text);
   return raw === undefined ? assert.fail(text) : encodeUuid(raw);
@@ -29,7 +29,7 @@ describe('tables in PostgreSQL (R150-R160)', () => {
   let direct = '';
   let group = '';
 
-  async function ask(who: string, what: string, body?: Json): Promise<Json> {
+  async function request(who: string, what: string, body?: Json): Promise<Json> {
     const [verb = '', path = ''] = what.split(' ');
     const token = people[who]?.token;
     const answer = await call(server.url, verb, path, {
@@ -56,7 +56,7 @@ describe('tables in PostgreSQL (R150-R160)', () => {
     (
       await sql(
         'select content, status from parley_tables.messages where chat_id = $1 order by sequence',
-        [uuid(chat)],
+        [toUuid(chat)],
       )
     ).map(({ content, status }) => `${String(content)} ${String(status)}`);
 
@@ -71,19 +71,22 @@ describe('tables in PostgreSQL (R150-R160)', () => {
       { timeoutMs: 60_000 },
     );
 
-  const parley = (...args: string[]): { status: number | null; out: string; said: string } => {
+  const parley = (...args: string[]): { status: number | null; out: string; output: string } => {
     const env = { ...CLEAN_ENV, PARLEY_DATA_DIR: server.dataDir };
     const ran = spawnSync(process.execPath, [CLI, 'projections', ...args], {
       encoding: 'utf8',
       env,
     });
-    return { status: ran.status, out: ran.stdout, said: ran.stderr };
+    return { status: ran.status, out: ran.stdout, output: ran.stderr };
   };
 
   before(async () => {
     await server.start();
     for (const username of ['ana', 'bob', 'cyd']) {
-      const made = await ask('', 'POST /signup', { username, password: 'correct horse battery' });
+      const made = await request('', 'POST /signup', {
+        username,
+        password: 'correct horse battery',
+      });
       people[username] = { token: String(made['access_token']), userId: String(made['user_id']) };
     }
   });
@@ -91,7 +94,7 @@ describe('tables in PostgreSQL (R150-R160)', () => {
 
   it('reflect the current state of messages: edited, deleted, delivered and read', async () => {
     for (const content of ['one', 'two', 'three']) {
-      const sent = await ask('ana', 'POST /messages', {
+      const sent = await request('ana', 'POST /messages', {
         receiver_id: people['bob']?.userId,
         content,
       });
@@ -99,34 +102,34 @@ describe('tables in PostgreSQL (R150-R160)', () => {
     }
     await shows(direct, 'one sent', 'two sent', 'three sent');
     const path = `/v1/conversations/${direct}/messages`;
-    await ask('ana', `PATCH ${path}/1`, { message: { text: { body: 'first' } } });
-    await ask('ana', `DELETE ${path}/2`);
-    const { ack } = await ask('bob', 'GET /get-messages?limit=1');
-    await ask('bob', `GET /get-messages?ack=${String(ack)}`);
+    await request('ana', `PATCH ${path}/1`, { message: { text: { body: 'first' } } });
+    await request('ana', `DELETE ${path}/2`);
+    const { ack } = await request('bob', 'GET /get-messages?limit=1');
+    await request('bob', `GET /get-messages?ack=${String(ack)}`);
     await shows(direct, 'first delivered', 'three sent');
-    const { epoch, head } = await ask('bob', `GET /v1/conversations/${direct}`);
+    const { epoch, head } = await request('bob', `GET /v1/conversations/${direct}`);
     const read = [{ conversationId: direct, epoch, sequence: head }];
-    await ask('bob', 'POST /v1/receipts', { read });
+    await request('bob', 'POST /v1/receipts', { read });
     await shows(direct, 'first read', 'three read');
   });
 
   it('match the plain API in every column', async () => {
-    const [shown] = (await ask('ana', `GET /messages?conversation_id=${direct}`))[
+    const [shown] = (await request('ana', `GET /messages?conversation_id=${direct}`))[
       'messages'
     ] as Json[];
     const [row] = await sql('select * from parley_tables.messages where message_id = $1', [
-      uuid(shown?.['message_id']),
+      toUuid(shown?.['message_id']),
     ]);
     assert.deepEqual(Object.keys(row ?? {}).sort(), Object.keys(shown ?? {}).sort());
     for (const [name, value] of Object.entries(shown ?? {})) {
       const stored = row?.[name];
       if (name === 'sequence') assert.equal(Number(stored), value);
       else if (stored instanceof Date) assert.equal(stored.toISOString(), value, name);
-      else if (/^(usr|cnv|msg)_/.test(String(value))) assert.equal(stored, uuid(value), name);
+      else if (/^(usr|cnv|msg)_/.test(String(value))) assert.equal(stored, toUuid(value), name);
       else assert.equal(stored, value, name);
     }
     const users = await sql('select * from parley_tables.users order by username');
-    const [user] = (await ask('bob', 'GET /users?username=ana'))['users'] as Json[];
+    const [user] = (await request('bob', 'GET /users?username=ana'))['users'] as Json[];
     assert.deepEqual(Object.keys(users[0] ?? {}), Object.keys(user ?? {}));
     assert.deepEqual(
       users.map(({ username, password_hash: hash }) => [username, hash]),
@@ -157,17 +160,17 @@ describe('tables in PostgreSQL (R150-R160)', () => {
 
   it('update groups, members and each user’s conversations as users join and leave', async () => {
     const body = { group_name: 'Crew', member_ids: [people['bob']?.userId] };
-    const made = await ask('ana', 'POST /create-group', body);
+    const made = await request('ana', 'POST /create-group', body);
     group = String(made['group_id']);
-    await ask('ana', 'POST /messages', { group_id: group, content: 'ahoy' });
+    await request('ana', 'POST /messages', { group_id: group, content: 'ahoy' });
     const cyd = { group_id: group, user_id: people['cyd']?.userId };
-    await ask('ana', 'POST /add-member', { ...cyd, role: 'admin' });
+    await request('ana', 'POST /add-member', { ...cyd, role: 'admin' });
     const members = async (): Promise<string> =>
       JSON.stringify(
         await sql(
           `select username, role from parley_tables.group_members join parley_tables.users using (user_id)
            where group_id = $1 order by username`,
-          [uuid(group)],
+          [toUuid(group)],
         ),
       );
     const wanted = [
@@ -179,7 +182,7 @@ describe('tables in PostgreSQL (R150-R160)', () => {
     const lists = await sql(
       `select username, last_message_preview as last from parley_tables.user_conversations
        join parley_tables.users using (user_id) where conversation_id = $1 order by username`,
-      [uuid(group)],
+      [toUuid(group)],
     );
     // A member who joined later only sees messages from that point on.
     assert.deepEqual(
@@ -188,10 +191,10 @@ describe('tables in PostgreSQL (R150-R160)', () => {
     );
     const [row] = await sql('select * from parley_tables.groups');
     assert.deepEqual(Object.keys(row ?? {}), Object.keys(made));
-    assert.equal(row?.['creator_id'], uuid(people['ana']?.userId));
+    assert.equal(row?.['creator_id'], toUuid(people['ana']?.userId));
     const types = await sql('select type from parley_tables.chats order by type');
     assert.deepEqual(types, [{ type: '1:1' }, { type: 'group' }]);
-    await ask('ana', 'POST /remove-member', cyd);
+    await request('ana', 'POST /remove-member', cyd);
     await waitFor(
       async () => (await members()) === JSON.stringify(wanted.slice(0, 2)),
       'the member who left to go',
@@ -199,25 +202,25 @@ describe('tables in PostgreSQL (R150-R160)', () => {
   });
 
   it('show no members for a group after its last member leaves', async () => {
-    const alone = await ask('cyd', 'POST /create-group', { group_name: 'Alone' });
+    const alone = await request('cyd', 'POST /create-group', { group_name: 'Alone' });
     const own = { group_id: alone['group_id'], user_id: people['cyd']?.userId };
     const members = async (): Promise<number> => {
       const all = 'select * from parley_tables.group_members where group_id = $1';
-      return (await sql(all, [uuid(own.group_id)])).length;
+      return (await sql(all, [toUuid(own.group_id)])).length;
     };
     await waitFor(async () => (await members()) === 1, 'the group');
-    await ask('cyd', 'POST /remove-member', own);
+    await request('cyd', 'POST /remove-member', own);
     await waitFor(async () => (await members()) === 0, 'nobody in it');
   });
 
   it('catch up after a PostgreSQL outage, during which chat keeps working', async () => {
     const postmaster = server.readPostmasterPid() ?? assert.fail('PostgreSQL does not run');
     process.kill(postmaster, 'SIGKILL');
-    await ask('ana', 'POST /messages', { group_id: group, content: 'still here' });
+    await request('ana', 'POST /messages', { group_id: group, content: 'still here' });
     await shows(group, 'ahoy sent', 'still here sent');
     await server.kill();
     await server.start();
-    await ask('bob', 'POST /messages', { group_id: group, content: 'me too' });
+    await request('bob', 'POST /messages', { group_id: group, content: 'me too' });
     await shows(group, 'ahoy sent', 'still here sent', 'me too sent');
   });
 
@@ -228,7 +231,7 @@ describe('tables in PostgreSQL (R150-R160)', () => {
     assert.deepEqual(await contents(group), ['still here sent', 'me too sent']);
     await sql('create role analyst; grant select on parley_tables.messages to analyst');
     const begun = parley('rebuild');
-    assert.equal(begun.status, 0, begun.said);
+    assert.equal(begun.status, 0, begun.output);
     await waitFor(async () => {
       const found = await contents(group);
       assert.ok(found.length >= 2, 'the old rows stay until the new ones are whole');

@@ -27,7 +27,7 @@ const answers = {
 };
 
 /** A journal with a single shard and one message per conversation. */
-class WrittenJournal implements BrokerJournal {
+class ScriptedJournal implements BrokerJournal {
   epoch = 1;
   index = 1;
   isTrimmed = false;
@@ -46,9 +46,9 @@ class WrittenJournal implements BrokerJournal {
   readChanges: BrokerJournal['readChanges'] = async (shard, after) => {
     if (shard === this.away) throw new ParleyError('SHARD_UNAVAILABLE', 'nobody leads it');
     const changed = [...this.#changedAt].filter(([, index]) => index > after);
-    const conversations = Buffer.concat(changed.map(([number]) => idOf(number)));
+    const conversations = Buffer.concat(changed.map(([number]) => createId(number)));
     const { epoch, index, isTrimmed } = this;
-    return decoded('journal', { conversations, through: index, trimmed: isTrimmed, epoch });
+    return buildResponse('journal', { conversations, through: index, trimmed: isTrimmed, epoch });
   };
 
   stored: BrokerJournal['stored'] = async (_, after) => {
@@ -56,8 +56,8 @@ class WrittenJournal implements BrokerJournal {
     const next = [...this.texts.keys()]
       .sort((a, b) => a - b)
       .find((number) => number > (after[15] ?? 0));
-    const conversations = next === undefined ? undefined : idOf(next);
-    return decoded('stored', { conversations, through: this.index, epoch: this.epoch });
+    const conversations = next === undefined ? undefined : createId(next);
+    return buildResponse('stored', { conversations, through: this.index, epoch: this.epoch });
   };
 
   standing: BrokerJournal['standing'] = async (raw) => {
@@ -65,7 +65,7 @@ class WrittenJournal implements BrokerJournal {
     if (body === undefined) return undefined;
     const messageId = encodeId('msg', raw);
     const content = { message: { text: { body } } };
-    return decoded('standing', {
+    return buildResponse('standing', {
       conversation: { conversationId: encodeId('cnv', raw), kind: 'group' },
       first: this.first,
       messages:
@@ -78,7 +78,7 @@ class WrittenJournal implements BrokerJournal {
   };
 }
 
-function decoded<N extends keyof typeof answers>(
+function buildResponse<N extends keyof typeof answers>(
   name: N,
   fields: object,
 ): Promise<ReturnType<(typeof answers)[N]['decode']>> {
@@ -86,7 +86,7 @@ function decoded<N extends keyof typeof answers>(
   return Promise.resolve(codec.decode(codec.encode(fields)) as never);
 }
 
-function idOf(number: number): Uint8Array {
+function createId(number: number): Uint8Array {
   return new Uint8Array(16).fill(number, 15);
 }
 
@@ -94,14 +94,14 @@ describe('populating tables', () => {
   const bench = new IdentityFixture();
   const open: { projector: Projector; tables: ProjectedTables }[] = [];
   let target: DatabaseTarget;
-  let journal: WrittenJournal;
+  let journal: ScriptedJournal;
 
   before(() => bench.start());
   after(() => bench.stop());
   beforeEach(async () => {
     target = await bench.createDatabase();
     await bench.createNode(target);
-    journal = new WrittenJournal();
+    journal = new ScriptedJournal();
   });
   afterEach(async () => {
     for (const { projector, tables } of open.splice(0)) {
@@ -155,9 +155,9 @@ describe('populating tables', () => {
     const one = new ProjectedTables(database, 'one');
     await one.prepare();
     const held = (await one.hold(undefined)) ?? assert.fail('no lease');
-    const stands = database.stallBeforeCommit();
+    const stalled = database.stallBeforeCommit();
     const late = assert.rejects(one.open(held), { reason: 'BACKEND_UNAVAILABLE' });
-    const goOn = await stands;
+    const goOn = await stalled;
     journal.write(1, 'meanwhile');
     fill('two');
     await waitFor(async () => (await contents()) === 'meanwhile', 'the row', {

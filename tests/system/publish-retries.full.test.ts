@@ -32,7 +32,7 @@ const ANSWERS_PER_STREAM = 150;
 /** On this interruption, the server is killed with kill -9. All the other interruptions just cancel the stream. */
 const KILL_AT_CUT = 25;
 
-interface Request {
+interface PublishRequest {
   readonly as: string;
   readonly send: { readonly to: string; readonly clientMessageId: string; readonly body: object };
 }
@@ -43,7 +43,7 @@ interface Commit {
   readonly replayed?: boolean;
 }
 
-interface Answer {
+interface PublishResponse {
   readonly commit?: Commit;
   readonly error?: { readonly info: { readonly reason: Reason } };
 }
@@ -54,7 +54,7 @@ interface Page {
 }
 
 interface BrokerClient extends Client {
-  Publish(metadata: Metadata): ClientDuplexStream<Request, Answer>;
+  Publish(metadata: Metadata): ClientDuplexStream<PublishRequest, PublishResponse>;
   Read(request: object, metadata: Metadata, done: (error: Error | null, page: Page) => void): void;
 }
 
@@ -78,9 +78,9 @@ describe('retries of broker.v1.Publish', () => {
 
   /** Pipelines all uncommitted requests, and returns when all of them have received a response or the stream is interrupted. */
   async function publish(
-    requests: readonly Request[],
+    requests: readonly PublishRequest[],
     commits: Map<string, Commit>,
-    cut?: (stream: ClientDuplexStream<Request, Answer>) => Promise<unknown> | void,
+    cut?: (stream: ClientDuplexStream<PublishRequest, PublishResponse>) => Promise<unknown> | void,
   ): Promise<void> {
     const open = requests.filter(({ send }) => !commits.has(send.clientMessageId));
     const stream = client.Publish(metadata);
@@ -89,7 +89,7 @@ describe('retries of broker.v1.Publish', () => {
     stream.end();
     let answered = 0;
     for await (const answer of stream.iterator({ destroyOnReturn: false })) {
-      const { commit, error } = answer as Answer;
+      const { commit, error } = answer as PublishResponse;
       const { clientMessageId } = open[answered++]?.send ?? assert.fail('one answer too many');
       if (commit !== undefined) commits.set(clientMessageId, commit);
       else assert.match(getReasonRule(error?.info.reason ?? 'INVARIANT').retry, /^(wait|backoff)$/);

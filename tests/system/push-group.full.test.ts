@@ -29,23 +29,23 @@ describe('a message to a group of 50 with 30 members online', () => {
   });
 
   it('reaches 30 members immediately and notifies the other 20', async () => {
-    const people = await Promise.all(
+    const users = await Promise.all(
       Array.from({ length: MEMBERS }, (_, i) => new RestUser(server.url, `member${i}`).signUp()),
     );
     const endpoints = await Promise.all(
-      people.map(async (person) => {
+      users.map(async (user) => {
         const subscription = service.subscribe();
-        await person.registerPush(subscription);
+        await user.registerPush(subscription);
         return subscription.endpoint;
       }),
     );
-    const [ana] = people;
+    const [ana] = users;
     assert.ok(ana !== undefined);
-    const members = people.slice(1).map(({ userId }) => userId);
+    const members = users.slice(1).map(({ userId }) => userId);
     const made = { requestId: randomUUID(), name: 'Fifty', members };
     const { conversationId } = await ana.request('POST', '/v1/conversations', made);
     const got = new Set<string>();
-    for (const { token, userId, deviceId } of people.slice(0, ONLINE)) {
+    for (const { token, userId, deviceId } of users.slice(0, ONLINE)) {
       const client = createClient({
         url: server.url,
         credential: async () => ({ token, userId, deviceId }),
@@ -79,8 +79,8 @@ describe('a message to a group of 50 with 30 members online', () => {
     );
     socket.close();
     const pushes = service.taken.filter(({ endpoint }) => endpoint !== sentinel.endpoint);
-    const told = new Set(pushes.map(({ endpoint }) => endpoint));
-    assert.deepEqual([...told].sort(), endpoints.slice(ONLINE).sort());
+    const notified = new Set(pushes.map(({ endpoint }) => endpoint));
+    assert.deepEqual([...notified].sort(), endpoints.slice(ONLINE).sort());
     assert.equal(pushes.length, MEMBERS - ONLINE);
   });
 });

@@ -58,10 +58,10 @@ describe('notifications from a server that is killed under load', () => {
   });
 
   /** Retries until the request succeeds, because the server may be down. */
-  async function answered(ask: () => Promise<Json>): Promise<Json> {
+  async function answered(request: () => Promise<Json>): Promise<Json> {
     return waitFor(
       async () => {
-        const answer = await ask().catch(() => undefined);
+        const answer = await request().catch(() => undefined);
         return Number(answer?.['status']) < 300 && answer;
       },
       'the server to accept a request',
@@ -69,7 +69,7 @@ describe('notifications from a server that is killed under load', () => {
     );
   }
 
-  async function talk(pair: Pair): Promise<void> {
+  async function sendMessages(pair: Pair): Promise<void> {
     while (!isOver) {
       const id = randomUUID();
       const to = `direct:${pair.reader.userId}`;
@@ -87,7 +87,7 @@ describe('notifications from a server that is killed under load', () => {
   }
 
   it('report the newest message to offline users, but not to users who have read it', async () => {
-    const talking = Promise.all(pairs.map(talk));
+    const talking = Promise.all(pairs.map(sendMessages));
     const progress = async (): Promise<void> => {
       const targets = pairs.map(({ last }) => last + MESSAGES_BETWEEN_KILLS);
       await waitFor(
@@ -107,28 +107,28 @@ describe('notifications from a server that is killed under load', () => {
     await progress();
     isOver = true;
     await talking;
-    const toldOf = ({ endpoint }: Pair, firstPush = 0): number[] =>
+    const getPushedSequences = ({ endpoint }: Pair, firstPush = 0): number[] =>
       service.taken
         .slice(firstPush)
         .filter((push) => push.endpoint === endpoint && push.payload['kind'] === 'message')
         .map(({ payload }) => Number(payload['sequence']));
-    const away = pairs.filter(({ isReading }) => !isReading);
+    const offline = pairs.filter(({ isReading }) => !isReading);
     const newestNotified = (): Promise<boolean> =>
       waitFor(
-        () => away.every((pair) => toldOf(pair).at(-1) === pair.last),
+        () => offline.every((pair) => getPushedSequences(pair).at(-1) === pair.last),
         'a notification of the newest message for everybody who is away',
         { timeoutMs: SETTLED_MS },
       );
     await newestNotified();
     // Send one more round of messages. Their notifications arrive after any that are still in flight.
-    for (const pair of away) {
+    for (const pair of offline) {
       const sent = await answered(() => pair.writer.sendText(pair.conversationId, 'last'));
       pair.last = Number(sent['sequence']);
     }
     await newestNotified();
     for (const [i, pair] of pairs.entries()) {
       for (const { readThrough, firstPush } of restarts) {
-        const stale = toldOf(pair, firstPush).filter(
+        const stale = getPushedSequences(pair, firstPush).filter(
           (sequence) => sequence <= (readThrough[i] ?? 0),
         );
         assert.deepEqual(
@@ -137,8 +137,8 @@ describe('notifications from a server that is killed under load', () => {
           `${pair.reader.name} was notified of messages read before a kill`,
         );
       }
-      const told = toldOf(pair);
-      const doubles = told.length - new Set(told).size;
+      const pushed = getPushedSequences(pair);
+      const doubles = pushed.length - new Set(pushed).size;
       assert.ok(doubles <= KILLS, `${doubles} notifications twice for ${pair.reader.name}`);
     }
     assert.deepEqual(service.refused, []);

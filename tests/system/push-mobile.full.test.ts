@@ -25,7 +25,7 @@ const MESSAGE: PushMessage = {
   data: { conversationId: 'cnv_00000000000000000000000001', sequence: 7 },
 };
 
-function target(provider: 'apns' | 'fcm', token: string): PushTarget {
+function createTarget(provider: 'apns' | 'fcm', token: string): PushTarget {
   return { device: token, provider, token, preview: 'full' };
 }
 
@@ -34,12 +34,12 @@ describe('notifications for iOS', () => {
   const signing = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const key = signing.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
   const trusted = getCACertificates('default');
-  const phone = (digit: string): PushTarget => target('apns', digit.repeat(64));
+  const phone = (digit: string): PushTarget => createTarget('apns', digit.repeat(64));
   let service: FakeApns;
   let pair: { readonly cert: string; readonly key: string };
 
   before(async () => {
-    pair = await ownCertificate();
+    pair = await createCertificate();
     // The library does not have an option for setting CA certificates.
     setDefaultCACertificates([...trusted, pair.cert]);
     const publicKey = signing.publicKey.export({ type: 'spki', format: 'pem' }).toString();
@@ -177,7 +177,7 @@ describe('notifications for Android', () => {
     await service.stop();
   });
 
-  const phone = (name: string): PushTarget => target('fcm', `registration-token-${name}`);
+  const phone = (name: string): PushTarget => createTarget('fcm', `registration-token-${name}`);
 
   it('share one access token, and fetch a new one when Google invalidates it', async () => {
     const answers = await Promise.all(
@@ -223,7 +223,7 @@ describe('notifications for Android', () => {
 
   it('a token that FCM calls invalid is removed', async () => {
     await fcm.send(phone('a'), MESSAGE);
-    assert.equal((await fcm.send(target('fcm', 'truncated'), MESSAGE)).is, 'gone');
+    assert.equal((await fcm.send(createTarget('fcm', 'truncated'), MESSAGE)).is, 'gone');
   });
 
   it('interpret each Google response as documented', async () => {
@@ -246,7 +246,7 @@ describe('notifications for Android', () => {
 });
 
 /** Creates a self-signed certificate for 127.0.0.1, used by both ends of a connection. */
-async function ownCertificate(): Promise<{ readonly cert: string; readonly key: string }> {
+async function createCertificate(): Promise<{ readonly cert: string; readonly key: string }> {
   const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
   const keys = await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
   const certificate = await X509CertificateGenerator.createSelfSigned({

@@ -16,7 +16,7 @@ const run = promisify(execFile);
 describe('push notifications', () => {
   const service = new FakeWebPush();
   const server = new ServerUnderTest({ env: { PARLEY_PUSH_PRIVATE: 'on' } });
-  let people = 0;
+  let users = 0;
   /** Receives the sentinel notifications, so that `service` only sees the notifications under test. */
   const sentinelService = new FakeWebPush();
   let sentinel: { readonly from: RestUser; readonly to: RestUser; readonly token: string };
@@ -25,7 +25,7 @@ describe('push notifications', () => {
     await service.start();
     await sentinelService.start();
     await server.start();
-    const [from, to] = [await somebody(), await somebody()];
+    const [from, to] = [await createUser(), await createUser()];
     await to.registerPush(sentinelService.subscribe());
     // A message should be pushed even if it is sent before the worker has started.
     await from.sendText(`direct:${to.userId}`, 'are notifications on?');
@@ -44,8 +44,8 @@ describe('push notifications', () => {
     service.refused.length = 0;
   });
 
-  const somebody = (): Promise<RestUser> =>
-    new RestUser(server.url, `somebody${++people}`).signUp();
+  const createUser = (): Promise<RestUser> =>
+    new RestUser(server.url, `somebody${++users}`).signUp();
 
   async function pushed(count = 1): Promise<readonly AcceptedPush[]> {
     await waitFor(async () => service.taken.length >= count, `${count} notifications`);
@@ -88,13 +88,13 @@ describe('push notifications', () => {
 
   const tokenWith = async (scope: string, name = scope): Promise<string> => {
     const made = ['token', 'create', '--name', name, '--scope', scope, '--json'];
-    const asked = [PARLEY, ...made, '--data-dir', server.dataDir];
-    const { stdout } = await run(process.execPath, asked);
+    const args = [PARLEY, ...made, '--data-dir', server.dataDir];
+    const { stdout } = await run(process.execPath, args);
     return String((JSON.parse(stdout) as Json)['text']);
   };
 
   it('R080 R081 show an offline user the sender, the text and the unread count', async () => {
-    const [ana, ben] = [await somebody(), await somebody()];
+    const [ana, ben] = [await createUser(), await createUser()];
     const subscription = service.subscribe();
     const device = await ben.registerPush(subscription);
     assert.deepEqual(device['push'], { provider: 'webpush', preview: 'full' });
@@ -119,7 +119,7 @@ describe('push notifications', () => {
   });
 
   it('are retracted when read elsewhere, and not sent at all if read in time', async () => {
-    const [ana, ben] = [await somebody(), await somebody()];
+    const [ana, ben] = [await createUser(), await createUser()];
     await ben.registerPush(service.subscribe(), 'full', 'unified');
     const { conversationId } = await ana.sendText(`direct:${ben.userId}`, 'one');
     await pushed();
@@ -139,7 +139,7 @@ describe('push notifications', () => {
   });
 
   it('are retracted after the push service responds if the message was read before that', async () => {
-    const [ana, ben] = [await somebody(), await somebody()];
+    const [ana, ben] = [await createUser(), await createUser()];
     await ben.registerPush(service.subscribe(), 'full', 'unified');
     let answer = (): void => undefined;
     service.answersAfter = new Promise<void>((done) => (answer = done));
@@ -158,7 +158,7 @@ describe('push notifications', () => {
   });
 
   it('include a read push for a browser only while another notification remains', async () => {
-    const [ana, ben] = [await somebody(), await somebody()];
+    const [ana, ben] = [await createUser(), await createUser()];
     await ben.registerPush(service.subscribe());
     const { conversationId: first } = await ana.sendText(`direct:${ben.userId}`, 'one');
     const { conversationId: last } = await sentinel.from.sendText(`direct:${ben.userId}`, 'two');
@@ -180,7 +180,7 @@ describe('push notifications', () => {
     service.taken.map(({ payload }) => `${String(payload['kind'])} ${String(payload['sequence'])}`);
 
   it('are retracted when the message that they show is deleted or expires', async () => {
-    const [ana, ben] = [await somebody(), await somebody()];
+    const [ana, ben] = [await createUser(), await createUser()];
     await ben.registerPush(service.subscribe());
     const { conversationId } = await ana.sendText(`direct:${ben.userId}`, 'replaced');
     await pushed();
@@ -195,7 +195,7 @@ describe('push notifications', () => {
   });
 
   it('are retracted after the push service responds if the message was deleted before that', async () => {
-    const [ana, ben, cem] = [await somebody(), await somebody(), await somebody()];
+    const [ana, ben, cem] = [await createUser(), await createUser(), await createUser()];
     await ben.registerPush(service.subscribe());
     let answer = (): void => undefined;
     service.answersAfter = new Promise<void>((done) => (answer = done));
@@ -214,7 +214,7 @@ describe('push notifications', () => {
   });
 
   it('respect each device’s preview setting, and are not sent for muted conversations', async () => {
-    const [ana, ben] = [await somebody(), await somebody()];
+    const [ana, ben] = [await createUser(), await createUser()];
     await ben.registerPush(service.subscribe(), 'none');
     const { conversationId } = await ana.sendText(`direct:${ben.userId}`, 'a secret');
     const [first] = await pushed();
@@ -228,7 +228,7 @@ describe('push notifications', () => {
   });
 
   it('are silent during quiet hours', async () => {
-    const [ana, ben] = [await somebody(), await somebody()];
+    const [ana, ben] = [await createUser(), await createUser()];
     await ben.registerPush(service.subscribe());
     const hour = (hours: number): string =>
       new Date(Date.now() + hours * 3_600_000).toISOString().slice(11, 16);
@@ -252,7 +252,7 @@ describe('push notifications', () => {
   });
 
   it('can be tested on a device, and stop when its subscription ends or it signs out', async () => {
-    const [ana, ben] = [await somebody(), await somebody()];
+    const [ana, ben] = [await createUser(), await createUser()];
     const subscription = service.subscribe();
     await ben.registerPush(subscription);
     const test = `/v1/devices/${ben.deviceId}:test`;
@@ -274,14 +274,14 @@ describe('push notifications', () => {
   });
 
   it('do not block chat during a push service outage, and are sent once per conversation afterwards', async () => {
-    const [ana, ben] = [await somebody(), await somebody()];
+    const [ana, ben] = [await createUser(), await createUser()];
     await ben.registerPush(service.subscribe());
     service.answer = { status: 503 };
-    const before = service.asked;
+    const before = service.requestCount;
     for (let i = 1; i <= 10; i++) await ana.sendText(`direct:${ben.userId}`, `message ${i}`);
-    await waitFor(() => service.asked > before, 'a try');
+    await waitFor(() => service.requestCount > before, 'a try');
     await workerCaughtUp();
-    assert.ok(service.asked - before < 10, `${service.asked - before} tries in vain`);
+    assert.ok(service.requestCount - before < 10, `${service.requestCount - before} tries in vain`);
     service.answer = undefined;
     await waitFor(() => service.taken.length > 0, 'the notification', { timeoutMs: 60_000 });
     await workerCaughtUp();
@@ -292,7 +292,7 @@ describe('push notifications', () => {
   });
 
   it('R083 R129 can be sent by services with a dedicated token, and a repeated request sends nothing', async () => {
-    const ben = await somebody();
+    const ben = await createUser();
     await ben.registerPush(service.subscribe());
     const notify = await tokenWith('notify');
     const plain = { user_id: ben.userId, title: 'Order 7', body: 'is on its way' };
@@ -332,7 +332,7 @@ describe('push notifications', () => {
   });
 
   it('R176 let other services read who each message concerns, once they have processed the earlier events', async () => {
-    const [ana, ben, cem] = [await somebody(), await somebody(), await somebody()];
+    const [ana, ben, cem] = [await createUser(), await createUser(), await createUser()];
     const reader = await tokenWith('events:read');
     const topic = '/v1/events/notification-events';
     interface Page {
@@ -380,7 +380,7 @@ describe('push notifications', () => {
     };
     const before = await key();
     assert.equal(Buffer.from(String(before), 'base64url').length, 65);
-    const [ana, ben] = [await somebody(), await somebody()];
+    const [ana, ben] = [await createUser(), await createUser()];
     await ben.registerPush(service.subscribe());
     const sent = await ana.sendText(`direct:${ben.userId}`, 'before');
     await pushed();

@@ -28,7 +28,7 @@ function connect(url: string, events: DeviceSocketEvents): DeviceSocket {
   socket.on('close', (code, reason) => events.onClose(code, reason.toString()));
   socket.on('error', () => undefined);
   return {
-    say: (text) => {
+    sendText: (text) => {
       if (socket.readyState === WebSocket.OPEN) socket.send(text);
     },
     disconnect: () => socket.terminate(),

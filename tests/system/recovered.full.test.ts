@@ -12,7 +12,7 @@ import { ServerUnderTest } from './server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 
-interface Person {
+interface TestUser {
   readonly auth: Auth;
   readonly store: StorePort;
   readonly id: string;
@@ -37,62 +37,65 @@ describe('a restored backup', () => {
     return client;
   }
 
-  async function person(username: string): Promise<Person> {
+  async function user(username: string): Promise<TestUser> {
     const auth = createAuth({ url: server.url });
     const { userId: id } = await auth.signUp({ username, password: 'correct horse battery' });
     const store = memoryStore();
     return { auth, store, id, client: await connected(auth, store) };
   }
 
-  function parley(...args: readonly string[]): { readonly status: number; readonly said: string } {
+  function parley(...args: readonly string[]): {
+    readonly status: number;
+    readonly output: string;
+  } {
     const ran = spawnSync(process.execPath, [PARLEY, '--data-dir', server.dataDir, ...args], {
       env: { ...process.env, ...server.settings },
       encoding: 'utf8',
     });
-    return { status: ran.status ?? -1, said: ran.stdout + ran.stderr };
+    return { status: ran.status ?? -1, output: ran.stdout + ran.stderr };
   }
 
   it('starts a new epoch, after which every device keeps working', async () => {
     await server.start();
-    const [ana, bo, cy] = [await person('ana'), await person('bob'), await person('cyd')];
-    const say = (from: Person, to: Person, body: string): Promise<unknown> =>
+    const [ana, bo, cy] = [await user('ana'), await user('bob'), await user('cyd')];
+    const sendText = (from: TestUser, to: TestUser, body: string): Promise<unknown> =>
       from.client.direct(to.id).send({ text: { body } }).accepted;
     const timelines = new Map<string, Timeline>();
-    const timelineOf = ({ client }: Person, of: Person): Timeline => {
+    const getTimeline = ({ client }: TestUser, of: TestUser): Timeline => {
       const name = `${running.indexOf(client)} ${of.id}`;
       const timeline = timelines.get(name) ?? client.direct(of.id).timeline();
       timelines.set(name, timeline);
       return timeline;
     };
-    const seen = (by: Person, of: Person): string[] => texts(timelineOf(by, of));
-    for (const body of ['1', '2', '3']) await say(ana, bo, body);
+    const seen = (by: TestUser, of: TestUser): string[] => getTexts(getTimeline(by, of));
+    for (const body of ['1', '2', '3']) await sendText(ana, bo, body);
     await waitFor(() => seen(bo, ana).length === 3, 'three');
 
     await server.stop();
     cpSync(server.dataDir, `${server.root}/backup`, { recursive: true });
     await server.start();
-    for (const body of ['lost 4', 'lost 5', 'lost 6', 'lost 7']) await say(ana, bo, body);
-    await say(bo, ana, 'lost 8');
-    await say(cy, ana, 'lost first');
+    for (const body of ['lost 4', 'lost 5', 'lost 6', 'lost 7']) await sendText(ana, bo, body);
+    await sendText(bo, ana, 'lost 8');
+    await sendText(cy, ana, 'lost first');
     await waitFor(() => seen(bo, ana).length === 8 && seen(ana, cy).length === 1, 'what is lost');
-    assert.match(parley('recover').said, /in use by process/);
+    assert.match(parley('recover').output, /in use by process/);
     // One device stays connected. The others shut down and come back later with their stored state.
     await bo.client.stop();
     await server.stop();
     rmSync(server.dataDir, { recursive: true });
     cpSync(`${server.root}/backup`, server.dataDir, { recursive: true });
     const recovered = parley('recover');
-    assert.equal(recovered.status, 0, recovered.said);
+    assert.equal(recovered.status, 0, recovered.output);
     await server.start();
 
     await waitFor(() => ana.client.connection.get().phase === 'live', 'ana again');
     // This device resumes from a sequence number that the restored server never reached.
-    await say(ana, bo, 'new 4');
-    await say(cy, ana, 'new first');
-    await say(ana, bo, 'new 5');
+    await sendText(ana, bo, 'new 4');
+    await sendText(cy, ana, 'new first');
+    await sendText(ana, bo, 'new 5');
     bo.client = await connected(bo.auth, bo.store);
     await waitFor(() => seen(bo, ana).includes('new 5'), 'the new ones');
-    await say(bo, ana, 'new 6');
+    await sendText(bo, ana, 'new 6');
     await waitFor(() => seen(ana, bo).includes('new 6'), 'the answer');
     // Everyone sees the same history. Lost messages show as unsent for their authors, who can resend them.
     const common = ['1', '2', '3', 'new 4', 'new 5', 'new 6'];
@@ -102,14 +105,14 @@ describe('a restored backup', () => {
     await waitFor(() => isSame(seen(ana, cy), ['new first']), 'a conversation that was lost');
     await waitFor(() => isSame(seen(cy, ana), ['new first', 'not sent: lost first']), 'all of cyd');
     assert.deepEqual([bo.client.unread.get().messages, ana.client.unread.get().messages], [5, 2]);
-    const last = timelineOf(bo, ana).get().rows.at(-1);
+    const last = getTimeline(bo, ana).get().rows.at(-1);
     if (last?.is === 'message') last.pending?.retry();
     await waitFor(() => seen(ana, bo).includes('lost 8'), 'what was sent again');
     await waitFor(() => isSame(seen(bo, ana), [...common, 'lost 8']), 'it once');
   });
 });
 
-function texts(timeline: Timeline): string[] {
+function getTexts(timeline: Timeline): string[] {
   return timeline.get().rows.flatMap((row) => {
     if (row.is !== 'message') return [];
     const state = row.state?.get();

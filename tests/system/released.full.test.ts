@@ -67,9 +67,9 @@ describe('data from a released version', () => {
           for (const conversions of [commit === 'd9f5a09' ? 1 : 0, 0]) {
             await server.start();
             assert.equal(server.log.match(TAKEN_OVER)?.length ?? 0, conversions, server.log);
-            await check('world.mjs', server.url, join(commit, 'expected.json'));
+            await runCheckScript('world.mjs', server.url, join(commit, 'expected.json'));
             if (commit !== 'd9f5a09')
-              await check('features.mjs', server.url, join(commit, 'features.json'));
+              await runCheckScript('features.mjs', server.url, join(commit, 'features.json'));
             await waitFor(
               async () => !(await hasRows(server.dataDir, PLAIN_NAMES)),
               'names to be encrypted',
@@ -127,13 +127,13 @@ describe('the SDK and the encrypted conversations of aff3c3ec', () => {
     await waitFor(() => group.info.get().name === fixture.groupName, 'the decrypted group name');
     const newcomer = await newDevice('released').signUp('newcomer');
     await group.members.add([newcomer.userId]);
-    const heard = new Set<SdkDevice>();
+    const recipients = new Set<SdkDevice>();
     for (const device of [released, newcomer])
       device.client.on('message', ({ row }) => {
-        if (row.content?.text?.body === 'Welcome') heard.add(device);
+        if (row.content?.text?.body === 'Welcome') recipients.add(device);
       });
     await group.send({ text: { body: 'Welcome' } }).accepted;
-    await waitFor(() => heard.size === 2, 'both released devices to decrypt the message');
+    await waitFor(() => recipients.size === 2, 'both released devices to decrypt the message');
   });
 
   for (const [creator, peer] of [
@@ -156,7 +156,7 @@ describe('the SDK and the encrypted conversations of aff3c3ec', () => {
     });
 });
 
-async function check(script: string, url: string, expected: string): Promise<void> {
+async function runCheckScript(script: string, url: string, expected: string): Promise<void> {
   const args = [join(COMPAT, script), 'check', url, join(COMPAT, expected)];
   // The scripts print the differences to standard output, which is not included in the error message.
   const { stdout } = await run(process.execPath, args).catch((error: unknown) => ({

@@ -37,13 +37,13 @@ describe('file transfers through the SDK (R060, R061, R064-R066)', () => {
     again(put?: Put): Promise<Person>;
   }
 
-  async function person(username: string, put?: Put): Promise<Person> {
+  async function user(username: string, put?: Put): Promise<Person> {
     const auth = createAuth({ url: server.url });
     await auth.signUp({ username, password: 'correct horse battery' });
     const store = memoryStore();
-    const shelf = memoryFiles();
+    const fileStore = memoryFiles();
     const started = async (by?: Put): Promise<Person> => {
-      const media = mediaFiles({ shelf, ...(by === undefined ? {} : { put: by }) });
+      const media = mediaFiles({ shelf: fileStore, ...(by === undefined ? {} : { put: by }) });
       const client = createClient({ url: server.url, credential: auth.credential, store, media });
       clients.push(client);
       await client.start();
@@ -58,26 +58,26 @@ describe('file transfers through the SDK (R060, R061, R064-R066)', () => {
   it('deliver a text ahead of an earlier photo on a slow connection, and the photo after a restart', async () => {
     const slow: Put = (_link, _bytes, { signal }) =>
       new Promise((done) => signal.addEventListener('abort', () => done()));
-    let ana = await person('ana', slow);
-    const bob = await person('bob');
+    let ana = await user('ana', slow);
+    const bob = await user('bob');
     await live(ana.client);
     const me = bob.client.me.get().userId;
-    const talk = ana.client.direct(me);
+    const conversation = ana.client.direct(me);
     const bytes = randomBytes(9 * MIB);
     const files = [{ blob: new Blob([bytes], { type: 'image/png' }), name: 'sails.png' }];
-    const photo = talk.send({}, { files });
-    const text = talk.send({ text: { body: 'look at this' } });
+    const photo = conversation.send({}, { files });
+    const text = conversation.send({ text: { body: 'look at this' } });
     assert.equal((await text.accepted).sequence, 1);
     const state = photo.state.get();
     assert.ok(state.is === 'SENDING' && state.step === 'uploading', JSON.stringify(state));
     ana = await ana.again();
     await live(ana.client);
-    const place = { conversationId: talk.id, sequence: 2 };
+    const place = { conversationId: conversation.id, sequence: 2 };
     await waitFor(
-      () => Promise.resolve(bob.client.conversation(talk.id).info.get().head === 2),
+      () => Promise.resolve(bob.client.conversation(conversation.id).info.get().head === 2),
       'the photo',
     );
-    const timeline = bob.client.conversation(talk.id).timeline();
+    const timeline = bob.client.conversation(conversation.id).timeline();
     await waitFor(() => Promise.resolve(timeline.get().rows.length === 2), 'both rows');
     const row = timeline.get().rows[1];
     const attachment = row?.is === 'message' ? row.content?.attachments?.[0] : undefined;

@@ -23,7 +23,7 @@ describe('SDK on a changing network', () => {
     await server.remove();
   });
 
-  async function person(username: string): Promise<{ client: Client; id: string }> {
+  async function user(username: string): Promise<{ client: Client; id: string }> {
     const auth = createAuth({ url: proxy.url });
     const { userId } = await auth.signUp({ username, password: 'correct horse battery' });
     const client = createClient({ url: proxy.url, credential: auth.credential });
@@ -33,8 +33,8 @@ describe('SDK on a changing network', () => {
   }
 
   it('falls back from WebSocket to long-polling to Connect and delivers each message once, in order', async () => {
-    const [ana, bo] = [await person('ana.ruiz'), await person('bo.lind')];
-    const people = [ana, bo];
+    const [ana, bo] = [await user('ana.ruiz'), await user('bo.lind')];
+    const users = [ana, bo];
     const chats = [ana.client.direct(bo.id), bo.client.direct(ana.id)] as const;
     const seen = chats.map((chat) => {
       const timeline = chat.timeline();
@@ -48,10 +48,10 @@ describe('SDK on a changing network', () => {
       'long-poll',
       'connect',
     ];
-    const said: string[][] = [[], []];
+    const sentTexts: string[][] = [[], []];
     for (const wanted of transports) {
       const isOn = (): boolean =>
-        people.every(({ client }) => {
+        users.every(({ client }) => {
           const { phase, transport } = client.connection.get();
           return phase === 'live' && transport === (wanted ?? 'websocket');
         });
@@ -64,7 +64,7 @@ describe('SDK on a changing network', () => {
       const refs = chats.flatMap((chat, who) =>
         Array.from({ length: ROUND }, (_, i) => {
           const body = `${who} ${wanted} ${i}`;
-          said[who]?.push(body);
+          sentTexts[who]?.push(body);
           return chat.send({ text: { body } });
         }),
       );
@@ -75,7 +75,7 @@ describe('SDK on a changing network', () => {
     await waitFor(() => seen.every((texts) => texts().length === count), `all ${count} messages`);
     const [anas = [], bos = []] = seen.map((texts) => texts());
     assert.deepEqual(anas, bos);
-    for (const [who, texts] of said.entries())
+    for (const [who, texts] of sentTexts.entries())
       assert.deepEqual(
         anas.filter((text) => text.startsWith(`${who} `)),
         texts,

@@ -8,7 +8,7 @@ import { nodeWebSocket } from '@parley/sdk/node';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
-interface Person {
+interface TestUser {
   readonly auth: Auth;
   readonly client: Client;
   readonly store: StorePort;
@@ -28,7 +28,7 @@ describe('SDK', () => {
     await server.remove();
   });
 
-  async function person(name: string): Promise<Person> {
+  async function person(name: string): Promise<TestUser> {
     const auth = createAuth({ url: server.url });
     const username = `${name}${++count}`;
     const user = await auth.signUp({ username, password: PASSWORD, displayName: name });
@@ -56,9 +56,9 @@ describe('SDK', () => {
     const ref = ana.client.direct(bo.id).send({ text: { body: 'Sails up?' } });
     assert.equal((await ref.accepted).sequence, 1);
     await waitFor(() => ref.state.get().is === 'DELIVERED', 'DELIVERED');
-    assert.deepEqual(texts(theirs), ['Sails up?']);
-    assert.deepEqual(keys(theirs), [ref.key]);
-    assert.deepEqual(keys(mine), [ref.key]);
+    assert.deepEqual(getTexts(theirs), ['Sails up?']);
+    assert.deepEqual(getKeys(theirs), [ref.key]);
+    assert.deepEqual(getKeys(mine), [ref.key]);
     const list = bo.client.conversations({ filter: 'all' });
     await waitFor(() => list.get().rows[0]?.name === 'ana', 'the name');
     assert.equal(list.get().rows[0]?.last?.text, 'Sails up?');
@@ -67,39 +67,39 @@ describe('SDK', () => {
     await waitFor(() => ref.state.get().is === 'READ', 'READ');
     assert.equal(bo.client.unread.get().messages, 0);
     ana.client.direct(bo.id).edit(ref.key, { text: { body: 'Sails down?' } });
-    await waitFor(() => texts(theirs)[0] === 'Sails down?', 'the edit');
+    await waitFor(() => getTexts(theirs)[0] === 'Sails down?', 'the edit');
     ana.client.direct(bo.id).remove(ref.key, 'all');
-    await waitFor(() => texts(theirs)[0] === '(deleted)', 'the removal');
-    assert.deepEqual(texts(mine), ['(deleted)']);
+    await waitFor(() => getTexts(theirs)[0] === '(deleted)', 'the removal');
+    assert.deepEqual(getTexts(mine), ['(deleted)']);
   });
 
   it('delivers messages sent while creating a group of three in order to all members (case 3)', async () => {
     const [ana, bo, cy] = [await person('ana'), await person('bo'), await person('cy')];
-    const crew = ana.client.createGroup({ name: 'Crew', members: [bo.id, cy.id] });
-    const refs = Array.from({ length: 20 }, (_, i) => crew.send({ text: { body: `m${i}` } }));
+    const group = ana.client.createGroup({ name: 'Crew', members: [bo.id, cy.id] });
+    const refs = Array.from({ length: 20 }, (_, i) => group.send({ text: { body: `m${i}` } }));
     await Promise.all(refs.map((ref) => ref.accepted));
-    const timeline = cy.client.conversation(crew.id).timeline();
-    await waitFor(() => texts(timeline).length === 20, 'all rows');
+    const timeline = cy.client.conversation(group.id).timeline();
+    await waitFor(() => getTexts(timeline).length === 20, 'all rows');
     assert.deepEqual(
-      texts(timeline),
+      getTexts(timeline),
       Array.from({ length: 20 }, (_, i) => `m${i}`),
     );
-    await crew.members.load();
+    await group.members.load();
     assert.deepEqual(
-      crew.members
+      group.members
         .get()
         .items.map((member) => member.userId)
         .sort(),
       [ana.id, bo.id, cy.id].sort(),
     );
-    for (const one of [bo, cy]) one.client.conversation(crew.id).markRead(21);
+    for (const one of [bo, cy]) one.client.conversation(group.id).markRead(21);
     await waitFor(() => refs[19]?.state.get().is === 'READ', 'READ by all');
-    await crew.members.remove(cy.id);
-    await waitFor(() => !cy.client.conversation(crew.id).info.get().canSend, 'removal');
-    crew.send({ text: { body: 'not for cy' } });
-    const ofBo = bo.client.conversation(crew.id).timeline();
-    await waitFor(() => texts(ofBo).at(-1) === 'not for cy', 'the others');
-    assert.ok(!texts(timeline).includes('not for cy'));
+    await group.members.remove(cy.id);
+    await waitFor(() => !cy.client.conversation(group.id).info.get().canSend, 'removal');
+    group.send({ text: { body: 'not for cy' } });
+    const ofBo = bo.client.conversation(group.id).timeline();
+    await waitFor(() => getTexts(ofBo).at(-1) === 'not for cy', 'the others');
+    assert.ok(!getTexts(timeline).includes('not for cy'));
   });
 
   it('delivers 300 sends once and in order across kill -9, with none FAILED (web case 5)', async () => {
@@ -116,17 +116,17 @@ describe('SDK', () => {
       Array.from({ length: 300 }, (_, i) => i + 1),
     );
     const theirs = bo.client.direct(ana.id).timeline();
-    await waitFor(() => texts(theirs).at(-1) === 'm299', 'the last row');
+    await waitFor(() => getTexts(theirs).at(-1) === 'm299', 'the last row');
     await waitFor(() => bo.client.unread.get().messages === 300, 'exact unread');
     // A new device reads the whole history page by page.
     await bo.auth.logIn({ username: `bo${count}`, password: PASSWORD });
     const fresh = await connected(bo.auth, memoryStore());
     const paged = fresh.direct(ana.id).timeline();
-    await waitFor(() => texts(paged).length >= 50, 'a page');
+    await waitFor(() => getTexts(paged).length >= 50, 'a page');
     const seen = new Set<string>();
     // The call returns immediately if the timeline is already loading, so this may take more than eight calls.
     for (let i = 0; i < 200 && seen.size < 300; i++) {
-      for (const text of texts(paged)) seen.add(text);
+      for (const text of getTexts(paged)) seen.add(text);
       await paged.more('older');
       await new Promise((done) => setTimeout(done, 10));
     }
@@ -137,13 +137,13 @@ describe('SDK', () => {
     const [ana, bo] = [await person('ana'), await person('bo')];
     const timeline = bo.client.direct(ana.id).timeline();
     await ana.client.direct(bo.id).send({ text: { body: 'one' } }).accepted;
-    await waitFor(() => texts(timeline).length === 1, 'the first');
+    await waitFor(() => getTexts(timeline).length === 1, 'the first');
     await bo.client.stop();
     for (let i = 0; i < 400; i++) ana.client.direct(bo.id).send({ text: { body: `away ${i}` } });
     await ana.client.direct(bo.id).send({ text: { body: 'last' } }).accepted;
     const again = await connected(bo.auth, bo.store);
     const reopened = again.direct(ana.id).timeline();
-    await waitFor(() => texts(reopened).at(-1) === 'last', 'the newest');
+    await waitFor(() => getTexts(reopened).at(-1) === 'last', 'the newest');
     assert.equal(again.direct(ana.id).info.get().unread, 402);
   });
 
@@ -151,15 +151,15 @@ describe('SDK', () => {
     const [ana, bo] = [await person('ana'), await person('bo')];
     await ana.client.direct(bo.id).send({ text: { body: '1' } }).accepted;
     await ana.client.stop();
-    const backup = await copyOf(ana.store);
+    const backup = await copyStore(ana.store);
     const later = await connected(ana.auth, ana.store);
     await later.direct(bo.id).send({ text: { body: '2' } }).accepted;
     await later.stop();
     const restored = await connected(ana.auth, backup);
     await restored.direct(bo.id).send({ text: { body: '3' } }).accepted;
     const theirs = bo.client.direct(ana.id).timeline();
-    await waitFor(() => texts(theirs).length === 3, 'three');
-    assert.deepEqual(texts(theirs), ['1', '2', '3']);
+    await waitFor(() => getTexts(theirs).length === 3, 'three');
+    assert.deepEqual(getTexts(theirs), ['1', '2', '3']);
   });
 
   it('reports REPLACED and becomes a follower when the same device connects again (case 23)', async () => {
@@ -227,7 +227,7 @@ describe('SDK with short-lived tokens', () => {
   });
 });
 
-function texts(timeline: Timeline): string[] {
+function getTexts(timeline: Timeline): string[] {
   return timeline
     .get()
     .rows.flatMap((row) =>
@@ -235,11 +235,11 @@ function texts(timeline: Timeline): string[] {
     );
 }
 
-function keys(timeline: Timeline): string[] {
+function getKeys(timeline: Timeline): string[] {
   return timeline.get().rows.map((row) => row.key);
 }
 
-async function copyOf(store: StorePort): Promise<StorePort> {
+async function copyStore(store: StorePort): Promise<StorePort> {
   const copy = memoryStore();
   const fence = await copy.claim();
   const all = { from: [], through: ['\uffff'] };

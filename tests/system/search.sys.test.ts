@@ -21,12 +21,12 @@ import { ServerUnderTest } from './server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 
-interface Signed {
+interface SignInResponse {
   readonly user_id: string;
   readonly access_token: string;
 }
 
-interface Result {
+interface SearchResult {
   readonly conversation_id: string;
   readonly sequence: number;
   readonly content: string;
@@ -34,14 +34,14 @@ interface Result {
 
 describe('searching messages', () => {
   const server = new ServerUnderTest({ program: [PARLEY, 'start'] });
-  let [ann, bob]: Signed[] = [];
+  let [ann, bob]: SignInResponse[] = [];
   before(async () => {
     await server.start();
     [ann, bob] = await Promise.all(['ann', 'bob'].map((username) => signUp(username)));
   });
   after(() => server.remove());
 
-  async function call<T>(line: string, who?: Signed, body?: object): Promise<T> {
+  async function call<T>(line: string, who?: SignInResponse, body?: object): Promise<T> {
     const [method = '', path = ''] = line.split(' ');
     const answer = await fetch(server.url + path, {
       method,
@@ -56,13 +56,13 @@ describe('searching messages', () => {
     return (text === '' ? {} : JSON.parse(text)) as T;
   }
 
-  function signUp(username: string): Promise<Signed> {
+  function signUp(username: string): Promise<SignInResponse> {
     return call('POST /signup', undefined, { username, password: 'correct horse' });
   }
 
   async function found(query: string, who = ann): Promise<readonly string[]> {
     const path = `GET /search-messages?limit=100&q=${encodeURIComponent(query)}`;
-    const { results } = await call<{ results: readonly Result[] }>(path, who);
+    const { results } = await call<{ results: readonly SearchResult[] }>(path, who);
     return results.map(({ content }) => content);
   }
 
@@ -85,7 +85,7 @@ describe('searching messages', () => {
 
   it('reflects edits and deletions immediately, and finds new words soon after', async () => {
     const path = `/search-messages?q=${encodeURIComponent('number 7')}`;
-    const { results } = await call<{ results: readonly Result[] }>(`GET ${path}`, ann);
+    const { results } = await call<{ results: readonly SearchResult[] }>(`GET ${path}`, ann);
     const first = results.find(({ content }) => content.endsWith(' 7'));
     const place = `/v1/conversations/${first?.conversation_id}/messages/${first?.sequence}`;
     const message = { text: { body: 'a carnival' } };
@@ -133,7 +133,7 @@ describe('searching messages', () => {
       await call('POST /messages', ann, { receiver_id, content });
     await isFound('marmalade', 2, bob);
     const path = 'GET /search-messages?q=recipe';
-    const { results } = await call<{ results: readonly Result[] }>(path, bob);
+    const { results } = await call<{ results: readonly SearchResult[] }>(path, bob);
     const [{ conversation_id, sequence } = { conversation_id: '', sequence: 0 }] = results;
     const mine = `PATCH /v1/conversations/${conversation_id}/me`;
     await call(mine, bob, { hide: [sequence] });
@@ -243,7 +243,7 @@ describe('the upgrade of the legacy index', () => {
   const step = {
     through: [{ conversation, epoch: 1, through: 401, changesThrough: 401, fragments: 1 }],
   };
-  const legacyParts = async (): Promise<number> =>
+  const countLegacyParts = async (): Promise<number> =>
     (await bench.query(target, 'select from parley_search.parts')).length;
 
   it('finds every row once at every step, and frees the legacy index only when the upgrade is finished', async () => {
@@ -278,15 +278,15 @@ describe('the upgrade of the legacy index', () => {
     assert.deepEqual(rests, [1_000, 1_000, 1_000], 'each step is throttled');
 
     await advance();
-    assert.equal(await legacyParts(), 7);
+    assert.equal(await countLegacyParts(), 7);
     isFinished = true;
     await advance();
-    assert.equal(await legacyParts(), 0);
+    assert.equal(await countLegacyParts(), 0);
     assert.deepEqual(await counts(), [401, 401]);
   });
 
   it('continues a page in a block whose parts were merged after the previous page', async () => {
-    const partsOf = (first: number, last: number) =>
+    const buildParts = (first: number, last: number) =>
       builder.build(
         conversation,
         messages.slice(first - 1, last) as unknown as ConversationState['messages'],
@@ -294,11 +294,11 @@ describe('the upgrade of the legacy index', () => {
     const replaceBlock = { ...step, stale: [{ conversation, block: 0 }], continued: [] };
     const scope = { conversations: conversation, fromTimeMs: 0, untilTimeMs: 0, limit: 1 };
     await tables.clear();
-    await tables.put({ ...replaceBlock, parts: [...partsOf(1, 10), ...partsOf(11, 12)] });
+    await tables.put({ ...replaceBlock, parts: [...buildParts(1, 10), ...buildParts(11, 12)] });
     const [newest] = await upgrade.find('maschine', [], { ...scope, after: undefined });
     assert.equal(newest?.first, 11);
 
-    await tables.put({ ...replaceBlock, parts: partsOf(1, 20) });
+    await tables.put({ ...replaceBlock, parts: buildParts(1, 20) });
     const page = await upgrade.find('maschine', [], { ...scope, after: newest });
     assert.deepEqual(page, [{ conversation, first: 1, last: 10, lastTimeMs: 12 }]);
     assert.deepEqual(await upgrade.find('maschine', [], { ...scope, after: page[0] }), []);

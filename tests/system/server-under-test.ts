@@ -115,7 +115,7 @@ export class ServerUnderTest {
     const postmaster = this.readPostmasterPid();
     await this.kill();
     if (postmaster === undefined) return;
-    for (const pid of [...childrenOf(postmaster), postmaster]) signal(pid, 'SIGKILL');
+    for (const pid of [...listChildPids(postmaster), postmaster]) sendSignal(pid, 'SIGKILL');
     await waitFor(() => !isAlive(postmaster), 'PostgreSQL to exit');
   }
 
@@ -150,7 +150,7 @@ export class ServerUnderTest {
   }
 }
 
-function signal(pid: number, name: NodeJS.Signals): void {
+function sendSignal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
   } catch {
@@ -167,7 +167,7 @@ function isAlive(pid: number): boolean {
   }
 }
 
-function childrenOf(pid: number): number[] {
+function listChildPids(pid: number): number[] {
   try {
     return readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')
       .trim()

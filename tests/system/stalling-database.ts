@@ -6,8 +6,8 @@ export class StallingDatabase extends Database {
 
   /** Pauses the next transaction just before it commits. Resolves at that point with a function that resumes it. */
   stallBeforeCommit(): Promise<() => void> {
-    return new Promise((stands) => {
-      this.#beforeCommit = () => new Promise((goOn) => stands(goOn));
+    return new Promise((onStalled) => {
+      this.#beforeCommit = () => new Promise((goOn) => onStalled(goOn));
     });
   }
 

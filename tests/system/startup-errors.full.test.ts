@@ -91,11 +91,11 @@ describe('a first start without a network', () => {
       stdio: ['ignore', 'ignore', 'pipe'],
       detached: true,
     });
-    let said = '';
-    start.stderr.on('data', (bytes: Buffer) => (said += bytes.toString()));
+    let stderr = '';
+    start.stderr.on('data', (bytes: Buffer) => (stderr += bytes.toString()));
     try {
-      await waitFor(() => said.includes('npm config set proxy'), 'the warning');
-      assert.match(said, /http:\/\/127\.0\.0\.1:9 is not responding \(ECONNREFUSED\)/);
+      await waitFor(() => stderr.includes('npm config set proxy'), 'the warning');
+      assert.match(stderr, /http:\/\/127\.0\.0\.1:9 is not responding \(ECONNREFUSED\)/);
     } finally {
       const exited = once(start, 'exit');
       process.kill(-(start.pid ?? assert.fail()), 'SIGKILL');
@@ -112,7 +112,7 @@ describe('startup safety checks (R224)', () => {
   before(async () => {
     await server.start();
     ana = await createUser(server.url, 'ana');
-    for (let i = 0; i < 40; i++) await say(ana, `before ${i}`);
+    for (let i = 0; i < 40; i++) await sendText(ana, `before ${i}`);
     await server.stop();
     // Opening the store flushes RocksDB's log to table files.
     await server.start();
@@ -125,7 +125,7 @@ describe('startup safety checks (R224)', () => {
   });
   after(() => server.remove());
 
-  async function say(account: Account, text: string): Promise<void> {
+  async function sendText(account: Account, text: string): Promise<void> {
     const body = {
       to: `direct:${account.userId}`,
       clientMessageId: crypto.randomUUID(),
@@ -168,7 +168,7 @@ describe('startup safety checks (R224)', () => {
       new RegExp(`in use by process ${server.pid}; stop that server, or .*PARLEY_DATA_DIR`),
     );
     assert.equal((await fetch(`${server.url}/readyz`)).status, 200);
-    await say(ana, 'still here');
+    await sendText(ana, 'still here');
     await server.stop();
   });
 
@@ -187,7 +187,7 @@ describe('startup safety checks (R224)', () => {
     assert.deepEqual(readdirSync(join(server.dataDir, 'store-0', 'keys')), keys);
     assert.equal(server.readPostmasterPid(), postmaster);
     assert.ok(existsSync(join(server.dataDir, 'postgres', 'postmaster.pid')));
-    await say(ana, 'still here too');
+    await sendText(ana, 'still here too');
     await server.kill();
     await server.start();
     assert.match(readFileSync(lock, 'utf8'), new RegExp(`"pid":${server.pid},`));
@@ -245,15 +245,15 @@ describe('startup safety checks (R224)', () => {
 
   it('reject a log with a flipped bit in its synced part, and lose nothing once the bit is restored', async () => {
     await server.start({ PARLEY_FLUSH_INTERVAL_MS: '60000' });
-    for (let i = 0; i < 40; i++) await say(ana, `only in the log ${i}`);
+    for (let i = 0; i < 40; i++) await sendText(ana, `only in the log ${i}`);
     await server.killAll();
     const wal = join(server.dataDir, 'store-0', 'wal');
     const name = readdirSync(wal).findLast((one) => one.endsWith('.wal')) ?? '';
     const bytes = readFileSync(join(wal, name));
     const middle = Math.floor(bytes.findLastIndex((byte) => byte !== 0) / 2);
-    flip(join(wal, name), middle);
+    corruptByte(join(wal, name), middle);
     await assertStartFails(server, [new RegExp(`wal/${name}`), /offset \d+/, /restore .*backup/]);
-    flip(join(wal, name), middle);
+    corruptByte(join(wal, name), middle);
     await server.start();
     assert.equal(await messageCount(), 80);
     await server.stop();
@@ -267,14 +267,14 @@ describe('startup safety checks (R224)', () => {
 
   for (const part of ['store-0', 'store-0/keys', 'postgres'])
     it(`do not start empty next to existing data when ${part} is missing (an unmounted volume)`, async () => {
-      const away = join(server.root, 'away');
-      renameSync(join(server.dataDir, part), away);
+      const movedPath = join(server.root, 'away');
+      renameSync(join(server.dataDir, part), movedPath);
       try {
         const words = new RegExp(`data/${part}\\S* is missing or incomplete`);
         await assertStartFails(server, [words, /put it back/, /backup/]);
         assert.ok(!existsSync(join(server.dataDir, part)), 'nothing was made in its place');
       } finally {
-        renameSync(away, join(server.dataDir, part));
+        renameSync(movedPath, join(server.dataDir, part));
       }
       await server.start();
       assert.equal(await messageCount(), 40);
@@ -293,7 +293,7 @@ describe('startup safety checks (R224)', () => {
 
   it('reject a state store with corrupt files', async () => {
     const file = tableFile();
-    for (let at = 64; at < statSync(file).size; at += 512) flip(file, at);
+    for (let at = 64; at < statSync(file).size; at += 512) corruptByte(file, at);
     await assertStartFails(server, [
       /state store .*(damaged|failed its integrity check)/,
       /remove that directory/,
@@ -337,7 +337,7 @@ function copy(from: string, to: string): void {
   execFileSync('cp', ['-aT', from, to]);
 }
 
-function flip(file: string, at: number): void {
+function corruptByte(file: string, at: number): void {
   const descriptor = openSync(file, 'r+');
   const byte = Buffer.alloc(1);
   readSync(descriptor, byte, 0, 1, at);

@@ -26,10 +26,10 @@ describe('OpenTelemetry', () => {
   });
 
   it('joins a request to its caller’s trace, and uses the sampler for other requests', async () => {
-    const ask = (traceparent: string): Promise<Response> =>
+    const sendRequest = (traceparent: string): Promise<Response> =>
       fetch(`${server.url}/v1/users/usr_01magy437fek3a196rbdm3e3ga`, { headers: { traceparent } });
-    assert.equal((await ask(`00-${TRACE_ID}-${PARENT}-01`)).status, 401);
-    await ask('');
+    assert.equal((await sendRequest(`00-${TRACE_ID}-${PARENT}-01`)).status, 401);
+    await sendRequest('');
     assert.equal(await server.stop(), 0, 'what waits goes at the stop');
     assert.deepEqual(receiver.refused, []);
     const [span, ...more] = receiver.spans;

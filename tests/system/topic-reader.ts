@@ -25,8 +25,8 @@ export interface EventPage {
 
 export async function createServiceToken(server: ServerUnderTest, scope: string): Promise<string> {
   const made = ['token', 'create', '--name', 'reader', '--scope', scope, '--json'];
-  const asked = [PARLEY, ...made, '--data-dir', server.dataDir];
-  const { stdout } = await run(process.execPath, asked);
+  const args = [PARLEY, ...made, '--data-dir', server.dataDir];
+  const { stdout } = await run(process.execPath, args);
   return String((JSON.parse(stdout) as Record<string, unknown>)['text']);
 }
 

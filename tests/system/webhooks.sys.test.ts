@@ -13,10 +13,10 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 /** A generous timeout, since the machine may be shared. */
 const START_MS_MAX = 180_000;
 
-interface Ran {
+interface CommandResult {
   readonly status: number;
   readonly out: string;
-  readonly said: string;
+  readonly output: string;
 }
 
 interface Delivery {
@@ -48,12 +48,12 @@ describe('webhooks', function () {
     await server.remove();
   });
 
-  function parley(...args: readonly string[]): Promise<Ran> {
+  function parley(...args: readonly string[]): Promise<CommandResult> {
     const env = { ...process.env, ...server.settings };
     const command = ['tools/parley.ts', 'webhook', ...args];
     return new Promise((done) => {
-      const ran = execFile(process.execPath, command, { cwd: ROOT, env }, (_, out, said) =>
-        done({ status: ran.exitCode ?? -1, out, said }),
+      const ran = execFile(process.execPath, command, { cwd: ROOT, env }, (_, out, output) =>
+        done({ status: ran.exitCode ?? -1, out, output }),
       );
     });
   }
@@ -77,17 +77,17 @@ describe('webhooks', function () {
   it('can be registered by an operator, and the manual’s example receiver accepts a signed test event', async () => {
     const url = `http://127.0.0.1:${port}/events`;
     const wrong = await parley('add', url, '--topic', 'weather');
-    assert.match(wrong.said, /invalid topic \(weather\): valid topics are .*notification-events/);
+    assert.match(wrong.output, /invalid topic \(weather\): valid topics are .*notification-events/);
     const added = await parley('add', url, '--topic', 'notification-events');
     secret = added.out.trim();
-    webhook = /whk_\w{26}/.exec(added.said)?.[0] ?? '';
+    webhook = /whk_\w{26}/.exec(added.output)?.[0] ?? '';
     assert.match(secret, /^whsec_/);
-    const nobody = await parley('test', webhook);
-    assert.match(nobody.said, /Not accepted: ECONNREFUSED/);
-    assert.equal(nobody.status, 1);
+    const unreachable = await parley('test', webhook);
+    assert.match(unreachable.output, /Not accepted: ECONNREFUSED/);
+    assert.equal(unreachable.status, 1);
     await receive();
     const tested = await parley('test', webhook);
-    assert.match(tested.said, /^Accepted: 204, after \d+ ms/);
+    assert.match(tested.output, /^Accepted: 204, after \d+ ms/);
     assert.match(received, /test/);
   });
 
@@ -129,22 +129,23 @@ describe('webhooks', function () {
     await receive();
     const [newest] = messages;
     const one = await parley('replay', webhook, '--event', newest?.eventId ?? '');
-    assert.match(one.said, /^1 event will/);
-    const told = (): number => received.split('notification-events message').length - 1;
-    await waitFor(() => told() === 1, 'the newest event again');
+    assert.match(one.output, /^1 event will/);
+    const countNotifications = (): number =>
+      received.split('notification-events message').length - 1;
+    await waitFor(() => countNotifications() === 1, 'the newest event again');
     const all = await parley(
       'replay',
       webhook,
       '--since',
       new Date(Date.now() - 3.6e6).toISOString(),
     );
-    assert.match(all.said, /^2 events will/);
-    await waitFor(() => told() === 2, 'the other event again');
+    assert.match(all.output, /^2 events will/);
+    await waitFor(() => countNotifications() === 2, 'the other event again');
   });
 
   it('send nothing after they are removed', async () => {
-    assert.match((await parley('remove', webhook)).said, /is removed/);
-    assert.match((await parley('list')).said, /No webhooks found/);
-    assert.match((await parley('test', webhook)).said, /there is no webhook with this id/);
+    assert.match((await parley('remove', webhook)).output, /is removed/);
+    assert.match((await parley('list')).output, /No webhooks found/);
+    assert.match((await parley('test', webhook)).output, /there is no webhook with this id/);
   });
 });

@@ -15,7 +15,7 @@ import {
   HOLD,
   fetchFeatureLevel,
   waitForProgress,
-  judge,
+  verifyLoad,
   assertStartFails,
   buildSettings,
   startVersion,
@@ -75,12 +75,12 @@ describe('an upgrade of one node', () => {
     await startVersion(server, CURRENT_VERSION, HOLD);
     await waitForProgress(load);
     await waitForNewestLevel(server.url);
-    await judge(load);
+    await verifyLoad(load);
     assert.equal(await server.stop(), 0);
 
     rmSync(server.dataDir, { recursive: true });
     const restored = await backups.run(['restore', backups.place]);
-    assert.equal(restored.code, 0, restored.said);
+    assert.equal(restored.code, 0, restored.output);
     await startVersion(server, released);
     await runDataset('check', server.url, server.root);
   });

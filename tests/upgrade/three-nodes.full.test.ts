@@ -21,7 +21,7 @@ import {
   WAIT_MS,
   fetchFeatureLevel,
   waitForProgress,
-  judge,
+  verifyLoad,
   buildSettings,
   startVersion,
   waitForNewestLevel,
@@ -39,7 +39,7 @@ describe('an upgrade of three nodes under load', function () {
   const serving = new Set<ServerUnderTest>();
   const random = createRandom(21);
   /** A load balancer that sends each connection to a random serving node. */
-  const door = {
+  const loadBalancer = {
     get url(): string {
       return [...serving][Math.floor(random() * serving.size)]?.url ?? '';
     },
@@ -118,7 +118,7 @@ describe('an upgrade of three nodes under load', function () {
       await start(node);
       serving.add(node);
       await level();
-      await search.send(door.url);
+      await search.send(loadBalancer.url);
       await waitForProgress(running ?? assert.fail('no load runs'));
       // The old index is only kept up to date while an old node is running, so a node that is rolled back has to catch
       // up first.
@@ -130,18 +130,18 @@ describe('an upgrade of three nodes under load', function () {
   it(`from ${RELEASE.commit} loses nothing, and a held node can roll back until it finishes`, async () => {
     const released = await extractRelease();
     await found(released);
-    const load = await startLoad({ server: door, random, everyMs: SEND_INTERVAL_MS });
+    const load = await startLoad({ server: loadBalancer, random, everyMs: SEND_INTERVAL_MS });
     running = load;
-    search = await SearchProbe.create(door.url);
-    await search.send(door.url);
+    search = await SearchProbe.create(loadBalancer.url);
+    await search.send(loadBalancer.url);
     await waitForProgress(load);
-    await search.check([door.url]);
+    await search.check([loadBalancer.url]);
     const last = nodes[2] ?? assert.fail();
 
     await change(nodes, (node) => startVersion(node, CURRENT_VERSION, HOLD));
     for (const { url } of nodes) assert.equal(await fetchFeatureLevel(url), RELEASE.featureLevel);
     await change(nodes.slice(0, 2), (node) => startVersion(node, CURRENT_VERSION));
-    await runDataset('fill', door.url, root);
+    await runDataset('fill', loadBalancer.url, root);
 
     // The released version would stop a shard at the first entry that it cannot read. `change` checks that this does
     // not happen.
@@ -150,8 +150,8 @@ describe('an upgrade of three nodes under load', function () {
 
     await change([last], (node) => startVersion(node, CURRENT_VERSION));
     for (const { url } of nodes) await waitForNewestLevel(url);
-    await runDataset('check', door.url, root);
-    await search.waitForAll(door.url, PART_OF_WORD);
-    await judge(load, true);
+    await runDataset('check', loadBalancer.url, root);
+    await search.waitForAll(loadBalancer.url, PART_OF_WORD);
+    await verifyLoad(load, true);
   });
 });

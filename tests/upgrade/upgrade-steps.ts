@@ -20,7 +20,7 @@ export const HOLD = { PARLEY_UPGRADE: 'hold' } as const;
 export const SEND_INTERVAL_MS = 150;
 export const WAIT_MS = 120_000;
 
-const WORLD = fileURLToPath(new URL('../compat/world.mjs', import.meta.url));
+const COMPAT_SCRIPT = fileURLToPath(new URL('../compat/world.mjs', import.meta.url));
 const COMMITS_A_STEP = 40;
 const run = promisify(execFile);
 
@@ -49,15 +49,15 @@ export async function assertStartFails(
   words: RegExp,
   more: Readonly<Record<string, string>> = {},
 ): Promise<void> {
-  const before = storeDigest(server);
+  const before = computeStoreDigest(server);
   await assert.rejects(startVersion(server, version, more), /ended with code 1 /);
   await waitFor(() => words.test(server.log), `${String(words)} in ${server.log}`, {
     timeoutMs: WAIT_MS,
   });
-  assert.equal(storeDigest(server), before);
+  assert.equal(computeStoreDigest(server), before);
 }
 
-function storeDigest({ dataDir }: ServerUnderTest): string {
+function computeStoreDigest({ dataDir }: ServerUnderTest): string {
   const entries = readdirSync(join(dataDir, 'store-0'), { recursive: true, withFileTypes: true });
   const files = entries.filter((one) => one.isFile()).map((one) => join(one.parentPath, one.name));
   const digest = createHash('sha256');
@@ -73,7 +73,7 @@ export async function waitForProgress({ events }: Load): Promise<void> {
 }
 
 /** Stops the load generator and runs the checker on its full history. */
-export async function judge(load: Load, mayLosePushes = false): Promise<void> {
+export async function verifyLoad(load: Load, mayLosePushes = false): Promise<void> {
   const unanswered = await load.stop();
   const verdict = checkHistory({
     events: load.events,
@@ -96,8 +96,8 @@ export async function runDataset(
   url: string,
   folder: string,
 ): Promise<void> {
-  const asked = [WORLD, action, url, join(folder, 'expected.json')];
-  const { stdout } = await run(process.execPath, asked);
+  const args = [COMPAT_SCRIPT, action, url, join(folder, 'expected.json')];
+  const { stdout } = await run(process.execPath, args);
   assert.match(stdout, action === 'fill' ? /^filled/ : /^everything that was stored is there/);
 }
 

@@ -36,14 +36,14 @@ export const CURRENT_VERSION: Version = [process.execPath, join(ROOT, 'server/ma
  * uWebSockets.js package is never installed.
  */
 export async function extractRelease(): Promise<Version> {
-  const dependencies = await changedDependencies();
+  const dependencies = await findChangedDependencies();
   const key = createHash('sha256').update(JSON.stringify(dependencies)).digest('hex').slice(0, 8);
   const folder = join(CACHE, `${RELEASE.commit}-${key}`);
   if (!existsSync(folder)) await extract(folder, dependencies);
   return [process.execPath, join(folder, 'server/main.ts')];
 }
 
-async function changedDependencies(): Promise<Record<string, string>> {
+async function findChangedDependencies(): Promise<Record<string, string>> {
   const show = ['show', `${RELEASE.commit}:package-lock.json`];
   const { stdout } = await run('git', show, { cwd: ROOT, maxBuffer: 16 * 1024 * 1024 });
   const { packages } = JSON.parse(stdout) as LockFile;

@@ -19,7 +19,7 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { MediaClient, type Json } from '../system/media-client.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 
-const made = (...args: string[]): Buffer =>
+const generateMedia = (...args: string[]): Buffer =>
   spawnSync('ffmpeg', ['-v', 'error', '-f', 'lavfi', ...args, 'pipe:1'], { maxBuffer: 1e8 }).stdout;
 
 /** The server's time limit per file, plus a margin. */
@@ -32,7 +32,7 @@ function withGps(jpeg: Buffer): Buffer {
   return Buffer.concat([jpeg.subarray(0, 2), segment, jpeg.subarray(2)]);
 }
 
-const blank = (width: number, height: number): ReturnType<typeof sharp> =>
+const createBlankImage = (width: number, height: number): ReturnType<typeof sharp> =>
   sharp({ create: { width, height, channels: 3, background: 'teal' } });
 
 describe('video renditions (R069)', () => {
@@ -61,7 +61,7 @@ describe('video renditions (R069)', () => {
 
   it('a video gets a poster and two qualities', async () => {
     const form = ['-movflags', 'frag_keyframe+empty_moov', '-f', 'mp4'];
-    const video = made('-i', 'testsrc=duration=1:size=1920x1080:rate=10', ...form);
+    const video = generateMedia('-i', 'testsrc=duration=1:size=1920x1080:rate=10', ...form);
     const found = await versions(video, 'video/mp4', 3);
     assert.deepEqual(
       found.map(({ name, width, height }) => [name, width, height]),
@@ -152,7 +152,7 @@ describe('video renditions (R069)', () => {
 
   it('animations and documents keep all frames and pages', async () => {
     const frames = await Promise.all(
-      ['red', 'blue'].map((tint) => blank(8, 8).tint(tint).png().toBuffer()),
+      ['red', 'blue'].map((tint) => createBlankImage(8, 8).tint(tint).png().toBuffer()),
     );
     const joined = sharp(frames, { join: { animated: true } });
     for (const [bytes, mimeType, kind] of [
@@ -164,7 +164,7 @@ describe('video renditions (R069)', () => {
   });
 
   it('a 99-megapixel photo keeps its orientation and loses its location', async () => {
-    const jpeg = await blank(11_000, 9_000).jpeg({ optimiseCoding: false }).toBuffer();
+    const jpeg = await createBlankImage(11_000, 9_000).jpeg({ optimiseCoding: false }).toBuffer();
     const [kind, bytes] = await deliver(withGps(jpeg), 'image/jpeg');
     const { width, orientation } = await sharp(bytes).metadata();
     assert.deepEqual([kind, width, orientation], ['image', 11_000, 6]);
@@ -173,7 +173,7 @@ describe('video renditions (R069)', () => {
 
   // https://github.com/mattermost/mattermost/issues/33794
   it('a screenshot with too many pixels arrives as a file, and the log names the limit', async () => {
-    const png = await blank(8, 8).png().toBuffer();
+    const png = await createBlankImage(8, 8).png().toBuffer();
     const header = Buffer.from(png.subarray(16, 29));
     header.writeUInt32BE(12_000, 0);
     header.writeUInt32BE(9_000, 4);
@@ -191,9 +191,9 @@ describe('video renditions (R069)', () => {
   });
 
   it('a file that references other files instead of containing a video fetches nothing', async () => {
-    let asked = 0;
+    let requestCount = 0;
     const inside = createServer((_request, response) => {
-      asked++;
+      requestCount++;
       response.end();
     }).listen(0, '127.0.0.1');
     await once(inside, 'listening');
@@ -205,13 +205,13 @@ describe('video renditions (R069)', () => {
     ];
     for (const list of lists) await ana.upload(Buffer.from(list), { mimeType: 'video/mp4' });
     // Files are processed in order, so once this one is done, the earlier ones are too.
-    await versions(made('-i', 'sine=duration=1', '-f', 'ogg'), 'audio/ogg', 1);
+    await versions(generateMedia('-i', 'sine=duration=1', '-f', 'ogg'), 'audio/ogg', 1);
     inside.close();
-    assert.equal(asked, 0);
+    assert.equal(requestCount, 0);
   });
 
   it('an audio file gets a waveform', async () => {
-    const sound = made('-i', 'sine=duration=2', '-f', 'ogg');
+    const sound = generateMedia('-i', 'sine=duration=2', '-f', 'ogg');
     const [wave] = await versions(sound, 'audio/ogg', 1);
     const values = await ana.download(wave?.['url']);
     assert.equal(values.length, 20);

@@ -92,7 +92,7 @@ function findMetrics(path: string): Metric[] {
     ObjectExpression(object) {
       for (const part of object.properties)
         if (part.type === 'SpreadElement')
-          labelsByCall.set(part.argument, propertiesOf(object).get('labels'));
+          labelsByCall.set(part.argument, getProperties(object).get('labels'));
     },
     CallExpression(call) {
       const callee = call.callee.type === 'MemberExpression' ? call.callee.property : call.callee;
@@ -104,14 +104,14 @@ function findMetrics(path: string): Metric[] {
         name: name.startsWith('parley_') ? name : `${prefix}${name}`,
         type: isHistogram ? 'histogram' : callee.name,
         help: resolve(call.arguments[1]),
-        labels: labels?.type === 'ObjectExpression' ? [...propertiesOf(labels).keys()] : [],
+        labels: labels?.type === 'ObjectExpression' ? [...getProperties(labels).keys()] : [],
       });
     },
   }).visit(parseSync(path, source).program);
   return metrics;
 }
 
-function propertiesOf({ properties }: ObjectExpression): Map<string, Node> {
+function getProperties({ properties }: ObjectExpression): Map<string, Node> {
   return new Map(
     properties.flatMap((part): [string, Node][] =>
       part.type === 'Property' && part.key.type === 'Identifier'

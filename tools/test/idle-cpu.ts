@@ -7,13 +7,13 @@ const IDLE_CORES_MIN = 0.5;
 /** Resolves once a sample shows that half a core is idle, or when the signal is aborted. */
 export function untilCpuIdle(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
-    let before = idleMs();
+    let before = readIdleMs();
     const finish = (): void => {
       clearInterval(timer);
       resolve();
     };
     const timer = setInterval(() => {
-      const now = idleMs();
+      const now = readIdleMs();
       if (now - before >= IDLE_CORES_MIN * SAMPLE_MS) finish();
       before = now;
     }, SAMPLE_MS);
@@ -21,6 +21,6 @@ export function untilCpuIdle(signal: AbortSignal): Promise<void> {
   });
 }
 
-function idleMs(): number {
+function readIdleMs(): number {
   return cpus().reduce((sum, { times }) => sum + times.idle, 0);
 }

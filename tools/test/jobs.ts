@@ -20,7 +20,7 @@ const START_ORDER: readonly Kind[] = ['soak', 'full', 'sys', 'int', 'unit'];
 export function planJobs(files: readonly TestFile[]): Job[] {
   const jobs = new Map<string, { name: string; kind: Kind; files: TestFile[] }>();
   for (const file of files) {
-    const name = jobName(file);
+    const name = getJobName(file);
     const job = jobs.get(name) ?? { name, kind: file.kind, files: [] };
     job.files.push(file);
     jobs.set(name, job);
@@ -34,7 +34,7 @@ export function planJobs(files: readonly TestFile[]): Job[] {
   );
 }
 
-function jobName({ path, kind, group }: TestFile): string {
+function getJobName({ path, kind, group }: TestFile): string {
   if (group !== undefined) return `${group} (${kind})`;
   if (kind !== 'unit' && kind !== 'int') return path;
   return `${/^(clients\/)?[^/]+/.exec(path)?.[0] ?? path} (${kind})`;

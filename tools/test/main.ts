@@ -4,7 +4,7 @@ import { availableParallelism } from 'node:os';
 import { relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { messageOf } from '../../core/errors.ts';
+import { toErrorMessage } from '../../core/errors.ts';
 import { untilCpuIdle } from './idle-cpu.ts';
 import type { Concurrency } from './jobs.ts';
 import { REQUIREMENTS } from './requirements.ts';
@@ -57,7 +57,7 @@ async function main(args: readonly string[], flags: Flags): Promise<void> {
     root: ROOT,
     signal: interrupt.signal,
     requirements: REQUIREMENTS,
-    concurrency: flags.jobs === undefined ? concurrencyOf(flags.tier) : { limit: flags.jobs },
+    concurrency: flags.jobs === undefined ? getConcurrency(flags.tier) : { limit: flags.jobs },
     isCi: !['', '0', 'false'].includes(process.env['CI'] ?? ''),
     mayRerun: flags.flakyFile !== undefined && !existsSync(flags.flakyFile),
     print: (line) => process.stdout.write(`${line}\n`),
@@ -89,7 +89,7 @@ async function main(args: readonly string[], flags: Flags): Promise<void> {
  * slower tiers, always running an extra job would starve the clusters and browsers, so extra jobs are only started
  * while the CPU is idle.
  */
-function concurrencyOf(tier: Tier): Concurrency {
+function getConcurrency(tier: Tier): Concurrency {
   const cores = Math.min(JOBS_MAX - 1, availableParallelism());
   return tier === 'default' ? { limit: cores + 1 } : { limit: cores, untilIdle: untilCpuIdle };
 }
@@ -100,7 +100,7 @@ function parseCount(text: string): number {
 }
 
 function printError(error: unknown): void {
-  process.stderr.write(`${messageOf(error)}\n`);
+  process.stderr.write(`${toErrorMessage(error)}\n`);
 }
 
 await program.parseAsync().catch((error: unknown) => {

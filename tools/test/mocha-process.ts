@@ -67,7 +67,7 @@ export async function runMocha(job: Job, { root, signal }: MochaOptions): Promis
   const folder = mkdtempSync(join(tmpdir(), 'parley-job-'));
   const [reportFile, violationsFile] = [join(folder, 'report.json'), join(folder, 'violations')];
   // Use a separate process group, so that any processes the job leaves behind can be killed.
-  const child = spawn(process.execPath, mochaArguments(job, reportFile), {
+  const child = spawn(process.execPath, buildMochaArguments(job, reportFile), {
     cwd: root,
     env: {
       ...process.env,
@@ -124,7 +124,7 @@ export async function runMocha(job: Job, { root, signal }: MochaOptions): Promis
   return { passed: report?.stats.passes ?? 0, failures, output, hasViolation, seconds };
 }
 
-function mochaArguments({ kind, files }: Job, reportFile: string): string[] {
+function buildMochaArguments({ kind, files }: Job, reportFile: string): string[] {
   return [
     ...['--unhandled-rejections=strict', '--disable-warning=ExperimentalWarning', MOCHA],
     ...['--config', CONFIG, '--exit', '--timeout', String(LIMITS[kind].testMs)],

@@ -22,51 +22,57 @@ export interface Requirement {
 }
 
 export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
-  actionlint: program('actionlint -version', 'install actionlint from conda-forge'),
-  alertmanager: program(
+  actionlint: createProgramRequirement(
+    'actionlint -version',
+    'install actionlint from conda-forge',
+  ),
+  alertmanager: createProgramRequirement(
     'prometheus-alertmanager --version',
     'apt-get install prometheus-alertmanager',
   ),
-  caddy: program('caddy version', 'apt-get install caddy'),
+  caddy: createProgramRequirement('caddy version', 'apt-get install caddy'),
   cc: { isMet: () => COMPILERS.some(existsSync), fix: 'apt-get install gcc libc6-dev' },
   chromium: { isMet: () => CHROMIUM.some(existsSync), fix: 'apt-get install chromium' },
-  curl: program('curl --version', 'apt-get install curl'),
-  dpkg: program('dpkg-deb --version', 'use Debian or Ubuntu'),
-  ffmpeg: program('ffmpeg -version', 'apt-get install ffmpeg'),
-  firefox: program('firefox --version', 'apt-get install firefox-esr'),
+  curl: createProgramRequirement('curl --version', 'apt-get install curl'),
+  dpkg: createProgramRequirement('dpkg-deb --version', 'use Debian or Ubuntu'),
+  ffmpeg: createProgramRequirement('ffmpeg -version', 'apt-get install ffmpeg'),
+  firefox: createProgramRequirement('firefox --version', 'apt-get install firefox-esr'),
   'git-history': {
     isMet: () => RELEASES.every((commit) => succeeds(`git cat-file -e ${commit}`)),
     fix: 'git fetch --unshallow',
   },
-  go: program('go -C clients/go list -m', 'install the Go version in clients/go/go.mod'),
-  helm: program('helm version', 'install kubernetes-helm from conda-forge'),
-  jdk: program('javac --version', 'apt-get install default-jdk-headless'),
-  k6: program('k6 version', 'install k6 from conda-forge'),
+  go: createProgramRequirement(
+    'go -C clients/go list -m',
+    'install the Go version in clients/go/go.mod',
+  ),
+  helm: createProgramRequirement('helm version', 'install kubernetes-helm from conda-forge'),
+  jdk: createProgramRequirement('javac --version', 'apt-get install default-jdk-headless'),
+  k6: createProgramRequirement('k6 version', 'install k6 from conda-forge'),
   linux: { isMet: () => process.platform === 'linux', fix: 'use Linux' },
-  maven: program('mvn --version', 'apt-get install maven'),
-  minio: program('minio --version', 'install minio-server from conda-forge'),
+  maven: createProgramRequirement('mvn --version', 'apt-get install maven'),
+  minio: createProgramRequirement('minio --version', 'install minio-server from conda-forge'),
   'mls-vectors': {
     isMet: () => existsSync(MLS_VECTORS),
     fix: 'set MLS_VECTORS to a folder with the test vectors of mlswg/mls-implementations',
     optionalInCi: 'the vectors are third-party data that this repository does not contain',
   },
   mount: { isMet: canMount, fix: 'run as root, with permission to mount a tmpfs' },
-  namespaces: program(
+  namespaces: createProgramRequirement(
     'unshare --mount --net --pid --fork ip link set lo up',
     'run as root, after apt-get install iproute2',
   ),
-  nginx: program('nginx -v', 'apt-get install nginx-light'),
-  openssl: program('openssl version', 'apt-get install openssl'),
-  pgbouncer: program('pgbouncer --version', 'apt-get install pgbouncer'),
-  postfix: program('postconf -d mail_version', 'apt-get install postfix'),
-  promtool: program('promtool --version', 'apt-get install prometheus'),
+  nginx: createProgramRequirement('nginx -v', 'apt-get install nginx-light'),
+  openssl: createProgramRequirement('openssl version', 'apt-get install openssl'),
+  pgbouncer: createProgramRequirement('pgbouncer --version', 'apt-get install pgbouncer'),
+  postfix: createProgramRequirement('postconf -d mail_version', 'apt-get install postfix'),
+  promtool: createProgramRequirement('promtool --version', 'apt-get install prometheus'),
   python: {
     isMet: () => spawnSync('python3', ['-c', 'import ensurepip, venv']).status === 0,
     fix: 'apt-get install python3-venv',
   },
-  redis: program('redis-server --version', 'apt-get install redis-server'),
+  redis: createProgramRequirement('redis-server --version', 'apt-get install redis-server'),
   root: { isMet: () => process.getuid?.() === 0, fix: 'run as root' },
-  seaweedfs: program('weed version', 'install seaweedfs from conda-forge'),
+  seaweedfs: createProgramRequirement('weed version', 'install seaweedfs from conda-forge'),
   uws: {
     isMet: () => process.env['UWS_GLIBC'] !== undefined || hasGlibcForUws(),
     fix: 'use glibc 2.38 or newer, or run: source .ci/install-tools',
@@ -75,10 +81,10 @@ export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
     isMet: () => existsSync('/usr/bin/WebKitWebDriver'),
     fix: 'apt-get install webkit2gtk-driver',
   },
-  xvfb: program('Xvfb -help', 'apt-get install xvfb'),
+  xvfb: createProgramRequirement('Xvfb -help', 'apt-get install xvfb'),
 };
 
-function program(command: string, fix: string): Requirement {
+function createProgramRequirement(command: string, fix: string): Requirement {
   return { isMet: () => succeeds(command), fix };
 }
 

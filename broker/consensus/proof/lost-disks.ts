@@ -19,7 +19,7 @@ const SETTLE_ROUNDS_MAX = 100;
  * The replica that agreed to transfer its state to a wiped replica, and the log entry that the transferred state must
  * include.
  */
-interface Promised {
+interface PendingTransfer {
   readonly by: SimulatedReplica;
   readonly term: Term;
   readonly index: Index;
@@ -34,17 +34,17 @@ export interface LostDisksResult {
 
 /** Throws InvariantViolation at the first step that violates a guarantee. */
 export function simulateLostDisks(seed: number, voters: number, steps: number): LostDisksResult {
-  const world = new LostDisks(seed, voters);
-  for (let i = 0; i < steps; i++) world.step();
-  return world.result();
+  const simulation = new LostDiskSimulation(seed, voters);
+  for (let i = 0; i < steps; i++) simulation.step();
+  return simulation.result();
 }
 
-class LostDisks {
+class LostDiskSimulation {
   readonly #random: () => number;
   readonly #replicas: readonly SimulatedReplica[];
   readonly #checker: SafetyChecker;
   /** Maps each replica that has lost its state to the state transfer it is waiting for, if any. */
-  readonly #lacking = new Map<SimulatedReplica, Promised | undefined>();
+  readonly #lacking = new Map<SimulatedReplica, PendingTransfer | undefined>();
   /**
    * The probability of skipping a queued message when choosing the next one to deliver. This makes some messages arrive
    * very late.

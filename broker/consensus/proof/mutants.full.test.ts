@@ -22,20 +22,20 @@ const STEPS = 1_500;
  * Records how a mutant was caught: the names of the failing scripts, and the first failing seed along with the rule
  * that it violated.
  */
-interface Verdict {
+interface MutantResult {
   readonly mutant: Mutant;
   readonly scripts: readonly string[];
   readonly seed: string;
 }
 
 /** The functions that the test calls in a mutant's copy of the core. */
-interface Copy {
+interface MutatedCore {
   runTranscript(script: string): string;
   simulate(seed: number, steps: number): unknown;
 }
 
 describe('consensus mutants', () => {
-  const verdicts: Verdict[] = [];
+  const verdicts: MutantResult[] = [];
   const scripts = new Map<string, string>();
   let folder = '';
 
@@ -57,7 +57,7 @@ describe('consensus mutants', () => {
     });
 
   it('MUTANTS.md lists which check detected each mutant', () => {
-    const text = published(verdicts, scripts.size);
+    const text = formatReport(verdicts, scripts.size);
     if (process.env['REWRITE'] === '1') writeFileSync(PUBLISHED, text);
     assert.equal(readFileSync(PUBLISHED, 'utf8'), text);
   });
@@ -67,7 +67,7 @@ async function testMutant(
   mutant: Mutant,
   folder: string,
   scripts: ReadonlyMap<string, string>,
-): Promise<Verdict> {
+): Promise<MutantResult> {
   const room = join(folder, 'broker/consensus');
   for (const file of ['bytes.ts', 'invariant.ts', 'testing/seeded-random.ts'])
     cpSync(join(CORE, file), join(folder, 'core', file));
@@ -76,21 +76,24 @@ async function testMutant(
     filter: (path) => !/\.(test\.ts|txt|md)$/.test(path),
   });
   const path = join(room, `${mutant.file}.ts`);
-  writeFileSync(path, changed(readFileSync(path, 'utf8'), mutant));
+  writeFileSync(path, applyMutation(readFileSync(path, 'utf8'), mutant));
   const load = (file: string): Promise<unknown> => import(pathToFileURL(join(room, file)).href);
-  const { runTranscript } = (await load('proof/transcript.ts')) as Pick<Copy, 'runTranscript'>;
-  const { simulate } = (await load('proof/simulation.ts')) as Pick<Copy, 'simulate'>;
+  const { runTranscript } = (await load('proof/transcript.ts')) as Pick<
+    MutatedCore,
+    'runTranscript'
+  >;
+  const { simulate } = (await load('proof/simulation.ts')) as Pick<MutatedCore, 'simulate'>;
   return {
     mutant,
     scripts: [...scripts]
-      .filter(([, text]) => answerOf(() => runTranscript(text)) !== text)
+      .filter(([, text]) => captureOutput(() => runTranscript(text)) !== text)
       .map(([name]) => name),
-    seed: firstFault(SEEDS_MAX, (i) => simulate(i + 1, STEPS)),
+    seed: findFirstFailure(SEEDS_MAX, (i) => simulate(i + 1, STEPS)),
   };
 }
 
 /** Applies the mutant's change to the file. Whitespace in `find` matches any whitespace. */
-function changed(text: string, mutant: Mutant): string {
+function applyMutation(text: string, mutant: Mutant): string {
   const escaped = mutant.find.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&').replaceAll(/\s+/g, '\\s+');
   const places = [...text.matchAll(new RegExp(escaped, 'g'))];
   assert.equal(
@@ -101,41 +104,41 @@ function changed(text: string, mutant: Mutant): string {
   return text.replace(new RegExp(escaped), () => mutant.replace);
 }
 
-function answerOf(run: () => string): string {
+function captureOutput(run: () => string): string {
   try {
     return run();
   } catch (thrown) {
-    return ruleOf(thrown);
+    return getViolatedRule(thrown);
   }
 }
 
 /** Returns the first of `count` runs to fail, formatted as `number: rule`, or '' if they all pass. */
-function firstFault(count: number, run: (i: number) => void): string {
+function findFirstFailure(count: number, run: (i: number) => void): string {
   for (let i = 0; i < count; i++) {
     try {
       run(i);
     } catch (thrown) {
-      return `${i + 1}: ${ruleOf(thrown)}`;
+      return `${i + 1}: ${getViolatedRule(thrown)}`;
     }
   }
   return '';
 }
 
 /** Each copy has its own InvariantViolation class, so match by name. */
-function ruleOf(thrown: unknown): string {
+function getViolatedRule(thrown: unknown): string {
   if (!(thrown instanceof Error)) return 'thrown';
   return thrown.name === InvariantViolation.name
     ? (thrown as InvariantViolation).rule
     : thrown.name;
 }
 
-function published(verdicts: readonly Verdict[], scriptCount: number): string {
+function formatReport(verdicts: readonly MutantResult[], scriptCount: number): string {
   const rows = verdicts.map(({ mutant, scripts, seed }) => {
     const more = scripts.length > 1 ? ` and ${scripts.length - 1} more` : '';
     const cells = [mutant.name, mutant.fault, `${scripts[0] ?? '—'}${more}`, seed || '—'];
     return `| ${cells.join(' | ')} |`;
   });
-  const killedBy = (has: (verdict: Verdict) => boolean): number => verdicts.filter(has).length;
+  const killedBy = (has: (verdict: MutantResult) => boolean): number => verdicts.filter(has).length;
   return `# Mutants of the consensus core
 
 A mutant is a copy of the core with one injected bug, usually one found in a real Raft implementation. This table

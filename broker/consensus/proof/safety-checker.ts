@@ -14,7 +14,7 @@ import type { Raft } from '../raft.ts';
 import type { SimulatedReplica } from './simulated-replica.ts';
 
 /** The observed state of one replica, retained across crashes. */
-interface Seen {
+interface ObservedState {
   hard: HardState;
   /** The highest commit index checked so far. Reset to 0 after a crash. */
   commit: number;
@@ -28,7 +28,7 @@ export class SafetyChecker {
   /** The committed entries by index. A committed entry must never be replaced by an entry with a different term. */
   readonly #committed: { term: Term; payload: Uint8Array; inTerm: Term }[] = [];
   readonly #readFloor = new Map<number, number>();
-  readonly #seen: Map<ReplicaId, Seen>;
+  readonly #seen: Map<ReplicaId, ObservedState>;
   #snapshots = 0;
   #reads = 0;
   #configurations = 0;
@@ -42,7 +42,7 @@ export class SafetyChecker {
   afterInput(replica: SimulatedReplica): void {
     const { raft } = replica;
     if (raft === undefined) return;
-    const seen = this.#seenOf(replica);
+    const seen = this.#getObserved(replica);
     const commit = raft.commitIndex;
     if (commit !== seen.commit) this.#checkCommit(replica, raft, seen.commit);
     seen.commit = commit;
@@ -78,7 +78,7 @@ export class SafetyChecker {
   }
 
   afterCrash(replica: SimulatedReplica): void {
-    const seen = this.#seenOf(replica);
+    const seen = this.#getObserved(replica);
     seen.hard = replica.disk.hard;
     seen.commit = 0;
   }
@@ -148,7 +148,7 @@ export class SafetyChecker {
   }
 
   #checkHardState(replica: SimulatedReplica, hard: HardState): void {
-    const seen = this.#seenOf(replica);
+    const seen = this.#getObserved(replica);
     const { term, vote } = seen.hard;
     invariant(hard.term >= term, 'judge.term-never-falls', { id: replica.id });
     const isFirstVote = hard.term > term || vote === 0 || vote === hard.vote;
@@ -178,7 +178,7 @@ export class SafetyChecker {
     const holds = (id: ReplicaId): boolean => this.#replicas[id - 1]?.hasEntry(entry) === true;
     // A single input may commit entries under one configuration and then switch to the next configuration.
     invariant(
-      newestConfigurations(raft).some((configuration) => isQuorum(configuration, holds)),
+      getActiveConfigurations(raft).some((configuration) => isQuorum(configuration, holds)),
       'judge.committed-on-a-quorum-of-disks',
       { at: entry.index },
     );
@@ -203,7 +203,7 @@ export class SafetyChecker {
     });
   }
 
-  #seenOf({ id }: SimulatedReplica): Seen {
+  #getObserved({ id }: SimulatedReplica): ObservedState {
     const seen = this.#seen.get(id);
     invariant(seen !== undefined, 'judge.replica-known', { id });
     return seen;
@@ -211,7 +211,7 @@ export class SafetyChecker {
 }
 
 /** Returns the current configuration, plus the previous one if the current one is not committed yet. */
-function newestConfigurations(raft: Raft): Configuration[] {
+function getActiveConfigurations(raft: Raft): Configuration[] {
   const { first, last, commit, configuration } = raft.status();
   const before: Configuration[] = [];
   for (let at = last; at >= first && before.length < 2; at = (at - 1) as Index) {

@@ -41,7 +41,7 @@ export class SimulatedReplica {
   constructor(options: SimulatedReplicaOptions) {
     this.id = options.id;
     this.#options = options;
-    this.disk = blankDisk(createInitialState(options.voters));
+    this.disk = createBlankDisk(createInitialState(options.voters));
     this.raft = this.#open(false);
   }
 
@@ -60,7 +60,7 @@ export class SimulatedReplica {
   /** Replaces the disk with an empty one. The replica keeps its ID. */
   wipe(): void {
     this.#lost.push(this.disk);
-    this.disk = blankDisk(createInitialState([]));
+    this.disk = createBlankDisk(createInitialState([]));
     this.disk.snapshot = { ...this.disk.snapshot, configuration: this.#firstConfiguration() };
   }
 
@@ -101,7 +101,7 @@ export class SimulatedReplica {
     if (index <= snapshot.index) return;
     const entry = entries[index - snapshot.index - 1];
     invariant(entry !== undefined, 'simulated.flushes-durable', { index });
-    const configuration = configurationAt(this.disk, index);
+    const configuration = getConfigurationAt(this.disk, index);
     this.disk.snapshot = { index, term: entry.term, configuration };
     this.disk.entries = entries.slice(index - snapshot.index);
     raft.compact(index);
@@ -180,11 +180,11 @@ export function createInitialState(voters: readonly ReplicaId[]): RestoredReplic
   };
 }
 
-function blankDisk(restored: RestoredReplica): Disk {
+function createBlankDisk(restored: RestoredReplica): Disk {
   return { hard: restored.hard, snapshot: restored.snapshot, entries: [] };
 }
 
-function configurationAt(disk: Disk, index: Index): Configuration {
+function getConfigurationAt(disk: Disk, index: Index): Configuration {
   const { snapshot, entries } = disk;
   const change = entries.findLast((entry) => entry.kind === 'config' && entry.index <= index);
   return change === undefined ? snapshot.configuration : decodeConfiguration(change.payload);

@@ -81,7 +81,7 @@ class Simulation {
         }),
     );
     this.#checker = new SafetyChecker(this.#replicas);
-    this.#isLossy = this.#chance(0.5);
+    this.#isLossy = this.#randomBool(0.5);
     this.#promptness = this.#pick([0.2, 0.7, 0.95]);
     this.#actions = this.#swarm();
     this.#weightSum = this.#actions.reduce((sum, { weight }) => sum + weight, 0);
@@ -100,18 +100,18 @@ class Simulation {
   healAndConverge(): void {
     this.#cut.clear();
     for (const replica of this.#replicas) if (replica.raft === undefined) replica.restart();
-    let isAsked = false;
+    let isProposed = false;
     for (let round = 0; round < HEAL_ROUNDS_MAX; round++) {
       for (const replica of this.#replicas) replica.raft?.tick();
       this.#settle();
       const leader = this.#leader();
       if (leader?.isReady !== true) continue;
-      if (isAsked && this.#hasConverged(leader)) return;
-      if (!isAsked) isAsked = leader.propose([this.#payload()]).ok;
+      if (isProposed && this.#hasConverged(leader)) return;
+      if (!isProposed) isProposed = leader.propose([this.#payload()]).ok;
     }
     const leader = this.#leader();
     invariant(leader?.isReady === true, 'simulation.healed-shard-is-led');
-    invariant(isAsked, 'simulation.healed-shard-accepts');
+    invariant(isProposed, 'simulation.healed-shard-accepts');
     invariant(this.#hasConverged(leader), 'simulation.healed-shard-converges');
   }
 
@@ -133,7 +133,7 @@ class Simulation {
   /** Returns the possible actions for a step and their weights. The seed disables some of them. */
   #swarm(): { weight: number; act: () => void }[] {
     const rate = this.#pick([1, 3, 8]);
-    const maybe = (weight: number): number => (this.#chance(0.6) ? weight * rate : 0);
+    const maybe = (weight: number): number => (this.#randomBool(0.6) ? weight * rate : 0);
     return [
       { weight: 50, act: () => this.#running((replica) => this.#tick(replica)) },
       { weight: 40, act: () => this.#running((replica) => this.#turn(replica)) },
@@ -165,7 +165,7 @@ class Simulation {
 
   /** Sometimes skips the iteration, so that a single runtime iteration can process the effects of several inputs. */
   #maybeTurn(replica: SimulatedReplica): void {
-    if (this.#chance(this.#promptness)) this.#turn(replica);
+    if (this.#randomBool(this.#promptness)) this.#turn(replica);
   }
 
   #turn(replica: SimulatedReplica): void {
@@ -201,13 +201,13 @@ class Simulation {
   #deliver(): void {
     if (this.#network.length === 0) return;
     // Deliver mostly in order, because logs would never grow under fully random delivery.
-    const message = this.#chance(0.7) ? this.#network.shift() : this.#takeRandom();
+    const message = this.#randomBool(0.7) ? this.#network.shift() : this.#takeRandom();
     if (message === undefined) return;
-    if (this.#isLossy && this.#chance(0.05)) {
+    if (this.#isLossy && this.#randomBool(0.05)) {
       this.#lose(message);
       return;
     }
-    if (this.#isLossy && this.#chance(0.05)) this.#network.push(message);
+    if (this.#isLossy && this.#randomBool(0.05)) this.#network.push(message);
     this.#hand(message);
     const receiver = this.#replicas[message.to - 1];
     if (receiver !== undefined) this.#maybeTurn(receiver);
@@ -220,7 +220,7 @@ class Simulation {
     if (receiver !== undefined) this.#checker.afterInput(receiver);
     if (message.kind !== 'snapshot') return;
     const sender = this.#replicas[message.from - 1]?.raft;
-    sender?.reportSnapshot(message.to, raft !== undefined && this.#chance(0.8));
+    sender?.reportSnapshot(message.to, raft !== undefined && this.#randomBool(0.8));
   }
 
   /** The runtime is always notified of the outcome of a snapshot transfer. */
@@ -246,7 +246,7 @@ class Simulation {
 
   #crashOrRestart(): void {
     const down = this.#replicas.filter(({ raft }) => raft === undefined);
-    if (down.length > 0 && this.#chance(0.8)) {
+    if (down.length > 0 && this.#randomBool(0.8)) {
       this.#pick(down).restart();
       return;
     }
@@ -259,8 +259,8 @@ class Simulation {
 
   /** Cuts network links in one direction only, so that partial partitions are tested too. */
   #partition(): void {
-    if (this.#chance(0.6)) this.#cut.clear();
-    else if (this.#chance(0.5)) this.#isolate(this.#id());
+    if (this.#randomBool(0.6)) this.#cut.clear();
+    else if (this.#randomBool(0.5)) this.#isolate(this.#id());
     else for (let i = 0; i < this.#replicas.length; i++) this.#cut.add(this.#id() * 8 + this.#id());
   }
 
@@ -281,14 +281,15 @@ class Simulation {
 
   #reconfigure(raft: Raft): void {
     const current = raft.status().configuration;
-    const caughtUp = (id: ReplicaId): boolean => current.learners.includes(id) && this.#chance(0.7);
+    const caughtUp = (id: ReplicaId): boolean =>
+      current.learners.includes(id) && this.#randomBool(0.7);
     const chosen = this.#replicas
       .map(({ id }) => id)
-      .filter((id) => (current.voters.includes(id) ? this.#chance(0.8) : caughtUp(id)));
+      .filter((id) => (current.voters.includes(id) ? this.#randomBool(0.8) : caughtUp(id)));
     const voters = chosen.length === 0 ? current.voters : chosen;
     const learners = this.#replicas
       .map(({ id }) => id)
-      .filter((id) => !voters.includes(id) && this.#chance(0.6));
+      .filter((id) => !voters.includes(id) && this.#randomBool(0.6));
     if (raft.proposeConf({ voters, learners }).ok) this.#checker.onReconfigured();
   }
 
@@ -331,7 +332,7 @@ class Simulation {
     return this.#pick(this.#replicas).id;
   }
 
-  #chance(likelihood: number): boolean {
+  #randomBool(likelihood: number): boolean {
     return this.#random() < likelihood;
   }
 

@@ -45,12 +45,12 @@ export function searchSmallScope(scope: Scope): SearchResult {
   for (let depth = 0; frontier.length > 0; depth++) {
     const next: Action[][] = [];
     for (const history of frontier) {
-      const world = replay(scope, history);
-      const fingerprint = world.fingerprint();
+      const simulation = replay(scope, history);
+      const fingerprint = simulation.fingerprint();
       if (seen.has(fingerprint)) continue;
       seen.add(fingerprint);
       if (seen.size >= scope.statesMax) return { states: seen.size, depth, isExhausted: false };
-      for (const act of world.choices(scope, history)) next.push([...history, act]);
+      for (const act of simulation.choices(scope, history)) next.push([...history, act]);
     }
     frontier = next;
     if (next.length === 0) return { states: seen.size, depth, isExhausted: true };
@@ -58,11 +58,11 @@ export function searchSmallScope(scope: Scope): SearchResult {
   return { states: seen.size, depth: 0, isExhausted: true };
 }
 
-function replay(scope: Scope, history: readonly Action[]): ScopedWorld {
-  const world = new ScopedWorld(scope);
-  for (const act of scope.prefix) world.run(act);
-  for (const act of history) world.run(act);
-  return world;
+function replay(scope: Scope, history: readonly Action[]): ScopedSimulation {
+  const simulation = new ScopedSimulation(scope);
+  for (const act of scope.prefix) simulation.run(act);
+  for (const act of history) simulation.run(act);
+  return simulation;
 }
 
 const SETTLE_ROUNDS_MAX = 100;
@@ -70,7 +70,7 @@ const SETTLE_ROUNDS_MAX = 100;
 /** The maximum number of runtime iterations that one input may cause. */
 const TURNS_MAX = 20;
 
-class ScopedWorld {
+class ScopedSimulation {
   readonly #replicas: SimulatedReplica[];
   readonly #checker: SafetyChecker;
   readonly #areDisksSlow: boolean;

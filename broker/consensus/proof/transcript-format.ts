@@ -6,7 +6,7 @@ import type { SimulatedReplica } from './simulated-replica.ts';
 
 /** Formats an entry. For example, `3/2:text` is index 3 in term 2. */
 export function formatEntry(entry: Entry): string {
-  return `${entry.index}/${entry.term}:${contentsOf(entry)}`;
+  return `${entry.index}/${entry.term}:${formatEntryContents(entry)}`;
 }
 
 export function formatMessage(message: Message): string {
@@ -35,7 +35,7 @@ export function formatMessage(message: Message): string {
     case 'heartbeat-reply':
       return `${head} round=${message.round}`;
     case 'snapshot':
-      return `${head} ${textOfSnapshot(message.snapshot)}`;
+      return `${head} ${formatSnapshot(message.snapshot)}`;
     case 'timeout-now':
     case 'stale-term':
       return head;
@@ -53,7 +53,7 @@ export function formatEffects(id: number, effects: Effects): string[] {
   if (hard !== undefined)
     lines.push(`writes term=${hard.term} vote=${hard.vote} commit=${hard.commit}`);
   if (truncateTo !== undefined) lines.push(`truncates from ${truncateTo.index + 1}`);
-  if (installSnapshot !== undefined) lines.push(`installs ${textOfSnapshot(installSnapshot)}`);
+  if (installSnapshot !== undefined) lines.push(`installs ${formatSnapshot(installSnapshot)}`);
   if (append.length > 0) lines.push(`appends ${append.map(formatEntry).join(' ')}`);
   effects.sendAfterPersist.forEach(
     (message) => void lines.push(`then sends ${formatMessage(message)}`),
@@ -69,25 +69,25 @@ export function formatStatus(replica: SimulatedReplica): string {
   const status = replica.raft.status();
   const { role, term, leader, last, persisted, commit, applied } = status;
   const log = `last=${last} persisted=${persisted} commit=${commit} applied=${applied}`;
-  const line = `${status.id} ${role} term=${term} leader=${leader} ${log} ${textOfConfiguration(status.configuration)}`;
+  const line = `${status.id} ${role} term=${term} leader=${leader} ${log} ${formatConfiguration(status.configuration)}`;
   const followers = status.followers.map(
     ({ id, state, match, next }) => `\n  ${id} ${state} match=${match} next=${next}`,
   );
   return `${line}${followers.join('')}`;
 }
 
-function textOfSnapshot({ index, term, configuration }: SnapshotDescriptor): string {
-  return `state at ${index}/${term} ${textOfConfiguration(configuration)}`;
+function formatSnapshot({ index, term, configuration }: SnapshotDescriptor): string {
+  return `state at ${index}/${term} ${formatConfiguration(configuration)}`;
 }
 
-function textOfConfiguration({ voters, outgoing, learners }: Configuration): string {
+function formatConfiguration({ voters, outgoing, learners }: Configuration): string {
   const joint = outgoing.length === 0 ? '' : `+${outgoing.join(',')}`;
   const listening = learners.length === 0 ? '' : ` learners=${learners.join(',')}`;
   return `voters=${voters.join(',')}${joint}${listening}`;
 }
 
-function contentsOf(entry: Entry): string {
+function formatEntryContents(entry: Entry): string {
   if (entry.kind === 'claim') return 'claim';
   if (entry.kind === 'command') return String.fromCharCode(...entry.payload);
-  return `(${textOfConfiguration(decodeConfiguration(entry.payload)).replace(' ', ';')})`;
+  return `(${formatConfiguration(decodeConfiguration(entry.payload)).replace(' ', ';')})`;
 }

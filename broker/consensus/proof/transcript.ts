@@ -33,23 +33,23 @@ const HEARTBEAT_TICKS = 2;
 
 /** Returns the script with its output sections regenerated. */
 export function runTranscript(script: string): string {
-  const world = new ScriptedWorld();
+  const simulation = new ScriptedSimulation();
   const blocks = script.replaceAll('\r', '').split(/\n\n+/);
-  return `${blocks.map((block) => runBlock(world, block)).join('\n\n')}\n`;
+  return `${blocks.map((block) => runBlock(simulation, block)).join('\n\n')}\n`;
 }
 
-function runBlock(world: ScriptedWorld, block: string): string {
+function runBlock(simulation: ScriptedSimulation, block: string): string {
   const lines = block.trimEnd().split('\n');
   const rule = lines.indexOf('----');
   if (rule < 0) return lines.join('\n');
   const commands = lines.slice(0, rule);
-  const answers = commands.flatMap((line) => (line.startsWith('#') ? [] : world.run(line)));
+  const answers = commands.flatMap((line) => (line.startsWith('#') ? [] : simulation.run(line)));
   return [...commands, '----', ...(answers.length === 0 ? ['ok'] : answers)].join('\n');
 }
 
 type Arguments = readonly string[];
 
-class ScriptedWorld {
+class ScriptedSimulation {
   readonly #replicas = new Map<number, SimulatedReplica>();
   #network: Message[] = [];
   readonly #cut = new Set<string>();
@@ -62,24 +62,24 @@ class ScriptedWorld {
       for (let i = 0; i < Number(count); i++) this.#raft(id).tick();
     },
     campaign: ([id]) => this.#raft(id).campaign(),
-    propose: ([id, ...texts]) => this.#answer(this.#raft(id).propose(texts.map(bytesOf))),
+    propose: ([id, ...texts]) => this.#answer(this.#raft(id).propose(texts.map(toBytes))),
     configure: ([id, ...rest]) => this.#configure(id, rest),
     read: ([id, context]) => this.#answer(this.#raft(id).readIndex(Number(context))),
-    transfer: ([id, to]) => this.#raft(id).transferLeader(replicaId(to)),
+    transfer: ([id, to]) => this.#raft(id).transferLeader(parseReplicaId(to)),
     forget: ([id]) => this.#raft(id).forgetLeader(),
-    unreachable: ([id, to]) => this.#raft(id).reportUnreachable(replicaId(to)),
-    snapshot: ([id, to, how]) => this.#raft(id).reportSnapshot(replicaId(to), how === 'ok'),
+    unreachable: ([id, to]) => this.#raft(id).reportUnreachable(parseReplicaId(to)),
+    snapshot: ([id, to, how]) => this.#raft(id).reportSnapshot(parseReplicaId(to), how === 'ok'),
     turn: ([id]) => this.#turn(this.#replica(id), true),
     sync: ([id, count = '1']) => {
       for (let i = 0; i < Number(count); i++) this.#sync(this.#replica(id));
     },
     deliver: (args) => this.#deliverOne(args),
     drop: (args) => {
-      const lost = this.#network.filter((message) => matches(message, args));
+      const lost = this.#network.filter((message) => matchesFilter(message, args));
       this.#network = this.#network.filter((message) => !lost.includes(message));
       this.#lines.push(`dropped ${lost.length}`);
     },
-    hand: (args) => this.#hand(appendOf(args)),
+    hand: (args) => this.#hand(parseAppend(args)),
     settle: (args) => this.#settle(args),
     cut: (args) => args.forEach((link) => void this.#cut.add(link)),
     heal: () => this.#cut.clear(),
@@ -87,7 +87,7 @@ class ScriptedWorld {
     restart: ([id, how]) => this.#replica(id).restart(how === 'suspect'),
     wipe: ([id]) => this.#replica(id).wipe(),
     lost: ([id, follower]) => {
-      const index = this.#raft(id).forgetLog(replicaId(follower));
+      const index = this.#raft(id).forgetLog(parseReplicaId(follower));
       this.#lines.push(`${follower} needs state through ${index}`);
     },
     adopt: ([id, from]) => this.#replica(id).copyStateFrom(this.#replica(from)),
@@ -113,16 +113,16 @@ class ScriptedWorld {
   }
 
   #create(args: Arguments): void {
-    const voters = args.filter((arg) => !arg.includes('=')).map(replicaId);
-    const joiners = setting(args, 'joiner')?.split(',').map(replicaId) ?? [];
-    const bytes = setting(args, 'uncommitted');
-    const append = setting(args, 'append');
-    const inflight = setting(args, 'inflight');
+    const voters = args.filter((arg) => !arg.includes('=')).map(parseReplicaId);
+    const joiners = findSetting(args, 'joiner')?.split(',').map(parseReplicaId) ?? [];
+    const bytes = findSetting(args, 'uncommitted');
+    const append = findSetting(args, 'append');
+    const inflight = findSetting(args, 'inflight');
     const limits: Partial<RaftLimits> = {
       ...(bytes === undefined ? {} : { uncommittedBytesMax: Number(bytes) }),
       ...(append === undefined ? {} : { appendBytesMax: Number(append) }),
       ...(inflight === undefined ? {} : { inflightMessagesMax: Number(inflight) }),
-      catchUpEntriesMax: Number(setting(args, 'catchup') ?? 1000),
+      catchUpEntriesMax: Number(findSetting(args, 'catchup') ?? 1000),
     };
     for (const id of [...voters, ...joiners]) {
       const replica = new SimulatedReplica({
@@ -139,15 +139,15 @@ class ScriptedWorld {
 
   #configure(id: string | undefined, args: Arguments): void {
     const list = (name: string): ReplicaId[] =>
-      setting(args, name)?.split(',').map(replicaId) ?? [];
+      findSetting(args, name)?.split(',').map(parseReplicaId) ?? [];
     const target = { voters: list('voters'), learners: list('learners') };
     this.#answer(this.#raft(id).proposeConf(target));
   }
 
-  #turn(replica: SimulatedReplica, isTold: boolean): void {
+  #turn(replica: SimulatedReplica, shouldLog: boolean): void {
     const effects = replica.runIteration();
     this.#network.push(...effects.sendNow);
-    if (isTold) this.#lines.push(...formatEffects(replica.id, effects));
+    if (shouldLog) this.#lines.push(...formatEffects(replica.id, effects));
     else this.#logReads(replica, effects);
     this.#checkApplied(replica, effects);
   }
@@ -164,7 +164,7 @@ class ScriptedWorld {
 
   #deliverOne(args: Arguments): void {
     const place = Number(args.find((arg) => /^\d+$/.test(arg)) ?? 1);
-    const message = this.#network.filter((candidate) => matches(candidate, args))[place - 1];
+    const message = this.#network.filter((candidate) => matchesFilter(candidate, args))[place - 1];
     if (message === undefined) {
       this.#lines.push('nothing');
       return;
@@ -201,7 +201,7 @@ class ScriptedWorld {
 
   /** Propagates the commit index as the next heartbeats would. Returns false if all followers already had it. */
   #propagateCommits(ids: ReadonlySet<number>): boolean {
-    let isNews = false;
+    let hasChanged = false;
     for (const id of ids) {
       const leader = this.#raft(String(id)).status();
       for (const { id: to, match } of leader.followers) {
@@ -214,7 +214,7 @@ class ScriptedWorld {
         )
           continue;
         if (follower.commitIndex >= commit) continue;
-        isNews = true;
+        hasChanged = true;
         const { term } = leader;
         follower.step({ kind: 'heartbeat', from: leader.id, to, term, commit, round: 0 });
         // Only the commit index matters here. Drop the heartbeat reply so that the script does not have to deliver it.
@@ -224,7 +224,7 @@ class ScriptedWorld {
         );
       }
     }
-    return isNews;
+    return hasChanged;
   }
 
   #status(args: Arguments): void {
@@ -276,55 +276,55 @@ class ScriptedWorld {
 }
 
 /** `args` contains a link such as `1->2` and, optionally, a message kind. */
-function matches(message: Message, args: Arguments): boolean {
+function matchesFilter(message: Message, args: Arguments): boolean {
   const kind = args.find((arg) => /^[a-z-]+$/.test(arg) && arg !== 'copy');
   return (
     args.includes(`${message.from}->${message.to}`) && (kind === undefined || kind === message.kind)
   );
 }
 
-function appendOf(args: Arguments): Message {
-  const [from, to] = args[0]?.split('->').map(replicaId) ?? [];
-  const [index, term] = numbersOf(setting(args, 'after') ?? '0/0');
+function parseAppend(args: Arguments): Message {
+  const [from, to] = args[0]?.split('->').map(parseReplicaId) ?? [];
+  const [index, term] = parseNumberPair(findSetting(args, 'after') ?? '0/0');
   invariant(from !== undefined && to !== undefined, 'transcript.link-named');
   return {
     kind: 'append',
     from,
     to,
-    term: Number(setting(args, 'term')) as Term,
+    term: Number(findSetting(args, 'term')) as Term,
     previousIndex: index as Index,
     previousTerm: term as Term,
-    commit: Number(setting(args, 'commit')) as Index,
-    entries: args.filter((arg) => /^\d+\/\d+:/.test(arg)).map(entryOf),
+    commit: Number(findSetting(args, 'commit')) as Index,
+    entries: args.filter((arg) => /^\d+\/\d+:/.test(arg)).map(parseEntry),
   };
 }
 
 /** Parses `3/2:text`. The text `claim` produces a claim entry. */
-function entryOf(text: string): Entry {
+function parseEntry(text: string): Entry {
   const [place = '', contents = ''] = text.split(':');
-  const [index, term] = numbersOf(place);
+  const [index, term] = parseNumberPair(place);
   const isClaim = contents === 'claim';
   return {
     index: index as Index,
     term: term as Term,
     kind: isClaim ? 'claim' : 'command',
-    payload: bytesOf(isClaim ? '' : contents),
+    payload: toBytes(isClaim ? '' : contents),
   };
 }
 
-function numbersOf(text: string): [number, number] {
+function parseNumberPair(text: string): [number, number] {
   const [first = 0, second = 0] = text.split('/').map(Number);
   return [first, second];
 }
 
-function setting(args: Arguments, name: string): string | undefined {
+function findSetting(args: Arguments, name: string): string | undefined {
   return args.find((arg) => arg.startsWith(`${name}=`))?.slice(name.length + 1);
 }
 
-function replicaId(text: string | undefined): ReplicaId {
+function parseReplicaId(text: string | undefined): ReplicaId {
   return Number(text) as ReplicaId;
 }
 
-function bytesOf(text: string): Uint8Array {
+function toBytes(text: string): Uint8Array {
   return Uint8Array.from(text, (character) => character.charCodeAt(0));
 }

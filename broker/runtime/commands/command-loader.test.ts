@@ -7,7 +7,7 @@ import { testId, buildMarkCommand } from '../../conversation/test-kit.ts';
 import { CommandLoader, type CommandLoaderDependencies } from './command-loader.ts';
 import type { QueuedCommand } from './lanes.ts';
 
-function heldOf(command: Uint8Array): QueuedCommand {
+function toQueuedCommand(command: Uint8Array): QueuedCommand {
   const answerer = { onCommit: () => undefined, refused: () => undefined };
   return { command, bytes: command.length, answerer, request: 1, isCompleted: false };
 }
@@ -36,7 +36,7 @@ describe('the data that a command needs', () => {
     const tasks = new Tasks({ max: 1, log: NOOP_LOGGER });
     const deps = { machine, reads, tasks, timers: time } as unknown as CommandLoaderDependencies;
     let isDone = false;
-    new CommandLoader(deps).load(heldOf(command), () => (isDone = true));
+    new CommandLoader(deps).load(toQueuedCommand(command), () => (isDone = true));
     await time.advance(10);
     assert.ok(isDone && longest <= 1024);
     assert.deepEqual(
@@ -63,7 +63,7 @@ describe('the data that a command needs', () => {
     };
     const reads = { readRows: () => Promise.resolve([]) };
     const deps = { machine, reads, tasks, timers: time } as unknown as CommandLoaderDependencies;
-    const held = heldOf(command);
+    const held = toQueuedCommand(command);
     const ends: unknown[] = [];
     new CommandLoader(deps).load(held, (error) => ends.push(error));
     await time.advance(50);

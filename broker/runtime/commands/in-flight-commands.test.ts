@@ -14,7 +14,7 @@ function setUp(): {
   readonly commands: InFlightCommands;
   readonly loads: (() => void)[];
   readonly state: { isResident: boolean; pins: number };
-  readonly said: string[];
+  readonly logged: string[];
   readonly take: (request: number) => void;
 } {
   const loads: (() => void)[] = [];
@@ -36,10 +36,10 @@ function setUp(): {
   const stamps = { now: () => 1, aheadMs: 0 };
   const parts = { shard: 0, needs, arena, budget, stamps, schedule: () => undefined };
   const commands = new InFlightCommands(parts as unknown as InFlightCommandsOptions);
-  const said: string[] = [];
+  const logged: string[] = [];
   const answerer: Responder = {
-    onCommit: (request) => void said.push(`${request} committed`),
-    refused: (request, { reason }) => void said.push(`${request} ${reason}`),
+    onCommit: (request) => void logged.push(`${request} committed`),
+    refused: (request, { reason }) => void logged.push(`${request} ${reason}`),
   };
   const take = (request: number): void =>
     commands.accept(
@@ -47,26 +47,26 @@ function setUp(): {
       answerer,
       request,
     );
-  return { commands, loads, state, said, take };
+  return { commands, loads, state, logged, take };
 }
 
 describe('in-flight commands', () => {
   it('keep their order when a load that started before leadership was lost finishes late', () => {
-    const { commands, loads, state, said, take } = setUp();
+    const { commands, loads, state, logged, take } = setUp();
     take(1);
     commands.onLeadershipLost();
-    assert.deepEqual(said, ['1 NOT_LEADER']);
+    assert.deepEqual(logged, ['1 NOT_LEADER']);
     take(2);
     loads[0]?.();
     state.isResident = true;
     take(3);
     loads[1]?.();
     commands.stop();
-    assert.deepEqual(said.slice(1), ['2 SHARD_UNAVAILABLE', '3 SHARD_UNAVAILABLE']);
+    assert.deepEqual(logged.slice(1), ['2 SHARD_UNAVAILABLE', '3 SHARD_UNAVAILABLE']);
   });
 
   it('leave nothing pinned in memory when leadership is lost', () => {
-    const { commands, state, said, take } = setUp();
+    const { commands, state, logged, take } = setUp();
     state.isResident = true;
     take(1);
     take(2);
@@ -74,12 +74,12 @@ describe('in-flight commands', () => {
     take(3);
     commands.onLeadershipLost();
     commands.propose({ append: () => ({ ok: false, why: 'not_owner' }) } as unknown as ShardLog);
-    assert.deepEqual(said, ['1 COMMIT_UNKNOWN', '2 COMMIT_UNKNOWN', '3 NOT_LEADER']);
+    assert.deepEqual(logged, ['1 COMMIT_UNKNOWN', '2 COMMIT_UNKNOWN', '3 NOT_LEADER']);
     assert.equal(state.pins, 0);
   });
 
   it('wait during a log handover, and keep their order if the handover does not happen', () => {
-    const { commands, state, said, take } = setUp();
+    const { commands, state, logged, take } = setUp();
     state.isResident = true;
     let proposed = 0;
     let isStaying = false;
@@ -94,11 +94,11 @@ describe('in-flight commands', () => {
     isStaying = true;
     take(2);
     commands.propose(log);
-    assert.deepEqual([proposed, said], [2, []]);
+    assert.deepEqual([proposed, logged], [2, []]);
     isStaying = false;
     take(3);
     commands.propose(log);
     commands.onLeadershipLost();
-    assert.deepEqual(said, ['1 COMMIT_UNKNOWN', '2 COMMIT_UNKNOWN', '3 NOT_LEADER']);
+    assert.deepEqual(logged, ['1 COMMIT_UNKNOWN', '2 COMMIT_UNKNOWN', '3 NOT_LEADER']);
   });
 });

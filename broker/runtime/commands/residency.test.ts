@@ -19,7 +19,7 @@ import { Residency } from './residency.ts';
 const CONVERSATION = testId(1, 4);
 const VALUE = new Uint8Array(1);
 
-interface Loaded {
+interface LoadResult {
   readonly units: readonly StateUnit[];
   /** The number of key lookups and range queries sent to the store. */
   readonly gets: number;
@@ -30,7 +30,7 @@ interface Loaded {
 async function load(
   entries: readonly StateEntry[],
   named: Uint8Array | undefined,
-): Promise<Loaded> {
+): Promise<LoadResult> {
   let [gets, ranges] = [0, 0];
   const state = {
     getMany: (keys: readonly Uint8Array[]) => {

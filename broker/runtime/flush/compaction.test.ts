@@ -28,7 +28,7 @@ class CountingState extends MemoryStateStore {
   }
 }
 
-class Life {
+class CompactionFixture {
   readonly state: CountingState;
   readonly #erased = new ErasedShards();
   readonly #time: VirtualTime;
@@ -46,10 +46,10 @@ class Life {
     this.#compaction = new Compaction({ state, clock: time, tasks, erased: this.#erased });
   }
 
-  static async begun(time: VirtualTime, medium: StateMedium): Promise<Life> {
+  static async begun(time: VirtualTime, medium: StateMedium): Promise<CompactionFixture> {
     const state = new CountingState({ medium });
     await state.open();
-    return new Life(time, state, await markedIn(state));
+    return new CompactionFixture(time, state, await readErasedShards(state));
   }
 
   async erase(shard: number): Promise<void> {
@@ -69,11 +69,11 @@ class Life {
   }
 
   marked(): Promise<readonly number[]> {
-    return markedIn(this.state);
+    return readErasedShards(this.state);
   }
 }
 
-async function markedIn(state: MemoryStateStore): Promise<readonly number[]> {
+async function readErasedShards(state: MemoryStateStore): Promise<readonly number[]> {
   const shards = [0, 1, 2, 3, 4];
   const marks = await state.getMany(shards.map((shard) => shardKey(shard, SHARD_PART.erased)));
   return shards.filter((shard) => marks[shard] !== undefined);
@@ -83,20 +83,20 @@ describe('compaction of erased data', () => {
   it('runs within a day, once for all shards, even across a restart', async () => {
     const time = new VirtualTime();
     const medium = new StateMedium();
-    const first = await Life.begun(time, medium);
+    const first = await CompactionFixture.begun(time, medium);
     await first.steps(1);
     await first.erase(3);
     await first.erase(4);
     await time.advance(DAY_MS / 2);
     assert.equal(await first.steps(2), 0);
     medium.kill();
-    const second = await Life.begun(time, medium);
+    const second = await CompactionFixture.begun(time, medium);
     assert.equal(await second.steps(1), 0);
     await time.advance(2 * 60_000);
     assert.equal(await second.steps(1), 1);
     medium.kill();
     // The compaction's completion was not persisted before the restart.
-    const third = await Life.begun(time, medium);
+    const third = await CompactionFixture.begun(time, medium);
     await time.advance(2 * 60_000);
     assert.equal(await third.steps(5), 1);
     assert.deepEqual(await third.marked(), []);
@@ -106,7 +106,7 @@ describe('compaction of erased data', () => {
 
   it('does not block flushes, is not awaited, and never runs twice concurrently', async () => {
     const time = new VirtualTime();
-    const life = await Life.begun(time, new StateMedium());
+    const life = await CompactionFixture.begun(time, new StateMedium());
     await life.erase(3);
     await time.advance(DAY_MS);
     life.state.isHeld = true;
@@ -119,7 +119,7 @@ describe('compaction of erased data', () => {
 
   it('leaves data erased during a run for the next run', async () => {
     const time = new VirtualTime();
-    const life = await Life.begun(time, new StateMedium());
+    const life = await CompactionFixture.begun(time, new StateMedium());
     await life.erase(2);
     await life.erase(3);
     await time.advance(DAY_MS);
@@ -138,7 +138,7 @@ describe('compaction of erased data', () => {
   it('does not fail when a stop interrupts it, and runs at the next start', async () => {
     const time = new VirtualTime();
     const medium = new StateMedium();
-    const first = await Life.begun(time, medium);
+    const first = await CompactionFixture.begun(time, medium);
     await first.erase(3);
     await time.advance(DAY_MS);
     first.state.isHeld = true;
@@ -146,7 +146,7 @@ describe('compaction of erased data', () => {
     await first.state.close();
     first.state.release();
     await time.settle();
-    const second = await Life.begun(time, medium);
+    const second = await CompactionFixture.begun(time, medium);
     await time.advance(2 * 60_000);
     assert.equal(await second.steps(3), 1);
     assert.deepEqual(await second.marked(), []);
@@ -165,6 +165,6 @@ describe('compaction of erased data', () => {
     await node.time.advance(3 * 60_000);
     const again = new MemoryStateStore({ medium: node.medium });
     await again.open();
-    assert.deepEqual(await markedIn(again), []);
+    assert.deepEqual(await readErasedShards(again), []);
   });
 });

@@ -65,7 +65,7 @@ export class Compaction {
   readonly #deps: CompactionDependencies;
   /** The last time a compaction finished or was skipped because there was nothing to compact. */
   #idleSinceMs: number;
-  #stage: 'resting' | 'running' | 'ended' = 'resting';
+  #phase: 'resting' | 'running' | 'ended' = 'resting';
 
   constructor(deps: CompactionDependencies) {
     this.#deps = deps;
@@ -75,10 +75,10 @@ export class Compaction {
 
   /** Starts a compaction if one is due, without waiting for it to finish. Only called when no other writer is running. */
   async step(): Promise<void> {
-    if (this.#stage === 'running') return;
+    if (this.#phase === 'running') return;
     const { erased, clock } = this.#deps;
     const nowMs = clock.monotonicMs();
-    if (this.#stage === 'ended') await this.#end(nowMs);
+    if (this.#phase === 'ended') await this.#end(nowMs);
     if (erased.isEmpty) this.#idleSinceMs = nowMs;
     if (nowMs - this.#idleSinceMs >= COMPACT_MS) this.#begin();
   }
@@ -87,11 +87,11 @@ export class Compaction {
     const { tasks, state, erased } = this.#deps;
     try {
       tasks.run('store.compact', async () => {
-        this.#stage = 'running';
+        this.#phase = 'running';
         erased.begin();
         try {
           await state.compact();
-          this.#stage = 'ended';
+          this.#phase = 'ended';
         } catch (thrown) {
           // Shutdown interrupts the compaction. The markers are found again at the next startup.
           if (state.health !== 'closing' && state.health !== 'closed') throw thrown;
@@ -107,7 +107,7 @@ export class Compaction {
     const batch = state.newBatch();
     for (const shard of erased.finish()) batch.del(shardKey(shard, SHARD_PART.erased));
     await batch.write({ sync: true });
-    this.#stage = 'resting';
+    this.#phase = 'resting';
     this.#idleSinceMs = nowMs;
   }
 }

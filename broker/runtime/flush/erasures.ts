@@ -45,9 +45,11 @@ export class Erasures {
 
   /** Returns the rows on hold whose bodies only exist in stored blocks. */
   listHeld(conversation: Uint8Array): readonly number[] {
-    const isOf = (one: Erasure): boolean =>
+    const isHeldMatch = (one: Erasure): boolean =>
       one.isHeld === true && isSameConversation(one, { conversation });
-    return [...this.#flushing, ...this.#pending].filter(isOf).map(({ sequence }) => sequence);
+    return [...this.#flushing, ...this.#pending]
+      .filter(isHeldMatch)
+      .map(({ sequence }) => sequence);
   }
 
   /** Takes the pending erasures for the next flush. */

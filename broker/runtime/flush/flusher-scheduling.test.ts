@@ -65,7 +65,7 @@ class CountingShard implements FlushableShard {
   }
 }
 
-async function flusherOver(): Promise<{
+async function setUpFlusher(): Promise<{
   readonly time: VirtualTime;
   readonly medium: StateMedium;
   readonly flusher: Flusher;
@@ -108,7 +108,7 @@ async function flusherOver(): Promise<{
 
 describe('flusher scheduling', () => {
   it('flushes each shard once per interval, one at a time, and skips unchanged shards', async () => {
-    const { time, flusher, shards, flushes, trims } = await flusherOver();
+    const { time, flusher, shards, flushes, trims } = await setUpFlusher();
     flusher.start();
     for (const shard of [0, 1, 3]) shards[shard]?.apply(ROW_BYTES);
     await time.advance(INTERVAL_MS / 2);
@@ -129,10 +129,10 @@ describe('flusher scheduling', () => {
   });
 
   it('speeds up while too many bytes are not yet durable, in any shard', async () => {
-    const { time, flusher, shards, flushes } = await flusherOver();
+    const { time, flusher, shards, flushes } = await setUpFlusher();
     flusher.start();
     for (let row = 0; row < 10; row++) shards[2]?.apply(BYTES_MAX / 8);
-    for (let look = 0; look < SHARDS; look++) {
+    for (let poll = 0; poll < SHARDS; poll++) {
       flusher.onApplied();
       await time.settle();
     }
@@ -148,7 +148,7 @@ describe('flusher scheduling', () => {
       [FAR_MS, [1, 1, 1, 1]],
       [150, [1, 1, 0, 0]],
     ] as const) {
-      const { time, medium, flusher, shards } = await flusherOver();
+      const { time, medium, flusher, shards } = await setUpFlusher();
       medium.faults = { beforeWrite: () => time.skip(100) };
       flusher.start();
       for (const shard of shards) shard.apply(ROW_BYTES);

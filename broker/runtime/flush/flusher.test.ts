@@ -14,7 +14,7 @@ import { Flusher } from './flusher.ts';
 const SHARD = 3;
 const CONVERSATION = testId(1, 4);
 
-interface Bench {
+interface FlusherFixture {
   readonly flusher: Flusher;
   readonly time: VirtualTime;
   readonly hotTail: HotTail;
@@ -28,7 +28,7 @@ interface Bench {
 }
 
 /** Creates a flusher for one shard, backed by a state store whose writes only complete when the test says so. */
-function bench(): Bench {
+function createFixture(): FlusherFixture {
   const time = new VirtualTime();
   const done: string[] = [];
   const failures: unknown[] = [];
@@ -109,7 +109,7 @@ function bench(): Bench {
 
 describe('the flusher', () => {
   it('lets the log, the tail and the shard release only durable data, in that order', async () => {
-    const { flusher, time, hotTail, cache, done, end, append } = bench();
+    const { flusher, time, hotTail, cache, done, end, append } = createFixture();
     flusher.start();
     append();
     await time.advance(1500);
@@ -126,7 +126,7 @@ describe('the flusher', () => {
   });
 
   it('releases nothing and reports the error if the state store fails', async () => {
-    const { flusher, time, hotTail, done, failures, end, append } = bench();
+    const { flusher, time, hotTail, done, failures, end, append } = createFixture();
     flusher.start();
     append();
     await time.advance(1500);
@@ -138,7 +138,7 @@ describe('the flusher', () => {
   });
 
   it('waits for the flush in progress on stop, then flushes the rest', async () => {
-    const { flusher, time, done, end, append } = bench();
+    const { flusher, time, done, end, append } = createFixture();
     flusher.start();
     append();
     await time.advance(1500);

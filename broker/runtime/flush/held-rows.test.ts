@@ -16,27 +16,27 @@ function isStored(node: TestNode, text: string): boolean {
   return [...node.medium.getContents().values()].some((value) => Buffer.from(value).includes(text));
 }
 
-async function pass(node: TestNode, ms: number): Promise<void> {
+async function advanceTime(node: TestNode, ms: number): Promise<void> {
   for (let left = ms; left > 0; left -= 5000) {
     await node.time.advance(Math.min(left, 5000));
     await node.time.settle();
   }
 }
 
-async function hold(node: TestNode, held: Uint8Array): Promise<void> {
+async function setHolds(node: TestNode, held: Uint8Array): Promise<void> {
   const key = getSettingsKey(node.store.map.getShard(DIRECT));
   const kind = COMMAND_KIND.holds;
   node.connectGateway().command(encodeCommand({ kind, timeMs: 0, key, caller: NO_ID, held }));
   await node.time.settle();
 }
 
-function trim(sequence: number): Uint8Array {
+function encodeTrim(sequence: number): Uint8Array {
   const kind = COMMAND_KIND.trim;
   const at = { from: sequence, through: sequence, dueMs: 0 };
   return encodeCommand({ kind, timeMs: 0, key: DIRECT, caller: NO_ID, deletes: true, ...at });
 }
 
-async function heldTexts(node: TestNode): Promise<readonly string[]> {
+async function readHeldTexts(node: TestNode): Promise<readonly string[]> {
   const rows = await node.until(node.store.reads.readHeldRows(DIRECT, { above: 0, limit: 100 }));
   return rows.map((row) => Buffer.from(new RowView(row).body).toString());
 }
@@ -44,7 +44,7 @@ async function heldTexts(node: TestNode): Promise<readonly string[]> {
 describe('rows deleted during a hold', () => {
   it('are preserved in full, from memory and from stored blocks, and survive a restart', async () => {
     const node = await TestNode.create({ limits: { hotTailBytesMax: 1 } });
-    await hold(node, ANA);
+    await setHolds(node, ANA);
     const gateway = node.connectGateway();
     gateway.command(buildMessage(1, { text: `${SECRET} 1` }));
     await node.waitForFlush();
@@ -52,14 +52,14 @@ describe('rows deleted during a hold', () => {
     const again = node.connectGateway();
     again.command(buildMessage(2, { text: `${SECRET} 2` }));
     await node.time.settle();
-    for (const sequence of [1, 2]) again.command(trim(sequence));
+    for (const sequence of [1, 2]) again.command(encodeTrim(sequence));
     await node.time.settle();
     const texts = [`${SECRET} 1`, `${SECRET} 2`];
-    assert.deepEqual(await heldTexts(node), texts, 'before a flush');
+    assert.deepEqual(await readHeldTexts(node), texts, 'before a flush');
     await node.waitForFlush();
-    assert.deepEqual(await heldTexts(node), texts);
+    assert.deepEqual(await readHeldTexts(node), texts);
     await node.restart();
-    assert.deepEqual(await heldTexts(node), texts);
+    assert.deepEqual(await readHeldTexts(node), texts);
     const { reads } = node.store;
     const rows = await node.until(
       reads.readRows(DIRECT, { from: 1, through: 2, limit: 2, newest: false }),
@@ -72,17 +72,17 @@ describe('rows deleted during a hold', () => {
 
   it('are removed when the hold ends', async () => {
     const node = await TestNode.create();
-    await hold(node, DIRECT);
+    await setHolds(node, DIRECT);
     const gateway = node.connectGateway();
     gateway.command(buildMessage(1, { text: SECRET }));
-    gateway.command(trim(1));
+    gateway.command(encodeTrim(1));
     await node.waitForFlush();
-    await pass(node, FIRST_SCAN_WAIT_MS);
+    await advanceTime(node, FIRST_SCAN_WAIT_MS);
     assert.ok(isStored(node, SECRET), 'as long as it is held');
-    await hold(node, new Uint8Array(0));
+    await setHolds(node, new Uint8Array(0));
     await node.restart();
-    await pass(node, FIRST_SCAN_WAIT_MS);
+    await advanceTime(node, FIRST_SCAN_WAIT_MS);
     assert.equal(isStored(node, SECRET), false);
-    assert.deepEqual(await heldTexts(node), []);
+    assert.deepEqual(await readHeldTexts(node), []);
   });
 });

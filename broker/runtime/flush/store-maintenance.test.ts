@@ -17,7 +17,7 @@ const WEEK_MS: number = 7 * 24 * HOUR_MS;
 const SHARDS = 3;
 
 /** Writes journal values with timestamp `timeMs`, numbered from `first`. */
-async function write(
+async function writeJournal(
   state: StateStore,
   at: { readonly shard: number; readonly first: number; readonly count: number },
   timeMs: number,
@@ -33,7 +33,7 @@ async function write(
   await batch.write({ sync: true });
 }
 
-async function bench(): Promise<{
+async function createFixture(): Promise<{
   readonly time: VirtualTime;
   readonly state: MemoryStateStore;
   readonly maintenance: StoreMaintenance;
@@ -66,21 +66,21 @@ async function bench(): Promise<{
 
 describe('the journal of a busy server', () => {
   it('is trimmed in every shard, even if each writes more per hour than one step removes', async () => {
-    const { time, state, maintenance, left } = await bench();
+    const { time, state, maintenance, left } = await createFixture();
     for (let shard = 0; shard < SHARDS; shard++)
-      await write(state, { shard, first: 1, count: 240 }, time.nowMs());
+      await writeJournal(state, { shard, first: 1, count: 240 }, time.nowMs());
     await time.advance(WEEK_MS + 1);
     for (let shard = 0; shard < SHARDS; shard++)
-      await write(state, { shard, first: 241, count: 10 }, time.nowMs());
+      await writeJournal(state, { shard, first: 241, count: 10 }, time.nowMs());
     // Simulate a flush about once a second, each followed by a maintenance step.
     for (let steps = 0; steps < 60; steps++) await maintenance.step();
     assert.deepEqual(await left(), [10, 10, 10]);
   });
 
   it('is retained for the slowest courier, without holding back other shards', async () => {
-    const { time, state, maintenance, floors, left } = await bench();
+    const { time, state, maintenance, floors, left } = await createFixture();
     for (let shard = 0; shard < SHARDS; shard++)
-      await write(state, { shard, first: 1, count: 20 }, time.nowMs());
+      await writeJournal(state, { shard, first: 1, count: 20 }, time.nowMs());
     floors[0] = 5;
     await time.advance(WEEK_MS + 1);
     for (let steps = 0; steps < 10; steps++) await maintenance.step();
@@ -88,18 +88,18 @@ describe('the journal of a busy server', () => {
   });
 
   it('is trimmed past entries left by a clock that was a year ahead', async () => {
-    const { time, state, maintenance, left } = await bench();
+    const { time, state, maintenance, left } = await createFixture();
     const nowMs = time.nowMs();
-    await write(state, { shard: 0, first: 1, count: 40 }, nowMs + 52 * WEEK_MS);
-    await write(state, { shard: 0, first: 41, count: 40 }, nowMs);
+    await writeJournal(state, { shard: 0, first: 1, count: 40 }, nowMs + 52 * WEEK_MS);
+    await writeJournal(state, { shard: 0, first: 41, count: 40 }, nowMs);
     await time.advance(WEEK_MS + 1);
     for (let steps = 0; steps < 10; steps++) await maintenance.step();
     assert.deepEqual(await left(), [0, 0, 0]);
   });
 
   it('is not trimmed until the clock is trusted, and is then trimmed immediately', async () => {
-    const { time, state, maintenance, left } = await bench();
-    await write(state, { shard: 0, first: 1, count: 5 }, time.nowMs());
+    const { time, state, maintenance, left } = await createFixture();
+    await writeJournal(state, { shard: 0, first: 1, count: 5 }, time.nowMs());
     await time.advance(HOUR_MS);
     time.wallOffsetMs = 2 * WEEK_MS;
     for (let steps = 0; steps < 10; steps++) await maintenance.step();

@@ -107,9 +107,9 @@ export async function listStored(
   const isFirst = after.length !== ID_BYTES;
   // Skip past all the units that belong to the last conversation we returned.
   let behind = isFirst ? undefined : headerUnitsRange(after).lt;
-  const rangeOf = (slot: number): KeyRange => slotRange(PREFIX.header, slot);
+  const getRange = (slot: number): KeyRange => slotRange(PREFIX.header, slot);
   const firstSlot = isFirst ? partition.shard : getSlot(after);
-  for await (const { gte, lt } of scanSlots(state, partition, rangeOf, firstSlot)) {
+  for await (const { gte, lt } of scanSlots(state, partition, getRange, firstSlot)) {
     let from = behind !== undefined && compareBytes(behind, gte) > 0 ? behind : gte;
     behind = undefined;
     for (let isMore = true; isMore && found.length < CONVERSATIONS_AT_ONCE; ) {

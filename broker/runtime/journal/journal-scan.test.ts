@@ -12,8 +12,8 @@ import type { JournalMembership } from './journal.ts';
 const SHARD = 2;
 const CONVERSATION = testId(1, 4);
 
-function rowOf(timeMs: number): Uint8Array {
-  const nobody = testId(0);
+function createRow(timeMs: number): Uint8Array {
+  const placeholderId = testId(0);
   return encodeRow({
     bodyKind: 1,
     flags: 0,
@@ -23,25 +23,25 @@ function rowOf(timeMs: number): Uint8Array {
     mentionAllOrdinal: 0,
     clientSeq: 1,
     target: 0,
-    sender: nobody,
-    device: nobody,
-    outbox: nobody,
-    clientMessageId: nobody,
-    payloadHash: nobody,
+    sender: placeholderId,
+    device: placeholderId,
+    outbox: placeholderId,
+    clientMessageId: placeholderId,
+    payloadHash: placeholderId,
     mentions: EMPTY,
     body: EMPTY,
   });
 }
 
 /** Creates a journal with five entries per value and a membership at every index. Value n is n days old. */
-async function journal(values: number): Promise<MemoryStateStore> {
+async function createJournal(values: number): Promise<MemoryStateStore> {
   const state = new MemoryStateStore({ medium: new StateMedium() });
   await state.open();
   const batch = state.newBatch();
   for (let value = 0; value < values; value++) {
     const firstIndex = 5 * value + 1;
     const builder = new JournalBuilder();
-    const row = rowOf(value);
+    const row = createRow(value);
     for (let index = firstIndex; index < firstIndex + 5; index++) {
       builder.addRow(index, CONVERSATION, new RowView(row));
       builder.addMembership({
@@ -74,7 +74,7 @@ describe('journal scans', () => {
       };
       // Two values are newer than the starting point. The dispatcher was already notified of them when they were
       // applied.
-      await resumeCourier(await journal(20), { shard: SHARD, applied: 90 }, courier);
+      await resumeCourier(await createJournal(20), { shard: SHARD, applied: 90 }, courier);
       assert.ok(isComplete);
       const above = Array.from({ length: Math.max(0, 90 - floor) }, (_, i) => floor + 1 + i);
       assert.deepEqual(
@@ -86,7 +86,7 @@ describe('journal scans', () => {
 
   it('retain entries of any age that a courier still needs, and recent entries that none needs', async () => {
     const left = async (keep: { sinceMs: number; aboveIndex: number }): Promise<number> => {
-      const state = await journal(10);
+      const state = await createJournal(10);
       await trimJournal(state, SHARD, { ...keep, untilMs: 1e6 });
       const entries = await state.range({ gte: journalKey(SHARD, 0), lt: journalKey(SHARD, 1e6) });
       return entries.length;

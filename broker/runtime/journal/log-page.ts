@@ -55,9 +55,9 @@ export class LogPage {
   through: number;
   isFull = false;
 
-  constructor(after: number, wish: LogFilter) {
+  constructor(after: number, filter: LogFilter) {
     this.through = after;
-    this.#filter = wish;
+    this.#filter = filter;
   }
 
   /** Adds the part's items after `through` until the page is full. */

@@ -23,10 +23,10 @@ const VALUES_MAX = 256;
 export async function readLogAfter(
   state: StateStore,
   shard: number,
-  { after, ...wish }: LogFilter & { readonly after: number },
+  { after, ...filter }: LogFilter & { readonly after: number },
   log: { readonly unflushedLog: UnflushedLog },
 ): Promise<LogPage> {
-  const page = new LogPage(Math.min(after, log.unflushedLog.applied), wish);
+  const page = new LogPage(Math.min(after, log.unflushedLog.applied), filter);
   for (let read = 0; read < VALUES_MAX && !page.isFull; read += VALUES_AT_ONCE) {
     const { applied, flushedIndex, parts } = log.unflushedLog;
     if (page.through >= flushedIndex) {

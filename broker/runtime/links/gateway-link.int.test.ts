@@ -45,13 +45,13 @@ describe('a gateway link on the store side', () => {
       countRejection: () => undefined,
     });
     gateway.listen();
-    const asking = new SlabWriter(
+    const writer = new SlabWriter(
       (slab) => link.events.onSlab(slab),
       () => undefined,
     );
     for (let request = 1; request <= 40; request++)
-      asking.write({ kind: RECORD.query, request }, new Uint8Array(32));
-    asking.flush();
+      writer.write({ kind: RECORD.query, request }, new Uint8Array(32));
+    writer.flush();
     const page = new Uint8Array(12 * 1024 * 1024);
     for (const reply of replies) reply.result(page, 1);
     gateway.out.flush();

@@ -20,17 +20,17 @@ class SlowTime extends VirtualTime {
   }
 }
 
-function countsOver(shard: Shard): {
+function setUpCounts(shard: Shard): {
   readonly counts: GroupCounts;
-  readonly told: ReceiptsPayload[];
+  readonly notified: ReceiptsPayload[];
   readonly time: VirtualTime;
 } {
-  const told: ReceiptsPayload[] = [];
+  const notified: ReceiptsPayload[] = [];
   const time = new SlowTime();
   const outlet = { planned: [], isWritable: true };
   const routes = { get: () => [{ outlet, handle: 1 }] } as unknown as Routes;
   const planner = new Planner({ routes, render: () => new Uint8Array(0), headsMembersMin: 100 });
-  planner.sendReceipts = (_place, _id, { payload }) => void told.push(payload);
+  planner.sendReceipts = (_place, _id, { payload }) => void notified.push(payload);
   const counts = new GroupCounts({
     machines: [shard.machine],
     planner,
@@ -42,7 +42,7 @@ function countsOver(shard: Shard): {
   const peekLatest = ({ conversation }: { conversation: Uint8Array }): Uint8Array[] =>
     shard.rows.get(conversation.join()) ?? [];
   counts.setReads({ peekLatest } as unknown as BlockReads);
-  return { counts, told, time };
+  return { counts, notified, time };
 }
 
 describe('receipt counts of many busy groups', () => {
@@ -50,21 +50,21 @@ describe('receipt counts of many busy groups', () => {
     const shard = new Shard();
     const groups = Array.from({ length: GROUPS }, (_, i) => {
       const { id } = shard.createGroup(AUTHOR, [READER], {}, i + 1);
-      const said = { to: id, from: AUTHOR, outbox: testId(i, 7), clientSeq: 1 };
-      shard.mark(id, READER, { read: getSequence(shard.send(said)) });
+      const sent = { to: id, from: AUTHOR, outbox: testId(i, 7), clientSeq: 1 };
+      shard.mark(id, READER, { read: getSequence(shard.send(sent)) });
       return id;
     });
-    const { counts, told, time } = countsOver(shard);
+    const { counts, notified, time } = setUpCounts(shard);
     for (const id of groups) counts.onMarker(0, id);
     const swept = counts.sweep();
-    assert.equal(told.length, 1);
+    assert.equal(notified.length, 1);
     await counts.sweep();
-    assert.equal(told.length, 1);
+    assert.equal(notified.length, 1);
     await time.settle();
     await swept;
     const items = [{ sequence: 2, of: 1, queued: 0, delivered: 1, read: 1 }];
     assert.deepEqual(
-      told,
+      notified,
       Array.from({ length: GROUPS }, () => ({ is: 'counts', items })),
     );
   });
@@ -75,25 +75,25 @@ describe('unread counts after messages are deleted', () => {
     const shard = new Shard();
     const readers = Array.from({ length: 20 }, (_, i) => testId(i + 2));
     const { id } = shard.createGroup(AUTHOR, readers);
-    const { counts, told, time } = countsOver(shard);
-    const say = (clientSeq: number, more: Partial<SendOptions> = {}): number => {
+    const { counts, notified, time } = setUpCounts(shard);
+    const send = (clientSeq: number, more: Partial<SendOptions> = {}): number => {
       const after = clientSeq - 1;
       return getSequence(
         shard.send({ to: id, from: AUTHOR, outbox: testId(1, 7), clientSeq, after, ...more }),
       );
     };
-    const said = [1, 2, 3].map((clientSeq) => say(clientSeq));
-    shard.mark(id, READER, { read: said.at(-1) ?? 0 });
-    for (const [i, target] of said.slice(1).entries()) {
-      say(4 + i, { bodyKind: BODY_KIND.delete, target });
+    const sent = [1, 2, 3].map((clientSeq) => send(clientSeq));
+    shard.mark(id, READER, { read: sent.at(-1) ?? 0 });
+    for (const [i, target] of sent.slice(1).entries()) {
+      send(4 + i, { bodyKind: BODY_KIND.delete, target });
       counts.onDelete(0, id, target);
     }
     const swept = counts.sweep();
-    assert.ok(told.length <= 1);
+    assert.ok(notified.length <= 1);
     await time.settle();
     await swept;
     // The author does not have any unread messages. The member who had already read the messages is not notified.
-    const unread = told.map((payload) => payload.is === 'me' && payload.unreadCount);
+    const unread = notified.map((payload) => payload.is === 'me' && payload.unreadCount);
     assert.deepEqual(unread, [0, ...readers.slice(1).map(() => 1)]);
   });
 });

@@ -3,7 +3,7 @@
  * their end-of-log queries, and serves all of them from one feed. Callbacks are never invoked synchronously.
  */
 import type { Clock, Timer, Timers } from '../../../core/clock.ts';
-import { messageOf, ParleyError } from '../../../core/errors.ts';
+import { toErrorMessage, ParleyError } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/observe.ts';
 import type {
   Durability,
@@ -259,7 +259,7 @@ export class EngineConnection {
 
   #recordFailure(cause: unknown): string {
     this.#options.counts.failures++;
-    return messageOf(cause);
+    return toErrorMessage(cause);
   }
 
   /** An exception must not reach the engine's driver, which would treat it as a connection failure. */

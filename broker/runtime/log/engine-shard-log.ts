@@ -67,9 +67,9 @@ export class EngineShardLog extends RaftShardLog {
   }
 
   get engineState(): EngineState {
-    const stay = this.#engineReplica;
-    if (stay === undefined || !isEngineEra(this.keeper.era)) return 'own';
-    return stay.line.trouble === undefined ? (stay.fault ?? 'well') : 'away';
+    const replica = this.#engineReplica;
+    if (replica === undefined || !isEngineEra(this.keeper.era)) return 'own';
+    return replica.line.trouble === undefined ? (replica.fault ?? 'well') : 'away';
   }
 
   get isEngineAway(): boolean {
@@ -84,9 +84,9 @@ export class EngineShardLog extends RaftShardLog {
 
   /** Trims the records that are covered by a snapshot stored elsewhere. The argument is that snapshot's `keeper`. */
   async trimEngine({ era, position }: LogBackend): Promise<void> {
-    const stay = this.#engineReplica;
-    if (stay?.era !== era || position === 0) return;
-    await (await stay.line.waitUntilOpen()).trim(this.shard, position);
+    const replica = this.#engineReplica;
+    if (replica?.era !== era || position === 0) return;
+    await (await replica.line.waitUntilOpen()).trim(this.shard, position);
   }
 
   /**
@@ -220,8 +220,11 @@ export class EngineShardLog extends RaftShardLog {
     const engine = isEngineEra(backend.era) || !isEngineEra(current.era) ? backend : current;
     const { engines } = this.#options;
     const url = engines.resolveUrl(engine.url);
-    const stay = this.#engineReplica;
-    if (stay !== undefined && (stay.era !== engine.era || (stay.url !== url && !stay.isOwner)))
+    const replica = this.#engineReplica;
+    if (
+      replica !== undefined &&
+      (replica.era !== engine.era || (replica.url !== url && !replica.isOwner))
+    )
       this.#endEngineReplica();
     if (isEngineEra(engine.era))
       this.#engineReplica ??= new EngineReplica({
@@ -252,12 +255,12 @@ export class EngineShardLog extends RaftShardLog {
   }
 
   #endEngineReplica(): void {
-    const stay = this.#engineReplica;
-    if (stay === undefined) return;
-    stay.end();
-    this.#previousReadBytes += stay.readBytes;
-    this.#options.engines.release(stay.url);
-    this.#endedReplica = stay;
+    const replica = this.#engineReplica;
+    if (replica === undefined) return;
+    replica.end();
+    this.#previousReadBytes += replica.readBytes;
+    this.#options.engines.release(replica.url);
+    this.#endedReplica = replica;
     this.#engineReplica = undefined;
   }
 }

@@ -10,7 +10,7 @@ import { RaftShardLog } from './raft-shard-log.ts';
 const ENTRIES = 200;
 
 /** Creates a log of committed but unapplied entries with these voters. The last entry may change the voters. */
-function restored(
+function createRestoredLog(
   voters: readonly number[],
   last?: { readonly configuration: Configuration; readonly committed: number },
   entryBytes = 1,
@@ -51,7 +51,7 @@ function restored(
 
 describe('an in-memory shard log', () => {
   it('releases applied entries on a sole replica, whether or not they are flushed', () => {
-    const log = restored([1]);
+    const log = createRestoredLog([1]);
     log.reportApplied(10);
     assert.equal(log.getEntry(1).index, 1);
     log.reportApplied(150);
@@ -70,7 +70,7 @@ describe('an in-memory shard log', () => {
       learners: [],
     }));
     assert.ok(one !== undefined && two !== undefined);
-    const log = restored([1], { configuration: two, committed: ENTRIES - 1 });
+    const log = createRestoredLog([1], { configuration: two, committed: ENTRIES - 1 });
     assert.deepEqual(log.status.configuration, two);
     log.reportApplied(ENTRIES - 1);
     assert.deepEqual(log.snapshotAt(ENTRIES - 1, 1).configuration, one);
@@ -78,14 +78,14 @@ describe('an in-memory shard log', () => {
 
   it('counts a departing member until its removal entry is applied', () => {
     const configuration = { voters: [1 as ReplicaId], outgoing: [], learners: [] };
-    const log = restored([1, 2], { configuration, committed: ENTRIES });
+    const log = createRestoredLog([1, 2], { configuration, committed: ENTRIES });
     assert.ok(log.hasMember(2 as ReplicaId));
     log.reportApplied(ENTRIES);
     assert.ok(!log.hasMember(2 as ReplicaId));
   });
 
   it('retains entries that other replicas may lack: all until they are flushed, then the newest 4 MiB', () => {
-    const log = restored([1, 2, 3], undefined, 64 * 1024);
+    const log = createRestoredLog([1, 2, 3], undefined, 64 * 1024);
     log.reportApplied(150);
     assert.equal(log.status.first, 1);
     log.trim(60);

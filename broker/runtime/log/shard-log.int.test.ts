@@ -13,7 +13,7 @@ import { RaftShardLog } from './raft-shard-log.ts';
 const CLUSTER = new Uint8Array(16);
 
 /** While `isDeaf` returns true, the replica can still write to and query the engine, but its feed lags. */
-function lagging(engine: LogEngine, { time }: LogGroup, isDeaf: () => boolean): LogEngine {
+function withLaggingFeed(engine: LogEngine, { time }: LogGroup, isDeaf: () => boolean): LogEngine {
   const feed = engine.createFeed.bind(engine);
   engine.createFeed = (listener) => {
     const held: StoredRecord[] = [];
@@ -26,7 +26,7 @@ function lagging(engine: LogEngine, { time }: LogGroup, isDeaf: () => boolean): 
   return engine;
 }
 
-function onEngine(replicas: number, era: number, isWeak: boolean): LogGroup {
+function createEngineGroup(replicas: number, era: number, isWeak: boolean): LogGroup {
   const group = new LogGroup();
   const { time } = group;
   const logs = new MemoryLogs({ timers: time, random: seededRandom(1), isWeak });
@@ -35,7 +35,7 @@ function onEngine(replicas: number, era: number, isWeak: boolean): LogGroup {
       options: {
         engines: {
           url: undefined,
-          open: () => lagging(logs.connect(), group, isDeaf),
+          open: () => withLaggingFeed(logs.connect(), group, isDeaf),
           seal: createRecordCipher(new Uint8Array(32), CLUSTER),
         },
         limits: { shards: 1 },
@@ -63,13 +63,13 @@ describe('RaftShardLog', () => {
 });
 
 describe('EngineShardLog that has not moved', () => {
-  shardLogContract((replicas) => onEngine(replicas, 0, false));
+  shardLogContract((replicas) => createEngineGroup(replicas, 0, false));
 });
 
 describe('EngineShardLog on an engine', () => {
-  shardLogContract((replicas) => onEngine(replicas, 1, false));
+  shardLogContract((replicas) => createEngineGroup(replicas, 1, false));
 });
 
 describe('EngineShardLog on a weak engine', () => {
-  shardLogContract((replicas) => onEngine(replicas, 1, true));
+  shardLogContract((replicas) => createEngineGroup(replicas, 1, true));
 });

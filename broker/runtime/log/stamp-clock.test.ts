@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { CLOCK_CONFIRM_MS, StampClock } from './stamp-clock.ts';
 
-class Hands {
+class ManualClock {
   wall = 1_700_000_000_000;
   mono = 0;
   nowMs(): number {
@@ -18,14 +18,14 @@ class Hands {
 }
 
 const HOUR_MS = 3_600_000;
-const fellNever = (): void => assert.fail('no clock was put right');
+const failOnRewind = (): void => assert.fail('no clock was put right');
 
 const MONTH = 31 * 24 * 3_600_000;
 
 describe('the stamp clock', () => {
   it('follows small wall clock corrections and never goes backward', () => {
-    const hands = new Hands();
-    const clock = new StampClock(hands, fellNever);
+    const hands = new ManualClock();
+    const clock = new StampClock(hands, failOnRewind);
     const start = clock.now();
     hands.pass(1000);
     hands.wall -= 300;
@@ -36,8 +36,8 @@ describe('the stamp clock', () => {
   });
 
   it('is unaffected by a clock that is set 31 days ahead and then back', () => {
-    const hands = new Hands();
-    const clock = new StampClock(hands, fellNever);
+    const hands = new ManualClock();
+    const clock = new StampClock(hands, failOnRewind);
     const start = clock.now();
     hands.wall += MONTH;
     hands.pass(5000);
@@ -50,8 +50,8 @@ describe('the stamp clock', () => {
   });
 
   it('follows a lasting jump, such as after the machine sleeps', () => {
-    const hands = new Hands();
-    const clock = new StampClock(hands, fellNever);
+    const hands = new ManualClock();
+    const clock = new StampClock(hands, failOnRewind);
     const start = clock.now();
     hands.wall += 3_600_000;
     clock.now();
@@ -61,8 +61,8 @@ describe('the stamp clock', () => {
   });
 
   it('uses stamps found in the log as a lower bound', () => {
-    const hands = new Hands();
-    const clock = new StampClock(hands, fellNever);
+    const hands = new ManualClock();
+    const clock = new StampClock(hands, failOnRewind);
     clock.observe(hands.wall + 9999);
     assert.equal(clock.now(), hands.wall + 9999);
     hands.pass(20_000);
@@ -70,7 +70,7 @@ describe('the stamp clock', () => {
   });
 
   it('corrects for a clock that ran two hours ahead within a minute, and reports it once', () => {
-    const hands = new Hands();
+    const hands = new ManualClock();
     const fell: number[] = [];
     const clock = new StampClock(hands, (byMs) => fell.push(byMs));
     // A timestamp left in the log by the previous run.
@@ -91,8 +91,8 @@ describe('the stamp clock', () => {
   });
 
   it('ignores stamps from a leader whose clock is ahead if other nodes confirm the local clock', () => {
-    const hands = new Hands();
-    const clock = new StampClock(hands, fellNever);
+    const hands = new ManualClock();
+    const clock = new StampClock(hands, failOnRewind);
     // A timestamp found in the log before the other replicas have responded.
     clock.observe(hands.wall + MONTH);
     for (let seconds = 0; seconds < 5; seconds++) {
@@ -110,7 +110,7 @@ describe('the stamp clock', () => {
   });
 
   it('follows a clock that is corrected while the server is running', () => {
-    const hands = new Hands();
+    const hands = new ManualClock();
     const clock = new StampClock(hands, () => undefined);
     clock.now();
     hands.wall -= 2 * HOUR_MS;
@@ -122,8 +122,8 @@ describe('the stamp clock', () => {
   });
 
   it('ignores a backward jump that lasts less than a minute', () => {
-    const hands = new Hands();
-    const clock = new StampClock(hands, fellNever);
+    const hands = new ManualClock();
+    const clock = new StampClock(hands, failOnRewind);
     const start = clock.now();
     hands.wall -= 2 * HOUR_MS;
     for (let seconds = 1; seconds < 59; seconds++) {

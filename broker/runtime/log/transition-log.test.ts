@@ -5,7 +5,10 @@ import { TestCluster } from '../testing/test-cluster.ts';
 import { TestNode } from '../testing/test-node.ts';
 
 /** A logger that records the election log lines visible to an operator, as `message` plus fields. */
-function recorder(): { readonly log: Logger; readonly lines: (LogFields & { message: string })[] } {
+function createRecordingLogger(): {
+  readonly log: Logger;
+  readonly lines: (LogFields & { message: string })[];
+} {
   const lines: (LogFields & { message: string })[] = [];
   const keep = (message: string, fields: LogFields = {}): void => {
     if (/leader|becomes/.test(message)) lines.push({ message, ...fields });
@@ -15,7 +18,7 @@ function recorder(): { readonly log: Logger; readonly lines: (LogFields & { mess
 
 describe('election logging', () => {
   it('writes one line at startup, regardless of the number of shards', async () => {
-    const { log, lines } = recorder();
+    const { log, lines } = createRecordingLogger();
     const node = await TestNode.create({ limits: { shards: 64 }, log });
     await node.restart();
     const message = 'every shard has a leader';
@@ -26,7 +29,7 @@ describe('election logging', () => {
   });
 
   it('counts only the shards placed on the store', async () => {
-    const { log, lines } = recorder();
+    const { log, lines } = createRecordingLogger();
     const cluster = await TestCluster.create(5, { limits: { shards: 8 }, log });
     await cluster.advance(6000);
     const first = lines.filter(({ message }) => /shard/.test(message));
@@ -38,7 +41,7 @@ describe('election logging', () => {
   });
 
   it('writes a line for each later change, with its term and cause', async () => {
-    const { log, lines } = recorder();
+    const { log, lines } = createRecordingLogger();
     const cluster = await TestCluster.create(3, { limits: { shards: 1 }, log });
     await cluster.advance(100);
     const [first] = cluster.getLeaders();
@@ -66,7 +69,7 @@ describe('election logging', () => {
   });
 
   it('warns about shards that have no leader because most of their replicas are unavailable', async () => {
-    const { log, lines } = recorder();
+    const { log, lines } = createRecordingLogger();
     const cluster = new TestCluster(3, { limits: { shards: 4 }, log });
     const node = cluster.node(1);
     await node.until(node.store.recover());

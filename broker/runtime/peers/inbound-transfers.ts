@@ -303,8 +303,8 @@ export class InboundTransfers {
       shards: units.length,
       onWritten: (through) => this.#respond({ shard, peer, transfer }, STATE_FLAG.written, through),
     });
-    const heardMs = this.#nowMs;
-    this.#transfers.set(shard, { from: peer, transfer, receiver, heardMs, working: 0 });
+    const lastSeenMs = this.#nowMs;
+    this.#transfers.set(shard, { from: peer, transfer, receiver, heardMs: lastSeenMs, working: 0 });
     return true;
   }
 

@@ -11,14 +11,17 @@ const HEALTHY_CHECKS = 10;
  * Offers leadership of each shard that this store leads to the shard's most up-to-date voter. A drained voter is only
  * chosen if this store is shutting down. Returns the number of shards that this store still leads.
  */
-export function handOverLeadership(units: readonly ShardUnit[], wishes: LeaderPreferences): number {
+export function handOverLeadership(
+  units: readonly ShardUnit[],
+  preferences: LeaderPreferences,
+): number {
   let led = 0;
   for (const { shard, log } of units) {
     if (!shard.isLeading || shard.isStopped) continue;
     const { status } = log;
     const heirs = status.followers.filter((follower) => isHealthy(follower, status));
-    const willing = heirs.filter(({ id }) => wishes.canLead(id));
-    const candidates = willing.length > 0 || wishes.leadsNothing ? willing : heirs;
+    const willing = heirs.filter(({ id }) => preferences.canLead(id));
+    const candidates = willing.length > 0 || preferences.leadsNothing ? willing : heirs;
     const [heir] = candidates.toSorted((a, b) => b.match - a.match);
     if (heir === undefined) continue;
     led++;
@@ -38,7 +41,7 @@ export class LeaderBalancer {
   rebalance(
     units: readonly ShardUnit[],
     places: readonly Placement[],
-    wishes: LeaderPreferences,
+    preferences: LeaderPreferences,
   ): void {
     for (const { shard, log } of units) {
       if (!shard.isServing) {
@@ -50,9 +53,9 @@ export class LeaderBalancer {
       const hasPlace = own.includes(status.id);
       const heirs = hasPlace ? own.slice(0, 1) : own;
       const heir = status.followers.find(
-        (one) => heirs.includes(one.id) && isHealthy(one, status) && wishes.canLead(one.id),
+        (one) => heirs.includes(one.id) && isHealthy(one, status) && preferences.canLead(one.id),
       );
-      const mayMove = heir !== undefined && !(hasPlace && wishes.isPinned(shard.shard));
+      const mayMove = heir !== undefined && !(hasPlace && preferences.isPinned(shard.shard));
       const checks = mayMove ? (this.#healthyChecks.get(shard.shard) ?? 0) + 1 : 0;
       this.#healthyChecks.set(shard.shard, checks);
       if (heir === undefined || checks < HEALTHY_CHECKS) continue;

@@ -95,8 +95,8 @@ export class Members {
 
   get #isDisputed(): boolean {
     return this.#others.some((node) => {
-      const { checksum = this.#checksum, look = 0 } = this.#lastSeen.get(node) ?? {};
-      return checksum !== this.#checksum && this.#checks - look < RESTART_CHECKS_MAX;
+      const { checksum = this.#checksum, look: lastCheck = 0 } = this.#lastSeen.get(node) ?? {};
+      return checksum !== this.#checksum && this.#checks - lastCheck < RESTART_CHECKS_MAX;
     });
   }
 

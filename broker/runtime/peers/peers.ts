@@ -287,13 +287,13 @@ export class Peers {
   }
 
   get counts(): PeerCounts {
-    const { sentBytes = 0, underWay = 0, arrivals } = this.#transfers ?? {};
+    const { sentBytes = 0, underWay: inFlight = 0, arrivals } = this.#transfers ?? {};
     const receivedBytes = arrivals?.bytes ?? 0;
     const { lacking = 0 } = arrivals ?? {};
     const linksDown = this.#links.down;
     const refusedFrames = this.#rejectedFrames;
     const { differences = 0 } = this.#comparison ?? {};
-    const states = { differences, sentBytes, receivedBytes, underWay, lacking };
+    const states = { differences, sentBytes, receivedBytes, underWay: inFlight, lacking };
     return { ...states, linksDown, refusedFrames, snapshots: this.#snapshots?.counts };
   }
 

@@ -4,7 +4,7 @@ import { testId } from '../../conversation/test-kit.ts';
 import { BlockCache } from './block-cache.ts';
 import type { StoredOverlay } from './overlays.ts';
 
-function overlays(count: number, bytes: number): Map<number, StoredOverlay> {
+function createOverlays(count: number, bytes: number): Map<number, StoredOverlay> {
   return new Map(
     Array.from({ length: count }, (_, i) => [
       i + 1,
@@ -17,7 +17,7 @@ describe('block cache', () => {
   it('counts edited texts toward its limit and evicts the least recently read', () => {
     const cache = new BlockCache(100_000);
     for (let n = 0; n < 50; n++)
-      cache.setOverlays(cache.getOrCreate(testId(n)), overlays(10, 1000));
+      cache.setOverlays(cache.getOrCreate(testId(n)), createOverlays(10, 1000));
     assert.ok(cache.bytes <= 100_000);
     assert.equal(cache.get(testId(0)), undefined);
     assert.equal(cache.get(testId(49))?.overlays?.size, 10);
@@ -26,7 +26,7 @@ describe('block cache', () => {
   it('also counts texts added by a flush and texts that grew', () => {
     const cache = new BlockCache(100_000);
     const kept = cache.getOrCreate(testId(1));
-    cache.setOverlays(kept, overlays(1, 10));
+    cache.setOverlays(kept, createOverlays(1, 10));
     const before = cache.bytes;
     cache.updateOverlay(testId(1), 1, { changeSequence: 5, value: new Uint8Array(510) });
     assert.equal(cache.bytes, before + 500);

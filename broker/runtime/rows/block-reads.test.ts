@@ -17,18 +17,18 @@ const EXTENT: Extent = {
   overlayCount: 1,
 };
 
-function blockOf(text: string): StateEntry {
+function createBlockEntry(text: string): StateEntry {
   const value = encodeBlock(1, [Buffer.from(text)]);
   return { key: blockKey(0, CONVERSATION, 1), value };
 }
 
-function overlayOf(text: string): StateEntry {
+function createOverlayEntry(text: string): StateEntry {
   const value = encodeStoredOverlay({ changeSequence: 1, value: Buffer.from(text) });
   return { key: storedOverlayKey(CONVERSATION, 1), value };
 }
 
 /** Sets up reads against a state store that lets the test control what it returns and when. */
-function bench(): {
+function createFixture(): {
   readonly reads: BlockReads;
   readonly cache: BlockCache;
   answer(...entries: StateEntry[]): void;
@@ -48,19 +48,19 @@ function bench(): {
 
 describe('reads of removed rows', () => {
   it('report a missing block immediately instead of waiting for it or skipping it', async () => {
-    const { reads, answer } = bench();
+    const { reads, answer } = createFixture();
     const none = reads.readRows({ ...EXTENT, head: 9 }, 1, 9);
     answer();
     await assert.rejects(none, { reason: 'CORRUPT_ENTRY' });
     const hole = reads.readRows({ ...EXTENT, head: 2 }, 2, 2);
-    answer(blockOf('the one before it'));
+    answer(createBlockEntry('the one before it'));
     await assert.rejects(hole, { reason: 'CORRUPT_ENTRY' });
   });
 });
 
 describe('reads of in-memory rows', () => {
   it('return the newest rows even if older rows are absent, as after a restart', async () => {
-    const { reads, answer } = bench();
+    const { reads, answer } = createFixture();
     const extent = { ...EXTENT, head: 2 };
     const newest = reads.readRows(extent, 2, 2);
     const value = encodeBlock(2, [Buffer.from('new')]);
@@ -73,27 +73,27 @@ describe('reads of in-memory rows', () => {
 
 describe('reads that race with a flush', () => {
   it('do not cache data that was read before a body was erased', async () => {
-    const { reads, cache, answer } = bench();
+    const { reads, cache, answer } = createFixture();
     const early = reads.readRows(EXTENT, 1, 1);
     // The flush that rewrote the block completes first.
     cache.invalidate(CONVERSATION);
-    answer(blockOf('secret'));
+    answer(createBlockEntry('secret'));
     await early;
     assert.equal(reads.peekRows(EXTENT, 1, 1), undefined);
     const late = reads.readRows(EXTENT, 1, 1);
-    answer(blockOf('gone'));
+    answer(createBlockEntry('gone'));
     assert.deepEqual(await late, [new Uint8Array(Buffer.from('gone'))]);
     assert.equal(reads.peekRows(EXTENT, 1, 1)?.length, 1);
   });
 
   it('do not cache overlays that were read before newer overlays were stored', async () => {
-    const { reads, cache, answer } = bench();
+    const { reads, cache, answer } = createFixture();
     const early = reads.readOverlays(EXTENT, 1, 1);
     cache.generation++;
-    answer(overlayOf('old'));
+    answer(createOverlayEntry('old'));
     await early;
     const late = reads.readOverlays(EXTENT, 1, 1);
-    answer(overlayOf('new'));
+    answer(createOverlayEntry('new'));
     const kept = await late;
     assert.equal(await reads.readOverlays(EXTENT, 1, 1), kept);
     assert.equal(Buffer.from(kept.get(1)?.value ?? []).toString(), 'new');

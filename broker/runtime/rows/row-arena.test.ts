@@ -5,7 +5,7 @@ import { createBlankRow } from '../testing/blank-row.ts';
 import { RowArena } from './row-arena.ts';
 
 /** Creates consecutive 100-byte rows in one chunk. */
-function chunkOf(rows: number, offset = 0): Uint8Array[] {
+function createChunkRows(rows: number, offset = 0): Uint8Array[] {
   const chunk = new Uint8Array(offset + rows * 100);
   return Array.from({ length: rows }, (_, n) => {
     const row = chunk.subarray(offset + n * 100, offset + (n + 1) * 100);
@@ -17,7 +17,7 @@ function chunkOf(rows: number, offset = 0): Uint8Array[] {
 describe('kept rows', () => {
   it('are returned unchanged from any chunk, and a chunk is released with its last row', () => {
     const kept = new RowArena();
-    const rows = [...chunkOf(3), ...chunkOf(2), createBlankRow(70_000, 9)];
+    const rows = [...createChunkRows(3), ...createChunkRows(2), createBlankRow(70_000, 9)];
     const places = rows.map((row) => kept.add(row));
     assert.equal(new Set(places).size, rows.length);
     for (const [i, place] of places.entries()) {
@@ -42,7 +42,7 @@ describe('kept rows', () => {
 
   it('can use a chunk again after it was released', () => {
     const kept = new RowArena();
-    const [one, two] = chunkOf(2);
+    const [one, two] = createChunkRows(2);
     assert.ok(one !== undefined && two !== undefined);
     kept.release(kept.add(one));
     assert.equal(kept.chunks, 0);
@@ -53,7 +53,7 @@ describe('kept rows', () => {
 
   it('are copied if their offset in the chunk is too large to encode', () => {
     const kept = new RowArena();
-    const [far] = chunkOf(1, 1_000_000);
+    const [far] = createChunkRows(1, 1_000_000);
     assert.ok(far !== undefined);
     const place = kept.add(far);
     assert.deepEqual(kept.get(place), far);

@@ -9,7 +9,7 @@ import type { ShardLogEntry, ShardLog } from '../log/shard-log.ts';
 import { COMMAND_BYTES_MAX, Shard, type ShardOptions } from './shard.ts';
 
 /** A log whose commits are controlled by the test. */
-class HandLog implements ShardLog {
+class ManualLog implements ShardLog {
   readonly isReady = true;
   readonly isFollowing = false;
   readonly #entries: ShardLogEntry[] = [];
@@ -36,12 +36,12 @@ class HandLog implements ShardLog {
 }
 
 /** Creates a leader shard whose state machine throws once `isFaulty` is set. Its effects send any pending responses. */
-function shardOf(): {
+function setUpShard(): {
   readonly shard: Shard;
-  readonly log: HandLog;
+  readonly log: ManualLog;
   readonly budget: StoreBudget;
   readonly machine: { isFaulty: boolean; isFaultyAfter: boolean };
-  readonly said: string[];
+  readonly logged: string[];
   readonly answerer: Responder;
 } {
   const machine = {
@@ -53,10 +53,10 @@ function shardOf(): {
       return {};
     },
   };
-  const said: string[] = [];
+  const logged: string[] = [];
   const answerer: Responder = {
-    onCommit: (request) => void said.push(`${request} committed`),
-    refused: (request, { reason }) => void said.push(`${request} ${reason}`),
+    onCommit: (request) => void logged.push(`${request} committed`),
+    refused: (request, { reason }) => void logged.push(`${request} ${reason}`),
   };
   const budget = new StoreBudget({
     shards: 1,
@@ -89,67 +89,67 @@ function shardOf(): {
     onLeaderChange: ignore,
   } as unknown as ShardOptions;
   const shard = new Shard(options);
-  const log = new HandLog();
+  const log = new ManualLog();
   shard.start(log, { index: 0, term: 0 });
   shard.onLeadershipChange(1);
-  shard.propose(command(), { onCommit: ignore, refused: ignore });
+  shard.propose(createCommand(), { onCommit: ignore, refused: ignore });
   shard.proposeAll();
   log.committed = 1;
   assert.ok(shard.applyAll());
   assert.ok(shard.isServing);
-  return { shard, log, budget, machine, said, answerer };
+  return { shard, log, budget, machine, logged, answerer };
 }
 
 describe('a shard', () => {
   it('rejects a command that no entry may contain, because proposing it would crash the process', () => {
-    const { shard, said, budget, answerer } = shardOf();
+    const { shard, logged, budget, answerer } = setUpShard();
     const large = new Uint8Array(COMMAND_BYTES_MAX + 1);
-    large.set(command());
+    large.set(createCommand());
     shard.receive(large, answerer, 1);
-    assert.deepEqual(said, ['1 PAYLOAD_TOO_LARGE']);
+    assert.deepEqual(logged, ['1 PAYLOAD_TOO_LARGE']);
     assert.equal(shard.hasCommands, false);
     shard.receive(large.subarray(0, COMMAND_BYTES_MAX), answerer, 2);
-    assert.equal(said.length, 1);
+    assert.equal(logged.length, 1);
     assert.ok(COMMAND_BYTES_MAX <= RAFT_LIMITS.entryBytesMax && budget.bytes > 0);
   });
 });
 
-function command(): Uint8Array {
+function createCommand(): Uint8Array {
   return buildSendCommand({ to: testId(1), from: testId(2), clientSeq: 1 });
 }
 
 describe('a shard that stops on a fault in apply', () => {
   it('fails all waiters, with an unknown outcome for proposed commands and a rejection for the rest', () => {
-    const { shard, log, budget, machine, said, answerer } = shardOf();
-    shard.receive(command(), answerer, 1);
+    const { shard, log, budget, machine, logged, answerer } = setUpShard();
+    shard.receive(createCommand(), answerer, 1);
     shard.proposeAll();
-    shard.receive(command(), answerer, 2);
+    shard.receive(createCommand(), answerer, 2);
     machine.isFaulty = true;
     log.committed = log.tail;
     assert.equal(shard.applyAll(), false);
     assert.ok(shard.isStopped);
-    assert.deepEqual(said, ['1 COMMIT_UNKNOWN', '2 SHARD_UNAVAILABLE']);
+    assert.deepEqual(logged, ['1 COMMIT_UNKNOWN', '2 SHARD_UNAVAILABLE']);
     assert.equal(shard.hasCommands, false);
     assert.equal(shard.awaited, 0);
     assert.equal(budget.bytes, 0);
   });
 
   it('responds to each waiter once, even if its entry failed after the state machine applied it', () => {
-    const { shard, log, budget, machine, said, answerer } = shardOf();
-    for (const request of [1, 2]) shard.receive(command(), answerer, request);
+    const { shard, log, budget, machine, logged, answerer } = setUpShard();
+    for (const request of [1, 2]) shard.receive(createCommand(), answerer, request);
     shard.proposeAll();
     log.committed = log.tail - 1;
     shard.applyAll();
     machine.isFaultyAfter = true;
     log.committed = log.tail;
     shard.applyAll();
-    assert.deepEqual(said, ['1 committed', '2 COMMIT_UNKNOWN']);
+    assert.deepEqual(logged, ['1 committed', '2 COMMIT_UNKNOWN']);
     assert.equal(budget.bytes, 0);
   });
 
   it('rejects in-flight reads, regardless of when their index arrives', async () => {
-    const { shard, log, machine, answerer } = shardOf();
-    shard.receive(command(), answerer, 1);
+    const { shard, log, machine, answerer } = setUpShard();
+    shard.receive(createCommand(), answerer, 1);
     shard.proposeAll();
     const early = shard.readIndex();
     shard.onRead(1, 2);

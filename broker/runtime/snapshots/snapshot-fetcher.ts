@@ -4,7 +4,7 @@
  * instead, just as it does when no engine is used. The store then restarts with the restored state and reads the
  * remaining records from the engine.
  */
-import { messageOf, ParleyError } from '../../../core/errors.ts';
+import { toErrorMessage, ParleyError } from '../../../core/errors.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import type { Snapshot } from './contract.ts';
 import { scanTail } from './engine-tail.ts';
@@ -88,7 +88,7 @@ export class SnapshotFetcher {
     } catch (error) {
       if (state.health === 'suspect') return onFatal(error);
       want.againMs = clock.monotonicMs() + AGAIN_MS;
-      const cause = messageOf(error);
+      const cause = toErrorMessage(error);
       if (cause === want.told || isStopped()) return;
       want.told = cause;
       if (isCorruptionError(error)) log.error(DAMAGED, { shard, cause });

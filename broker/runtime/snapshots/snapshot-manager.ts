@@ -3,7 +3,7 @@
  * Later, it reads the snapshot back, trims the engine up to that point and removes older snapshots. The state in this
  * class does not need to be persisted, because a shard's next leader picks up from the files in media storage.
  */
-import { messageOf, ParleyError } from '../../../core/errors.ts';
+import { toErrorMessage, ParleyError } from '../../../core/errors.ts';
 import type { StateView } from '../../../storage-engine/contract.ts';
 import { getEra, isEngineEra } from '../../consensus/log-backend.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
@@ -44,7 +44,7 @@ const BYTES_PER_MS: number = (48 * 1024 * 1024) / 1000;
 const AFTER_FAILURE_MS = 5000;
 /** How often to verify that the files of the latest snapshot still exist. */
 const LIST_MS = 600_000;
-const CHANCE_BYTES = 4;
+const NONCE_BYTES = 4;
 const OF_NO_USE = 'a snapshot is unusable: writing a new one';
 
 export class SnapshotManager {
@@ -93,7 +93,7 @@ export class SnapshotManager {
         if (failedMs === 0 && !isStopped())
           log.warn('snapshots of a shard are failing: its log is not trimmed until they succeed', {
             shard: unit.shard.shard,
-            cause: messageOf(error),
+            cause: toErrorMessage(error),
           });
       }
     }
@@ -189,7 +189,7 @@ export class SnapshotManager {
         shelf: this.#store,
         partBytes: snapshots.partBytes,
         timeMs: clock.nowMs(),
-        chance: random.bytes(CHANCE_BYTES),
+        chance: random.bytes(NONCE_BYTES),
         throttle: (bytes) => this.#throttle(startedMs, bytes),
       });
     } finally {
@@ -264,7 +264,7 @@ export class SnapshotManager {
           });
       } catch (error) {
         if (!replica.isServing) return;
-        log.warn(STILL_THERE, { shard, cause: messageOf(error) });
+        log.warn(STILL_THERE, { shard, cause: toErrorMessage(error) });
       }
       await this.#store.remove(shard, (name) => parseIndex(name) <= applied);
       if (isTrimmed) this.#cleared++;

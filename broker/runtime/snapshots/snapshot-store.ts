@@ -64,13 +64,13 @@ export class SnapshotStore {
   }
 
   /** Returns a new name that sorts after all existing names with the same or a lower index. */
-  createName({ paths }: SnapshotListing, index: number, chance: Uint8Array): string {
+  createName({ paths }: SnapshotListing, index: number, nonce: Uint8Array): string {
     const place = String(index).padStart(16, '0');
     const attempts = paths
       .map((path) => PATH.exec(path))
       .map((found) => (found?.[2] === place ? Number(found[3]) : 0));
     const attempt = attempts.reduce((most, one) => Math.max(most, one), 0) + 1;
-    return [place, String(attempt).padStart(6, '0'), hex(chance)].join('-');
+    return [place, String(attempt).padStart(6, '0'), hex(nonce)].join('-');
   }
 
   writePart(of: Pick<Snapshot, 'shard' | 'name'>, part: number, bytes: Uint8Array): Promise<void> {

@@ -30,17 +30,17 @@ const OWN_MARKS: ReadonlySet<number> = new Set([
 
 /** When this resolves, the snapshot is complete and durable. Returns undefined if the stored state is from a different era. */
 export async function writeSnapshot(writing: WriteSnapshotOptions): Promise<Snapshot | undefined> {
-  const { shard, view, shelf: store, timeMs, chance, throttle } = writing;
+  const { shard, view, shelf: store, timeMs, chance: nonce, throttle } = writing;
   const stored = await view.range({ gte: shardKey(shard, 0), lt: shardKey(shard + 1, 0) });
   const applied = stored.find(({ key }) => readShardKey(key).part === SHARD_PART.applied);
   const place = applied && decodePosition(applied.value);
   if (place?.keeper.era !== writing.era) return undefined;
-  const name = store.createName(await store.list(shard), place.at.index, chance);
-  const carried = stored.filter(({ key }) => !OWN_MARKS.has(readShardKey(key).part));
+  const name = store.createName(await store.list(shard), place.at.index, nonce);
+  const included = stored.filter(({ key }) => !OWN_MARKS.has(readShardKey(key).part));
   const writes: Promise<void>[] = [];
   let [parts, bytes] = [0, 0];
   try {
-    for await (const part of encodeParts(writing, carried)) {
+    for await (const part of encodeParts(writing, included)) {
       const written = store.writePart({ shard, name }, ++parts, part);
       // Errors are thrown later, when this write is awaited.
       written.catch(() => undefined);

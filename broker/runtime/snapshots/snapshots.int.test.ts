@@ -16,10 +16,10 @@ const SMALL = { bytesMin: 2000, keptMs: 300, lookMs: 100, partBytes: 1000 } as c
 const PATIENCE_MS = 60_000;
 
 /** The nodes, their engine and their media storage. */
-class Site {
+class SnapshotFixture {
   readonly storage = new MemorySnapshots();
-  readonly said: string[] = [];
-  readonly told: string[] = [];
+  readonly logged: string[] = [];
+  readonly notified: string[] = [];
   readonly on: EngineCluster;
   /** The value of PARLEY_LOG_URL at the next start. */
   url: string | undefined;
@@ -27,8 +27,8 @@ class Site {
   constructor(nodes: number, limits: Partial<SnapshotLimits>, url: string | undefined) {
     this.url = url;
     const note = (message: string, fields?: LogFields): void =>
-      void this.said.push(`${message}: ${String(fields?.['cause'])}`);
-    const info = (message: string): void => void this.told.push(message);
+      void this.logged.push(`${message}: ${String(fields?.['cause'])}`);
+    const info = (message: string): void => void this.notified.push(message);
     const log: Logger = { ...NOOP_LOGGER, info, warn: note, error: note };
     this.on = new EngineCluster(nodes, {
       beginsOnEngine: false,
@@ -40,8 +40,8 @@ class Site {
     });
   }
 
-  static async started(nodes: number, limits = {}, isOwn = false): Promise<Site> {
-    const site = new Site(nodes, limits, isOwn ? undefined : ENGINE_URL);
+  static async started(nodes: number, limits = {}, isOwn = false): Promise<SnapshotFixture> {
+    const site = new SnapshotFixture(nodes, limits, isOwn ? undefined : ENGINE_URL);
     const { cluster } = site.on;
     await Promise.all(cluster.nodes.map((node) => node.until(node.store.recover())));
     await site.on.waitForLeaders();
@@ -69,7 +69,7 @@ class Site {
   async sendUntilTrimmed(): Promise<void> {
     const { last } = this.log;
     while (this.log.trimmed <= last) {
-      assert.ok(this.on.said < 2000, 'the engine is trimmed');
+      assert.ok(this.on.lastAcked < 2000, 'the engine is trimmed');
       await this.on.sendMessages(5);
       await this.on.cluster.advance(500);
     }
@@ -86,18 +86,18 @@ class Site {
   }
 
   waitForLog(words: RegExp): Promise<number> {
-    return this.until(() => this.said.some((line) => words.test(line)));
+    return this.until(() => this.logged.some((line) => words.test(line)));
   }
 }
 
-function flipped(bytes: Uint8Array | undefined = new Uint8Array(1)): Uint8Array {
+function flipLastBit(bytes: Uint8Array | undefined = new Uint8Array(1)): Uint8Array {
   return bytes.map((byte, i) => (i === bytes.length - 1 ? byte ^ 1 : byte));
 }
 
 describe('snapshots of logs on an engine', () => {
   for (const nodes of [1, 3])
     it(`restore a ${nodes}-node cluster that lost everything, along with the records that follow them`, async () => {
-      const site = await Site.started(nodes);
+      const site = await SnapshotFixture.started(nodes);
       await site.sendUntilTrimmed();
       assert.equal(site.wholes.length, 1);
       assert.ok(site.files.length > 3);
@@ -105,20 +105,20 @@ describe('snapshots of logs on an engine', () => {
       await site.wipe([1, 2, 3].slice(0, nodes));
       await site.on.assertConverged();
       assert.deepEqual(
-        site.said.filter((line) => /snapshot/.test(line)),
+        site.logged.filter((line) => /snapshot/.test(line)),
         [],
       );
     });
 
   it('let one empty node out of three serve alone', async () => {
-    const site = await Site.started(3);
+    const site = await SnapshotFixture.started(3);
     await site.sendUntilTrimmed();
     await site.wipe([1, 2, 3], [2]);
     await site.on.assertConverged();
   });
 
   it('are loaded by a node whose position in the engine was trimmed while it was down', async () => {
-    const site = await Site.started(3);
+    const site = await SnapshotFixture.started(3);
     const { cluster } = site.on;
     await site.on.sendMessages(3);
     cluster.kill(3);
@@ -130,7 +130,7 @@ describe('snapshots of logs on an engine', () => {
   });
 
   it('contain data written before a move, which the engine never had', async () => {
-    const site = await Site.started(3, {}, true);
+    const site = await SnapshotFixture.started(3, {}, true);
     await site.on.sendMessages(5);
     await site.on.cluster.advance(2000);
     assert.equal(site.storage.calls, 0);
@@ -144,7 +144,7 @@ describe('snapshots of logs on an engine', () => {
   });
 
   it('are deleted along with the records after a move back', async () => {
-    const site = await Site.started(3, {}, true);
+    const site = await SnapshotFixture.started(3, {}, true);
     await site.on.move(ENGINE_URL);
     await site.sendUntilTrimmed();
     await site.on.move(undefined);
@@ -153,12 +153,12 @@ describe('snapshots of logs on an engine', () => {
       site.on.logs.shards.flatMap(({ records }) => records),
       [],
     );
-    await site.until(() => site.told.some((line) => line.startsWith('cleanup after the move')));
+    await site.until(() => site.notified.some((line) => line.startsWith('cleanup after the move')));
     await site.on.assertConverged();
   });
 
   it('are not loaded by a voter that lost its disk after a move back, since it could help elect a leader that lacks messages', async () => {
-    const site = await Site.started(3, { keptMs: 3_600_000 }, true);
+    const site = await SnapshotFixture.started(3, { keptMs: 3_600_000 }, true);
     const { on } = site;
     await on.move(ENGINE_URL);
     await site.until(() => site.wholes.length > 0);
@@ -183,7 +183,7 @@ describe('snapshots of logs on an engine', () => {
 
   it('purge deleted text on time, from the engine too, even without further writes', async () => {
     const ageMs = 20_000;
-    const site = await Site.started(1, { bytesMin: 1 << 30, ageMs });
+    const site = await SnapshotFixture.started(1, { bytesMin: 1 << 30, ageMs });
     const { on } = site;
     const seal = createRecordCipher(new Uint8Array(32).fill(3), new Uint8Array(16).fill(5));
     const secret = 'what Ana regrets';
@@ -207,13 +207,13 @@ describe('snapshots of logs on an engine', () => {
   });
 
   it('do not affect sends while media storage is unavailable, and the engine retains everything', async () => {
-    const site = await Site.started(1);
+    const site = await SnapshotFixture.started(1);
     site.storage.isAway = true;
     await site.on.sendMessages(40);
     await site.on.cluster.advance(12_000);
     assert.equal(site.log.trimmed, 0);
     assert.equal(
-      site.said.filter((line) => /are failing.*media storage is away/.test(line)).length,
+      site.logged.filter((line) => /are failing.*media storage is away/.test(line)).length,
       2,
     );
     const failing = () => site.on.cluster.node(1).store.peerCounts.snapshots?.failing;
@@ -224,13 +224,13 @@ describe('snapshots of logs on an engine', () => {
   });
 
   it('are replaced if corrupted before they are read back, and nothing is trimmed for the corrupt one', async () => {
-    const site = await Site.started(1, { keptMs: 3000 });
+    const site = await SnapshotFixture.started(1, { keptMs: 3000 });
     await site.on.cluster.advance(6000);
     await site.on.sendMessages(40);
     await site.until(() => site.wholes.length === 2);
     const { trimmed } = site.log;
     const part = site.wholes[1]?.replace('whole', '2') ?? '';
-    site.storage.files.set(part, flipped(site.storage.files.get(part)));
+    site.storage.files.set(part, flipLastBit(site.storage.files.get(part)));
     await site.waitForLog(new RegExp(`is unusable.*memory/${part} is damaged`));
     assert.equal(site.log.trimmed, trimmed);
     await site.until(() => !site.files.includes(part));
@@ -239,12 +239,12 @@ describe('snapshots of logs on an engine', () => {
   });
 
   it('fall back to the older snapshot while the engine still has all later records', async () => {
-    const site = await Site.started(1, { keptMs: 3000 });
+    const site = await SnapshotFixture.started(1, { keptMs: 3000 });
     await site.on.cluster.advance(6000);
     await site.on.sendMessages(40);
     await site.until(() => site.wholes.length === 2);
     const part = site.wholes[1]?.replace('whole', '2') ?? '';
-    site.storage.files.set(part, flipped(site.storage.files.get(part)));
+    site.storage.files.set(part, flipLastBit(site.storage.files.get(part)));
     await site.wipe([1]);
     await site.on.assertConverged();
     await site.waitForLog(new RegExp(`falling back to an older snapshot.*${part} is damaged`));
@@ -252,14 +252,14 @@ describe('snapshots of logs on an engine', () => {
 
   const SPOILED: Readonly<Record<string, (files: Map<string, Uint8Array>, part: string) => void>> =
     {
-      'is damaged': (files, part) => files.set(part, flipped(files.get(part))),
+      'is damaged': (files, part) => files.set(part, flipLastBit(files.get(part))),
       'is missing': (files, part) => files.delete(part),
       'does not match its file name': (files, part) =>
         files.set(part, files.get(part.replace(/2$/, '1')) ?? assert.fail()),
     };
   for (const [words, spoil] of Object.entries(SPOILED))
     it(`report a part that ${words}, and serve nothing until it is restored`, async () => {
-      const site = await Site.started(1);
+      const site = await SnapshotFixture.started(1);
       await site.sendUntilTrimmed();
       const { files } = site.storage;
       const part = site.wholes[0]?.replace('whole', '2') ?? '';
@@ -276,7 +276,7 @@ describe('snapshots of logs on an engine', () => {
     });
 
   it('are reported if all are missing, and a node that has the shard writes new ones', async () => {
-    const site = await Site.started(3);
+    const site = await SnapshotFixture.started(3);
     await site.sendUntilTrimmed();
     site.on.cluster.kill(1);
     await site.wipe([2, 3], [2]);
@@ -288,7 +288,7 @@ describe('snapshots of logs on an engine', () => {
   });
 
   it('are never served if a power failure interrupted their creation', async () => {
-    const site = await Site.started(1);
+    const site = await SnapshotFixture.started(1);
     await site.sendUntilTrimmed();
     const { cluster } = site.on;
     await site.wipe([1]);
@@ -307,7 +307,7 @@ describe('snapshots of logs on an engine', () => {
   });
 
   it('are the remaining source for recovery when the engine has also lost everything', async () => {
-    const site = await Site.started(1);
+    const site = await SnapshotFixture.started(1);
     await site.sendUntilTrimmed();
     const node = site.on.cluster.node(1);
     await site.wipe([1], []);

@@ -33,7 +33,7 @@ export class EngineCluster {
   /** Each node's most recent connection to the engine. */
   readonly ends: Map<TestNode, MemoryLogEngine> = new Map();
   /** The number of Ana's last acknowledged message. */
-  said = 0;
+  lastAcked = 0;
 
   constructor(replicas: number, options: EngineClusterOptions) {
     const time = new VirtualTime();
@@ -43,14 +43,14 @@ export class EngineCluster {
       limits: { shards: 2 },
       ...options,
       engines: (node) => ({
-        ...this.#enginesOf(node, options.beginsOnEngine),
+        ...this.#buildEngineOptions(node, options.beginsOnEngine),
         ...options.getEngineOptions?.(node),
       }),
     });
     this.cluster.times.push(time);
   }
 
-  #enginesOf(node: TestNode, hasSetting: boolean): EngineOptions {
+  #buildEngineOptions(node: TestNode, hasSetting: boolean): EngineOptions {
     // Close the old connection. Otherwise the engine would trigger callbacks left over from the node's previous run.
     void this.ends.get(node)?.close();
     return {
@@ -97,12 +97,12 @@ export class EngineCluster {
    */
   async sendMessages(count: number, more?: Parameters<typeof buildMessage>[1]): Promise<void> {
     const { cluster } = this;
-    for (const last = this.said + count; this.said < last; ) {
+    for (const last = this.lastAcked + count; this.lastAcked < last; ) {
       await cluster.until(() => this.leader !== 0, PATIENCE_MS);
       const node = cluster.node(this.leader);
       const { store } = node;
       const gateway = node.connectGateway();
-      const request = gateway.command(buildMessage(this.said + 1, more));
+      const request = gateway.command(buildMessage(this.lastAcked + 1, more));
       const isOver = (): boolean =>
         gateway.findResponse(request) !== undefined || node.store !== store;
       await cluster.until(isOver, PATIENCE_MS);
@@ -114,7 +114,7 @@ export class EngineCluster {
           /NOT_LEADER|UNKNOWN|SHARD_UNAVAILABLE/,
         );
       else if (answer !== undefined)
-        assert.equal(gateway.expectCommit(request).sequence, ++this.said);
+        assert.equal(gateway.expectCommit(request).sequence, ++this.lastAcked);
     }
   }
 

@@ -26,7 +26,7 @@ export interface GroupMember {
 }
 
 /** `isDeaf` returns true if the replica should only receive data that it has requested. */
-export type NewLog = (options: RaftShardLogOptions, isDeaf: () => boolean) => RaftShardLog;
+export type LogFactory = (options: RaftShardLogOptions, isDeaf: () => boolean) => RaftShardLog;
 
 export class LogGroup {
   readonly time: VirtualTime = new VirtualTime();
@@ -35,7 +35,7 @@ export class LogGroup {
   readonly deaf: Set<ReplicaId> = new Set();
   readonly #inFlight: Message[] = [];
 
-  start(replicas: number, newLog: NewLog): this {
+  start(replicas: number, newLog: LogFactory): this {
     const voters = Array.from({ length: replicas }, (_, i) => (i + 1) as ReplicaId);
     for (const id of voters) this.members.push(this.#member(id, voters, newLog));
     this.time.every(LAN_TICKS.tickMs, () => this.members.forEach(({ log }) => log.tick()));
@@ -60,7 +60,7 @@ export class LogGroup {
     }
   }
 
-  #member(id: ReplicaId, voters: readonly ReplicaId[], newLog: NewLog): GroupMember {
+  #member(id: ReplicaId, voters: readonly ReplicaId[], newLog: LogFactory): GroupMember {
     const [index, term] = [0 as Index, 0 as Term];
     const random = seededRandom(id);
     const reads = new Map<number, number | undefined>();

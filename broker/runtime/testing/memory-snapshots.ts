@@ -10,7 +10,7 @@ import {
   type SnapshotCipher,
 } from '../snapshots/contract.ts';
 
-type Later = (run: () => void) => void;
+type Scheduler = (run: () => void) => void;
 
 /** Detects corruption like the real implementation, but does not use randomness, so a seed always yields the same history. */
 export const CHECKSUM_SEAL: SnapshotCipher = {
@@ -33,7 +33,7 @@ export class MemorySnapshots {
   /** Returns a node's view of the storage. `later` schedules both the execution of each call and its response. */
   createOptions(
     limits: Partial<SnapshotLimits> = {},
-    later: Later = queueMicrotask,
+    later: Scheduler = queueMicrotask,
   ): SnapshotOptions {
     const call = async <T>(work: () => T): Promise<T> => {
       this.calls++;

@@ -4,16 +4,20 @@ import { it } from 'mocha';
 import { UNCOMMITTED_BYTES_MAX, type GroupMember, type LogGroup } from './log-group.ts';
 
 /** Returns payloads that all have different contents. */
-function payloads(from: number, count: number, bytes = 8): Uint8Array[] {
+function createPayloads(from: number, count: number, bytes = 8): Uint8Array[] {
   return Array.from({ length: count }, (_, i) => new Uint8Array(bytes).fill(from + i));
 }
 
-function commandsOf({ applied }: GroupMember): (number | undefined)[] {
+function getAppliedCommands({ applied }: GroupMember): (number | undefined)[] {
   return applied.filter(({ kind }) => kind === 'command').map(({ payload }) => payload.at(-1));
 }
 
 /** Returns the index of the last entry. */
-async function commit(group: LogGroup, owner: GroupMember, batch: Uint8Array[]): Promise<number> {
+async function commitBatch(
+  group: LogGroup,
+  owner: GroupMember,
+  batch: Uint8Array[],
+): Promise<number> {
   const appended = owner.log.append(batch);
   assert.ok(appended.ok);
   const last = appended.first + batch.length - 1;
@@ -27,7 +31,7 @@ async function commit(group: LogGroup, owner: GroupMember, batch: Uint8Array[]):
   return last;
 }
 
-async function agree(group: LogGroup, owner: GroupMember): Promise<void> {
+async function assertConverged(group: LogGroup, owner: GroupMember): Promise<void> {
   const { length } = owner.applied;
   await group.until(() => group.members.every(({ applied }) => applied.length >= length));
   for (const { applied } of group.members)
@@ -39,12 +43,13 @@ export function shardLogContract(start: (replicas: number) => LogGroup): void {
     it(`commits appended entries once, in order, at the reported indexes (${replicas})`, async () => {
       const group = start(replicas);
       const owner = await group.waitForOwner();
-      for (let from = 1; from < 200; from += 2) await commit(group, owner, payloads(from, 2));
+      for (let from = 1; from < 200; from += 2)
+        await commitBatch(group, owner, createPayloads(from, 2));
       assert.deepEqual(
-        commandsOf(owner),
-        payloads(1, 200).map(([first]) => first),
+        getAppliedCommands(owner),
+        createPayloads(1, 200).map(([first]) => first),
       );
-      await agree(group, owner);
+      await assertConverged(group, owner);
     });
 
     it(`becomes ready and serves reads only after its claim is applied (${replicas})`, async () => {
@@ -60,25 +65,25 @@ export function shardLogContract(start: (replicas: number) => LogGroup): void {
     it(`returns a read index that covers all earlier commits (${replicas})`, async () => {
       const group = start(replicas);
       const owner = await group.waitForOwner();
-      const last = await commit(group, owner, payloads(1, 3));
+      const last = await commitBatch(group, owner, createPayloads(1, 3));
       assert.ok(owner.log.readIndex(7));
       assert.equal(owner.reads.size, 0);
       await group.until(() => owner.reads.has(7));
       assert.ok((owner.reads.get(7) ?? 0) >= last);
     });
   }
-  ofSeveral(start);
-  ofMuch(start);
+  defineReplicationTests(start);
+  defineVolumeTests(start);
 }
 
-function ofSeveral(start: (replicas: number) => LogGroup): void {
+function defineReplicationTests(start: (replicas: number) => LogGroup): void {
   it('accepts neither entries nor reads when another replica owns it', async () => {
     const group = start(3);
     const owner = await group.waitForOwner();
     const others = group.members.filter((member) => member !== owner);
     await group.until(() => others.every(({ log }) => log.isFollowing));
     for (const { log } of others) {
-      assert.deepEqual(log.append(payloads(1, 1)), { ok: false, why: 'not_owner' });
+      assert.deepEqual(log.append(createPayloads(1, 1)), { ok: false, why: 'not_owner' });
       assert.equal(log.readIndex(1), false);
     }
   });
@@ -86,28 +91,28 @@ function ofSeveral(start: (replicas: number) => LogGroup): void {
   it('keeps committed entries under the next owner, and none that the previous owner added later', async () => {
     const group = start(3);
     const old = await group.waitForOwner();
-    await commit(group, old, payloads(1, 3));
+    await commitBatch(group, old, createPayloads(1, 3));
     group.deaf.add(old.id);
     const next = await group.waitForOwner();
     assert.ok((next.terms.at(-1) ?? 0) > (old.applied.at(-1)?.term ?? Infinity));
-    old.log.append(payloads(99, 1));
-    await commit(group, next, payloads(4, 2));
+    old.log.append(createPayloads(99, 1));
+    await commitBatch(group, next, createPayloads(4, 2));
     await group.time.advance(500);
     group.deaf.clear();
-    await agree(group, next);
-    assert.deepEqual(commandsOf(old), [1, 2, 3, 4, 5]);
+    await assertConverged(group, next);
+    assert.deepEqual(getAppliedCommands(old), [1, 2, 3, 4, 5]);
     assert.ok(old.terms.includes(0));
   });
 
   it('serves no reads from an owner that has not yet learned of its successor', async () => {
     const group = start(3);
     const old = await group.waitForOwner();
-    await commit(group, old, payloads(1, 1));
+    await commitBatch(group, old, createPayloads(1, 1));
     // Freeze the old leader's process, so that it does not step down on its own.
     const tick = old.log.tick.bind(old.log);
     old.log.tick = () => undefined;
     group.deaf.add(old.id);
-    await commit(group, await group.waitForOwner(), payloads(2, 1));
+    await commitBatch(group, await group.waitForOwner(), createPayloads(2, 1));
     assert.ok(old.log.readIndex(7));
     await group.time.advance(1000);
     assert.equal(old.reads.has(7), false);
@@ -118,15 +123,18 @@ function ofSeveral(start: (replicas: number) => LogGroup): void {
   });
 }
 
-function ofMuch(start: (replicas: number) => LogGroup): void {
+function defineVolumeTests(start: (replicas: number) => LogGroup): void {
   it('accepts a large batch in full, and rejects an oversized batch in full', async () => {
     const group = start(1);
     const owner = await group.waitForOwner();
     const bytes = UNCOMMITTED_BYTES_MAX / 16;
-    const taken = commit(group, owner, payloads(1, 14, bytes));
-    assert.deepEqual(owner.log.append(payloads(50, 3, bytes)), { ok: false, why: 'overloaded' });
+    const taken = commitBatch(group, owner, createPayloads(1, 14, bytes));
+    assert.deepEqual(owner.log.append(createPayloads(50, 3, bytes)), {
+      ok: false,
+      why: 'overloaded',
+    });
     await taken;
-    await commit(group, owner, payloads(15, 1));
-    assert.equal(commandsOf(owner).length, 15);
+    await commitBatch(group, owner, createPayloads(15, 1));
+    assert.equal(getAppliedCommands(owner).length, 15);
   });
 }

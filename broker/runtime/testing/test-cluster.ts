@@ -27,7 +27,7 @@ export class TestCluster {
   /** Network paths on which all traffic is dropped or delayed. A path is one direction of one lane. */
   readonly #lost = new Set<string>();
   readonly #held = new Map<string, (() => void)[]>();
-  #links: { readonly from: number; readonly to: number; readonly link: BreakingLink }[] = [];
+  #links: { readonly from: number; readonly to: number; readonly link: BreakableLink }[] = [];
 
   constructor(replicas: number, options: Omit<TestNodeOptions, 'cluster'> = {}) {
     this.nodes = Array.from(
@@ -57,14 +57,14 @@ export class TestCluster {
   getLeaders(): (number | undefined)[] {
     const [{ store }] = this.nodes as readonly [TestNode];
     return Array.from({ length: store.map.shards }, (_, shard) => {
-      const termOf = (replica: number): number => {
+      const getTerm = (replica: number): number => {
         const unit = this.node(replica).store.units[shard];
         return unit?.shard.isServing === true ? unit.log.leaderTerm : 0;
       };
       const [newest] = this.nodes
         .map((_node, i) => i + 1)
-        .filter((replica) => !this.away.has(replica) && termOf(replica) > 0)
-        .sort((a, b) => termOf(b) - termOf(a));
+        .filter((replica) => !this.away.has(replica) && getTerm(replica) > 0)
+        .sort((a, b) => getTerm(b) - getTerm(a));
       return newest;
     });
   }
@@ -90,14 +90,14 @@ export class TestCluster {
 
   /** Drops messages from `from` to `to` until the returned function is called. */
   dropMessages(from: number, to: number, lane: PeerLane = 'raft'): () => void {
-    const way = wayOf(from, to, lane);
+    const way = getLinkKey(from, to, lane);
     this.#lost.add(way);
     return () => void this.#lost.delete(way);
   }
 
   /** Holds messages from `from` to `to` and delivers them in order when the returned function is called. */
   delayMessages(from: number, to: number, lane: PeerLane = 'raft'): () => void {
-    const way = wayOf(from, to, lane);
+    const way = getLinkKey(from, to, lane);
     const held: (() => void)[] = [];
     this.#held.set(way, held);
     return () => {
@@ -172,14 +172,14 @@ export class TestCluster {
     const [ours, theirs] = MemoryLink.createPair({
       soon: (deliver) =>
         this.#inFlight.push(() =>
-          this.#carry(wayOf(from, to, lane), () => {
+          this.#carry(getLinkKey(from, to, lane), () => {
             if (!this.away.has(from) && !this.away.has(to)) deliver();
           }),
         ),
     });
     this.node(to).store.acceptPeer(theirs);
     const isOld = (): boolean => this.old.has(from) || this.old.has(to);
-    const link = new BreakingLink(ours, (slab) => isOld() && dropNewKinds(slab));
+    const link = new BreakableLink(ours, (slab) => isOld() && dropNewKinds(slab));
     this.#links.push({ from, to, link });
     return link;
   }
@@ -195,7 +195,7 @@ export class TestCluster {
   }
 }
 
-function wayOf(from: number, to: number, lane: PeerLane): string {
+function getLinkKey(from: number, to: number, lane: PeerLane): string {
   return `${from} ${to} ${lane}`;
 }
 
@@ -215,7 +215,7 @@ const NEW_KINDS: ReadonlySet<number> = new Set([
 ]);
 
 /** A Link whose peer can disappear without notice. */
-class BreakingLink implements Link {
+class BreakableLink implements Link {
   readonly #link: MemoryLink;
   #closed: LinkEvents['closed'] | undefined;
 

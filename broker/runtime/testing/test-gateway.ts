@@ -24,7 +24,7 @@ import {
 import type { MemoryLink } from '../../../core/testing/memory-link.ts';
 
 /** A record that a gateway received, copied out of its slab. */
-export interface GotRecord {
+export interface ReceivedRecord {
   readonly kind: number;
   readonly flags: number;
   readonly request: number;
@@ -50,7 +50,7 @@ export interface Commit {
 export class TestGateway {
   readonly out: SlabWriter;
   readonly link: MemoryLink;
-  readonly got: GotRecord[] = [];
+  readonly got: ReceivedRecord[] = [];
   #request = 0;
   isClosed = false;
 
@@ -61,7 +61,7 @@ export class TestGateway {
       (flush) => time.soon(flush),
     );
     link.listen({
-      onSlab: (slab) => forEachRecord(slab, (at) => this.got.push(recordAt(slab, at))),
+      onSlab: (slab) => forEachRecord(slab, (at) => this.got.push(copyRecordAt(slab, at))),
       onWritable: () => undefined,
       closed: () => {
         this.isClosed = true;
@@ -104,11 +104,11 @@ export class TestGateway {
     this.out.write({ kind: RECORD.typing, id: conversation }, payload);
   }
 
-  getRecords(kind: number): GotRecord[] {
+  getRecords(kind: number): ReceivedRecord[] {
     return this.got.filter((record) => record.kind === kind);
   }
 
-  findResponse(request: number): GotRecord | undefined {
+  findResponse(request: number): ReceivedRecord | undefined {
     return this.got.find((record) => record.request === request);
   }
 
@@ -135,7 +135,7 @@ export class TestGateway {
 }
 
 /** Extracts the handles and the row from a `row` record. */
-export function decodeRowRecord(record: GotRecord): {
+export function decodeRowRecord(record: ReceivedRecord): {
   readonly handles: number[];
   readonly row: Uint8Array;
 } {
@@ -145,7 +145,7 @@ export function decodeRowRecord(record: GotRecord): {
   return { handles, row: record.payload.subarray(4 + 4 * count) };
 }
 
-function recordAt(slab: Slab, at: number): GotRecord {
+function copyRecordAt(slab: Slab, at: number): ReceivedRecord {
   return {
     kind: kindAt(slab, at),
     flags: flagsAt(slab, at),

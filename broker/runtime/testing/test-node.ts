@@ -71,7 +71,7 @@ export interface TestNodeOptions {
   };
 }
 
-function noPeers(): never {
+function throwNoPeers(): never {
   throw new ParleyError('SHARD_UNAVAILABLE', 'a single node has no peers');
 }
 
@@ -80,7 +80,7 @@ const NO_QUERIES: QueryHandler = {
     reply.error(new ParleyError('PROTOCOL_UNSUPPORTED', 'no questions in this test')),
 };
 
-const renderShortly: StoreOptions['render'] = (view, user) => {
+const renderSummary: StoreOptions['render'] = (view, user) => {
   const me = view.me(user);
   return utf8(JSON.stringify({ head: view.head, unread: me?.unreadCount, role: me?.role }));
 };
@@ -255,7 +255,7 @@ export class TestNode {
       isJoining: options.isJoining ?? false,
       nodes: Array.from({ length: cluster?.replicas ?? 1 }, (_, i) => (i + 1) as ReplicaId),
       engines: options.engines?.(this),
-      connectPeer: cluster?.connect ?? noPeers,
+      connectPeer: cluster?.connect ?? throwNoPeers,
       settings: {
         clusterId: new Uint8Array(16).fill(5),
         epoch: 1_700_000_000,
@@ -268,7 +268,7 @@ export class TestNode {
       createMachine:
         options.machine ?? (() => createConversationMachine({ newChunk: allocateSharedChunk })),
       createAccounts: () => new DirectoryMachine(),
-      render: options.render ?? renderShortly,
+      render: options.render ?? renderSummary,
       createQueryHandler: options.queries ?? (() => NO_QUERIES),
       restart: () => {
         if (life === this.#life) this.wantsRestart = true;

@@ -15,7 +15,7 @@ const KEPT_MS = 30_000;
 const HOUR_MS = 3_600_000;
 const SECRET = 'the-secret-one';
 
-async function rowsOf(node: TestNode): Promise<readonly CurrentRow[]> {
+async function readRows(node: TestNode): Promise<readonly CurrentRow[]> {
   return node.until(node.store.reads.readRows(DIRECT, ALL_ROWS));
 }
 
@@ -28,7 +28,7 @@ function isStored(node: TestNode, text: string): boolean {
   return [...node.medium.getContents().values()].some((value) => Buffer.from(value).includes(text));
 }
 
-async function pass(node: TestNode, ms: number): Promise<void> {
+async function advanceTime(node: TestNode, ms: number): Promise<void> {
   for (let left = ms; left > 0; left -= 5000) {
     await node.time.advance(Math.min(left, 5000));
     await node.time.settle();
@@ -43,14 +43,14 @@ describe('expiring messages', () => {
     gateway.command(buildMessage(2, { text: SECRET, expireAfterS: 30 }));
     await node.waitForFlush();
     assert.ok(isStored(node, SECRET));
-    await pass(node, 25_000);
-    assert.equal((await rowsOf(node)).some(isDeleted), false);
-    await pass(node, 20_000);
-    const rows = await rowsOf(node);
+    await advanceTime(node, 25_000);
+    assert.equal((await readRows(node)).some(isDeleted), false);
+    await advanceTime(node, 20_000);
+    const rows = await readRows(node);
     assert.deepEqual(rows.map(isDeleted), [false, true, false]);
-    await pass(node, 30_000);
+    await advanceTime(node, 30_000);
     assert.equal(isStored(node, SECRET), false);
-    assert.equal((await rowsOf(node)).length, 3, 'once');
+    assert.equal((await readRows(node)).length, 3, 'once');
   });
 
   it('are also deleted after a restart, even if they were never flushed', async () => {
@@ -58,13 +58,13 @@ describe('expiring messages', () => {
     const gateway = node.connectGateway();
     gateway.command(buildMessage(1, { text: SECRET, expireAfterS: 1 }));
     await node.time.settle();
-    await pass(node, 15_000);
-    assert.deepEqual((await rowsOf(node)).map(isDeleted), [true, false]);
+    await advanceTime(node, 15_000);
+    assert.deepEqual((await readRows(node)).map(isDeleted), [true, false]);
     node.connectGateway().command(buildMessage(2, { expireAfterS: 60 }));
     await node.time.settle();
     await node.restart();
-    await pass(node, 90_000);
-    assert.deepEqual((await rowsOf(node)).map(isDeleted), [true, false, true, false]);
+    await advanceTime(node, 90_000);
+    assert.deepEqual((await readRows(node)).map(isDeleted), [true, false, true, false]);
   });
 });
 
@@ -76,14 +76,14 @@ describe('history past its retention period', () => {
     await node.time.settle();
     gateway.command(buildMarkCommand(DIRECT, BO, { read: 2 }));
     gateway.command(buildMarkCommand(DIRECT, ANA, { read: 3 }));
-    await pass(node, 45_000);
-    assert.equal((await rowsOf(node)).length, 3);
+    await advanceTime(node, 45_000);
+    assert.equal((await readRows(node)).length, 3);
     gateway.command(buildMessage(4));
-    await pass(node, 40_000);
+    await advanceTime(node, 40_000);
     const view = await node.until(node.store.reads.loadConversation(DIRECT));
     assert.equal(view?.firstKept, 3);
     assert.equal(view.me(BO)?.unreadCount, 1, 'the new one');
-    const rows = await rowsOf(node);
+    const rows = await readRows(node);
     assert.deepEqual(rows.slice(2, 4).map(isDeleted), [true, false]);
     assert.ok(rows.slice(0, 3).every(({ row }) => new RowView(row).body.length === 0));
     await node.waitForFlush();
@@ -98,11 +98,11 @@ describe('history past its retention period', () => {
       Object.defineProperty(machine, 'settings', { value: settings, configurable: true });
     }
     node.connectGateway().command(buildMessage(1));
-    await pass(node, 120_000);
-    assert.deepEqual((await rowsOf(node)).map(isDeleted), [false]);
+    await advanceTime(node, 120_000);
+    assert.deepEqual((await readRows(node)).map(isDeleted), [false]);
     for (const machine of machines) Reflect.deleteProperty(machine, 'settings');
-    await pass(node, 20_000);
-    assert.deepEqual((await rowsOf(node)).map(isDeleted), [true, false]);
+    await advanceTime(node, 20_000);
+    assert.deepEqual((await readRows(node)).map(isDeleted), [true, false]);
   });
 
   it('follows a conversation’s shorter retention or the operator’s override, regardless of the default', async () => {
@@ -117,15 +117,15 @@ describe('history past its retention period', () => {
     };
     await keep(KEPT_MS);
     await node.restart();
-    await pass(node, 75_000);
-    assert.equal((await rowsOf(node)).map(isDeleted)[0], true);
+    await advanceTime(node, 75_000);
+    assert.equal((await readRows(node)).map(isDeleted)[0], true);
     await node.waitForFlush();
     assert.equal(isStored(node, SECRET), false);
     node.connectGateway().command(buildMessage(2));
     await keep(0);
     await node.restart();
-    await pass(node, 75_000);
-    assert.ok(!(await rowsOf(node)).slice(1).some(isDeleted));
+    await advanceTime(node, 75_000);
+    assert.ok(!(await readRows(node)).slice(1).some(isDeleted));
   });
 
   it('is deleted if it stayed undelivered for too long, and kept if someone received it', async () => {
@@ -134,10 +134,13 @@ describe('history past its retention period', () => {
     for (const n of [1, 2]) gateway.command(buildMessage(n));
     await node.time.settle();
     gateway.command(buildMarkCommand(DIRECT, BO, { delivered: 1 }));
-    await pass(node, 45_000);
+    await advanceTime(node, 45_000);
     gateway.command(buildMessage(3));
-    await pass(node, 40_000);
-    assert.deepEqual((await rowsOf(node)).map(isDeleted).slice(0, 3), [false, true, false]);
-    assert.deepEqual((await rowsOf(node)).map(({ row }) => new RowView(row).sender)[0], testId(1));
+    await advanceTime(node, 40_000);
+    assert.deepEqual((await readRows(node)).map(isDeleted).slice(0, 3), [false, true, false]);
+    assert.deepEqual(
+      (await readRows(node)).map(({ row }) => new RowView(row).sender)[0],
+      testId(1),
+    );
   });
 });

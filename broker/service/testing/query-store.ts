@@ -8,7 +8,7 @@ import { getCodec, type Plain, type Sparse } from '../../../proto/codec.ts';
 import type { TestNode } from '../../runtime/testing/test-node.ts';
 import { createQueryHandler } from '../query-service.ts';
 
-export interface Form<Req extends Message, Res extends Message> {
+export interface QueryDescriptor<Req extends Message, Res extends Message> {
   readonly method: QueryMethod;
   readonly request: GenMessage<Req>;
   readonly response: GenMessage<Res>;
@@ -18,7 +18,7 @@ export interface Form<Req extends Message, Res extends Message> {
 export function queryStore<Req extends Message, Res extends Message>(
   node: TestNode,
   user: Uint8Array,
-  form: Form<Req, Res>,
+  form: QueryDescriptor<Req, Res>,
   request: Sparse<Req>,
 ): Promise<Plain<Res>> {
   const handler = createQueryHandler(node.store.reads, NOOP_LOGGER, node.time);

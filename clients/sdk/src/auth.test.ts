@@ -11,9 +11,9 @@ interface RecordedRequest {
 
 /** A fake token server. Each refresh token works only once. */
 class TokenServer {
-  readonly asked: RecordedRequest[] = [];
+  readonly requests: RecordedRequest[] = [];
   isUp = true;
-  refusal: string | undefined;
+  rejection: string | undefined;
   /** Access tokens that the server rejects. */
   readonly expired = new Set<string>();
   /** Access tokens that were used to end a session. */
@@ -24,10 +24,10 @@ class TokenServer {
     if (!this.isUp) throw new TypeError('fetch failed');
     const text = typeof init.body === 'string' ? init.body : '{}';
     const body = JSON.parse(text) as Record<string, unknown>;
-    this.asked.push({ method: init.method ?? 'GET', path: new URL(url).pathname, body });
+    this.requests.push({ method: init.method ?? 'GET', path: new URL(url).pathname, body });
     await Promise.resolve();
     const token = new Headers(init.headers).get('authorization')?.slice('Bearer '.length) ?? '';
-    const reason = this.expired.has(token) ? 'TOKEN_EXPIRED' : this.refusal;
+    const reason = this.expired.has(token) ? 'TOKEN_EXPIRED' : this.rejection;
     if (reason !== undefined)
       return new Response(JSON.stringify({ code: 'unauthenticated', reason, message: 'no' }), {
         status: 401,
@@ -54,7 +54,7 @@ class TokenServer {
   }) as unknown as typeof fetch;
 }
 
-function signedUp(): {
+function setUpAuth(): {
   server: TokenServer;
   auth: ReturnType<typeof createAuth>;
   clock: { nowMs: number };
@@ -72,12 +72,12 @@ function signedUp(): {
 
 describe('auth', () => {
   it('does not present the old refresh token while a password change is in flight', async () => {
-    const { server, auth } = signedUp();
+    const { server, auth } = setUpAuth();
     await auth.signUp({ username: 'ana', password: 'correct horse' });
     const change = auth.changePassword({ oldPassword: 'correct horse', newPassword: 'a new one' });
-    while (server.asked.length < 2) await Promise.resolve();
+    while (server.requests.length < 2) await Promise.resolve();
     const [{ token }] = await Promise.all([auth.credential('expiring'), change]);
-    assert.deepEqual([token, server.asked.length], ['access 2', 2]);
+    assert.deepEqual([token, server.requests.length], ['access 2', 2]);
   });
 
   it('retries a password change whose response was lost, and keeps the new tokens', async () => {
@@ -86,7 +86,7 @@ describe('auth', () => {
       url: 'http://parley.test',
       fetch: async (...args) => {
         const response = await server.fetch(...args);
-        if (server.asked.length === 2) throw new TypeError('fetch failed');
+        if (server.requests.length === 2) throw new TypeError('fetch failed');
         return response;
       },
     });
@@ -96,10 +96,10 @@ describe('auth', () => {
   });
 
   it('signs up and returns the received token while it is fresh', async () => {
-    const { server, auth } = signedUp();
+    const { server, auth } = setUpAuth();
     const user = await auth.signUp({ username: 'ana', password: 'a long password' });
     assert.equal(user.username, 'ana');
-    assert.deepEqual(server.asked[0]?.body, {
+    assert.deepEqual(server.requests[0]?.body, {
       username: 'ana',
       password: 'a long password',
       device: { name: 'Laptop', platform: 'web' },
@@ -107,11 +107,11 @@ describe('auth', () => {
     const credential = await auth.credential('start');
     assert.equal(credential.token, 'access 1');
     assert.equal(credential.expiresInMs, 600_000);
-    assert.equal(server.asked.length, 1);
+    assert.equal(server.requests.length, 1);
   });
 
   it('refreshes once for all callers when the token is about to expire, was rejected or triggered a warning (S17)', async () => {
-    const { server, auth, clock } = signedUp();
+    const { server, auth, clock } = setUpAuth();
     await auth.logIn({ username: 'ana', password: 'x' });
     clock.nowMs += 595_000;
     const both = await Promise.all([auth.credential('start'), auth.credential('expiring')]);
@@ -119,10 +119,10 @@ describe('auth', () => {
       both.map((each) => each.token),
       ['access 2', 'access 2'],
     );
-    assert.equal(server.asked.length, 2);
-    assert.deepEqual(server.asked[1]?.body, { refreshToken: 'refresh 1' });
+    assert.equal(server.requests.length, 2);
+    assert.deepEqual(server.requests[1]?.body, { refreshToken: 'refresh 1' });
     assert.equal((await auth.credential('refused')).token, 'access 3');
-    assert.deepEqual(server.asked[2]?.body, { refreshToken: 'refresh 2' });
+    assert.deepEqual(server.requests[2]?.body, { refreshToken: 'refresh 2' });
   });
 
   it('uses a token that another tab has refreshed instead of refreshing again', async () => {
@@ -144,11 +144,11 @@ describe('auth', () => {
       tokens.map((each) => each.token),
       ['access 2', 'access 2'],
     );
-    assert.equal(server.asked.length, 2);
+    assert.equal(server.requests.length, 2);
   });
 
   it('reports BACKEND_UNAVAILABLE for an unreachable server and keeps the session', async () => {
-    const { server, auth } = signedUp();
+    const { server, auth } = setUpAuth();
     await auth.logIn({ username: 'ana', password: 'x' });
     server.isUp = false;
     await assert.rejects(
@@ -160,20 +160,20 @@ describe('auth', () => {
   });
 
   it('tells a cross-origin page that the server may not allow its origin', async () => {
-    const { server, auth } = signedUp();
+    const { server, auth } = setUpAuth();
     server.isUp = false;
-    const said = async (): Promise<string> =>
+    const getLoginError = async (): Promise<string> =>
       auth.logIn({ username: 'ana', password: 'x' }).then(
         () => '',
         (error: unknown) => String(error),
       );
-    assert.match(await said(), /cannot be reached at http:\/\/host\/$/);
+    assert.match(await getLoginError(), /cannot be reached at http:\/\/host\/$/);
     const here = globalThis as { location?: { origin: string } };
     try {
       here.location = { origin: 'http://localhost:5173' };
-      assert.match(await said(), /PARLEY_ALLOWED_ORIGINS=http:\/\/localhost:5173$/);
+      assert.match(await getLoginError(), /PARLEY_ALLOWED_ORIGINS=http:\/\/localhost:5173$/);
       here.location = { origin: 'http://host' };
-      assert.match(await said(), /cannot be reached at http:\/\/host\/$/);
+      assert.match(await getLoginError(), /cannot be reached at http:\/\/host\/$/);
     } finally {
       delete here.location;
     }
@@ -193,7 +193,7 @@ describe('auth', () => {
   });
 
   it('reports BACKEND_UNAVAILABLE if the server stops in the middle of a response', async () => {
-    const { server } = signedUp();
+    const { server } = setUpAuth();
     const broken = new ReadableStream({ start: (stream) => stream.error(new TypeError('cut')) });
     const auth = createAuth({
       url: 'http://host',
@@ -209,13 +209,13 @@ describe('auth', () => {
   });
 
   it('reports why a refresh was rejected, and TOKEN_INVALID if no user is signed in', async () => {
-    const { server, auth } = signedUp();
+    const { server, auth } = setUpAuth();
     await assert.rejects(
       auth.credential('start'),
       (e) => e instanceof ClientError && e.reason === 'TOKEN_INVALID',
     );
     await auth.logIn({ username: 'ana', password: 'x' });
-    server.refusal = 'REFRESH_REUSED';
+    server.rejection = 'REFRESH_REUSED';
     await assert.rejects(
       auth.credential('refused'),
       (e) => e instanceof ClientError && e.reason === 'REFRESH_REUSED',
@@ -223,19 +223,19 @@ describe('auth', () => {
   });
 
   it('signs out locally even if the server is unreachable, and signs in again as the same device', async () => {
-    const { server, auth } = signedUp();
+    const { server, auth } = setUpAuth();
     await auth.logIn({ username: 'ana', password: 'x' });
     server.isUp = false;
     await auth.signOut();
     assert.equal(await auth.current(), undefined);
     server.isUp = true;
     await auth.logIn({ username: 'ana', password: 'x' });
-    const device = server.asked.at(-1)?.body['device'];
+    const device = server.requests.at(-1)?.body['device'];
     assert.deepEqual(device, { name: 'Laptop', platform: 'web', deviceId: 'dev_a' });
   });
 
   it('revokes the server session on sign-out after sleep, even though the access token has expired', async () => {
-    const { server, auth } = signedUp();
+    const { server, auth } = setUpAuth();
     await auth.logIn({ username: 'ana', password: 'x' });
     server.expired.add('access 1');
     await auth.signOut();
@@ -244,7 +244,7 @@ describe('auth', () => {
   });
 
   it('keeps a user signed out who signs out during a token refresh', async () => {
-    const { server, auth } = signedUp();
+    const { server, auth } = setUpAuth();
     await auth.logIn({ username: 'ana', password: 'x' });
     server.expired.add('access 1');
     const refreshed = auth.credential('refused');
@@ -253,13 +253,13 @@ describe('auth', () => {
   });
 
   it('admits a guest through a link, and keeps the same guest if the response was lost', async () => {
-    const { server, auth } = signedUp();
+    const { server, auth } = setUpAuth();
     const entry = { invitation: 'http://x/join/abc', displayName: 'Dora' };
-    server.refusal = 'BACKEND_UNAVAILABLE';
+    server.rejection = 'BACKEND_UNAVAILABLE';
     await assert.rejects(auth.joinAsGuest(entry));
-    server.refusal = undefined;
+    server.rejection = undefined;
     await auth.joinAsGuest(entry);
-    const [first, second] = server.asked.filter(({ path }) => path === '/v1/auth/guest');
+    const [first, second] = server.requests.filter(({ path }) => path === '/v1/auth/guest');
     assert.equal(second?.body['inviteCode'], 'abc');
     assert.match(String(second.body['requestId']), /^[0-9a-f-]{36}$/);
     assert.equal(first?.body['requestId'], second.body['requestId']);

@@ -61,11 +61,11 @@ describe('client', () => {
   it('keeps updating a subscription when nothing else in the conversation is referenced', async () => {
     const fixture = new ClientFixture();
     const ana = await fixture.startDevice(ANA);
-    let heard = 0;
-    ana.client.direct(BO).info.subscribe(() => heard++);
+    let notifications = 0;
+    ana.client.direct(BO).info.subscribe(() => notifications++);
     await takeTheUnheld();
     ana.client.direct(BO).notify('none');
-    assert.ok(heard > 0);
+    assert.ok(notifications > 0);
   });
 
   it('keeps a referenced value attached to its conversation, even without subscribers', async () => {

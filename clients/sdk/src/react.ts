@@ -69,8 +69,8 @@ export function useUnread(): ReturnType<Client['unread']['get']> {
 
 /** Returns undefined until the user has been loaded. */
 export function usePerson(userId: UserId | undefined): User | undefined {
-  const { people } = useClient();
-  return useStore(userId === undefined ? undefined : people.get(userId));
+  const { people: users } = useClient();
+  return useStore(userId === undefined ? undefined : users.get(userId));
 }
 
 export function usePresence(userIds: readonly UserId[]): ReadonlyMap<UserId, Presence> {

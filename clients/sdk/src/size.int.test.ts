@@ -23,7 +23,7 @@ const OWN_PACKAGES: ReadonlyMap<string, RegExp> = new Map([
   ['e2ee', /^(@hpke\/core|@noble\/hashes\/(hkdf|hmac)\.js|ts-mls\/.+\.js)$/],
 ]);
 
-async function gzipBytes(entry: string, names: string): Promise<number> {
+async function measureGzipBytes(entry: string, names: string): Promise<number> {
   const bundle = await rolldown({
     input: 'entry',
     plugins: [
@@ -46,17 +46,17 @@ describe('size', function () {
   this.timeout(30_000);
 
   it('the client, transports and memory store are at most 51 kB gzipped', async () => {
-    const bytes = await gzipBytes('index.js', 'createClient, memoryStore');
+    const bytes = await measureGzipBytes('index.js', 'createClient, memoryStore');
     assert.ok(bytes <= 51_000, `${bytes} bytes`);
   });
 
   it('the IndexedDB store is at most 5 kB gzipped', async () => {
-    const bytes = await gzipBytes('storage/indexeddb.js', 'indexedDbStore');
+    const bytes = await measureGzipBytes('storage/indexeddb.js', 'indexedDbStore');
     assert.ok(bytes <= 5_000, `${bytes} bytes`);
   });
 
   it('the end-to-end encryption code is at most 73 kB gzipped', async () => {
-    const bytes = await gzipBytes('e2ee.js', 'endToEnd');
+    const bytes = await measureGzipBytes('e2ee.js', 'endToEnd');
     assert.ok(bytes <= 73_000, `${bytes} bytes`);
   });
 
@@ -117,7 +117,7 @@ describe('size', function () {
       };
     };
     // Storage does not count toward the client's heap.
-    const ana = await fixture.startDevice(ANA, { store: forgetful() });
+    const ana = await fixture.startDevice(ANA, { store: createCachelessStore() });
     await fixture.advance(3_000);
     const list = ana.client.conversations({ filter: 'all' });
     assert.equal(list.get().total, count);
@@ -131,7 +131,7 @@ describe('size', function () {
   });
 });
 
-function forgetful(): ReturnType<typeof memoryStore> {
+function createCachelessStore(): ReturnType<typeof memoryStore> {
   return {
     ...bindMethods(memoryStore()),
     readCache: async () => [],

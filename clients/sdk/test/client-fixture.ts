@@ -58,7 +58,7 @@ export class ClientFixture {
     const client = createClient({
       url: 'http://fake',
       credential: async () => ({ token: `token ${user}`, userId: user, deviceId }),
-      store: mortal(store, gate),
+      store: createCrashableStore(store, gate),
       transports: [this.server.createTransport(user, deviceId)],
       host,
       ...(o.cacheBytesMax === undefined ? {} : { cacheBytesMax: o.cacheBytesMax }),
@@ -90,7 +90,7 @@ export class ClientFixture {
 }
 
 /** Wraps a store so that a crash stops its writes at a transaction boundary. */
-function mortal(store: StorePort, gate: { isDead: boolean }): StorePort {
+function createCrashableStore(store: StorePort, gate: { isDead: boolean }): StorePort {
   const never = new Promise<never>(() => undefined);
   return {
     ...bindMethods(store),

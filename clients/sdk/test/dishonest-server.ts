@@ -47,26 +47,26 @@ export class DishonestServer extends E2eeServer {
 
   override call(user: UserId, device: string, method: string, request: AnyRequest): unknown {
     this.requests.push(JSON.stringify(request));
-    const { lies } = this;
+    const { lies: misbehavior } = this;
     const isCommit = request.body?.sealed?.kind === 'commit';
-    if (isCommit && lies.rejectsCommits) throw new ClientError('NOT_A_MEMBER', 'a lie');
-    if (method === 'Devices.Remove' && lies.keepsDevices) return {};
-    if (lies.hidesVault && RECORDS.test(request.name ?? '')) return { version: 1 };
+    if (isCommit && misbehavior.rejectsCommits) throw new ClientError('NOT_A_MEMBER', 'a lie');
+    if (method === 'Devices.Remove' && misbehavior.keepsDevices) return {};
+    if (misbehavior.hidesVault && RECORDS.test(request.name ?? '')) return { version: 1 };
     const answer = super.call(user, device, method, request) as Record<string, readonly object[]>;
-    if (isCommit && lies.misplacesCommit) {
-      this.lies = { ...lies, misplacesCommit: false };
+    if (isCommit && misbehavior.misplacesCommit) {
+      this.lies = { ...misbehavior, misplacesCommit: false };
       const previous = this.listCommits(String(answer['conversationId'] as unknown)).at(-2);
       return previous === undefined ? answer : { ...answer, sequence: previous };
     }
-    if (method === 'Conversations.ListMembers' && lies.inventsMember !== undefined)
-      return { members: [...(answer['members'] ?? []), { userId: lies.inventsMember }] };
-    if (method === 'Keys.Get' && lies.dropsFlags)
+    if (method === 'Conversations.ListMembers' && misbehavior.inventsMember !== undefined)
+      return { members: [...(answer['members'] ?? []), { userId: misbehavior.inventsMember }] };
+    if (method === 'Keys.Get' && misbehavior.dropsFlags)
       return { accounts: answer['accounts']?.map((each) => ({ ...each, ready: false })) };
-    if (method === 'Keys.GetVault' && lies.hidesVault) {
+    if (method === 'Keys.GetVault' && misbehavior.hidesVault) {
       const entries = answer['entries'] as readonly { readonly name: string }[];
       return { entries: entries.filter(({ name }) => !RECORDS.test(name)) };
     }
-    if (method === 'Sync.ListConversations' && lies.hidesConversations) return {};
+    if (method === 'Sync.ListConversations' && misbehavior.hidesConversations) return {};
     return answer;
   }
 

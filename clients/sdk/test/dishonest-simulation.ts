@@ -13,7 +13,7 @@ import { SeededScheduler } from './scheduler.ts';
 import { DM } from './e2ee-fixture.ts';
 import { ANA, BO, CY as SPY } from './client-fixture.ts';
 
-export interface DishonestWorldOptions {
+export interface DishonestSimulationOptions {
   readonly seed: number;
   readonly steps: number;
   readonly trace?: (line: string) => void;
@@ -33,7 +33,7 @@ export interface DishonestOutcome {
   readonly faults: string[];
 }
 
-interface Written {
+interface SentMessage {
   readonly id: ConversationId;
   readonly text: string;
   readonly device: E2eeDevice;
@@ -60,7 +60,7 @@ const STEP_MS = 120_000;
 
 export class DishonestSimulation {
   readonly #server = new DishonestServer();
-  readonly #options: DishonestWorldOptions;
+  readonly #options: DishonestSimulationOptions;
   readonly #random: Random;
   readonly #turns: SeededScheduler;
   readonly #all: E2eeDevice[] = [];
@@ -69,7 +69,7 @@ export class DishonestSimulation {
   #group: ConversationId = '';
   /** Contains `<user> <conversation>` for each conversation that at least one of the user's devices knows is encrypted. */
   readonly #known = new Set<string>();
-  readonly #written: Written[] = [];
+  readonly #written: SentMessage[] = [];
   readonly #outcome: DishonestOutcome = {
     encrypted: 0,
     refused: 0,
@@ -78,7 +78,7 @@ export class DishonestSimulation {
     faults: [],
   };
 
-  constructor(options: DishonestWorldOptions) {
+  constructor(options: DishonestSimulationOptions) {
     this.#options = options;
     this.#random = createRandom(options.seed);
     this.#turns = new SeededScheduler(createRandom(-options.seed));
@@ -107,7 +107,7 @@ export class DishonestSimulation {
 
   async #step(): Promise<void> {
     const server = this.#server;
-    const chance = this.#random;
+    const random = this.#random;
     const { hidesVault } = server.lies;
     // Background retries finish only after the server starts behaving honestly.
     server.lies = {};
@@ -115,14 +115,14 @@ export class DishonestSimulation {
     if (hidesVault) for (const each of this.#devices) each.port.onOnline();
     await this.#turns.idle();
     for (const each of this.#all) each.monotonicMs += STEP_MS;
-    let device = chance.pick(this.#devices);
-    const id = chance.pick([this.#group, this.#group, DM]);
-    const dice = chance.below(10);
-    server.lies = chance.pick(MISBEHAVIORS);
+    let device = random.pick(this.#devices);
+    const id = random.pick([this.#group, this.#group, DM]);
+    const dice = random.below(10);
+    server.lies = random.pick(MISBEHAVIORS);
     this.#options.trace?.(`${device.parts.deviceId}: ${dice} ${JSON.stringify(server.lies)}`);
     const isAna = device.parts.user === ANA;
     if (dice < 3 || server.lies.inventsMember !== undefined) server.provokeCommit(id);
-    if (dice === 3) server.replayCommit(id, chance.pick([0, ...server.listCommits(id)]));
+    if (dice === 3) server.replayCommit(id, random.pick([0, ...server.listCommits(id)]));
     else if (dice === 4) {
       device.restart();
       await device.start();
@@ -133,7 +133,7 @@ export class DishonestSimulation {
       server.lies = { ...server.lies, hidesVault: true };
       device = await this.#link(device);
     } else if (dice === 6 && isAna && this.#removed.length === 0) await this.#removeOthers(device);
-    if (chance.below(2) === 0) await this.#read(device, id);
+    if (random.below(2) === 0) await this.#read(device, id);
     else device.refresh(id);
     await this.#write(device, id);
   }
@@ -204,7 +204,7 @@ export class DishonestSimulation {
 
   async #checkReaders(spy: E2eeDevice): Promise<void> {
     const { faults } = this.#outcome;
-    const overheard = await this.#textsOf(spy);
+    const overheard = await this.#decryptAllTexts(spy);
     for (const [i, { id, text, device, commit, showedSpy }] of this.#written.entries()) {
       if (!overheard.has(text)) continue;
       this.#outcome.overheard++;
@@ -226,7 +226,7 @@ export class DishonestSimulation {
 
   async #checkRemoved(): Promise<void> {
     for (const thief of this.#removed) {
-      const read = await this.#textsOf(thief);
+      const read = await this.#decryptAllTexts(thief);
       for (const { text } of this.#written.filter(({ removed }) => removed.includes(thief)))
         if (read.has(text))
           this.#outcome.faults.push(`removed: ${thief.parts.deviceId} read "${text}"`);
@@ -235,7 +235,7 @@ export class DishonestSimulation {
   }
 
   /** Decrypts every message using the commit that it references, as an attacker who ignores row order would. */
-  async #textsOf(device: E2eeDevice): Promise<ReadonlySet<string | undefined>> {
+  async #decryptAllTexts(device: E2eeDevice): Promise<ReadonlySet<string | undefined>> {
     const texts = new Set<string | undefined>();
     for (const id of [this.#group, DM]) {
       await device.read(id);

@@ -20,14 +20,14 @@ import type { Random } from './random.ts';
 import { type AnyRequest, PACKAGES_MAX, type E2eeServer } from './e2ee-server.ts';
 import { IMMEDIATE_SCHEDULER, type Scheduler } from './scheduler.ts';
 
-export interface SealedDeviceParts {
+export interface E2eeDeviceOptions {
   readonly server: E2eeServer;
   readonly user: UserId;
   readonly deviceId: string;
   /** The users that this device has direct conversations with. */
   readonly peers: readonly UserId[];
   /** The source of randomness that decides whether a request or response is lost. If omitted, nothing is lost. */
-  readonly chance?: Random;
+  readonly random?: Random;
   /** Schedules the events that the device waits for. If omitted, they happen immediately. */
   readonly turns?: Scheduler;
   readonly packagesMax?: number;
@@ -43,7 +43,7 @@ const LONG_MS = 60_000;
 const TURNS_MAX = 100_000;
 
 export class E2eeDevice {
-  readonly parts: SealedDeviceParts;
+  readonly parts: E2eeDeviceOptions;
   readonly storage: Map<string, { readonly key: Key; readonly value: unknown }>;
   e2ee!: EndToEnd;
   port!: EncryptionPort;
@@ -64,10 +64,10 @@ export class E2eeDevice {
   #formerLife = 0;
   readonly #known = new Map<ConversationId, ConversationResource>();
 
-  constructor(parts: SealedDeviceParts, storage: E2eeDevice['storage'] = new Map()) {
-    this.parts = parts;
+  constructor(options: E2eeDeviceOptions, storage: E2eeDevice['storage'] = new Map()) {
+    this.parts = options;
     this.storage = storage;
-    parts.server.devices.get(parts.user)?.add(parts.deviceId);
+    options.server.devices.get(options.user)?.add(options.deviceId);
     this.restart();
   }
 
@@ -96,7 +96,7 @@ export class E2eeDevice {
 
   /** Models an attacker who has cloned the device and has access to all of the server's data. */
   clone(): E2eeDevice {
-    const { chance: _, ...calm } = this.parts;
+    const { random: _, ...calm } = this.parts;
     const copy = new E2eeDevice(calm, new Map(this.storage));
     copy.isRemoved = true;
     return copy;
@@ -132,7 +132,7 @@ export class E2eeDevice {
         const request = { to, clientMessageId: key, body };
         const { sequence } = await this.#call<Commit>('Messages.Send', request);
         // A device's view may be stale.
-        if ((this.parts.chance?.below(2) ?? 0) === 0) this.refresh(id);
+        if ((this.parts.random?.below(2) ?? 0) === 0) this.refresh(id);
         return sequence;
       } catch (error) {
         const reason = getReason(error);
@@ -187,11 +187,11 @@ export class E2eeDevice {
   }
 
   async #call<T>(method: string, request: unknown): Promise<T> {
-    const { server, user, deviceId, chance } = this.parts;
+    const { server, user, deviceId, random } = this.parts;
     await this.#turn();
     if (this.isRemoved && !['Keys.GetVault', 'Keys.Get', 'Sync.ListConversations'].includes(method))
       throw new ClientError('SESSION_REVOKED', 'removed');
-    const lost = this.isLossy && chance !== undefined ? chance.below(2 * LOST_OF) : 2;
+    const lost = this.isLossy && random !== undefined ? random.below(2 * LOST_OF) : 2;
     if (lost === 0) throw new ClientError('BACKEND_UNAVAILABLE', 'the request was lost');
     const answer: unknown = server.call(user, deviceId, method, request as AnyRequest);
     if (lost === 1) throw new ClientError('COMMIT_UNKNOWN', 'the answer was lost');

@@ -67,7 +67,7 @@ export class E2eeFixture {
   }
 }
 
-function textOf(body: Body | undefined): string | undefined {
+function getBodyText(body: Body | undefined): string | undefined {
   return body?.message?.text?.body;
 }
 
@@ -77,5 +77,5 @@ export async function readTexts(
   id: ConversationId = DM,
 ): Promise<(string | undefined)[]> {
   const bodies = [...(await device.read(id)).values()];
-  return bodies.filter((body) => body === undefined || body.message !== undefined).map(textOf);
+  return bodies.filter((body) => body === undefined || body.message !== undefined).map(getBodyText);
 }

@@ -78,7 +78,7 @@ export class E2eeServer {
       'cnv',
       Uint8Array.from({ length: 16 }, (_, i) => (i === 15 ? number : 7)),
     );
-    const log = newLog(id, 'group', members);
+    const log = createLog(id, 'group', members);
     this.logs.set(id, log);
     this.#append(log, members[0] ?? '', { created: { userIds: members } });
     log.mlsEpoch = 1;
@@ -261,7 +261,7 @@ export class E2eeServer {
     const log =
       peer === undefined
         ? this.#log(id, user)
-        : (this.logs.get(id) ?? newLog(id, 'direct', [user, peer]));
+        : (this.logs.get(id) ?? createLog(id, 'direct', [user, peer]));
     if (log.rows.length === 0) log.encryption = 'none';
     if (this.enforcesRules) this.#check(log, body);
     this.logs.set(id, log);
@@ -314,7 +314,7 @@ export class E2eeServer {
   }
 }
 
-function newLog(id: ConversationId, kind: Log['kind'], members: readonly UserId[]): Log {
+function createLog(id: ConversationId, kind: Log['kind'], members: readonly UserId[]): Log {
   const since = new Map(members.map((user) => [user, 1]));
   return { id, kind, encryption: 'mls', members: since, rows: [], mlsEpoch: 0, mlsCommit: 0 };
 }

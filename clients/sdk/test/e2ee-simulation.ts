@@ -11,7 +11,7 @@ import { E2eeDevice } from './e2ee-device.ts';
 import { type Log, E2eeServer } from './e2ee-server.ts';
 import { SeededScheduler } from './scheduler.ts';
 
-interface Person {
+interface SimulatedUser {
   readonly user: UserId;
   readonly devices: E2eeDevice[];
   recovery?: string;
@@ -20,7 +20,7 @@ interface Person {
 }
 
 /** A range of rows that must not be decryptable. */
-interface Closed {
+interface ForbiddenRange {
   readonly id: ConversationId;
   readonly from: number;
   /** A removed member may be added again. */
@@ -31,10 +31,10 @@ interface Closed {
 /** An attacker who has been locked out but has a copy of everything that was on the device. */
 interface Intruder {
   readonly device: E2eeDevice;
-  readonly closed: readonly Closed[];
+  readonly closed: readonly ForbiddenRange[];
 }
 
-export interface SealedWorldSize {
+export interface E2eeSimulationOptions {
   readonly seed: number;
   readonly devices: number;
   readonly steps: number;
@@ -60,11 +60,11 @@ export interface SimulationResult {
   readonly faults: string[];
 }
 
-type Act = readonly [
+type Action = readonly [
   /** This action is chosen if a random number from 0 to 99 is below this bound and at or above the previous action's bound. */
   end: number,
   what: string,
-  act: (person: Person, device: E2eeDevice) => unknown,
+  act: (user: SimulatedUser, device: E2eeDevice) => unknown,
 ];
 
 const GROUPS = 2;
@@ -74,10 +74,10 @@ const OFFLINE_MS_MAX: number = 120 * 86_400_000;
 
 export class E2eeSimulation {
   readonly #server = new E2eeServer();
-  readonly #size: SealedWorldSize;
+  readonly #size: E2eeSimulationOptions;
   readonly #random: Random;
   readonly #turns: SeededScheduler;
-  readonly #people: Person[] = [];
+  readonly #users: SimulatedUser[] = [];
   readonly #groups: Log[] = [];
   readonly #intruders: Intruder[] = [];
   readonly #texts = new Map<string, string>();
@@ -90,23 +90,23 @@ export class E2eeSimulation {
     removed: 0,
     faults: [],
   };
-  readonly #acts: readonly Act[] = [
-    [35, 'writes', (person, device) => this.#write(person, device)],
+  readonly #acts: readonly Action[] = [
+    [35, 'writes', (user, device) => this.#write(user, device)],
     [48, 'three write at once', () => this.#writeAtOnce()],
-    [60, 'reads', (person, device) => device.read(this.#random.pick(this.#placesOf(person)))],
+    [60, 'reads', (user, device) => device.read(this.#random.pick(this.#listConversations(user)))],
     [74, 'members change', () => this.#changeMembers()],
-    [80, 'starts again', (_, device) => restarted(device)],
-    [83, 'is taken over', (person, device) => device.takeOver(this.#write(person, device))],
-    [87, 'loses its storage', (person, device) => this.#loseStorage(person, device)],
-    [91, 'is removed', (person, device) => this.#removeDevice(person, device)],
-    [94, 'makes a recovery code', (person, device) => this.#newRecovery(person, device)],
+    [80, 'starts again', (_, device) => restartDevice(device)],
+    [83, 'is taken over', (user, device) => device.takeOver(this.#write(user, device))],
+    [87, 'loses its storage', (user, device) => this.#loseStorage(user, device)],
+    [91, 'is removed', (user, device) => this.#removeDevice(user, device)],
+    [94, 'makes a recovery code', (user, device) => this.#newRecovery(user, device)],
     [97, 'is away, and weeks pass', (_, device) => this.#leave(device)],
-    [100, 'repeats a commit', (person) => this.#repeatCommit(person)],
+    [100, 'repeats a commit', (user) => this.#repeatCommit(user)],
   ];
   #steps = 0;
   #count = 0;
 
-  constructor(size: SealedWorldSize) {
+  constructor(size: E2eeSimulationOptions) {
     this.#size = size;
     this.#random = createRandom(size.seed);
     this.#turns = new SeededScheduler(createRandom(-size.seed));
@@ -119,12 +119,12 @@ export class E2eeSimulation {
 
   async #live(): Promise<SimulationResult> {
     const count = Math.max(2, Math.round(this.#size.devices / PER_PERSON));
-    const users = Array.from({ length: count }, (_, i) => userOf(i + 1));
+    const users = Array.from({ length: count }, (_, i) => createUserId(i + 1));
     for (const user of users) {
       this.#server.devices.set(user, new Set());
-      this.#people.push({ user, devices: [], readsFrom: new Map() });
+      this.#users.push({ user, devices: [], readsFrom: new Map() });
     }
-    for (const person of this.#people) await this.#firstDevice(person);
+    for (const user of this.#users) await this.#firstDevice(user);
     for (let i = count; i < this.#size.devices; i++) await this.#newDevice(this.#anybody());
     for (let i = 0; i < GROUPS; i++) this.#groups.push(this.#server.createGroup(i + 1, users));
     while (this.#steps++ < this.#size.steps) await this.#step();
@@ -132,16 +132,16 @@ export class E2eeSimulation {
   }
 
   async #step(): Promise<void> {
-    const person = this.#anybody();
-    const device = this.#deviceOf(person);
+    const user = this.#anybody();
+    const device = this.#pickDevice(user);
     const dice = this.#random.below(100);
-    const [, what, act] = this.#acts.find(([end]) => dice < end) as Act;
+    const [, what, act] = this.#acts.find(([end]) => dice < end) as Action;
     this.#size.trace?.(`${device.parts.deviceId}: ${what}`);
-    await act(person, device);
+    await act(user, device);
   }
 
-  async #write(person: Person, device: E2eeDevice): Promise<void> {
-    const id = this.#random.pick(this.#placesOf(person));
+  async #write(user: SimulatedUser, device: E2eeDevice): Promise<void> {
+    const id = this.#random.pick(this.#listConversations(user));
     const text = `${++this.#count}`;
     try {
       const sequence = await device.write(id, text);
@@ -154,7 +154,7 @@ export class E2eeSimulation {
 
   async #writeAtOnce(): Promise<void> {
     const writers = Array.from({ length: 3 }, () => this.#anybody());
-    const writing = writers.map((one) => this.#write(one, this.#deviceOf(one)));
+    const writing = writers.map((one) => this.#write(one, this.#pickDevice(one)));
     if (this.#random.below(3) === 0) this.#changeMembers();
     await Promise.all(writing);
   }
@@ -177,21 +177,21 @@ export class E2eeSimulation {
     this.#intruders.push({ device, closed: [rows] });
   }
 
-  async #firstDevice(person: Person): Promise<void> {
-    const device = this.#device(person);
+  async #firstDevice(user: SimulatedUser): Promise<void> {
+    const device = this.#device(user);
     await device.start();
     await device.until(() => device.isReady);
   }
 
-  async #newDevice(person: Person): Promise<void> {
-    const device = this.#device(person);
+  async #newDevice(user: SimulatedUser): Promise<void> {
+    const device = this.#device(user);
     await device.start();
-    await this.#letIn(person, device);
+    await this.#letIn(user, device);
   }
 
-  async #letIn(person: Person, device: E2eeDevice): Promise<void> {
-    const other = person.devices.find((each) => each !== device && each.isReady);
-    const { recovery } = person;
+  async #letIn(user: SimulatedUser, device: E2eeDevice): Promise<void> {
+    const other = user.devices.find((each) => each !== device && each.isReady);
+    const { recovery } = user;
     if (other !== undefined) {
       const { code, linked } = await device.retry(() => device.e2ee.link());
       await other.retry(() => other.e2ee.approve(code));
@@ -204,13 +204,13 @@ export class E2eeSimulation {
       await device.retry(() => device.e2ee.beginAnew());
       this.#outcome.reset++;
       for (const { id, rows } of this.#server.logs.values())
-        person.readsFrom.set(id, rows.length + 1);
+        user.readsFrom.set(id, rows.length + 1);
     }
     await device.until(() => device.isReady);
   }
 
-  async #newRecovery(person: Person, device: E2eeDevice): Promise<void> {
-    person.recovery = await device.retry(() => device.e2ee.newRecoveryCode());
+  async #newRecovery(user: SimulatedUser, device: E2eeDevice): Promise<void> {
+    user.recovery = await device.retry(() => device.e2ee.newRecoveryCode());
   }
 
   #leave(device: E2eeDevice): void {
@@ -219,7 +219,7 @@ export class E2eeSimulation {
   }
 
   /** A member replays an earlier commit from this or another conversation. With the server's help, a removed member could do the same. */
-  #repeatCommit({ user }: Person): void {
+  #repeatCommit({ user }: SimulatedUser): void {
     const logs = [...this.#server.logs.values()];
     const log = this.#random.pick(logs.filter(({ members }) => members.has(user)));
     const commits = logs.flatMap(({ rows }) =>
@@ -235,57 +235,58 @@ export class E2eeSimulation {
     this.#server.call(user, '', 'Messages.Send', { to, clientMessageId, body });
   }
 
-  async #loseStorage(person: Person, device: E2eeDevice): Promise<void> {
+  async #loseStorage(user: SimulatedUser, device: E2eeDevice): Promise<void> {
     device.storage.clear();
-    await restarted(device);
-    if (!device.isReady) await this.#letIn(person, device);
+    await restartDevice(device);
+    if (!device.isReady) await this.#letIn(user, device);
   }
 
-  async #removeDevice(person: Person, device: E2eeDevice): Promise<void> {
-    const other = person.devices.find((each) => each !== device);
-    if (other === undefined) return this.#newDevice(person);
-    person.devices.splice(person.devices.indexOf(device), 1);
+  async #removeDevice(user: SimulatedUser, device: E2eeDevice): Promise<void> {
+    const other = user.devices.find((each) => each !== device);
+    if (other === undefined) return this.#newDevice(user);
+    user.devices.splice(user.devices.indexOf(device), 1);
     this.#outcome.removed++;
     const stolen = device.clone();
     device.isRemoved = true;
-    this.#server.removeDevice(person.user, device.parts.deviceId);
+    this.#server.removeDevice(user.user, device.parts.deviceId);
     await device.port.stop();
     await other.retry(() => other.e2ee.changeKeys());
-    delete person.recovery;
+    delete user.recovery;
     const closed = [...this.#server.logs.values()].map(({ id, rows }) => {
       return { id, from: rows.length + 1, end: Infinity, isMembers: false };
     });
     this.#intruders.push({ device: stolen, closed });
     // Other users learn about the new keys within an hour.
-    for (const each of person.devices) each.port.onOnline();
+    for (const each of user.devices) each.port.onOnline();
   }
 
   async #verify(): Promise<SimulationResult> {
     const { faults } = this.#outcome;
-    for (const { devices } of this.#people)
+    for (const { devices } of this.#users)
       for (const device of devices) {
         device.isLossy = false;
         device.port.onOnline();
       }
-    for (const person of this.#people)
-      for (const device of person.devices)
+    for (const user of this.#users)
+      for (const device of user.devices)
         for (const log of this.#server.logs.values())
-          if (log.members.has(person.user)) await this.#verifyReader(person, device, log);
+          if (log.members.has(user.user)) await this.#verifyReader(user, device, log);
     for (const { device, closed } of this.#intruders)
       for (const { id, from, end } of closed)
         for (const [sequence, body] of await device.read(id)) {
-          const isTold = sequence >= from && sequence < end && this.#texts.has(`${id} ${sequence}`);
-          if (!isTold) continue;
+          const isExpected =
+            sequence >= from && sequence < end && this.#texts.has(`${id} ${sequence}`);
+          if (!isExpected) continue;
           if (body === undefined) this.#outcome.closed++;
           else faults.push(`${device.parts.deviceId}, removed, opens ${id} ${sequence}`);
         }
     for (const { device } of this.#intruders) await device.port.stop();
-    for (const { devices } of this.#people) for (const device of devices) await device.port.stop();
+    for (const { devices } of this.#users) for (const device of devices) await device.port.stop();
     return this.#outcome;
   }
 
-  async #verifyReader(person: Person, device: E2eeDevice, log: Log): Promise<void> {
-    const from = Math.max(log.members.get(person.user) ?? 0, person.readsFrom.get(log.id) ?? 0);
+  async #verifyReader(user: SimulatedUser, device: E2eeDevice, log: Log): Promise<void> {
+    const from = Math.max(log.members.get(user.user) ?? 0, user.readsFrom.get(log.id) ?? 0);
     for (const [sequence, body] of await device.read(log.id)) {
       const text = this.#texts.get(`${log.id} ${sequence}`);
       if (text === undefined || sequence < from) continue;
@@ -295,16 +296,16 @@ export class E2eeSimulation {
     }
   }
 
-  #device(person: Person): E2eeDevice {
+  #device(person: SimulatedUser): E2eeDevice {
     const { user, devices } = person;
-    const peers = this.#people.map((each) => each.user);
+    const peers = this.#users.map((each) => each.user);
     const deviceId = `dev_${user.slice(-1)}_${++this.#count}`;
     const parts = {
       server: this.#server,
       user,
       deviceId,
       peers,
-      chance: this.#random,
+      random: this.#random,
       turns: this.#turns,
     };
     const device = new E2eeDevice(parts);
@@ -313,27 +314,27 @@ export class E2eeSimulation {
   }
 
   /** Picks a connected device if there is one. */
-  #deviceOf({ devices }: Person): E2eeDevice {
+  #pickDevice({ devices }: SimulatedUser): E2eeDevice {
     const present = devices.filter(({ awayUntil }) => awayUntil <= this.#steps);
     return this.#random.pick(present.length > 0 ? present : devices);
   }
 
-  #anybody(): Person {
-    return this.#random.pick(this.#people);
+  #anybody(): SimulatedUser {
+    return this.#random.pick(this.#users);
   }
 
-  #placesOf({ user }: Person): ConversationId[] {
+  #listConversations({ user }: SimulatedUser): ConversationId[] {
     const groups = this.#groups.filter(({ members }) => members.has(user)).map(({ id }) => id);
-    return [...groups, ...this.#people.map((each) => directConversationId(user, each.user))];
+    return [...groups, ...this.#users.map((each) => directConversationId(user, each.user))];
   }
 }
 
-async function restarted(device: E2eeDevice): Promise<void> {
+async function restartDevice(device: E2eeDevice): Promise<void> {
   device.restart();
   await device.start();
 }
 
-function userOf(number: number): UserId {
+function createUserId(number: number): UserId {
   return encodeId(
     'usr',
     Uint8Array.from({ length: 16 }, (_, i) => (i === 15 ? number : 1)),

@@ -28,12 +28,12 @@ export interface FakeMember {
   historyFrom: number;
 }
 
-interface Window {
+interface SendWindow {
   lastAccepted: number;
   readonly seen: Map<number, { readonly text: string; readonly sequence: number }>;
 }
 
-export type Appended =
+export type AppendResult =
   | { readonly row: LogRow; readonly isReplay: boolean }
   | { readonly error: WireError };
 
@@ -43,7 +43,7 @@ export class FakeConversation {
   readonly members: Map<UserId, FakeMember> = new Map();
   readonly rows: LogRow[] = [];
   readonly messages: Map<number, Message> = new Map();
-  readonly #windows = new Map<string, Window>();
+  readonly #windows = new Map<string, SendWindow>();
   readonly #settings = new Map<UserId, MyRegisters>();
   /** Every row as it was originally written, including rows that have since been erased. */
   readonly written: LogRow[] = [];
@@ -70,7 +70,7 @@ export class FakeConversation {
     return this.rows.map((row) => row.body?.message?.text?.body);
   }
 
-  append(user: UserId, deviceId: string, request: SendRequest, timeMs: number): Appended {
+  append(user: UserId, deviceId: string, request: SendRequest, timeMs: number): AppendResult {
     const text = JSON.stringify([request.clientMessageId, request.body]);
     let window = this.#windows.get(request.outboxId);
     if (window === undefined)
@@ -197,7 +197,7 @@ export class FakeConversation {
               readThrough: member.read,
               deliveredThrough: member.delivered,
               unreadCount: unread.length,
-              mentionCount: unread.filter((row) => mentions(row, user)).length,
+              mentionCount: unread.filter((row) => mentionsUser(row, user)).length,
               ...this.#settings.get(user),
             },
     };
@@ -279,7 +279,7 @@ export class FakeConversation {
   }
 }
 
-function mentions(row: LogRow, user: UserId): boolean {
+function mentionsUser(row: LogRow, user: UserId): boolean {
   return (row.body?.message?.text?.entities ?? []).some(
     (each) => each.type === 'mention_all' || each.userId === user,
   );

@@ -106,7 +106,7 @@ export class FakeEncryption implements E2eePort {
   delay: Promise<void> | undefined;
   client: E2eeClient | undefined;
   /** The rejection reasons for messages that had already been encrypted. */
-  readonly refusals: string[] = [];
+  readonly rejections: string[] = [];
   readonly commits: Map<ConversationId, number> = new Map();
   readonly marked: Set<ConversationId> = new Set();
   /** Serializes encryption, so that if two messages race to be the first, only one of them creates the commit. */
@@ -137,7 +137,7 @@ export class FakeEncryption implements E2eePort {
     id: ConversationId,
     { body, sealing }: { readonly body: Body; readonly sealing: EncryptOptions },
   ): Promise<Body> {
-    if (sealing.refusal !== undefined) this.refusals.push(sealing.refusal);
+    if (sealing.refusal !== undefined) this.rejections.push(sealing.refusal);
     const isOld = sealing.refusal !== undefined || client.conversation(id) === undefined;
     const conversation = isOld ? await client.refresh(id) : client.conversation(id);
     if (conversation !== undefined && conversation.encryption !== 'mls') return body;

@@ -5,7 +5,7 @@
 import type { LogRow, Message } from '../src/protocol/contract.ts';
 import type { FakeConversation } from './fake-conversation.ts';
 
-function changeOf({ changeSequence = 0 }: Message): number {
+function getChangeSequence({ changeSequence = 0 }: Message): number {
   return changeSequence;
 }
 
@@ -15,12 +15,14 @@ export function buildChangedPage(
   cursor: number,
   { above, most }: { readonly above: number; readonly most: number },
 ): object {
-  const changed = conversation.listChangedAbove(cursor).filter((each) => changeOf(each) > above);
-  changed.sort((a, b) => changeOf(a) - changeOf(b));
+  const changed = conversation
+    .listChangedAbove(cursor)
+    .filter((each) => getChangeSequence(each) > above);
+  changed.sort((a, b) => getChangeSequence(a) - getChangeSequence(b));
   const page = changed.slice(0, most);
   const last = page.at(-1);
   const isWhole = last === undefined || page.length === changed.length;
-  return { changed: page, ...(isWhole ? {} : { nextPageToken: String(changeOf(last)) }) };
+  return { changed: page, ...(isWhole ? {} : { nextPageToken: String(getChangeSequence(last)) }) };
 }
 
 /** Builds the List response, with at most `most` messages regardless of the request's limit. */
@@ -30,7 +32,7 @@ export function buildPage(
   { first, most }: { readonly first: number; readonly most: number },
 ): object {
   const { head } = conversation;
-  const [older, newer] = sidesOf(conversation, request, first);
+  const [older, newer] = splitAtPosition(conversation, request, first);
   const isCut = older.length + newer.length > most;
   const below = isCut ? older.slice(-Math.ceil(most / (newer.length === 0 ? 1 : 2))) : older;
   const above = isCut ? newer.slice(0, most - below.length) : newer;
@@ -39,7 +41,7 @@ export function buildPage(
 }
 
 /** Returns the older and the newer messages on either side of the requested position. */
-function sidesOf(
+function splitAtPosition(
   conversation: FakeConversation,
   request: Record<string, unknown>,
   first: number,

@@ -167,7 +167,7 @@ export class FakeServer {
                 conversationId: conversation.id,
                 epoch: conversation.epoch,
                 head: conversation.head,
-                rows: [connection === sender ? stub(row) : row],
+                rows: [connection === sender ? withoutBody(row) : row],
               },
             ],
           },
@@ -500,7 +500,7 @@ export class FakeConnection implements TransportConnection {
 }
 
 /** The connection that sent a row gets it back without the body. */
-function stub(row: LogRow): LogRow {
+function withoutBody(row: LogRow): LogRow {
   const { body: _body, ...rest } = row;
   return rest;
 }

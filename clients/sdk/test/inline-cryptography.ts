@@ -46,37 +46,39 @@ export const INLINE: Readonly<Record<string, (...given: never[]) => unknown>> = 
     };
   },
   sign: (_: string, key: CryptoKey, message: Bytes) =>
-    bufferOf(sign(null, new Uint8Array(message), KeyObject.from(key))),
+    toArrayBuffer(sign(null, new Uint8Array(message), KeyObject.from(key))),
   verify: (_: string, key: CryptoKey, signature: Bytes, message: Bytes) =>
     verify(null, new Uint8Array(message), KeyObject.from(key), new Uint8Array(signature)),
   deriveBits({ public: publicKey }: { readonly public: CryptoKey }, privateKey: CryptoKey) {
     const [theirs, own] = [KeyObject.from(publicKey), KeyObject.from(privateKey)];
-    return bufferOf(diffieHellman({ publicKey: theirs, privateKey: own }));
+    return toArrayBuffer(diffieHellman({ publicKey: theirs, privateKey: own }));
   },
   encrypt({ iv, additionalData }: AesGcmParams, key: CryptoKey, open: Bytes) {
-    const cipher = createCipheriv(cipherOf(key), KeyObject.from(key), new Uint8Array(iv as Bytes));
+    const cipher = createCipheriv(getCipher(key), KeyObject.from(key), new Uint8Array(iv as Bytes));
     cipher.setAAD(new Uint8Array((additionalData ?? []) as Bytes));
-    return bufferOf(
+    return toArrayBuffer(
       Buffer.concat([cipher.update(new Uint8Array(open)), cipher.final(), cipher.getAuthTag()]),
     );
   },
   decrypt({ iv, additionalData }: AesGcmParams, key: CryptoKey, sealed: Bytes) {
     const bytes = new Uint8Array(sealed);
     const cipher = createDecipheriv(
-      cipherOf(key),
+      getCipher(key),
       KeyObject.from(key),
       new Uint8Array(iv as Bytes),
     );
     cipher.setAAD(new Uint8Array((additionalData ?? []) as Bytes));
     cipher.setAuthTag(bytes.subarray(-TAG_BYTES));
-    return bufferOf(Buffer.concat([cipher.update(bytes.subarray(0, -TAG_BYTES)), cipher.final()]));
+    return toArrayBuffer(
+      Buffer.concat([cipher.update(bytes.subarray(0, -TAG_BYTES)), cipher.final()]),
+    );
   },
 };
 
-function cipherOf(key: CryptoKey): (typeof CIPHER)[16 | 32] {
+function getCipher(key: CryptoKey): (typeof CIPHER)[16 | 32] {
   return CIPHER[KeyObject.from(key).symmetricKeySize as 16 | 32];
 }
 
-function bufferOf(bytes: Uint8Array): ArrayBuffer {
+function toArrayBuffer(bytes: Uint8Array): ArrayBuffer {
   return Uint8Array.from(bytes).buffer;
 }

@@ -21,7 +21,7 @@ const { values } = parseArgs({
     trace: { type: 'boolean', default: false },
   },
 });
-const [worlds, first, devices, steps] = [
+const [runCount, first, devices, steps] = [
   values.worlds,
   values.first,
   values.devices,
@@ -31,9 +31,9 @@ const [worlds, first, devices, steps] = [
 const sums = new Map<string, number>();
 const began = performance.now();
 let failed = 0;
-for (let seed = first; seed < first + worlds; seed++) {
+for (let seed = first; seed < first + runCount; seed++) {
   const size = { seed, devices, steps, ...(values.trace ? { trace: print } : {}) };
-  const faults = await faultsOf(
+  const faults = await collectFaults(
     values.dishonest ? new DishonestSimulation(size) : new E2eeSimulation(size),
   );
   if (faults.length === 0) continue;
@@ -45,10 +45,19 @@ for (let seed = first; seed < first + worlds; seed++) {
   for (const fault of faults.slice(0, FAULTS_SHOWN)) print(`    ${fault}`);
 }
 const seconds = Number(((performance.now() - began) / 1_000).toFixed(1));
-print(JSON.stringify({ worlds, devices, steps, failed, ...Object.fromEntries(sums), seconds }));
+print(
+  JSON.stringify({
+    worlds: runCount,
+    devices,
+    steps,
+    failed,
+    ...Object.fromEntries(sums),
+    seconds,
+  }),
+);
 process.exit();
 
-async function faultsOf(
+async function collectFaults(
   simulation: E2eeSimulation | DishonestSimulation,
 ): Promise<readonly string[]> {
   let outcome: SimulationResult | DishonestOutcome;

@@ -16,7 +16,7 @@ export interface ScriptedRequest {
 }
 
 export class ScriptedHttp {
-  readonly asked: ScriptedRequest[] = [];
+  readonly requests: ScriptedRequest[] = [];
   #seen = 0;
 
   readonly fetch = (input: unknown, init: RequestInit = {}): Promise<Response> =>
@@ -28,7 +28,7 @@ export class ScriptedHttp {
           : (init.body as Uint8Array);
       const text = new TextDecoder().decode(body);
       signal?.addEventListener('abort', () => reject(new DOMException('aborted', 'AbortError')));
-      this.asked.push({
+      this.requests.push({
         path: new URL(String(input)).pathname,
         token: new Headers(init.headers).get('authorization') ?? '',
         body,
@@ -54,17 +54,17 @@ export class ScriptedHttp {
 
   /** Returns the next request that the test has not seen yet. Fails if there is none. */
   async next(path?: string): Promise<ScriptedRequest> {
-    for (let i = 0; i < 20 && this.asked.length <= this.#seen; i++) await tick();
-    const asked = this.asked[this.#seen++];
-    assert.ok(asked, 'nothing was asked');
-    if (path !== undefined) assert.equal(asked.path, path);
-    return asked;
+    for (let i = 0; i < 20 && this.requests.length <= this.#seen; i++) await tick();
+    const request = this.requests[this.#seen++];
+    assert.ok(request, 'nothing was asked');
+    if (path !== undefined) assert.equal(request.path, path);
+    return request;
   }
 
   async assertNoRequests(): Promise<void> {
     await tick();
     assert.deepEqual(
-      this.asked.slice(this.#seen).map((asked) => asked.path),
+      this.requests.slice(this.#seen).map((request) => request.path),
       [],
     );
   }

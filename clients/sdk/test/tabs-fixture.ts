@@ -48,7 +48,7 @@ class ProfileLocks implements LockPort {
 }
 
 export class TabsFixture {
-  readonly world: ClientFixture = new ClientFixture();
+  readonly fixture: ClientFixture = new ClientFixture();
   readonly store: StorePort = memoryStore();
   readonly locks: LockPort = new ProfileLocks();
   readonly hosts: FakeHost[] = [];
@@ -60,7 +60,7 @@ export class TabsFixture {
       url: 'http://fake',
       credential: async () => ({ token: 't', userId: ANA, deviceId: 'dev_ana' }),
       store: o.store ?? this.store,
-      transports: [this.world.server.createTransport(ANA, 'dev_ana')],
+      transports: [this.fixture.server.createTransport(ANA, 'dev_ana')],
       host,
       ...(o.withLocks === false ? {} : { locks: this.locks }),
     });
@@ -84,7 +84,7 @@ export class TabsFixture {
 
   /** Returns the text of each message that the server has received, in order. */
   getSentTexts(): (string | undefined)[] {
-    return this.world.server.direct(ANA, BO).texts;
+    return this.fixture.server.direct(ANA, BO).texts;
   }
 
   async advance(ms: number): Promise<void> {

@@ -32,20 +32,20 @@ type AuthState =
 export function App(): ReactNode {
   const auth = useMemo(openAuth, []);
   const isConsole = useIsConsole();
-  const [standing, setStanding] = useState<AuthState>(getInitialAuthState);
+  const [authState, setAuthState] = useState<AuthState>(getInitialAuthState);
   const ended = useCallback((reason: string | undefined) => {
     clearSnapshot();
     if (reason === undefined) saveUsername(undefined);
-    setStanding({ is: 'out', notice: reason === undefined ? undefined : describeReason(reason) });
+    setAuthState({ is: 'out', notice: reason === undefined ? undefined : describeReason(reason) });
   }, []);
-  useProviderRedirect(auth, standing, setStanding);
-  if (standing.is === 'coming-back') return <Splash />;
-  if (standing.is === 'out')
+  useProviderRedirect(auth, authState, setAuthState);
+  if (authState.is === 'coming-back') return <Splash />;
+  if (authState.is === 'out')
     return (
       <AuthGate
         auth={auth}
-        notice={standing.notice}
-        onSignedIn={({ userId }) => setStanding({ is: 'in', userId })}
+        notice={authState.notice}
+        onSignedIn={({ userId }) => setAuthState({ is: 'in', userId })}
       />
     );
   if (isConsole)
@@ -54,27 +54,27 @@ export function App(): ReactNode {
         <AdminConsole auth={auth} />
       </Suspense>
     );
-  return <SignedIn auth={auth} userId={standing.userId} onEnd={ended} />;
+  return <SignedIn auth={auth} userId={authState.userId} onEnd={ended} />;
 }
 
 function useProviderRedirect(
   auth: Auth,
-  standing: AuthState,
-  setStanding: (standing: AuthState) => void,
+  authState: AuthState,
+  setAuthState: (signInState: AuthState) => void,
 ): void {
-  const isBack = standing.is === 'coming-back';
+  const isBack = authState.is === 'coming-back';
   useEffect(() => {
     if (!isBack) return;
     const back = import('./account/provider.ts').then(({ completeSignIn }) => completeSignIn(auth));
     back.then(
-      ({ userId }) => setStanding({ is: 'in', userId }),
+      ({ userId }) => setAuthState({ is: 'in', userId }),
       (error: unknown) => {
         const session = readSession();
-        if (session !== undefined) setStanding({ is: 'in', userId: session.userId });
-        else setStanding({ is: 'out', notice: getErrorText(error) });
+        if (session !== undefined) setAuthState({ is: 'in', userId: session.userId });
+        else setAuthState({ is: 'out', notice: getErrorText(error) });
       },
     );
-  }, [auth, isBack, setStanding]);
+  }, [auth, isBack, setAuthState]);
 }
 
 function getErrorText(error: unknown): string {

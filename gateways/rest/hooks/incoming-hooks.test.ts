@@ -14,7 +14,7 @@ interface Group {
   readonly hookId: string;
 }
 
-async function withHook(): Promise<Group> {
+async function createGroupWithHook(): Promise<Group> {
   const [owner, member] = (await fixture.createUsers(2)) as [TestUser, TestUser];
   const made = await fixture.request('POST /v1/conversations', {
     token: owner.token,
@@ -33,7 +33,7 @@ async function post(path: string, body: unknown, type = 'application/json'): Pro
   return fixture.request(`POST ${path}`, { body, headers: { 'content-type': type } });
 }
 
-async function lastText(group: Group): Promise<unknown> {
+async function fetchLastText(group: Group): Promise<unknown> {
   const { json } = await fixture.request(`GET /v1/conversations/${group.id}`, group.member);
   const last = json['lastMessage'] as { senderUserId: string; content: { message: object } };
   assert.equal(last.senderUserId, group.hookId);
@@ -44,38 +44,38 @@ describe('incoming webhooks', () => {
   afterEach(() => fixture.end());
 
   it('post to the group as Slack does, from JSON and form bodies', async () => {
-    const group = await withHook();
-    const said = await post(group.path, {
+    const group = await createGroupWithHook();
+    const posted = await post(group.path, {
       text: '*Build 7* passed',
       channel: '#any',
       username: 'x',
     });
-    assert.deepEqual([said.status, said.text], [200, 'ok']);
-    assert.equal(await lastText(group), 'Build 7 passed');
+    assert.deepEqual([posted.status, posted.text], [200, 'ok']);
+    assert.equal(await fetchLastText(group), 'Build 7 passed');
     const form = new URLSearchParams({ payload: JSON.stringify({ text: 'from a form' }) });
     await post(group.path, form.toString(), 'application/x-www-form-urlencoded');
-    assert.equal(await lastText(group), 'from a form');
+    assert.equal(await fetchLastText(group), 'from a form');
   });
 
   it('accept a trailing slash in the URL', async () => {
-    const group = await withHook();
+    const group = await createGroupWithHook();
     assert.equal((await post(`${group.path}/`, { text: 'with a slash' })).text, 'ok');
-    assert.equal(await lastText(group), 'with a slash');
+    assert.equal(await fetchLastText(group), 'with a slash');
   });
 
   it('read JSON that curl labels as a form', async () => {
-    const group = await withHook();
+    const group = await createGroupWithHook();
     const reply = await post(
       group.path,
       '{"text":"Build 7 passed"}',
       'application/x-www-form-urlencoded',
     );
-    assert.deepEqual([reply.text, await lastText(group)], ['ok', 'Build 7 passed']);
+    assert.deepEqual([reply.text, await fetchLastText(group)], ['ok', 'Build 7 passed']);
   });
 
   // https://github.com/mattermost/mattermost/issues/30071
   it('post a long text as several messages, and only once when it is retried', async () => {
-    const group = await withHook();
+    const group = await createGroupWithHook();
     const text = Array.from({ length: 2000 }, (_, i) => `line ${i}`).join('\n');
     const headers = { 'content-type': 'application/json', 'idempotency-key': randomUUID() };
     for (let attempt = 0; attempt < 2; attempt++)
@@ -98,13 +98,13 @@ describe('incoming webhooks', () => {
   });
 
   it('post more links than fit into one message', async () => {
-    const group = await withHook();
+    const group = await createGroupWithHook();
     const text = `<https://graphs.example/${'q'.repeat(1500)}|graph>\n`.repeat(100);
     assert.equal((await post(group.path, { text })).text, 'ok');
   });
 
   it('post once when a request is retried with its Idempotency-Key', async () => {
-    const group = await withHook();
+    const group = await createGroupWithHook();
     const headers = { 'content-type': 'application/json', 'idempotency-key': 'build-7' };
     const postWithKey = (text: string): Promise<Reply> =>
       fixture.request(`POST ${group.path}`, { body: { text }, headers });
@@ -113,18 +113,18 @@ describe('incoming webhooks', () => {
     assert.equal((await postWithKey('first')).text, 'ok');
     const conflict = await postWithKey('other text');
     assert.deepEqual([conflict.status, conflict.text], [409, 'idempotency_conflict']);
-    assert.equal(await lastText(group), 'second');
+    assert.equal(await fetchLastText(group), 'second');
   });
 
   it('accept log output but strip terminal color codes', async () => {
-    const group = await withHook();
-    const said = await post(group.path, { text: '\u001b[1;31mfailed\u001b[0m\u0007 \ud83d' });
-    assert.equal(said.text, 'ok');
-    assert.equal(await lastText(group), 'failed \ufffd');
+    const group = await createGroupWithHook();
+    const posted = await post(group.path, { text: '\u001b[1;31mfailed\u001b[0m\u0007 \ud83d' });
+    assert.equal(posted.text, 'ok');
+    assert.equal(await fetchLastText(group), 'failed \ufffd');
   });
 
   it('flatten attachments and blocks', async () => {
-    const group = await withHook();
+    const group = await createGroupWithHook();
     const attachment = {
       ...{
         fallback: 'not shown',
@@ -135,7 +135,7 @@ describe('incoming webhooks', () => {
       fields: [{ title: 'Host', value: 'db-1', short: true }],
     };
     await post(group.path, { text: 'Alert', attachments: [attachment] });
-    assert.equal(await lastText(group), 'Alert\nDisk full\nHost\ndb-1');
+    assert.equal(await fetchLastText(group), 'Alert\nDisk full\nHost\ndb-1');
     await post(group.path, {
       text: 'for notifications',
       blocks: [
@@ -149,20 +149,20 @@ describe('incoming webhooks', () => {
         { type: 'rich_text', elements: [{ elements: [{ type: 'text', text: 'newer kinds' }] }] },
       ],
     });
-    assert.equal(await lastText(group), 'Release 2\n3 changes\nOpen\nnewer kinds');
+    assert.equal(await fetchLastText(group), 'Release 2\n3 changes\nOpen\nnewer kinds');
   });
 
   it("return Slack's error messages", async () => {
-    const group = await withHook();
-    const told = async (path: string, body: unknown): Promise<readonly unknown[]> => {
+    const group = await createGroupWithHook();
+    const postAndSummarize = async (path: string, body: unknown): Promise<readonly unknown[]> => {
       const { status, text } = await post(path, body);
       return [status, text];
     };
-    assert.deepEqual(await told(group.path, '{'), [400, 'invalid_payload']);
-    assert.deepEqual(await told(group.path, '[]'), [400, 'invalid_payload']);
-    assert.deepEqual(await told(group.path, { text: ' ' }), [400, 'no_text']);
-    assert.deepEqual(await told('/hooks/phk_none', { text: 'x' }), [404, 'no_service']);
-    assert.deepEqual(await told('/hooks/other', { text: 'x' }), [404, 'no_service']);
+    assert.deepEqual(await postAndSummarize(group.path, '{'), [400, 'invalid_payload']);
+    assert.deepEqual(await postAndSummarize(group.path, '[]'), [400, 'invalid_payload']);
+    assert.deepEqual(await postAndSummarize(group.path, { text: ' ' }), [400, 'no_text']);
+    assert.deepEqual(await postAndSummarize('/hooks/phk_none', { text: 'x' }), [404, 'no_service']);
+    assert.deepEqual(await postAndSummarize('/hooks/other', { text: 'x' }), [404, 'no_service']);
   });
 
   it('share one rate limit per group, however many there are', async () => {
@@ -181,7 +181,7 @@ describe('incoming webhooks', () => {
   });
 
   it('stop working when their member leaves or they are revoked', async () => {
-    const group = await withHook();
+    const group = await createGroupWithHook();
     const { owner, id, hookId, path } = group;
     const other = await fixture.request(`POST /v1/conversations/${id}/hooks`, {
       token: owner.token,
@@ -198,7 +198,7 @@ describe('incoming webhooks', () => {
   });
 
   it('are rejected while their creator is disabled', async () => {
-    const { owner, path } = await withHook();
+    const { owner, path } = await createGroupWithHook();
     const { disabled } = fixture.running.identity;
     disabled.add(owner.userId);
     assert.equal((await post(path, { text: 'x' })).text, 'action_prohibited');
@@ -207,7 +207,7 @@ describe('incoming webhooks', () => {
   });
 
   it('are listed with a stop reason if and only if they reject posts', async () => {
-    const { owner, member, id } = await withHook();
+    const { owner, member, id } = await createGroupWithHook();
     const at = `/v1/conversations/${id}`;
     const setRole = (role: string): Promise<Reply> =>
       fixture.request(`PATCH ${at}/members/${member.userId}`, {
@@ -241,7 +241,7 @@ describe('incoming webhooks', () => {
   });
 
   it('can be created and viewed only by owners and admins', async () => {
-    const { member, id } = await withHook();
+    const { member, id } = await createGroupWithHook();
     const refused = async (line: string): Promise<unknown> =>
       (
         await fixture.request(line, {

@@ -53,8 +53,8 @@ export function toMessages(payload: Payload, emoji: EmojiNames): readonly Messag
   if (visible.length === 0) throw new SlackError('no_text');
   return visible.map((part, i) => ({
     body: part.body + (isTruncated && i === visible.length - 1 ? TRUNCATED : ''),
-    entities: part.entities.map(({ person, ...entity }) =>
-      person === undefined ? entity : { ...entity, userId: person },
+    entities: part.entities.map(({ person: user, ...entity }) =>
+      user === undefined ? entity : { ...entity, userId: user },
     ),
   }));
 }

@@ -4,7 +4,7 @@ import { readPayload } from './slack-payload.ts';
 
 const FORM = 'application/x-www-form-urlencoded';
 
-async function textOf(body: string | Buffer, type = FORM): Promise<unknown> {
+async function readText(body: string | Buffer, type = FORM): Promise<unknown> {
   return (await readPayload(Buffer.from(body), type))['text'];
 }
 
@@ -13,13 +13,13 @@ describe('the body of an incoming webhook', () => {
   it('is read as JSON under any content type', async () => {
     const text = 'https://a.example/?a=1&payload=2+3%20';
     for (const type of [FORM, 'text/plain', ''])
-      assert.equal(await textOf(` \n${JSON.stringify({ text })}`, type), text);
+      assert.equal(await readText(` \n${JSON.stringify({ text })}`, type), text);
   });
 
   it('may have raw line breaks and tabs in strings, and trailing commas', async () => {
     const json = '{\n"text": "a\n\tb\\n\\"c\\",}",\n}';
     for (const body of [json, `payload=${json}`, `payload=${encodeURIComponent(json)}`])
-      assert.equal(await textOf(body), 'a\n\tb\n"c",}');
+      assert.equal(await readText(body), 'a\n\tb\n"c",}');
   });
 
   it('may have a byte order mark, or use a Windows encoding', async () => {
@@ -34,7 +34,7 @@ describe('the body of an incoming webhook', () => {
       Buffer.from(json, 'latin1'),
       'payload=%7B%22text%22:%22B%FCro%22%7D',
     ])
-      assert.equal(await textOf(body), 'Büro');
+      assert.equal(await readText(body), 'Büro');
   });
 
   it('is still read as UTF-8 if a script cut a character in half', async () => {
@@ -43,29 +43,29 @@ describe('the body of an incoming webhook', () => {
       Buffer.from([0xc3]),
       Buffer.from('"}'),
     ]);
-    assert.equal(await textOf(body), 'Büro \ufffd');
+    assert.equal(await readText(body), 'Büro \ufffd');
   });
 
   // https://github.com/mattermost/mattermost/issues/3502
   it('keeps the characters of a form field that was not encoded', async () => {
     for (const text of ['a; b', 'R&D', 'C++ failed', 'disk 95%, up', 'see https://a.example/a%20b'])
-      assert.equal(await textOf(`token=x&payload=${JSON.stringify({ text })}&channel=y`), text);
-    assert.equal(await textOf('payload={"text":"R%26D is up"}'), 'R&D is up');
-    assert.equal(await textOf('payload={"text":"is+up"}'), 'is up');
+      assert.equal(await readText(`token=x&payload=${JSON.stringify({ text })}&channel=y`), text);
+    assert.equal(await readText('payload={"text":"R%26D is up"}'), 'R&D is up');
+    assert.equal(await readText('payload={"text":"is+up"}'), 'is up');
   });
 
   // https://github.com/infojunkie/MantisBT-Slack/issues/35
   it('may be a multipart form, as PHP and `curl -F` send it', async () => {
     const body =
       '--b\r\nContent-Disposition: form-data; name="payload"\r\n\r\n{"text":"a+ü"}\r\n--b--\r\n';
-    assert.equal(await textOf(body, 'multipart/form-data; boundary=b'), 'a+ü');
+    assert.equal(await readText(body, 'multipart/form-data; boundary=b'), 'a+ü');
     for (const broken of [
       '',
       body.slice(0, 30),
       body.slice(0, 60),
       body.replace('payload', 'other'),
     ])
-      await assert.rejects(textOf(broken, 'multipart/form-data; boundary=b'), {
+      await assert.rejects(readText(broken, 'multipart/form-data; boundary=b'), {
         words: 'invalid_payload',
       });
   });
@@ -77,7 +77,7 @@ describe('the body of an incoming webhook', () => {
 
   it('is rejected if it is ambiguous', async () => {
     for (const body of ['', 'text=a', '{"text":"a', '{"text":"C:\\Users\\tom"}', 'payload=[]'])
-      await assert.rejects(textOf(body), { words: 'invalid_payload' }, body);
+      await assert.rejects(readText(body), { words: 'invalid_payload' }, body);
   });
 
   it('stays Windows-1252 if two bytes happen to be valid UTF-8', async () => {

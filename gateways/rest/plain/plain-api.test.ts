@@ -6,7 +6,7 @@ import type { TestUser } from '../../testing/fake-identity.ts';
 const fixture = new HttpFixture();
 type Row = Record<string, unknown>;
 
-function rowsOf(json: Row, name = 'messages'): Row[] {
+function getRows(json: Row, name = 'messages'): Row[] {
   return json[name] as Row[];
 }
 
@@ -51,7 +51,7 @@ describe('plain API (case 55)', () => {
         `GET /v1/conversations/${String(sent.json['conversation_id'])}/messages/${i + 1}`,
         ann,
       );
-      const [resource] = rowsOf(listed.json);
+      const [resource] = getRows(listed.json);
       assert.equal(resource?.['messageId'], sent.json['message_id']);
     }
   });
@@ -130,7 +130,7 @@ describe('plain API (case 55)', () => {
   it('names fields in errors as the caller wrote them', async () => {
     const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
     const { token } = ann;
-    const said = async (call: string, body?: object): Promise<unknown[]> => {
+    const getOutcome = async (call: string, body?: object): Promise<unknown[]> => {
       const { json } = await fixture.request(call, {
         token,
         ...(body === undefined ? {} : { body }),
@@ -148,7 +148,7 @@ describe('plain API (case 55)', () => {
       ['POST /create-group', { group_name: long }, 'group_name'],
       ['GET /conversations?page_token=abc', undefined, 'page_token'],
     ] as const) {
-      const [named, message] = await said(call, body);
+      const [named, message] = await getOutcome(call, body);
       assert.equal(named, field, call);
       assert.ok(String(message).startsWith(`${field} `) || field === 'page_token', String(message));
     }
@@ -191,7 +191,7 @@ describe('plain API (case 55)', () => {
     await send(bob, ann, 'two');
     for (const path of ['/messages', '/get-chat-history']) {
       const { json } = await fixture.request(`GET ${path}?user_id=${bob.userId}`, ann);
-      const [one, two] = rowsOf(json);
+      const [one, two] = getRows(json);
       assert.deepEqual(Object.keys(one ?? {}).sort(), [
         'channel_id',
         'chat_id',
@@ -227,7 +227,7 @@ describe('plain API (case 55)', () => {
       ann,
     );
     assert.deepEqual(
-      rowsOf(after.json).map((row) => [row['sequence'], row['status'], row['read']]),
+      getRows(after.json).map((row) => [row['sequence'], row['status'], row['read']]),
       [[1, 'read', true]],
     );
     const unread = await fixture.request(
@@ -235,7 +235,7 @@ describe('plain API (case 55)', () => {
       ann,
     );
     assert.deepEqual(
-      rowsOf(unread.json).map((row) => row['sequence']),
+      getRows(unread.json).map((row) => row['sequence']),
       [2],
     );
   });
@@ -247,7 +247,7 @@ describe('plain API (case 55)', () => {
     await send(ann, cid, 'mine');
     const { json } = await fixture.request('GET /messages', ann);
     assert.deepEqual(
-      rowsOf(json)
+      getRows(json)
         .map((row) => row['content'])
         .toSorted((a, b) => String(a).localeCompare(String(b))),
       ['from bob', 'from cid'],
@@ -263,27 +263,27 @@ describe('plain API (case 55)', () => {
     await send(ann, bob, '2');
     const first = await fixture.request('GET /get-messages?limit=1', bob);
     assert.deepEqual(
-      rowsOf(first.json).map((row) => row['content']),
+      getRows(first.json).map((row) => row['content']),
       ['1'],
     );
     const again = await fixture.request('GET /get-messages', bob);
     assert.deepEqual(
-      rowsOf(again.json).map((row) => row['content']),
+      getRows(again.json).map((row) => row['content']),
       ['1', '2'],
     );
     const before = await fixture.request(`GET /messages?user_id=${bob.userId}`, ann);
     assert.deepEqual(
-      rowsOf(before.json).map((row) => row['status']),
+      getRows(before.json).map((row) => row['status']),
       ['stored', 'stored'],
     );
     const next = await fixture.request(`GET /get-messages?ack=${String(first.json['ack'])}`, bob);
     assert.deepEqual(
-      rowsOf(next.json).map((row) => row['content']),
+      getRows(next.json).map((row) => row['content']),
       ['2'],
     );
-    const told = await fixture.request(`GET /messages?user_id=${bob.userId}`, ann);
+    const response = await fixture.request(`GET /messages?user_id=${bob.userId}`, ann);
     assert.deepEqual(
-      rowsOf(told.json).map((row) => row['status']),
+      getRows(response.json).map((row) => row['status']),
       ['delivered', 'stored'],
     );
     const done = await fixture.request(`GET /get-messages?ack=${String(again.json['ack'])}`, bob);
@@ -297,7 +297,7 @@ describe('plain API (case 55)', () => {
     await send(ann, bob, 'first');
     const last = await send(cid, ann, `${'x'.repeat(159)}👍🏽${'x'.repeat(140)}`);
     const { json } = await fixture.request('GET /conversations?limit=1', ann);
-    const [row] = rowsOf(json, 'conversations');
+    const [row] = getRows(json, 'conversations');
     assert.equal(row?.['last_message_id'], last['message_id']);
     assert.equal(row?.['last_message_preview'], 'x'.repeat(159));
     assert.equal(row?.['type'], '1:1');
@@ -307,7 +307,7 @@ describe('plain API (case 55)', () => {
       `GET /conversations?page_token=${String(json['next_page_token'])}`,
       ann,
     );
-    assert.equal(rowsOf(next.json, 'conversations').length, 1);
+    assert.equal(getRows(next.json, 'conversations').length, 1);
   });
 
   it('R124: sign-up, login and refresh return tokens with lifetimes in seconds', async () => {
@@ -418,7 +418,7 @@ describe('plain API (case 55)', () => {
     const direct = `conversation_id=${String(sent['conversation_id'])}`;
     const { json } = await fixture.request(`GET /messages?${direct}&${named}`, bob);
     assert.deepEqual(
-      rowsOf(json).map((row) => [row['message_id'], row['content'], row['channel_id']]),
+      getRows(json).map((row) => [row['message_id'], row['content'], row['channel_id']]),
       [[sent['message_id'], 'two', null]],
     );
     const stranger = await fixture.request(`GET /messages?${direct}&${named}`, cid);
@@ -434,7 +434,7 @@ describe('plain API (case 55)', () => {
       `GET /messages?${place}&message_id=${String(third.json['message_id'])}`,
       bob,
     );
-    assert.equal(rowsOf(inGroup.json)[0]?.['channel_id'], group);
+    assert.equal(getRows(inGroup.json)[0]?.['channel_id'], group);
     const elsewhere = await fixture.request(`GET /messages?${place}&${named}`, bob);
     assert.equal(elsewhere.json['reason'], 'MESSAGE_UNKNOWN');
   });
@@ -442,7 +442,7 @@ describe('plain API (case 55)', () => {
   it('R155: returns users with the documented columns and no password hash', async () => {
     const [ann, bob] = (await fixture.createUsers(2)) as [TestUser, TestUser];
     const { json } = await fixture.request(`GET /users?user_id=${bob.userId}`, ann);
-    const [row] = rowsOf(json, 'users');
+    const [row] = getRows(json, 'users');
     assert.deepEqual(Object.keys(row ?? {}), [
       'user_id',
       'username',
@@ -454,7 +454,7 @@ describe('plain API (case 55)', () => {
     ]);
     assert.deepEqual([row?.['user_id'], row?.['password_hash']], [bob.userId, null]);
     const named = await fixture.request(`GET /users?username=${String(row?.['username'])}`, ann);
-    assert.deepEqual(rowsOf(named.json, 'users'), [row]);
+    assert.deepEqual(getRows(named.json, 'users'), [row]);
     assert.equal(
       (await fixture.request('GET /users?user_id=bob', ann)).json['reason'],
       'USER_UNKNOWN',
@@ -470,7 +470,7 @@ describe('plain API (case 55)', () => {
     for (const path of ['/groups', `/groups?group_id=${group}`]) {
       const { json } = await fixture.request(`GET ${path}`, bob);
       assert.deepEqual(
-        rowsOf(json, 'groups').map((row) => [
+        getRows(json, 'groups').map((row) => [
           row['group_id'],
           row['group_name'],
           row['creator_id'],
@@ -484,7 +484,7 @@ describe('plain API (case 55)', () => {
       `GET /group-members?group_id=${group}&page_token=${next}`,
       bob,
     );
-    const members = [first, second].flatMap(({ json }) => rowsOf(json, 'group_members'));
+    const members = [first, second].flatMap(({ json }) => getRows(json, 'group_members'));
     assert.deepEqual(Object.keys(members[0] ?? {}), ['group_id', 'user_id', 'joined_at', 'role']);
     assert.deepEqual(
       new Map(members.map((row) => [row['user_id'], row['role']])),
@@ -498,6 +498,6 @@ describe('plain API (case 55)', () => {
         (await fixture.request(`GET ${path}`, cid)).json['reason'],
         'CONVERSATION_UNKNOWN',
       );
-    assert.deepEqual(rowsOf((await fixture.request('GET /groups', cid)).json, 'groups'), []);
+    assert.deepEqual(getRows((await fixture.request('GET /groups', cid)).json, 'groups'), []);
   });
 });

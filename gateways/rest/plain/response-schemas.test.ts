@@ -21,7 +21,7 @@ interface Api {
   readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
 }
 
-function typeOf(value: unknown): string {
+function getJsonType(value: unknown): string {
   if (value === null) return 'null';
   if (Array.isArray(value)) return 'array';
   return typeof value === 'number' ? 'integer' : typeof value;
@@ -42,7 +42,10 @@ describe('plain API responses in /v1/openapi.json', () => {
 
     const check = (value: unknown, given: Schema | undefined, where: string): void => {
       const schema = given?.$ref ? components.schemas[given.$ref.split('/').at(-1) ?? ''] : given;
-      assert.ok([schema?.type].flat().includes(typeOf(value)), `${where} is ${typeOf(value)}`);
+      assert.ok(
+        [schema?.type].flat().includes(getJsonType(value)),
+        `${where} is ${getJsonType(value)}`,
+      );
       if (Array.isArray(value)) {
         assert.ok(value.length > 0, `${where} is empty`);
         for (const item of value) check(item, schema?.items, `${where}[]`);
@@ -52,7 +55,7 @@ describe('plain API responses in /v1/openapi.json', () => {
           check(one, schema?.properties?.[name], `${where}.${name}`);
       }
     };
-    const ask = async (
+    const request = async (
       line: string,
       body?: object,
       who = ann,
@@ -62,8 +65,8 @@ describe('plain API responses in /v1/openapi.json', () => {
       const sent = body && { body, headers };
       const { status, json } = await fixture.request(line, { token: who.token, ...sent });
       assert.ok(status < 400, `${line}: ${JSON.stringify(json)}`);
-      const [verb = '', asked = ''] = line.split(/[ ?]/);
-      const path = asked.replace(/med_\w+/, '{media_id}');
+      const [verb = '', rawPath = ''] = line.split(/[ ?]/);
+      const path = rawPath.replace(/med_\w+/, '{media_id}');
       const described = paths[path]?.[verb.toLowerCase()]?.responses['2XX'];
       check(json, described?.content['application/json']?.schema, line);
       left.delete(`${verb} ${path}`);
@@ -71,45 +74,48 @@ describe('plain API responses in /v1/openapi.json', () => {
     };
 
     const account = { username: 'dora', password: 'correct horse' };
-    await ask('POST /signup', account);
-    const { refresh_token } = await ask('POST /login', account);
-    await ask('POST /refresh-token', { refresh_token });
+    await request('POST /signup', account);
+    const { refresh_token } = await request('POST /login', account);
+    await request('POST /refresh-token', { refresh_token });
     const message = { receiver_id: bob.userId, content: 'hi' };
-    await ask('POST /messages', message);
-    await ask('POST /send-message', message);
-    const { group_id } = await ask('POST /create-group', { group_name: 'Crew', member_ids: [] });
+    await request('POST /messages', message);
+    await request('POST /send-message', message);
+    const { group_id } = await request('POST /create-group', {
+      group_name: 'Crew',
+      member_ids: [],
+    });
     const member = { group_id, user_id: bob.userId };
-    await ask('POST /add-member', member);
+    await request('POST /add-member', member);
     for (const path of [
       `/messages?user_id=${bob.userId}`,
       `/get-chat-history?user_id=${bob.userId}`,
     ])
-      await ask(`GET ${path}`);
-    await ask('GET /get-messages', undefined, bob);
-    await ask('GET /search-messages?q=hi');
-    await ask('POST /search-messages', { q: 'hi' });
+      await request(`GET ${path}`);
+    await request('GET /get-messages', undefined, bob);
+    await request('GET /search-messages?q=hi');
+    await request('POST /search-messages', { q: 'hi' });
     for (const path of [
       '/conversations',
       '/users',
       '/groups',
       `/group-members?group_id=${String(group_id)}`,
     ])
-      await ask(`GET ${path}`);
+      await request(`GET ${path}`);
     const announced = { file_name: 'a.png', mime_type: 'image/png', size: 3 };
-    const { media_id } = await ask('POST /media', announced);
-    await ask('POST /upload', announced);
-    await ask('GET /media');
+    const { media_id } = await request('POST /media', announced);
+    await request('POST /upload', announced);
+    await request('GET /media');
     for (const line of [
       `GET /media/${String(media_id)}`,
       `GET /download?media_id=${String(media_id)}`,
     ])
-      await ask(line);
-    await ask(`PUT /media/${String(media_id)}`, { any: 'bytes' }, ann, 'text/plain');
+      await request(line);
+    await request(`PUT /media/${String(media_id)}`, { any: 'bytes' }, ann, 'text/plain');
     const notice = { user_id: bob.userId, title: 'Hi' };
-    await ask('POST /send-notification', notice, { ...ann, token: 'pst_of-a-service' });
-    await ask('POST /remove-member', member);
-    await ask('POST /update-status', { status: 'away' });
-    await ask('GET /get-status');
+    await request('POST /send-notification', notice, { ...ann, token: 'pst_of-a-service' });
+    await request('POST /remove-member', member);
+    await request('POST /update-status', { status: 'away' });
+    await request('GET /get-status');
     assert.deepEqual([...left], []);
   });
 });

@@ -4,7 +4,7 @@ import type { Migration } from '../migrate.ts';
  * Adds contacts, reports, and columns for encrypted names. Old rows keep their plaintext names as long as any node
  * still reads them (name-encryption.ts), so this migration is purely additive.
  */
-export const PEOPLE: Migration = {
+export const USERS: Migration = {
   number: 7,
   name: 'people',
   sql: `

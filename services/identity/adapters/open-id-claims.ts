@@ -30,7 +30,7 @@ export function toProviderUser(claims: Claims, settings: ClaimSettings): Provide
     const value = claims[name];
     return typeof value === 'string' ? value : '';
   };
-  const person = {
+  const user = {
     subject: `${issuer.replace(/\/$/, '')} ${text('sub')}`,
     username: text('preferred_username'),
     displayName: text('name') || [text('given_name'), text('family_name')].join(' ').trim(),
@@ -38,14 +38,14 @@ export function toProviderUser(claims: Claims, settings: ClaimSettings): Provide
     isEmailVerified: isEmailVerified(text('email'), claims, settings),
     groups: groupsClaim === '' ? [] : readGroups(claims, groupsClaim),
   };
-  if (new URL(issuer).hostname !== GOOGLE_HOST) return person;
+  if (new URL(issuer).hostname !== GOOGLE_HOST) return user;
   // A personal Google account can use a company email address, and keeps that address after its owner leaves the
   // company. Google is only authoritative for Gmail addresses and for accounts with the `hd` claim.
-  const hostedDomain = text('hd') || (/@gmail\.com$/i.test(person.email) ? 'gmail.com' : '');
+  const hostedDomain = text('hd') || (/@gmail\.com$/i.test(user.email) ? 'gmail.com' : '');
   return {
-    ...person,
+    ...user,
     hostedDomain,
-    isEmailVerified: person.isEmailVerified && hostedDomain !== '',
+    isEmailVerified: user.isEmailVerified && hostedDomain !== '',
   };
 }
 

@@ -97,13 +97,13 @@ export class OpenIdProvider implements Provider {
         configuration.serverMetadata().userinfo_endpoint === undefined
           ? {}
           : await client.fetchUserInfo(configuration, tokens.access_token, claims.sub);
-      const person = toProviderUser(mergeClaims(claims, more), this.#settings);
-      if (person.groups === undefined)
+      const user = toProviderUser(mergeClaims(claims, more), this.#settings);
+      if (user.groups === undefined)
         this.#log.warn('the identity provider omitted the groups of a user who has too many', {
           objectId: typeof claims['oid'] === 'string' ? claims['oid'] : claims.sub,
           fix: 'emit only the groups that are assigned to the application; until then, this user’s role and chat groups are not updated',
         });
-      return person;
+      return user;
     });
   }
 

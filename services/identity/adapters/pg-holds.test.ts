@@ -6,7 +6,7 @@ import { toHeldIds, encodeDigest } from './pg-holds.ts';
 describe('notifying shards of legal holds', () => {
   const raw = newRawId(1);
   const ids = [{ held_id: encodeUuid(raw) }];
-  const told = (shard: number, held: Uint8Array, epoch: number) => ({
+  const createReport = (shard: number, held: Uint8Array, epoch: number) => ({
     shard,
     digest: encodeDigest(held, epoch),
   });
@@ -15,12 +15,12 @@ describe('notifying shards of legal holds', () => {
     const log = { shards: 2, epoch: 5 };
     assert.deepEqual(toHeldIds([], [], log).behind, []);
     assert.deepEqual(toHeldIds(ids, [], log).behind, [0, 1]);
-    assert.deepEqual(toHeldIds(ids, [told(0, raw, 5)], log), { held: raw, behind: [1] });
-    assert.deepEqual(toHeldIds([], [told(0, raw, 5)], log).behind, [0]);
+    assert.deepEqual(toHeldIds(ids, [createReport(0, raw, 5)], log), { held: raw, behind: [1] });
+    assert.deepEqual(toHeldIds([], [createReport(0, raw, 5)], log).behind, [0]);
   });
 
   it('happens again after a restore, because the restored log may be older than the list', () => {
-    const before = [told(0, raw, 5)];
+    const before = [createReport(0, raw, 5)];
     assert.deepEqual(toHeldIds(ids, before, { shards: 1, epoch: 6 }).behind, [0]);
     const isLate = { shards: 1, epoch: 4 };
     assert.deepEqual(

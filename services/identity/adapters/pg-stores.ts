@@ -12,7 +12,7 @@ import { INVITES } from '../../database/migrations/0003-invites.ts';
 import { BACKFILLS } from '../../database/migrations/0004-backfills.ts';
 import { PUSH } from '../../database/migrations/0005-push.ts';
 import { MEDIA } from '../../database/migrations/0006-media.ts';
-import { PEOPLE } from '../../database/migrations/0007-people.ts';
+import { USERS } from '../../database/migrations/0007-people.ts';
 import { MEDIA_MESSAGES } from '../../database/migrations/0008-media-messages.ts';
 import { BOTS } from '../../database/migrations/0009-bots.ts';
 import { ENCRYPTION } from '../../database/migrations/0010-encryption.ts';
@@ -52,7 +52,7 @@ export const MIGRATIONS: readonly Migration[] = [
   BACKFILLS,
   PUSH,
   MEDIA,
-  PEOPLE,
+  USERS,
   MEDIA_MESSAGES,
   BOTS,
   ENCRYPTION,

@@ -166,13 +166,13 @@ export class SignIn implements SignInService {
     await steps.complete(request.ticket);
     const returned = new URL(step.returnUrl);
     returned.search = extractQuery(request.returnedUrl);
-    const person = await this.#requireProvider().person(returned.href, step.secrets);
-    const rejectedUserId = await this.#providerAccounts.revokeIfRejected(person);
+    const user = await this.#requireProvider().person(returned.href, step.secrets);
+    const rejectedUserId = await this.#providerAccounts.revokeIfRejected(user);
     if (rejectedUserId !== undefined) await this.#options.syncGroups?.(rejectedUserId, []);
-    const row = await this.#providerAccounts.resolveAccount(person, request.inviteCode);
+    const row = await this.#providerAccounts.resolveAccount(user, request.inviteCode);
     // Sign in first, because that step rejects suspended accounts, which must not be added to any groups.
     const signedIn = await accounts.completeSignIn(row, request.device);
-    if (person.groups !== undefined) await this.#options.syncGroups?.(row.userId, person.groups);
+    if (user.groups !== undefined) await this.#options.syncGroups?.(row.userId, user.groups);
     return signedIn;
   }
 

@@ -54,7 +54,7 @@ describe('2FA against an attacker who knows the password', () => {
     return last?.is === 'factor' ? last : assert.fail('no step');
   }
 
-  const codeOf = (secret: string): string =>
+  const generateCode = (secret: string): string =>
     new TOTP({ secret: Secret.fromBase32(secret) }).generate({ timestamp: time.nowMs() });
 
   const prove = (given: FactorStep, code: string): Promise<string> =>
@@ -65,16 +65,16 @@ describe('2FA against an attacker who knows the password', () => {
 
   it('does not add a factor from a setup that began before the owner had one', async () => {
     const [strangers, owners] = [await step(), await step()];
-    assert.equal(await prove(owners, codeOf(owners.setup)), 'in');
-    assert.equal(await prove(strangers, codeOf(strangers.setup)), 'STEP_EXPIRED');
+    assert.equal(await prove(owners, generateCode(owners.setup)), 'in');
+    assert.equal(await prove(strangers, generateCode(strangers.setup)), 'STEP_EXPIRED');
     assert.equal(rows.length, 1);
   });
 
   it('counts concurrent guesses together', async () => {
     const first = await step();
-    assert.equal(await prove(first, codeOf(first.setup)), 'in');
+    assert.equal(await prove(first, generateCode(first.setup)), 'in');
     const next = await step();
-    const right = codeOf(first.setup);
+    const right = generateCode(first.setup);
     const wrong = right === '000000' ? '111111' : '000000';
     const guesses = [...Array.from({ length: FAILURES_MAX }, () => wrong), right];
     const answers = await Promise.all(guesses.map((code) => prove(next, code)));

@@ -69,21 +69,21 @@ describe('sign-in input', () => {
       publicUrl: 'https://chat.example.org',
       allowedOrigins: ['https://app.example'],
     };
-    const reasonOf = (url: string): Reason | undefined =>
+    const getReason = (url: string): Reason | undefined =>
       catchReason(() => checkReturnUrl(url, pages));
     assert.equal(
       checkReturnUrl('https://chat.example.org/sign-in?x=1#y', pages),
       'https://chat.example.org/sign-in',
     );
     for (const url of ['https://app.example/back', 'http://127.0.0.1:7000/', 'http://localhost/'])
-      assert.equal(reasonOf(url), undefined, url);
+      assert.equal(getReason(url), undefined, url);
     for (const url of [
       'https://chat.example.org.evil.example/',
       'http://chat.example.org/',
       'javascript:1',
       '',
     ])
-      assert.equal(reasonOf(url), 'BAD_FIELD', url);
+      assert.equal(getReason(url), 'BAD_FIELD', url);
   });
 
   it('attempts are limited per time window, separately for each key', async () => {

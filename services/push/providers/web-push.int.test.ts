@@ -40,7 +40,7 @@ async function withService(
   }
 }
 
-function expectAnswer(
+function expectResult(
   [status, headers, body]: readonly [number, Record<string, string>, string],
   expected: PushResult,
 ): Promise<void> {
@@ -75,18 +75,18 @@ describe('browser notifications', () => {
   // https://github.com/web-push-libs/web-push/issues/947
   it('reports the reason for a rejection, but no other content of the response', async () => {
     const rejected = (text: string): PushResult => ({ is: 'refused', text });
-    await expectAnswer([403, {}, '{"reason":"BadJwtToken"}'], rejected('403 BadJwtToken'));
-    await expectAnswer(
+    await expectResult([403, {}, '{"reason":"BadJwtToken"}'], rejected('403 BadJwtToken'));
+    await expectResult(
       [400, { 'x-wns-error-description': 'Bad TTL.' }, ''],
       rejected('400 Bad TTL.'),
     );
-    await expectAnswer([403, {}, '{"reason":"<b>no</b>"}'], rejected('403'));
-    await expectAnswer([406, {}, 'Not acceptable'], rejected('406'));
+    await expectResult([403, {}, '{"reason":"<b>no</b>"}'], rejected('403'));
+    await expectResult([406, {}, 'Not acceptable'], rejected('406'));
   });
 
   // https://github.com/web-push-libs/web-push-csharp/issues/93
   it('retries a notification that Edge’s push service throttled', () =>
-    expectAnswer([406, { 'retry-after': '900', 'x-wns-status': 'appthrottled' }, ''], {
+    expectResult([406, { 'retry-after': '900', 'x-wns-status': 'appthrottled' }, ''], {
       is: 'later',
       text: '406 appthrottled',
       retryAfterMs: 900_000,

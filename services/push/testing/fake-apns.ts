@@ -8,7 +8,7 @@ import type { TLSSocket } from 'node:tls';
 import { importSPKI, jwtVerify } from 'jose';
 import { listen, readBody, type CannedResponse } from './fake-service.ts';
 
-interface ApnsStandInOptions {
+interface FakeApnsOptions {
   /** The PEM certificate used both by the server and by clients that authenticate with a certificate. */
   readonly certificate: string;
   readonly key: string;
@@ -19,7 +19,7 @@ interface ApnsStandInOptions {
   readonly teamId: string;
 }
 
-export interface TakenAlert {
+export interface ReceivedAlert {
   readonly token: string;
   readonly pushType: string;
   readonly priority: string;
@@ -35,17 +35,17 @@ const STREAMS = 1000;
 const HOUR_S = 3600;
 
 export class FakeApns {
-  readonly taken: TakenAlert[] = [];
+  readonly taken: ReceivedAlert[] = [];
   /** Canned responses and their reasons, keyed by device token. */
   readonly answers: Map<string, CannedResponse> = new Map();
   readonly #authenticated = new WeakSet<object>();
-  readonly #options: ApnsStandInOptions;
+  readonly #options: FakeApnsOptions;
   readonly #server: ReturnType<typeof createSecureServer>;
   url = '';
   /** Successful responses are delayed until this promise resolves. */
   answersAfter: Promise<void> = Promise.resolve();
 
-  constructor(options: ApnsStandInOptions) {
+  constructor(options: FakeApnsOptions) {
     this.#options = options;
     const { certificate: cert, key } = options;
     this.#server = createSecureServer(
@@ -73,7 +73,7 @@ export class FakeApns {
   async #answered(request: Http2ServerRequest, response: Http2ServerResponse): Promise<void> {
     const body = await readBody(request);
     const token = /^\/3\/device\/([0-9a-f]+)$/.exec(request.url)?.[1] ?? '';
-    const fault = this.answers.get(token) ?? (await this.#faultOf(request, body, token));
+    const fault = this.answers.get(token) ?? (await this.#validateRequest(request, body, token));
     const headers = { 'apns-id': '00000000-0000-4000-8000-000000000000' };
     if (fault === undefined) {
       await this.answersAfter;
@@ -85,7 +85,7 @@ export class FakeApns {
     response.end(JSON.stringify({ reason, ...when }));
   }
 
-  async #faultOf(
+  async #validateRequest(
     { headers, method, socket, stream }: Http2ServerRequest,
     body: Buffer,
     token: string,

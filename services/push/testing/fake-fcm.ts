@@ -7,7 +7,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { importSPKI, jwtVerify } from 'jose';
 import { listen, readBody, type CannedResponse } from './fake-service.ts';
 
-interface FcmStandInOptions {
+interface FakeFcmOptions {
   readonly project: string;
   readonly clientEmail: string;
   /** The service account's public key, in PEM format. */
@@ -49,10 +49,10 @@ export class FakeFcm {
   readonly accessTokens: Set<string> = new Set();
   tokensGiven = 0;
   url = '';
-  readonly #options: FcmStandInOptions;
+  readonly #options: FakeFcmOptions;
   readonly #server = createServer((request, response) => void this.#answered(request, response));
 
-  constructor(options: FcmStandInOptions) {
+  constructor(options: FakeFcmOptions) {
     this.#options = options;
   }
 
@@ -77,13 +77,13 @@ export class FakeFcm {
     response.end(JSON.stringify(json));
   }
 
-  async #token(body: string): Promise<Answered> {
-    const asked = new URLSearchParams(body);
+  async #token(body: string): Promise<FcmResponse> {
+    const form = new URLSearchParams(body);
     const { clientEmail, publicKey } = this.#options;
     try {
-      if (asked.get('grant_type') !== GRANT) throw new TypeError('grant_type');
+      if (form.get('grant_type') !== GRANT) throw new TypeError('grant_type');
       const { payload } = await jwtVerify(
-        asked.get('assertion') ?? '',
+        form.get('assertion') ?? '',
         await importSPKI(publicKey, 'RS256'),
         { issuer: clientEmail, audience: this.tokenUri, maxTokenAge: HOUR_S },
       );
@@ -101,32 +101,35 @@ export class FakeFcm {
     };
   }
 
-  #send({ headers, url, method }: IncomingMessage, body: string): Answered {
+  #send({ headers, url, method }: IncomingMessage, body: string): FcmResponse {
     const [, access = ''] = /^Bearer (\S+)$/.exec(headers['authorization'] ?? '') ?? [];
-    if (!this.accessTokens.has(access)) return failed(401, 'UNAUTHENTICATED');
+    if (!this.accessTokens.has(access)) return buildError(401, 'UNAUTHENTICATED');
     if (method !== 'POST' || url !== `/v1/projects/${this.#options.project}/messages:send`)
-      return failed(404, 'NOT_FOUND');
+      return buildError(404, 'NOT_FOUND');
     const { message } = JSON.parse(body) as { message?: FcmMessage };
-    const field = message === undefined ? 'message' : faultIn(message);
+    const field = message === undefined ? 'message' : findInvalidField(message);
     if (field === 'message.token') return INVALID_TOKEN;
     if (message === undefined || field !== undefined)
-      return failed(400, 'INVALID_ARGUMENT', undefined, field);
+      return buildError(400, 'INVALID_ARGUMENT', undefined, field);
     const answer = this.answers.get(message.token);
     if (answer !== undefined)
-      return { ...failed(answer.status, 'ERROR', answer.reason), headers: answer.headers ?? {} };
+      return {
+        ...buildError(answer.status, 'ERROR', answer.reason),
+        headers: answer.headers ?? {},
+      };
     this.taken.push(message);
     return { status: 200, json: { name: `projects/${this.#options.project}/messages/1` } };
   }
 }
 
-interface Answered {
+interface FcmResponse {
   readonly status: number;
   readonly json: object;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
 /** Example 2 of https://firebase.google.com/docs/cloud-messaging/error-codes */
-const INVALID_TOKEN: Answered = {
+const INVALID_TOKEN: FcmResponse = {
   status: 400,
   json: {
     error: {
@@ -144,13 +147,13 @@ const INVALID_TOKEN: Answered = {
 };
 
 /** Returns the first field that the API would reject. */
-function faultIn(message: FcmMessage): string | undefined {
+function findInvalidField(message: FcmMessage): string | undefined {
   const { token, data = {}, android = {} } = message;
   const notification = (android['notification'] ?? {}) as object;
   const unknown = [
-    ...strange(message, MESSAGE_FIELDS, 'message'),
-    ...strange(android, ANDROID_FIELDS, 'message.android'),
-    ...strange(notification, NOTIFICATION_FIELDS, 'message.android.notification'),
+    ...findUnknownFields(message, MESSAGE_FIELDS, 'message'),
+    ...findUnknownFields(android, ANDROID_FIELDS, 'message.android'),
+    ...findUnknownFields(notification, NOTIFICATION_FIELDS, 'message.android.notification'),
   ];
   if (unknown.length > 0) return unknown[0];
   if (token.length < 20) return 'message.token';
@@ -165,13 +168,13 @@ function faultIn(message: FcmMessage): string | undefined {
     : undefined;
 }
 
-function strange(given: object, known: ReadonlySet<string>, path: string): string[] {
+function findUnknownFields(given: object, known: ReadonlySet<string>, path: string): string[] {
   return Object.keys(given)
     .filter((name) => !known.has(name))
     .map((name) => `${path}.${name}`);
 }
 
-function failed(status: number, name: string, errorCode?: string, field?: string): Answered {
+function buildError(status: number, name: string, errorCode?: string, field?: string): FcmResponse {
   const type = 'type.googleapis.com/google.firebase.fcm.v1.FcmError';
   const details = [
     ...(errorCode === undefined ? [] : [{ '@type': type, errorCode }]),

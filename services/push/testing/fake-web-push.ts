@@ -40,7 +40,7 @@ export class FakeWebPush {
   readonly refused: string[] = [];
   /** If set, this response is returned for every request. */
   answer: CannedResponse | undefined;
-  asked = 0;
+  requestCount = 0;
   readonly #subscribers = new Map<string, Subscriber>();
   readonly #server = createServer((request, response) => void this.#answered(request, response));
   #url = '';
@@ -75,7 +75,7 @@ export class FakeWebPush {
   }
 
   async #answered(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    this.asked++;
+    this.requestCount++;
     const body = await readBody(request);
     if (this.answer !== undefined) {
       const { status, headers = {} } = this.answer;
@@ -112,7 +112,7 @@ export class FakeWebPush {
     if (headers['content-encoding'] !== 'aes128gcm') throw new HttpError(415, 'not sealed');
     if (body.length > CONTENT_BYTES_MAX) throw new HttpError(413, 'too large');
     await this.#validateSender(String(headers['authorization']));
-    const payload = JSON.parse(opened(body, subscriber)) as Record<string, unknown>;
+    const payload = JSON.parse(decryptRecord(body, subscriber)) as Record<string, unknown>;
     return { endpoint: this.#url + url, atMs: Date.now(), topic, urgency, payload };
   }
 
@@ -132,7 +132,7 @@ export class FakeWebPush {
 }
 
 /** Decrypts a single record, as RFC 8291 §4 requires. */
-function opened(body: Buffer, { ecdh, auth }: Subscriber): string {
+function decryptRecord(body: Buffer, { ecdh, auth }: Subscriber): string {
   const salt = body.subarray(0, RECORD_SIZE_AT);
   const recordSize = body.readUInt32BE(RECORD_SIZE_AT);
   const sender = body.subarray(KEY_ID_AT, HEADER_BYTES);

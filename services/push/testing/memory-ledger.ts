@@ -11,14 +11,14 @@ import {
   type ReadDelivery,
 } from '../push-tables.ts';
 
-type Line = Omit<DeliveryWrite, 'state'> & {
+type LedgerRow = Omit<DeliveryWrite, 'state'> & {
   readonly state: DeliveryWrite['state'] | 'read';
   readonly tries: number;
 };
 
 export class MemoryLedger implements Ledger {
-  readonly lines: Map<string, Line> = new Map();
-  readonly #people = new Map<string, Recipient>();
+  readonly lines: Map<string, LedgerRow> = new Map();
+  readonly #users = new Map<string, Recipient>();
   readonly #clock: Clock;
 
   constructor(clock: Clock) {
@@ -26,16 +26,16 @@ export class MemoryLedger implements Ledger {
   }
 
   register(user: string, target: PushTarget): void {
-    this.#people.set(user, { user, targets: [target], quietHours: undefined, isCounted: true });
+    this.#users.set(user, { user, targets: [target], quietHours: undefined, isCounted: true });
   }
 
   hasTargets(): Promise<boolean> {
-    return Promise.resolve(this.#people.size > 0);
+    return Promise.resolve(this.#users.size > 0);
   }
 
   people(users: readonly string[]): Promise<ReadonlyMap<string, Recipient>> {
-    const found = users.flatMap((user) => this.#people.get(user) ?? []);
-    return Promise.resolve(new Map(found.map((person) => [person.user, person])));
+    const found = users.flatMap((user) => this.#users.get(user) ?? []);
+    return Promise.resolve(new Map(found.map((user) => [user.user, user])));
   }
 
   add(writes: readonly DeliveryWrite[]): Promise<ReadonlySet<string>> {
@@ -62,7 +62,7 @@ export class MemoryLedger implements Ledger {
       .filter(({ dueMs = Infinity }) => dueMs <= nowMs)
       .toSorted((a, b) => (a.dueMs ?? 0) - (b.dueMs ?? 0))
       .slice(0, limit);
-    const claimed = new Map<string, Line>(due.map((line) => [getDeliveryKey(line), line]));
+    const claimed = new Map<string, LedgerRow>(due.map((line) => [getDeliveryKey(line), line]));
     for (const one of due)
       for (const [key, line] of this.#besides(one))
         if (line.state === 'waiting') claimed.set(key, line);
@@ -72,13 +72,13 @@ export class MemoryLedger implements Ledger {
   }
 
   addTest(device: string, number: number): Promise<Delivery | undefined> {
-    const person = [...this.#people.values()].find(({ targets }) => targets[0]?.device === device);
+    const person = [...this.#users.values()].find(({ targets }) => targets[0]?.device === device);
     if (person === undefined) return Promise.resolve(undefined);
     const timeMs = this.#clock.nowMs();
     const { user } = person;
     const test = { device, conversation: device, sequence: number, kind: 'test', user } as const;
-    const said = { atMs: timeMs, what: '' };
-    const write = { ...test, timeMs, state: 'waiting', dueMs: timeMs, said } as const;
+    const outcome = { atMs: timeMs, what: '' };
+    const write = { ...test, timeMs, state: 'waiting', dueMs: timeMs, said: outcome } as const;
     return this.add([write]).then((own) => (own.size === 0 ? undefined : write));
   }
 
@@ -95,7 +95,7 @@ export class MemoryLedger implements Ledger {
   readonly prune = (): Promise<void> => Promise.resolve();
 
   /** Returns the other entries for the same device and conversation. */
-  #besides({ device, conversation }: Delivery): readonly (readonly [string, Line])[] {
+  #besides({ device, conversation }: Delivery): readonly (readonly [string, LedgerRow])[] {
     return [...this.lines].filter(
       ([, line]) => line.device === device && line.conversation === conversation,
     );

@@ -3,7 +3,7 @@ import type { TopicEvent } from '../../events/contract.ts';
 import { FieldCipher } from '../../database/field-cipher.ts';
 import type { DueDelivery, KeyedWebhook, DeliveryOutcome, WebhookLedger } from '../contract.ts';
 
-type Waiting = DueDelivery & { readonly dueMs: number };
+type PendingDelivery = DueDelivery & { readonly dueMs: number };
 
 export function createWebhook(id: string): KeyedWebhook {
   return {
@@ -15,7 +15,7 @@ export function createWebhook(id: string): KeyedWebhook {
 
 export class MemoryLedger implements WebhookLedger {
   all: readonly KeyedWebhook[] = [];
-  readonly waiting: Map<string, Waiting> = new Map<string, Waiting>();
+  readonly waiting: Map<string, PendingDelivery> = new Map<string, PendingDelivery>();
   readonly over: Map<string, DeliveryOutcome> = new Map<string, DeliveryOutcome>();
   failingSinceMs: number | undefined;
   pauseReason = '';
@@ -69,7 +69,7 @@ export class MemoryLedger implements WebhookLedger {
     this.pauseReason = reason;
   };
 
-  #of(webhookId: string): readonly Waiting[] {
+  #of(webhookId: string): readonly PendingDelivery[] {
     return [...this.waiting].flatMap(([key, one]) =>
       key.startsWith(`${webhookId} `) ? [one] : [],
     );

@@ -11,7 +11,7 @@ import {
 } from '../contract.ts';
 
 /** A backend that does not contain any logs yet. */
-export interface EnginePlace {
+export interface EngineFixture {
   /** Connects as another node. */
   connect(): Promise<LogEngine>;
   waitUntil(holds: () => boolean, what: string): Promise<void>;
@@ -26,14 +26,14 @@ const ATTEMPTS_MAX = 30;
 export class FeedRecorder {
   readonly records: StoredRecord[] = [];
   readonly trimmed: number[] = [];
-  readonly troubles: unknown[] = [];
+  readonly errors: unknown[] = [];
   readonly feed: Feed;
 
   constructor(engine: LogEngine, shards: readonly number[] = []) {
     this.feed = engine.createFeed({
       onRecords: (records) => this.records.push(...records),
       trimmed: (shard) => this.trimmed.push(shard),
-      onError: (cause) => this.troubles.push(cause),
+      onError: (cause) => this.errors.push(cause),
     });
     for (const shard of shards) this.feed.follow(shard, 0);
   }
@@ -70,12 +70,12 @@ export async function withRetry<T>(call: () => Promise<T>): Promise<T> {
   }
 }
 
-export function testLogEngineContract(newPlace: () => EnginePlace): void {
-  let place: EnginePlace;
+export function testLogEngineContract(newPlace: () => EngineFixture): void {
+  let fixture: EngineFixture;
   let engine: LogEngine;
   const engines: LogEngine[] = [];
   const connected = async (): Promise<LogEngine> => {
-    const one = await place.connect();
+    const one = await fixture.connect();
     engines.push(one);
     return one;
   };
@@ -91,10 +91,10 @@ export function testLogEngineContract(newPlace: () => EnginePlace): void {
     shard: number,
     position: number | undefined,
   ): Promise<void> =>
-    place.waitUntil(() => reader.has(shard, position), `position ${position} of shard ${shard}`);
+    fixture.waitUntil(() => reader.has(shard, position), `position ${position} of shard ${shard}`);
 
   beforeEach(async () => {
-    place = newPlace();
+    fixture = newPlace();
     // Nodes that start concurrently also create the logs concurrently.
     [engine] = await Promise.all([opened(), opened(), opened()]);
   });
@@ -221,7 +221,7 @@ export function testLogEngineContract(newPlace: () => EnginePlace): void {
     behind.feed.follow(1, first);
     level.feed.follow(1, second);
     await shows(level, 1, third);
-    await place.waitUntil(() => behind.trimmed.length > 0, 'word of the trimming');
+    await fixture.waitUntil(() => behind.trimmed.length > 0, 'word of the trimming');
     await engine.trim(1, third);
     const fourth = await append(1, 'd');
     assert.ok(fourth > third);
@@ -235,7 +235,7 @@ export function testLogEngineContract(newPlace: () => EnginePlace): void {
     const leaving = new FeedRecorder(engine, [0]);
     const before = await append(0, 'before');
     await shows(reader, 0, before);
-    await place.withOutage(async () => {
+    await fixture.withOutage(async () => {
       const calls = [
         engine.append([createRecord(0, 'lost')]),
         engine.getBounds(),
@@ -244,14 +244,14 @@ export function testLogEngineContract(newPlace: () => EnginePlace): void {
       await Promise.all(
         calls.map((call) => assert.rejects(call, matchesError('BACKEND_UNAVAILABLE'))),
       );
-      await place.waitUntil(() => reader.troubles.at(-1) !== undefined, 'word of the trouble');
-      await place.waitUntil(() => leaving.troubles.length > 0, 'word to the other feed');
+      await fixture.waitUntil(() => reader.errors.at(-1) !== undefined, 'word of the trouble');
+      await fixture.waitUntil(() => leaving.errors.length > 0, 'word to the other feed');
       leaving.feed.unfollow(0);
     });
     const after = await append(0, 'after');
     await shows(reader, 0, after);
-    assert.equal(reader.troubles.at(-1), undefined);
-    await place.waitUntil(() => leaving.troubles.at(-1) === undefined, 'the end of all trouble');
+    assert.equal(reader.errors.at(-1), undefined);
+    await fixture.waitUntil(() => leaving.errors.at(-1) === undefined, 'the end of all trouble');
     const fresh = new FeedRecorder(engine, [0]);
     await shows(fresh, 0, after);
     assert.ok(fresh.formatRecords(0).includes(`${before} before`));
@@ -259,14 +259,14 @@ export function testLogEngineContract(newPlace: () => EnginePlace): void {
 
   it('aborts in-flight calls on close and rejects later calls', async () => {
     const reader = new FeedRecorder(engine, [0]);
-    const underWay = Promise.allSettled([
+    const inFlight = Promise.allSettled([
       engine.append([createRecord(0, 'a')]),
       engine.getBounds(),
     ]);
     await engine.close();
-    await underWay;
+    await inFlight;
     await assert.rejects(engine.append([createRecord(0, 'b')]), matchesError('DRAINING'));
     await assert.rejects(engine.getBounds(), matchesError('DRAINING'));
-    assert.deepEqual([reader.records, reader.troubles], [[], []]);
+    assert.deepEqual([reader.records, reader.errors], [[], []]);
   });
 }

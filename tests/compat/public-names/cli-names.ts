@@ -57,7 +57,7 @@ export function listJsonKeys(
 ): string[] {
   const source = action && program.getSourceFile(action.file);
   if (source === undefined) return [];
-  const handler = callsIn(source).find(
+  const handler = collectCalls(source).find(
     ({ expression }) =>
       isPropertyAccessExpression(expression) &&
       expression.name.text === 'action' &&
@@ -65,8 +65,8 @@ export function listJsonKeys(
   )?.arguments[0];
   if (handler === undefined) return [];
   const paths = new PropertyPaths(checker);
-  return reachableCalls(handler, source)
-    .flatMap((call) => printedValue(call, checker) ?? [])
+  return findReachableCalls(handler, source)
+    .flatMap((call) => findPrintedValue(call, checker) ?? [])
     .flatMap((value) => paths.list(checker.getTypeAtLocation(value)))
     .map((path) => `${name} ${path}`);
 }
@@ -75,7 +75,7 @@ export function listJsonKeys(
  * Recognizes the output functions by their signatures, so that they can be renamed:
  * `(value: unknown) => string` and `(options: { json }, value: unknown, …)`.
  */
-function printedValue(call: CallExpression, checker: Checker): Node | undefined {
+function findPrintedValue(call: CallExpression, checker: Checker): Node | undefined {
   const signature = isIdentifier(call.expression) && checker.getResolvedSignature(call);
   if (!signature) return undefined;
   const [first, second] = [0, 1].map((i) => checker.getParameterType(signature, i));
@@ -89,18 +89,18 @@ function printedValue(call: CallExpression, checker: Checker): Node | undefined 
 }
 
 /** Returns the calls in `start` and in any functions in the same file that it calls. */
-function reachableCalls(start: Node, source: SourceFile): CallExpression[] {
+function findReachableCalls(start: Node, source: SourceFile): CallExpression[] {
   const functions = source.statements.filter(isFunctionDeclaration);
   const visited = new Set([start]);
   for (const node of visited)
-    for (const { expression } of callsIn(node))
+    for (const { expression } of collectCalls(node))
       for (const one of functions)
         if (isIdentifier(expression) && one.name?.text === expression.text) visited.add(one);
-  return [...visited].flatMap((node) => callsIn(node));
+  return [...visited].flatMap((node) => collectCalls(node));
 }
 
-function callsIn(node: Node, calls: CallExpression[] = []): CallExpression[] {
+function collectCalls(node: Node, calls: CallExpression[] = []): CallExpression[] {
   if (isCallExpression(node)) calls.push(node);
-  node.forEachChild((child) => void callsIn(child, calls));
+  node.forEachChild((child) => void collectCalls(child, calls));
   return calls;
 }

@@ -34,7 +34,7 @@ export function listSdkTypes(
   project: Project,
 ): { types: string[]; members: string[] } {
   const exported = [...entries].flatMap(([specifier, file]) =>
-    exportedTypes(file, project).map((one) => ({ ...one, specifier })),
+    getExportedTypes(file, project).map((one) => ({ ...one, specifier })),
   );
   const types = new Set(exported.map(({ type }) => type));
   const paths = new PropertyPaths(project.checker, (type) => types.has(type));
@@ -44,7 +44,7 @@ export function listSdkTypes(
   };
 }
 
-function exportedTypes(
+function getExportedTypes(
   file: string,
   { checker, program }: Project,
 ): { name: string; type: Type }[] {

@@ -20,9 +20,9 @@ export function listRoutes(sources: readonly string[]): string[] {
   const services = sources.filter((text) => text.includes('methods(path: string)'));
   return [
     ...tabled,
-    ...matches(services, /'(\/[a-z][\w/.:-]*)'/g),
-    ...matches(services, /\/\^((?:\\\/[\w-]+)+)/g).map((path) => path.replaceAll('\\', '')),
-    ...matches(sources, /const [A-Z_]+ = '(\/v1\/[\w/.:-]+)'/g),
+    ...findMatches(services, /'(\/[a-z][\w/.:-]*)'/g),
+    ...findMatches(services, /\/\^((?:\\\/[\w-]+)+)/g).map((path) => path.replaceAll('\\', '')),
+    ...findMatches(sources, /const [A-Z_]+ = '(\/v1\/[\w/.:-]+)'/g),
   ];
 }
 
@@ -46,25 +46,25 @@ export function listSettings(): string[] {
 
 /** `parley cluster` parses its own flags with regular expressions, and passes all other flags on to its nodes. */
 export function listClusterFlags(sources: readonly string[]): string[] {
-  return matches(sources, /_FLAG = \/\^(--[\w-]+)/g);
+  return findMatches(sources, /_FLAG = \/\^(--[\w-]+)/g);
 }
 
 /** There is no metrics registry, and many metrics appear only with certain settings, so the names are read from the source. */
 export function listMetrics(sources: readonly string[]): string[] {
   const prefixed = sources.flatMap((text) =>
-    matches([text], /name: `(parley_\w+)\$\{/g).flatMap((prefix) =>
-      matches([text], /(?:counter|gauge)\(\s*'(\w+)'/g).map((name) => `${prefix}${name}`),
+    findMatches([text], /name: `(parley_\w+)\$\{/g).flatMap((prefix) =>
+      findMatches([text], /(?:counter|gauge)\(\s*'(\w+)'/g).map((name) => `${prefix}${name}`),
     ),
   );
   return [
     ...prefixed,
-    ...matches(sources, /(?:counter|gauge|samples)\(\s*'(parley_\w+)'/g),
-    ...matches(sources, /const \w+ = '(parley_\w+_(?:total|seconds))'/g),
+    ...findMatches(sources, /(?:counter|gauge|samples)\(\s*'(parley_\w+)'/g),
+    ...findMatches(sources, /const \w+ = '(parley_\w+_(?:total|seconds))'/g),
     // prom-client's default metrics differ between platforms.
-    ...matches(sources, /prefix: '(parley_\w+)'/g).map((prefix) => `${prefix}*`),
+    ...findMatches(sources, /prefix: '(parley_\w+)'/g).map((prefix) => `${prefix}*`),
   ];
 }
 
-function matches(texts: readonly string[], pattern: RegExp): string[] {
+function findMatches(texts: readonly string[], pattern: RegExp): string[] {
   return texts.flatMap((text) => [...text.matchAll(pattern)].map(([, name = '']) => name));
 }

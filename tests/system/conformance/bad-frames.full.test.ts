@@ -137,19 +137,19 @@ for (const format of SOCKETS) {
       await e.socket.request({ receipt: { delivered: [mark], read: [mark] } });
       await a.socket.request({ typing: { conversationId, state: 'typing' } });
       await a.sendText(conversationId, 'for members');
-      const heard = await b.socket.waitFor(({ typing }) => typing !== undefined);
-      assert.equal(heard.typing?.userId, anna.userId);
+      const typingFrame = await b.socket.waitFor(({ typing }) => typing !== undefined);
+      assert.equal(typingFrame.typing?.userId, anna.userId);
       await b.socket.waitForRow(conversationId, 2);
       await Promise.all([a, b, e].map(({ socket }) => socket.request({ ping: {} })));
       const typists = [a, b].flatMap(({ socket }) =>
         socket.frames.flatMap(({ typing }) => typing?.userId ?? []),
       );
       assert.ok(!typists.includes(eve.userId));
-      const told = e.socket.frames.filter(
+      const received = e.socket.frames.filter(
         ({ typing, rows, heads, receipts, conversations }) =>
           (typing ?? rows ?? heads ?? receipts ?? conversations) !== undefined,
       );
-      assert.deepEqual(told, []);
+      assert.deepEqual(received, []);
     });
   });
 }
@@ -322,13 +322,14 @@ describe('a server that receives garbage', function () {
     const before = (await calm.callOk('Conversations.Get', { conversationId })).head;
 
     const frames = new RandomFrames(conversationId, encodeId('usr', newRawId(1)));
-    let told = 0;
+    let received = 0;
     const fuzz = async (
       account: (typeof others)[number],
       format: 'json' | 'proto',
       until: number,
     ) => {
-      while (told < until) told += await frames.sendFrames(url, account.accessToken, format);
+      while (received < until)
+        received += await frames.sendFrames(url, account.accessToken, format);
     };
     const all = (until: number): Promise<unknown> =>
       Promise.all(others.slice(0, 4).map((one, i) => fuzz(one, SOCKETS[i % 2] ?? 'json', until)));
@@ -336,7 +337,7 @@ describe('a server that receives garbage', function () {
     const warm = readResidentMiB(pid);
     await all(FRAMES);
     const grown = readResidentMiB(pid) - warm;
-    assert.ok(told >= FRAMES);
+    assert.ok(received >= FRAMES);
     for (const reason of ['UNKNOWN_FIELD', 'BAD_FIELD', 'BAD_ID', 'BAD_TEXT', 'MALFORMED'])
       assert.ok(frames.reasons.has(reason), `${reason} was not among the answers`);
     assert.ok(!frames.reasons.has('INVARIANT'), 'nothing they say is a fault of the server');

@@ -24,7 +24,7 @@ import {
 import { useSharedServer } from './shared-server.ts';
 
 /** Anna and Ben share a direct conversation and a group. Eve is in neither. */
-interface Scene {
+interface Fixture {
   readonly anna: string;
   readonly ben: string;
   readonly eve: string;
@@ -35,42 +35,47 @@ interface Scene {
   readonly epoch: number;
 }
 
-interface Bad {
+interface BadRequestCase {
   readonly about: string;
   readonly method: MethodName;
   readonly reason: string;
   /** The field that the error should report. */
   readonly field?: string;
-  readonly request: (scene: Scene) => Record<string, unknown>;
+  readonly request: (fixture: Fixture) => Record<string, unknown>;
 }
 
 const UNKNOWN_USER = encodeId('usr', newRawId(1));
 const NOWHERE = encodeId('cnv', groupConversationRaw(newRawId(1), newRawId(2)));
 const UUID = '0190a000-0000-7000-8000-00000000000a';
 
-const send =
+const withMessage =
   (message: object, more: object = {}) =>
-  (scene: Scene): Record<string, unknown> => ({
-    to: scene.direct,
+  (fixture: Fixture): Record<string, unknown> => ({
+    to: fixture.direct,
     clientMessageId: randomUUID(),
     body: { message },
     ...more,
   });
-const body =
+const withBody =
   (content: object) =>
-  (scene: Scene): Record<string, unknown> => ({
-    to: scene.direct,
+  (fixture: Fixture): Record<string, unknown> => ({
+    to: fixture.direct,
     clientMessageId: randomUUID(),
     body: content,
   });
 const textMessage = (text: string): object => ({ text: { body: text } });
-const marked = (entity: object, text = 'hello 👋'): object => ({
+const textWithEntity = (entity: object, text = 'hello 👋'): object => ({
   text: { body: text, entities: [entity] },
 });
-const ofGroup =
+const groupRequest =
   (fields: object) =>
-  (scene: Scene): Record<string, unknown> => ({ conversationId: scene.group, ...fields });
-const sends = (about: string, reason: string, request: Bad['request'], field?: string): Bad => ({
+  (fixture: Fixture): Record<string, unknown> => ({ conversationId: fixture.group, ...fields });
+const sendCase = (
+  about: string,
+  reason: string,
+  request: BadRequestCase['request'],
+  field?: string,
+): BadRequestCase => ({
   about,
   method: 'Messages.Send',
   reason,
@@ -78,88 +83,88 @@ const sends = (about: string, reason: string, request: Bad['request'], field?: s
   ...(field === undefined ? {} : { field }),
 });
 
-const SENDS: readonly Bad[] = [
-  sends('no body', 'BAD_FIELD', ({ direct }) => ({ to: direct, clientMessageId: UUID }), 'body'),
-  sends('an empty body', 'BAD_FIELD', body({}), 'body'),
-  sends('two kinds of content', 'BAD_FIELD', body({ message: textMessage('x'), delete: { target: { sequence: 1 } } })),
-  sends('a message without anything', 'BAD_TEXT', body({ message: {} })),
-  sends('an empty text', 'BAD_TEXT', send(textMessage(''))),
-  sends('8,001 code points', 'BAD_TEXT', send(textMessage('x'.repeat(8001)))),
-  sends('65 KiB', 'PAYLOAD_TOO_LARGE', send(textMessage('x'.repeat(65 * 1024)))),
-  sends('65 KiB of bad text', 'PAYLOAD_TOO_LARGE', send(textMessage(`${'x'.repeat(65 * 1024)}\u0000`))),
-  sends('a lone high surrogate', 'BAD_TEXT', send(textMessage('a\ud800'))),
-  sends('a lone low surrogate', 'BAD_TEXT', send(textMessage('\udc00b'))),
-  sends('surrogates in the wrong order', 'BAD_TEXT', send(textMessage('\udc00\ud800'))),
-  sends('U+0000', 'BAD_TEXT', send(textMessage('a\u0000b'))),
-  sends('a control character', 'BAD_TEXT', send(textMessage('a\u001bb'))),
-  sends('only what nobody can see', 'BAD_TEXT', send(textMessage('\u200b \u3164'))),
-  sends('a life of less than nothing', 'BAD_FIELD', send({ ...textMessage('x'), expireAfterMs: -1000 })),
-  sends('an unknown field in the text', 'UNKNOWN_FIELD', send({ text: { body: 'x', colour: 1 } }), 'body.message.text.colour'),
-  sends('an unknown field at the top', 'UNKNOWN_FIELD', send(textMessage('x'), { urgent: true }), 'urgent'),
-  sends('an unknown kind of content', 'UNKNOWN_FIELD', body({ poll: {} }), 'body.poll'),
-  sends('an unknown entity', 'UNKNOWN_FIELD', send(marked({ type: 'blink', offset: 0, length: 1 })), 'body.message.text.entities[0].type'),
-  sends('an entity without a type', 'UNKNOWN_FIELD', send(marked({ offset: 0, length: 1 }))),
-  sends('an entity beyond the text', 'BAD_FIELD', send(marked({ type: 'bold', offset: 5, length: 4 })), 'body.message.text.entities[0]'),
-  sends('an entity before the text', 'BAD_FIELD', send(marked({ type: 'bold', offset: -1, length: 2 }))),
-  sends('an entity of no length', 'BAD_FIELD', send(marked({ type: 'bold', offset: 0, length: 0 }))),
-  sends('an entity that ends inside a pair', 'BAD_FIELD', send(marked({ type: 'bold', offset: 0, length: 7 }))),
-  sends('an entity that begins inside a pair', 'BAD_FIELD', send(marked({ type: 'bold', offset: 7, length: 1 }))),
-  sends('a mention of no id', 'BAD_ID', send(marked({ type: 'mention', offset: 0, length: 1, userId: 'ben' }))),
-  sends('a link without a URL', 'BAD_TEXT', send(marked({ type: 'link', offset: 0, length: 1 }))),
-  sends('a link that runs a script', 'BAD_FIELD', send(marked({ type: 'link', offset: 0, length: 1, url: 'javascript:x' }))),
-  sends('bold with a URL', 'BAD_FIELD', send(marked({ type: 'bold', offset: 0, length: 1, url: 'https://x' }))),
-  sends('a schema that is no reverse domain', 'BAD_FIELD', send({ custom: { schema: 'poll', data: 'AA==' } })),
-  sends('custom data above 16 KiB', 'PAYLOAD_TOO_LARGE', send({ custom: { schema: 'org.example.poll/1', data: Buffer.alloc(16 * 1024 + 1).toString('base64') } })),
-  sends('bytes that are no base64', 'BAD_FIELD', send({ custom: { schema: 'org.example.poll/1', data: '%%%' } })),
-  sends('a fallback above 500', 'BAD_TEXT', send({ ...textMessage('x'), fallback: 'x'.repeat(501) })),
-  sends('a negative reply', 'BAD_FIELD', send({ ...textMessage('x'), replyTo: -1 })),
-  sends('a reply to a message that is not there', 'MESSAGE_UNKNOWN', send({ ...textMessage('x'), replyTo: 99 })),
-  sends('a forward of no message id', 'BAD_ID', send({ ...textMessage('x'), forwardOf: 'msg_1' })),
-  sends('a forward of a message that is not there', 'MESSAGE_UNKNOWN', send({ ...textMessage('x'), forwardOf: encodeId('msg', newRawId(1)) })),
-  sends('a pin of a message that is not there', 'MESSAGE_UNKNOWN', body({ pin: { target: { sequence: 99 }, op: 'add' } })),
-  sends('a pin neither put nor taken', 'UNKNOWN_FIELD', body({ pin: { target: { sequence: 1 }, op: 'stick' } })),
-  sends('an attachment that is no media', 'BAD_ID', send({ attachments: [{ mediaId: 'med_x' }] })),
-  sends('an attachment that nobody uploaded', 'MEDIA_UNKNOWN', send({ attachments: [{ mediaId: encodeId('med', newRawId(1)) }] })),
-  sends('eleven attachments', 'BAD_FIELD', send({ attachments: Array.from({ length: 11 }, () => ({ mediaId: encodeId('med', new Uint8Array(16)) })) })),
-  sends('a row that only the server makes', 'BAD_FIELD', body({ created: { name: 'x' } }), 'body.created'),
-  sends('a trim', 'BAD_FIELD', body({ trim: { from: 1, through: 2 } }), 'body.trim'),
-  sends('sealed content in an open conversation', 'ENCRYPTION_MISMATCH', body({ sealed: { scheme: 'mls', version: 1, kind: 'app', ciphertext: 'AA==' } })),
-  sends('a delete without a target', 'BAD_FIELD', body({ delete: {} })),
-  sends('a delete with two targets', 'BAD_FIELD', body({ delete: { target: { sequence: 1, clientSeq: 1 } } })),
-  sends('a delete of a message that is not there', 'MESSAGE_UNKNOWN', body({ delete: { target: { sequence: 99 } } })),
-  sends('an edit without a message', 'BAD_FIELD', body({ edit: { target: { sequence: 1 } } })),
-  sends('an edit to nothing', 'BAD_TEXT', body({ edit: { target: { sequence: 1 }, message: textMessage('') } })),
-  sends('a reaction neither put nor taken', 'UNKNOWN_FIELD', body({ reaction: { target: { sequence: 1 }, emoji: '👍', op: 'toggle' } })),
-  sends('a reaction to a message that is not there', 'MESSAGE_UNKNOWN', body({ reaction: { target: { sequence: 99 }, emoji: '👍', op: 'add' } })),
-  sends('a reaction of nothing', 'BAD_TEXT', body({ reaction: { target: { sequence: 1 }, emoji: '', op: 'add' } })),
-  sends('a reaction of two words', 'BAD_TEXT', body({ reaction: { target: { sequence: 1 }, emoji: 'well said', op: 'add' } })),
-  sends('a reaction above 32', 'BAD_TEXT', body({ reaction: { target: { sequence: 1 }, emoji: '👍'.repeat(33), op: 'add' } })),
-  sends('a body that is text', 'BAD_FIELD', ({ direct }) => ({ to: direct, body: 'hello' })),
-  sends('a list where text belongs', 'BAD_FIELD', send({ text: { body: ['x'] } })),
-  sends('a number where text belongs', 'BAD_FIELD', send({ text: { body: 7 } })),
-  sends('an address that is nothing', 'BAD_ID', send(textMessage('x'), { to: 'ben' }), 'to'),
-  sends('an id of another kind', 'BAD_ID', (scene) => send(textMessage('x'), { to: scene.ben })(scene), 'to'),
-  sends('an id in upper case', 'BAD_ID', (scene) => send(textMessage('x'), { to: scene.direct.toUpperCase() })(scene)),
-  sends('an id that is too short', 'BAD_ID', (scene) => send(textMessage('x'), { to: scene.direct.slice(0, -1) })(scene)),
-  sends('the id of nobody', 'BAD_ID', send(textMessage('x'), { to: `cnv_${'0'.repeat(26)}` })),
-  sends('a conversation id of another version', 'BAD_ID', (scene) => send(textMessage('x'), { to: encodeId('cnv', decodeId('usr', scene.ben) ?? newRawId(1)) })(scene)),
-  sends('a user id of another version', 'BAD_ID', (scene) => send(textMessage('x'), { to: `direct:${encodeId('usr', decodeId('cnv', scene.group) ?? newRawId(1))}` })(scene)),
-  sends('the nil UUID as a name', 'BAD_ID', send(textMessage('x'), { clientMessageId: '00000000-0000-0000-0000-000000000000' })),
-  sends('a direct with no user', 'BAD_ID', send(textMessage('x'), { to: 'direct:' })),
-  sends('a direct with an unknown user', 'USER_UNKNOWN', send(textMessage('x'), { to: `direct:${UNKNOWN_USER}` })),
-  sends('a name that is no UUID', 'BAD_ID', send(textMessage('x'), { clientMessageId: 'one' }), 'clientMessageId'),
-  sends('an outbox that is no UUID', 'BAD_ID', send(textMessage('x'), { outboxId: 'one', clientSeq: 1 }), 'outboxId'),
-  sends('a number without an outbox', 'BAD_FIELD', send(textMessage('x'), { clientSeq: 1 }), 'clientSeq'),
-  sends('an outbox without a number', 'BAD_FIELD', send(textMessage('x'), { outboxId: UUID }), 'clientSeq'),
-  sends('an outbox without a name', 'BAD_ID', send(textMessage('x'), { outboxId: UUID, clientSeq: 1, clientMessageId: '' })),
-  sends('a negative number', 'BAD_FIELD', send(textMessage('x'), { outboxId: UUID, clientSeq: -1 })),
-  sends('a number that is not whole', 'BAD_FIELD', send(textMessage('x'), { outboxId: UUID, clientSeq: 1.5 })),
-  sends('a number above 2^53 - 1', 'BAD_FIELD', send(textMessage('x'), { outboxId: UUID, clientSeq: '9007199254740992' })),
-  sends('after not below the number', 'BAD_FIELD', send(textMessage('x'), { outboxId: UUID, clientSeq: 3, after: 3 }), 'after'),
-  sends('another’s conversation', 'CONVERSATION_UNKNOWN', send(textMessage('x'), { to: NOWHERE })),
+const SENDS: readonly BadRequestCase[] = [
+  sendCase('no body', 'BAD_FIELD', ({ direct }) => ({ to: direct, clientMessageId: UUID }), 'body'),
+  sendCase('an empty body', 'BAD_FIELD', withBody({}), 'body'),
+  sendCase('two kinds of content', 'BAD_FIELD', withBody({ message: textMessage('x'), delete: { target: { sequence: 1 } } })),
+  sendCase('a message without anything', 'BAD_TEXT', withBody({ message: {} })),
+  sendCase('an empty text', 'BAD_TEXT', withMessage(textMessage(''))),
+  sendCase('8,001 code points', 'BAD_TEXT', withMessage(textMessage('x'.repeat(8001)))),
+  sendCase('65 KiB', 'PAYLOAD_TOO_LARGE', withMessage(textMessage('x'.repeat(65 * 1024)))),
+  sendCase('65 KiB of bad text', 'PAYLOAD_TOO_LARGE', withMessage(textMessage(`${'x'.repeat(65 * 1024)}\u0000`))),
+  sendCase('a lone high surrogate', 'BAD_TEXT', withMessage(textMessage('a\ud800'))),
+  sendCase('a lone low surrogate', 'BAD_TEXT', withMessage(textMessage('\udc00b'))),
+  sendCase('surrogates in the wrong order', 'BAD_TEXT', withMessage(textMessage('\udc00\ud800'))),
+  sendCase('U+0000', 'BAD_TEXT', withMessage(textMessage('a\u0000b'))),
+  sendCase('a control character', 'BAD_TEXT', withMessage(textMessage('a\u001bb'))),
+  sendCase('only what nobody can see', 'BAD_TEXT', withMessage(textMessage('\u200b \u3164'))),
+  sendCase('a life of less than nothing', 'BAD_FIELD', withMessage({ ...textMessage('x'), expireAfterMs: -1000 })),
+  sendCase('an unknown field in the text', 'UNKNOWN_FIELD', withMessage({ text: { body: 'x', colour: 1 } }), 'body.message.text.colour'),
+  sendCase('an unknown field at the top', 'UNKNOWN_FIELD', withMessage(textMessage('x'), { urgent: true }), 'urgent'),
+  sendCase('an unknown kind of content', 'UNKNOWN_FIELD', withBody({ poll: {} }), 'body.poll'),
+  sendCase('an unknown entity', 'UNKNOWN_FIELD', withMessage(textWithEntity({ type: 'blink', offset: 0, length: 1 })), 'body.message.text.entities[0].type'),
+  sendCase('an entity without a type', 'UNKNOWN_FIELD', withMessage(textWithEntity({ offset: 0, length: 1 }))),
+  sendCase('an entity beyond the text', 'BAD_FIELD', withMessage(textWithEntity({ type: 'bold', offset: 5, length: 4 })), 'body.message.text.entities[0]'),
+  sendCase('an entity before the text', 'BAD_FIELD', withMessage(textWithEntity({ type: 'bold', offset: -1, length: 2 }))),
+  sendCase('an entity of no length', 'BAD_FIELD', withMessage(textWithEntity({ type: 'bold', offset: 0, length: 0 }))),
+  sendCase('an entity that ends inside a pair', 'BAD_FIELD', withMessage(textWithEntity({ type: 'bold', offset: 0, length: 7 }))),
+  sendCase('an entity that begins inside a pair', 'BAD_FIELD', withMessage(textWithEntity({ type: 'bold', offset: 7, length: 1 }))),
+  sendCase('a mention of no id', 'BAD_ID', withMessage(textWithEntity({ type: 'mention', offset: 0, length: 1, userId: 'ben' }))),
+  sendCase('a link without a URL', 'BAD_TEXT', withMessage(textWithEntity({ type: 'link', offset: 0, length: 1 }))),
+  sendCase('a link that runs a script', 'BAD_FIELD', withMessage(textWithEntity({ type: 'link', offset: 0, length: 1, url: 'javascript:x' }))),
+  sendCase('bold with a URL', 'BAD_FIELD', withMessage(textWithEntity({ type: 'bold', offset: 0, length: 1, url: 'https://x' }))),
+  sendCase('a schema that is no reverse domain', 'BAD_FIELD', withMessage({ custom: { schema: 'poll', data: 'AA==' } })),
+  sendCase('custom data above 16 KiB', 'PAYLOAD_TOO_LARGE', withMessage({ custom: { schema: 'org.example.poll/1', data: Buffer.alloc(16 * 1024 + 1).toString('base64') } })),
+  sendCase('bytes that are no base64', 'BAD_FIELD', withMessage({ custom: { schema: 'org.example.poll/1', data: '%%%' } })),
+  sendCase('a fallback above 500', 'BAD_TEXT', withMessage({ ...textMessage('x'), fallback: 'x'.repeat(501) })),
+  sendCase('a negative reply', 'BAD_FIELD', withMessage({ ...textMessage('x'), replyTo: -1 })),
+  sendCase('a reply to a message that is not there', 'MESSAGE_UNKNOWN', withMessage({ ...textMessage('x'), replyTo: 99 })),
+  sendCase('a forward of no message id', 'BAD_ID', withMessage({ ...textMessage('x'), forwardOf: 'msg_1' })),
+  sendCase('a forward of a message that is not there', 'MESSAGE_UNKNOWN', withMessage({ ...textMessage('x'), forwardOf: encodeId('msg', newRawId(1)) })),
+  sendCase('a pin of a message that is not there', 'MESSAGE_UNKNOWN', withBody({ pin: { target: { sequence: 99 }, op: 'add' } })),
+  sendCase('a pin neither put nor taken', 'UNKNOWN_FIELD', withBody({ pin: { target: { sequence: 1 }, op: 'stick' } })),
+  sendCase('an attachment that is no media', 'BAD_ID', withMessage({ attachments: [{ mediaId: 'med_x' }] })),
+  sendCase('an attachment that nobody uploaded', 'MEDIA_UNKNOWN', withMessage({ attachments: [{ mediaId: encodeId('med', newRawId(1)) }] })),
+  sendCase('eleven attachments', 'BAD_FIELD', withMessage({ attachments: Array.from({ length: 11 }, () => ({ mediaId: encodeId('med', new Uint8Array(16)) })) })),
+  sendCase('a row that only the server makes', 'BAD_FIELD', withBody({ created: { name: 'x' } }), 'body.created'),
+  sendCase('a trim', 'BAD_FIELD', withBody({ trim: { from: 1, through: 2 } }), 'body.trim'),
+  sendCase('sealed content in an open conversation', 'ENCRYPTION_MISMATCH', withBody({ sealed: { scheme: 'mls', version: 1, kind: 'app', ciphertext: 'AA==' } })),
+  sendCase('a delete without a target', 'BAD_FIELD', withBody({ delete: {} })),
+  sendCase('a delete with two targets', 'BAD_FIELD', withBody({ delete: { target: { sequence: 1, clientSeq: 1 } } })),
+  sendCase('a delete of a message that is not there', 'MESSAGE_UNKNOWN', withBody({ delete: { target: { sequence: 99 } } })),
+  sendCase('an edit without a message', 'BAD_FIELD', withBody({ edit: { target: { sequence: 1 } } })),
+  sendCase('an edit to nothing', 'BAD_TEXT', withBody({ edit: { target: { sequence: 1 }, message: textMessage('') } })),
+  sendCase('a reaction neither put nor taken', 'UNKNOWN_FIELD', withBody({ reaction: { target: { sequence: 1 }, emoji: '👍', op: 'toggle' } })),
+  sendCase('a reaction to a message that is not there', 'MESSAGE_UNKNOWN', withBody({ reaction: { target: { sequence: 99 }, emoji: '👍', op: 'add' } })),
+  sendCase('a reaction of nothing', 'BAD_TEXT', withBody({ reaction: { target: { sequence: 1 }, emoji: '', op: 'add' } })),
+  sendCase('a reaction of two words', 'BAD_TEXT', withBody({ reaction: { target: { sequence: 1 }, emoji: 'well said', op: 'add' } })),
+  sendCase('a reaction above 32', 'BAD_TEXT', withBody({ reaction: { target: { sequence: 1 }, emoji: '👍'.repeat(33), op: 'add' } })),
+  sendCase('a body that is text', 'BAD_FIELD', ({ direct }) => ({ to: direct, body: 'hello' })),
+  sendCase('a list where text belongs', 'BAD_FIELD', withMessage({ text: { body: ['x'] } })),
+  sendCase('a number where text belongs', 'BAD_FIELD', withMessage({ text: { body: 7 } })),
+  sendCase('an address that is nothing', 'BAD_ID', withMessage(textMessage('x'), { to: 'ben' }), 'to'),
+  sendCase('an id of another kind', 'BAD_ID', (fixture) => withMessage(textMessage('x'), { to: fixture.ben })(fixture), 'to'),
+  sendCase('an id in upper case', 'BAD_ID', (fixture) => withMessage(textMessage('x'), { to: fixture.direct.toUpperCase() })(fixture)),
+  sendCase('an id that is too short', 'BAD_ID', (fixture) => withMessage(textMessage('x'), { to: fixture.direct.slice(0, -1) })(fixture)),
+  sendCase('the id of nobody', 'BAD_ID', withMessage(textMessage('x'), { to: `cnv_${'0'.repeat(26)}` })),
+  sendCase('a conversation id of another version', 'BAD_ID', (fixture) => withMessage(textMessage('x'), { to: encodeId('cnv', decodeId('usr', fixture.ben) ?? newRawId(1)) })(fixture)),
+  sendCase('a user id of another version', 'BAD_ID', (fixture) => withMessage(textMessage('x'), { to: `direct:${encodeId('usr', decodeId('cnv', fixture.group) ?? newRawId(1))}` })(fixture)),
+  sendCase('the nil UUID as a name', 'BAD_ID', withMessage(textMessage('x'), { clientMessageId: '00000000-0000-0000-0000-000000000000' })),
+  sendCase('a direct with no user', 'BAD_ID', withMessage(textMessage('x'), { to: 'direct:' })),
+  sendCase('a direct with an unknown user', 'USER_UNKNOWN', withMessage(textMessage('x'), { to: `direct:${UNKNOWN_USER}` })),
+  sendCase('a name that is no UUID', 'BAD_ID', withMessage(textMessage('x'), { clientMessageId: 'one' }), 'clientMessageId'),
+  sendCase('an outbox that is no UUID', 'BAD_ID', withMessage(textMessage('x'), { outboxId: 'one', clientSeq: 1 }), 'outboxId'),
+  sendCase('a number without an outbox', 'BAD_FIELD', withMessage(textMessage('x'), { clientSeq: 1 }), 'clientSeq'),
+  sendCase('an outbox without a number', 'BAD_FIELD', withMessage(textMessage('x'), { outboxId: UUID }), 'clientSeq'),
+  sendCase('an outbox without a name', 'BAD_ID', withMessage(textMessage('x'), { outboxId: UUID, clientSeq: 1, clientMessageId: '' })),
+  sendCase('a negative number', 'BAD_FIELD', withMessage(textMessage('x'), { outboxId: UUID, clientSeq: -1 })),
+  sendCase('a number that is not whole', 'BAD_FIELD', withMessage(textMessage('x'), { outboxId: UUID, clientSeq: 1.5 })),
+  sendCase('a number above 2^53 - 1', 'BAD_FIELD', withMessage(textMessage('x'), { outboxId: UUID, clientSeq: '9007199254740992' })),
+  sendCase('after not below the number', 'BAD_FIELD', withMessage(textMessage('x'), { outboxId: UUID, clientSeq: 3, after: 3 }), 'after'),
+  sendCase('another’s conversation', 'CONVERSATION_UNKNOWN', withMessage(textMessage('x'), { to: NOWHERE })),
 ]; // biome-ignore format: a table
 
-const CALLS: readonly Bad[] = [
+const CALLS: readonly BadRequestCase[] = [
   { about: 'a group without a name', method: 'Conversations.Create', reason: 'BAD_TEXT', request: () => ({ requestId: randomUUID() }) },
   { about: 'a group without a request id', method: 'Conversations.Create', reason: 'BAD_ID', field: 'requestId', request: () => ({ name: 'x' }) },
   { about: 'a group with the nil UUID as request id', method: 'Conversations.Create', reason: 'BAD_ID', field: 'requestId', request: () => ({ requestId: '00000000-0000-0000-0000-000000000000', name: 'x' }) },
@@ -171,58 +176,58 @@ const CALLS: readonly Bad[] = [
   { about: 'a group slower than a day', method: 'Conversations.Create', reason: 'BAD_FIELD', request: () => ({ requestId: randomUUID(), name: 'x', settings: { slowModeMs: 86_400_001 } }) },
   { about: 'an encryption that is none', method: 'Conversations.Create', reason: 'UNKNOWN_FIELD', request: () => ({ requestId: randomUUID(), name: 'x', encryption: 'rot13' }) },
   { about: 'an encrypted group with a plaintext name', method: 'Conversations.Create', reason: 'ENCRYPTION_MISMATCH', request: () => ({ requestId: randomUUID(), name: 'x', encryption: 'mls' }) },
-  { about: 'turning encryption off', method: 'Conversations.Update', reason: 'BAD_FIELD', request: ofGroup({ conversation: { encryption: 'none' }, updateMask: ['encryption'] }) },
-  { about: 'encryption together with another change', method: 'Conversations.Update', reason: 'BAD_FIELD', request: ofGroup({ conversation: { encryption: 'mls', name: 'y' }, updateMask: ['encryption', 'name'] }) },
-  { about: 'a change of nothing', method: 'Conversations.Update', reason: 'BAD_FIELD', request: ofGroup({ conversation: {} }) },
-  { about: 'a change of what cannot change', method: 'Conversations.Update', reason: 'BAD_FIELD', request: ofGroup({ conversation: { name: 'y' }, updateMask: ['creatorUserId'] }) },
-  { about: 'a change to a control character', method: 'Conversations.Update', reason: 'BAD_TEXT', request: ofGroup({ conversation: { name: 'a\u0007' } }) },
-  { about: 'a part of the settings', method: 'Conversations.Update', reason: 'BAD_FIELD', field: 'conversation.settings.history', request: ofGroup({ conversation: { settings: { slowModeMs: 5 } } }) },
-  { about: 'messages that are kept for a second', method: 'Conversations.Update', reason: 'BAD_FIELD', field: 'conversation.keepMs', request: ofGroup({ conversation: { keepMs: 1000 } }) },
-  { about: 'a stale version', method: 'Conversations.Update', reason: 'VERSION_CONFLICT', request: ofGroup({ conversation: { name: 'y' }, ifMatch: '999' }) },
-  { about: 'a close of a stale version', method: 'Conversations.Close', reason: 'VERSION_CONFLICT', request: ofGroup({ ifMatch: '999' }) },
-  { about: 'adding to a stale version', method: 'Conversations.AddMembers', reason: 'VERSION_CONFLICT', request: (scene) => ({ conversationId: scene.group, userIds: [scene.eve], ifMatch: '999' }) },
-  { about: 'a role in a stale version', method: 'Conversations.UpdateMember', reason: 'VERSION_CONFLICT', request: (scene) => ({ conversationId: scene.group, userId: scene.ben, role: 'admin', ifMatch: '999' }) },
-  { about: 'removing from a stale version', method: 'Conversations.RemoveMember', reason: 'VERSION_CONFLICT', request: (scene) => ({ conversationId: scene.group, userId: scene.ben, ifMatch: '999' }) },
-  { about: 'adding nobody', method: 'Conversations.AddMembers', reason: 'BAD_FIELD', request: ofGroup({ userIds: [] }) },
-  { about: 'adding an unknown user', method: 'Conversations.AddMembers', reason: 'USER_UNKNOWN', request: ofGroup({ userIds: [UNKNOWN_USER] }) },
-  { about: 'adding with an unknown role', method: 'Conversations.AddMembers', reason: 'UNKNOWN_FIELD', request: (scene) => ({ conversationId: scene.group, userIds: [scene.eve], role: 'king' }) },
-  { about: 'adding to a direct', method: 'Conversations.AddMembers', reason: 'ROLE_REQUIRED', request: (scene) => ({ conversationId: scene.direct, userIds: [scene.eve] }) },
-  { about: 'a role that is missing', method: 'Conversations.UpdateMember', reason: 'BAD_FIELD', field: 'role', request: (scene) => ({ conversationId: scene.group, userId: scene.ben }) },
-  { about: 'a role for who is no member', method: 'Conversations.UpdateMember', reason: 'USER_UNKNOWN', request: (scene) => ({ conversationId: scene.group, userId: scene.eve, role: 'admin' }) },
-  { about: 'the last owner stepping down', method: 'Conversations.UpdateMember', reason: 'LAST_OWNER', request: (scene) => ({ conversationId: scene.group, userId: scene.anna, role: 'member' }) },
-  { about: 'the last owner leaving', method: 'Conversations.RemoveMember', reason: 'LAST_OWNER', request: (scene) => ({ conversationId: scene.group, userId: scene.anna }) },
-  { about: 'a description of 501', method: 'Conversations.Update', reason: 'BAD_TEXT', field: 'conversation.description', request: ofGroup({ conversation: { description: 'x'.repeat(501) } }) },
-  { about: 'an invitation that is over already', method: 'Conversations.CreateInvite', reason: 'BAD_FIELD', field: 'expireTimeMs', request: ofGroup({ expireTimeMs: 1 }) },
-  { about: 'an invitation for less than nobody', method: 'Conversations.CreateInvite', reason: 'BAD_FIELD', field: 'usesMax', request: ofGroup({ usesMax: -1 }) },
-  { about: 'an invitation of an unknown user', method: 'Conversations.CreateInvite', reason: 'USER_UNKNOWN', request: ofGroup({ targetUserId: UNKNOWN_USER }) },
-  { about: 'an invitation to a direct', method: 'Conversations.CreateInvite', reason: 'ROLE_REQUIRED', request: (scene) => ({ conversationId: scene.direct }) },
+  { about: 'turning encryption off', method: 'Conversations.Update', reason: 'BAD_FIELD', request: groupRequest({ conversation: { encryption: 'none' }, updateMask: ['encryption'] }) },
+  { about: 'encryption together with another change', method: 'Conversations.Update', reason: 'BAD_FIELD', request: groupRequest({ conversation: { encryption: 'mls', name: 'y' }, updateMask: ['encryption', 'name'] }) },
+  { about: 'a change of nothing', method: 'Conversations.Update', reason: 'BAD_FIELD', request: groupRequest({ conversation: {} }) },
+  { about: 'a change of what cannot change', method: 'Conversations.Update', reason: 'BAD_FIELD', request: groupRequest({ conversation: { name: 'y' }, updateMask: ['creatorUserId'] }) },
+  { about: 'a change to a control character', method: 'Conversations.Update', reason: 'BAD_TEXT', request: groupRequest({ conversation: { name: 'a\u0007' } }) },
+  { about: 'a part of the settings', method: 'Conversations.Update', reason: 'BAD_FIELD', field: 'conversation.settings.history', request: groupRequest({ conversation: { settings: { slowModeMs: 5 } } }) },
+  { about: 'messages that are kept for a second', method: 'Conversations.Update', reason: 'BAD_FIELD', field: 'conversation.keepMs', request: groupRequest({ conversation: { keepMs: 1000 } }) },
+  { about: 'a stale version', method: 'Conversations.Update', reason: 'VERSION_CONFLICT', request: groupRequest({ conversation: { name: 'y' }, ifMatch: '999' }) },
+  { about: 'a close of a stale version', method: 'Conversations.Close', reason: 'VERSION_CONFLICT', request: groupRequest({ ifMatch: '999' }) },
+  { about: 'adding to a stale version', method: 'Conversations.AddMembers', reason: 'VERSION_CONFLICT', request: (fixture) => ({ conversationId: fixture.group, userIds: [fixture.eve], ifMatch: '999' }) },
+  { about: 'a role in a stale version', method: 'Conversations.UpdateMember', reason: 'VERSION_CONFLICT', request: (fixture) => ({ conversationId: fixture.group, userId: fixture.ben, role: 'admin', ifMatch: '999' }) },
+  { about: 'removing from a stale version', method: 'Conversations.RemoveMember', reason: 'VERSION_CONFLICT', request: (fixture) => ({ conversationId: fixture.group, userId: fixture.ben, ifMatch: '999' }) },
+  { about: 'adding nobody', method: 'Conversations.AddMembers', reason: 'BAD_FIELD', request: groupRequest({ userIds: [] }) },
+  { about: 'adding an unknown user', method: 'Conversations.AddMembers', reason: 'USER_UNKNOWN', request: groupRequest({ userIds: [UNKNOWN_USER] }) },
+  { about: 'adding with an unknown role', method: 'Conversations.AddMembers', reason: 'UNKNOWN_FIELD', request: (fixture) => ({ conversationId: fixture.group, userIds: [fixture.eve], role: 'king' }) },
+  { about: 'adding to a direct', method: 'Conversations.AddMembers', reason: 'ROLE_REQUIRED', request: (fixture) => ({ conversationId: fixture.direct, userIds: [fixture.eve] }) },
+  { about: 'a role that is missing', method: 'Conversations.UpdateMember', reason: 'BAD_FIELD', field: 'role', request: (fixture) => ({ conversationId: fixture.group, userId: fixture.ben }) },
+  { about: 'a role for who is no member', method: 'Conversations.UpdateMember', reason: 'USER_UNKNOWN', request: (fixture) => ({ conversationId: fixture.group, userId: fixture.eve, role: 'admin' }) },
+  { about: 'the last owner stepping down', method: 'Conversations.UpdateMember', reason: 'LAST_OWNER', request: (fixture) => ({ conversationId: fixture.group, userId: fixture.anna, role: 'member' }) },
+  { about: 'the last owner leaving', method: 'Conversations.RemoveMember', reason: 'LAST_OWNER', request: (fixture) => ({ conversationId: fixture.group, userId: fixture.anna }) },
+  { about: 'a description of 501', method: 'Conversations.Update', reason: 'BAD_TEXT', field: 'conversation.description', request: groupRequest({ conversation: { description: 'x'.repeat(501) } }) },
+  { about: 'an invitation that is over already', method: 'Conversations.CreateInvite', reason: 'BAD_FIELD', field: 'expireTimeMs', request: groupRequest({ expireTimeMs: 1 }) },
+  { about: 'an invitation for less than nobody', method: 'Conversations.CreateInvite', reason: 'BAD_FIELD', field: 'usesMax', request: groupRequest({ usesMax: -1 }) },
+  { about: 'an invitation of an unknown user', method: 'Conversations.CreateInvite', reason: 'USER_UNKNOWN', request: groupRequest({ targetUserId: UNKNOWN_USER }) },
+  { about: 'an invitation to a direct', method: 'Conversations.CreateInvite', reason: 'ROLE_REQUIRED', request: (fixture) => ({ conversationId: fixture.direct }) },
   { about: 'a code that nobody gave', method: 'Conversations.AcceptInvite', reason: 'INVITE_UNKNOWN', request: () => ({ code: 'x' }) },
   { about: 'a look at a code that nobody gave', method: 'Conversations.GetInvite', reason: 'INVITE_UNKNOWN', request: () => ({ code: 'x' }) },
   { about: 'a guest without a name', method: 'Auth.CreateGuest', reason: 'BAD_TEXT', field: 'displayName', request: () => ({ inviteCode: 'x' }) },
-  { about: 'hiding a message that is not there', method: 'Conversations.SetMyState', reason: 'MESSAGE_UNKNOWN', request: ofGroup({ hide: [99] }) },
-  { about: 'hiding what is no message', method: 'Conversations.SetMyState', reason: 'BAD_FIELD', field: 'hide[0]', request: ofGroup({ hide: [0] }) },
-  { about: 'a history cleared through less than nothing', method: 'Conversations.SetMyState', reason: 'BAD_FIELD', field: 'me.clearedThrough', request: ofGroup({ me: { clearedThrough: -1 } }) },
-  { about: 'settings of nothing', method: 'Conversations.SetMyState', reason: 'BAD_FIELD', request: ofGroup({ me: {} }) },
-  { about: 'settings that are not one’s own', method: 'Conversations.SetMyState', reason: 'BAD_FIELD', request: ofGroup({ me: { role: 'owner' }, updateMask: ['role'] }) },
-  { about: 'an unknown kind of notice', method: 'Conversations.SetMyState', reason: 'UNKNOWN_FIELD', request: ofGroup({ me: { notify: 'loudly' } }) },
-  { about: 'muted until before time began', method: 'Conversations.SetMyState', reason: 'BAD_FIELD', request: ofGroup({ me: { muteUntilMs: -1 } }) },
+  { about: 'hiding a message that is not there', method: 'Conversations.SetMyState', reason: 'MESSAGE_UNKNOWN', request: groupRequest({ hide: [99] }) },
+  { about: 'hiding what is no message', method: 'Conversations.SetMyState', reason: 'BAD_FIELD', field: 'hide[0]', request: groupRequest({ hide: [0] }) },
+  { about: 'a history cleared through less than nothing', method: 'Conversations.SetMyState', reason: 'BAD_FIELD', field: 'me.clearedThrough', request: groupRequest({ me: { clearedThrough: -1 } }) },
+  { about: 'settings of nothing', method: 'Conversations.SetMyState', reason: 'BAD_FIELD', request: groupRequest({ me: {} }) },
+  { about: 'settings that are not one’s own', method: 'Conversations.SetMyState', reason: 'BAD_FIELD', request: groupRequest({ me: { role: 'owner' }, updateMask: ['role'] }) },
+  { about: 'an unknown kind of notice', method: 'Conversations.SetMyState', reason: 'UNKNOWN_FIELD', request: groupRequest({ me: { notify: 'loudly' } }) },
+  { about: 'muted until before time began', method: 'Conversations.SetMyState', reason: 'BAD_FIELD', request: groupRequest({ me: { muteUntilMs: -1 } }) },
   { about: 'the conversation of nobody', method: 'Conversations.Get', reason: 'BAD_ID', request: () => ({ conversationId: `cnv_${'0'.repeat(25)}1` }) },
-  { about: 'two ways to page', method: 'Messages.List', reason: 'BAD_FIELD', request: ofGroup({ before: 3, after: 1 }) },
-  { about: 'a page before nothing', method: 'Messages.List', reason: 'BAD_FIELD', request: ofGroup({ before: -3 }) },
-  { about: 'a limit that is no number', method: 'Messages.List', reason: 'BAD_FIELD', request: ofGroup({ limit: 'many' }) },
-  { about: 'rows of another epoch', method: 'Messages.ListRows', reason: 'CURSOR_TRUNCATED', request: ofGroup({ cursor: { epoch: 1, sequence: 1 } }) },
-  { about: 'rows below nothing', method: 'Messages.ListRows', reason: 'CURSOR_TRUNCATED', request: (scene) => ({ conversationId: scene.group, cursor: { epoch: scene.epoch, sequence: -1 } }) },
-  { about: 'receipts of a message that is not there', method: 'Messages.ListReceipts', reason: 'MESSAGE_UNKNOWN', request: ofGroup({ sequence: 99 }) },
-  { about: 'a page token that nobody gave', method: 'Sync.SyncConversation', reason: 'BAD_PAGE_TOKEN', request: (scene) => ({ conversationId: scene.group, cursor: { epoch: scene.epoch, sequence: 1 }, pageToken: 'x' }) },
+  { about: 'two ways to page', method: 'Messages.List', reason: 'BAD_FIELD', request: groupRequest({ before: 3, after: 1 }) },
+  { about: 'a page before nothing', method: 'Messages.List', reason: 'BAD_FIELD', request: groupRequest({ before: -3 }) },
+  { about: 'a limit that is no number', method: 'Messages.List', reason: 'BAD_FIELD', request: groupRequest({ limit: 'many' }) },
+  { about: 'rows of another epoch', method: 'Messages.ListRows', reason: 'CURSOR_TRUNCATED', request: groupRequest({ cursor: { epoch: 1, sequence: 1 } }) },
+  { about: 'rows below nothing', method: 'Messages.ListRows', reason: 'CURSOR_TRUNCATED', request: (fixture) => ({ conversationId: fixture.group, cursor: { epoch: fixture.epoch, sequence: -1 } }) },
+  { about: 'receipts of a message that is not there', method: 'Messages.ListReceipts', reason: 'MESSAGE_UNKNOWN', request: groupRequest({ sequence: 99 }) },
+  { about: 'a page token that nobody gave', method: 'Sync.SyncConversation', reason: 'BAD_PAGE_TOKEN', request: (fixture) => ({ conversationId: fixture.group, cursor: { epoch: fixture.epoch, sequence: 1 }, pageToken: 'x' }) },
   { about: 'a sync token that nobody gave', method: 'Sync.ListConversations', reason: 'BAD_CURSOR', request: () => ({ since: 'yesterday' }) },
   { about: 'a page of conversations that nobody gave', method: 'Sync.ListConversations', reason: 'BAD_PAGE_TOKEN', request: () => ({ pageToken: 'x' }) },
   { about: 'a negative count of messages', method: 'Sync.ListConversations', reason: 'BAD_FIELD', request: () => ({ messages: -1 }) },
   { about: 'a mark of a bad id', method: 'Messages.Report', reason: 'BAD_ID', request: () => ({ read: [{ conversationId: 'x', sequence: 1 }] }) },
-  { about: 'a negative mark', method: 'Messages.Report', reason: 'BAD_FIELD', request: (scene) => ({ read: [{ conversationId: scene.group, sequence: -1 }] }) },
-  { about: 'more marks than a report holds', method: 'Messages.Report', reason: 'BAD_FIELD', request: (scene) => ({ read: Array.from({ length: 1001 }, () => ({ conversationId: scene.group, epoch: scene.epoch, sequence: 1 })) }) },
-  { about: 'reactions to a message that is not there', method: 'Messages.ListReactions', reason: 'MESSAGE_UNKNOWN', request: ofGroup({ sequence: 99 }) },
-  { about: 'a page of reactions that nobody gave', method: 'Messages.ListReactions', reason: 'BAD_PAGE_TOKEN', request: ofGroup({ sequence: 1, pageToken: 'x' }) },
-  { about: 'receipts of message 0', method: 'Messages.ListReceipts', reason: 'MESSAGE_UNKNOWN', request: ofGroup({ sequence: 0 }) },
+  { about: 'a negative mark', method: 'Messages.Report', reason: 'BAD_FIELD', request: (fixture) => ({ read: [{ conversationId: fixture.group, sequence: -1 }] }) },
+  { about: 'more marks than a report holds', method: 'Messages.Report', reason: 'BAD_FIELD', request: (fixture) => ({ read: Array.from({ length: 1001 }, () => ({ conversationId: fixture.group, epoch: fixture.epoch, sequence: 1 })) }) },
+  { about: 'reactions to a message that is not there', method: 'Messages.ListReactions', reason: 'MESSAGE_UNKNOWN', request: groupRequest({ sequence: 99 }) },
+  { about: 'a page of reactions that nobody gave', method: 'Messages.ListReactions', reason: 'BAD_PAGE_TOKEN', request: groupRequest({ sequence: 1, pageToken: 'x' }) },
+  { about: 'receipts of message 0', method: 'Messages.ListReceipts', reason: 'MESSAGE_UNKNOWN', request: groupRequest({ sequence: 0 }) },
   { about: 'a user that is no id', method: 'Users.Get', reason: 'BAD_ID', request: () => ({ userId: 'ben' }) },
   { about: 'a user that is not there', method: 'Users.Get', reason: 'USER_UNKNOWN', request: () => ({ userId: UNKNOWN_USER }) },
   { about: 'a profile with a bad name', method: 'Users.UpdateMe', reason: 'BAD_TEXT', request: () => ({ user: { displayName: 'a\u0000' } }) },
@@ -237,11 +242,11 @@ const CALLS: readonly Bad[] = [
   { about: 'a search for a control character', method: 'Users.Search', reason: 'BAD_TEXT', request: () => ({ query: 'a\u0000' }) },
   { about: 'a search by name and id', method: 'Users.Search', reason: 'BAD_FIELD', request: () => ({ query: 'a', ids: [UNKNOWN_USER] }) },
   { about: '201 users at once', method: 'Users.Search', reason: 'BAD_FIELD', request: () => ({ ids: Array.from({ length: 201 }, () => UNKNOWN_USER) }) },
-  { about: 'a device with nothing that changes', method: 'Devices.Update', reason: 'BAD_FIELD', request: (scene) => ({ deviceId: scene.device, device: {} }) },
-  { about: 'a device whose id changes', method: 'Devices.Update', reason: 'BAD_FIELD', request: (scene) => ({ deviceId: scene.device, device: { name: 'x' }, updateMask: ['deviceId'] }) },
-  { about: 'a stale device', method: 'Devices.Update', reason: 'VERSION_CONFLICT', request: (scene) => ({ deviceId: scene.device, device: { name: 'x' }, ifMatch: 'v0' }) },
-  { about: 'another’s device renamed', method: 'Devices.Update', reason: 'DEVICE_UNKNOWN', request: (scene) => ({ deviceId: scene.eveDevice, device: { name: 'mine' } }) },
-  { about: 'another’s device removed', method: 'Devices.Remove', reason: 'DEVICE_UNKNOWN', request: (scene) => ({ deviceId: scene.eveDevice }) },
+  { about: 'a device with nothing that changes', method: 'Devices.Update', reason: 'BAD_FIELD', request: (fixture) => ({ deviceId: fixture.device, device: {} }) },
+  { about: 'a device whose id changes', method: 'Devices.Update', reason: 'BAD_FIELD', request: (fixture) => ({ deviceId: fixture.device, device: { name: 'x' }, updateMask: ['deviceId'] }) },
+  { about: 'a stale device', method: 'Devices.Update', reason: 'VERSION_CONFLICT', request: (fixture) => ({ deviceId: fixture.device, device: { name: 'x' }, ifMatch: 'v0' }) },
+  { about: 'another’s device renamed', method: 'Devices.Update', reason: 'DEVICE_UNKNOWN', request: (fixture) => ({ deviceId: fixture.eveDevice, device: { name: 'mine' } }) },
+  { about: 'another’s device removed', method: 'Devices.Remove', reason: 'DEVICE_UNKNOWN', request: (fixture) => ({ deviceId: fixture.eveDevice }) },
   { about: 'a device that is no id', method: 'Devices.Remove', reason: 'BAD_ID', request: () => ({ deviceId: 'phone' }) },
   { about: 'a session that is no id', method: 'Auth.RevokeSession', reason: 'BAD_ID', request: () => ({ sessionId: 'this' }) },
   { about: 'a user name in capitals', method: 'Auth.SignUp', reason: 'BAD_TEXT', request: () => ({ username: 'Anna', password: '12345678' }) },
@@ -254,7 +259,7 @@ const CALLS: readonly Bad[] = [
 for (const transport of TRANSPORTS) {
   describe(`bad input on ${getTransportName(transport)} (cases 14, 15, 16)`, () => {
     const server = useSharedServer();
-    let scene: Scene;
+    let fixture: Fixture;
     let anna: ApiClient;
     before(async () => {
       const { url } = server();
@@ -263,7 +268,7 @@ for (const transport of TRANSPORTS) {
       anna = await createApiClient(url, a, transport);
       const { conversationId: direct } = await anna.sendText(`direct:${b.userId}`, 'hello');
       const group = await anna.createGroup([b]);
-      scene = {
+      fixture = {
         anna: a.userId,
         ben: b.userId,
         eve: e.userId,
@@ -277,7 +282,7 @@ for (const transport of TRANSPORTS) {
 
     for (const bad of [...SENDS, ...CALLS])
       it(`${bad.method} rejects ${bad.about} with ${bad.reason}`, async () => {
-        const request = bad.request(scene);
+        const request = bad.request(fixture);
         if (transport === 'proto' && !canEncode(bad.method, request)) return;
         const rejection = await tryRequest(server().url, anna, bad.method, request);
         assert.equal(rejection?.reason, bad.reason, JSON.stringify(rejection));
@@ -290,8 +295,8 @@ for (const transport of TRANSPORTS) {
     it('appends nothing for any of the rejected requests', async () => {
       const { conversations } = await anna.callOk('Sync.ListConversations', {});
       const heads = conversations.map(({ conversationId, head }) => [conversationId, head]);
-      assert.deepEqual(Object.fromEntries(heads), { [scene.group]: 1, [scene.direct]: 1 });
-      const group = await anna.callOk('Conversations.Get', { conversationId: scene.group });
+      assert.deepEqual(Object.fromEntries(heads), { [fixture.group]: 1, [fixture.direct]: 1 });
+      const group = await anna.callOk('Conversations.Get', { conversationId: fixture.group });
       assert.deepEqual([group.name, group.memberCount], ['a group', 2]);
     });
   });
@@ -306,26 +311,39 @@ describe('bad input that is specific to one transport', () => {
     assert.ok(anna !== undefined && ben !== undefined);
     const client = await connect(url, 'proto');
     await client.hello(anna.accessToken);
-    const content = (inner: readonly number[]): number[] => field(1, field(1, inner));
+    const content = (inner: readonly number[]): number[] => encodeField(1, encodeField(1, inner));
     const paths: (string | undefined)[] = [];
-    const told = async (id: number, send: readonly number[]): Promise<string | undefined> => {
-      const frame = [8, id, ...field(3, [...field(1, bytes(`direct:${ben.userId}`)), ...send])];
-      client.sendRaw(Buffer.from([...varint(frame.length), ...frame]));
+    const getReason = async (id: number, send: readonly number[]): Promise<string | undefined> => {
+      const frame = [
+        8,
+        id,
+        ...encodeField(3, [...encodeField(1, toBytes(`direct:${ben.userId}`)), ...send]),
+      ];
+      client.sendRaw(Buffer.from([...encodeVarint(frame.length), ...frame]));
       const { error } = await client.waitFor((answer) => answer.id === id);
       paths.push(error?.metadata['path']);
       return error?.reason;
     };
-    const good = field(1, bytes('hi'));
-    assert.equal(await told(101, field(6, content([...good, ...field(99, [1])]))), 'UNKNOWN_FIELD');
-    assert.equal(await told(102, [...field(6, content(good)), ...field(60, [1])]), 'UNKNOWN_FIELD');
+    const good = encodeField(1, toBytes('hi'));
+    assert.equal(
+      await getReason(101, encodeField(6, content([...good, ...encodeField(99, [1])]))),
+      'UNKNOWN_FIELD',
+    );
+    assert.equal(
+      await getReason(102, [...encodeField(6, content(good)), ...encodeField(60, [1])]),
+      'UNKNOWN_FIELD',
+    );
     assert.deepEqual(
       paths,
       ['send.body.message.text.#99', 'send.#60'],
       'numbers, for it has no names',
     );
-    assert.equal(await told(103, field(6, content(field(1, [0xed, 0xa0, 0x80])))), 'BAD_TEXT');
-    assert.equal(await told(104, field(6, content(field(1, [0xff])))), 'BAD_TEXT');
-    assert.equal(await told(105, field(6, content(good))), undefined);
+    assert.equal(
+      await getReason(103, encodeField(6, content(encodeField(1, [0xed, 0xa0, 0x80])))),
+      'BAD_TEXT',
+    );
+    assert.equal(await getReason(104, encodeField(6, content(encodeField(1, [0xff])))), 'BAD_TEXT');
+    assert.equal(await getReason(105, encodeField(6, content(good))), undefined);
     const reader = await createApiClient(url, ben, 'rest');
     const { rows } = await reader.callOk('Messages.ListRows', {
       conversationId: `direct:${anna.userId}`,
@@ -356,19 +374,29 @@ describe('bad input that is specific to one transport', () => {
     const { url } = server();
     const [anna] = await createUsers(url, 1);
     assert.ok(anna !== undefined);
-    const ask = async (verb: string, path: string, headers = {}): Promise<[number, string]> => {
+    const fetchError = async (
+      verb: string,
+      path: string,
+      headers = {},
+    ): Promise<[number, string]> => {
       const answer = await fetchRest(new URL(path, url), {
         method: verb,
         headers: { authorization: `Bearer ${anna.accessToken}`, ...headers },
       });
       return [answer.status, parseRejection(answer.body).reason];
     };
-    assert.deepEqual(await ask('GET', '/v1/conversations?colour=red'), [400, 'UNKNOWN_FIELD']);
-    assert.deepEqual(await ask('GET', '/v1/conversations?__proto__.x=1'), [400, 'UNKNOWN_FIELD']);
-    assert.deepEqual(await ask('GET', '/v1/nothing'), [404, 'PROTOCOL_UNSUPPORTED']);
-    assert.deepEqual(await ask('PUT', '/v1/conversations'), [405, 'PROTOCOL_UNSUPPORTED']);
+    assert.deepEqual(await fetchError('GET', '/v1/conversations?colour=red'), [
+      400,
+      'UNKNOWN_FIELD',
+    ]);
+    assert.deepEqual(await fetchError('GET', '/v1/conversations?__proto__.x=1'), [
+      400,
+      'UNKNOWN_FIELD',
+    ]);
+    assert.deepEqual(await fetchError('GET', '/v1/nothing'), [404, 'PROTOCOL_UNSUPPORTED']);
+    assert.deepEqual(await fetchError('PUT', '/v1/conversations'), [405, 'PROTOCOL_UNSUPPORTED']);
     const key = { 'idempotency-key': 'x'.repeat(129) };
-    assert.deepEqual(await ask('POST', '/v1/conversations', key), [400, 'BAD_FIELD']);
+    assert.deepEqual(await fetchError('POST', '/v1/conversations', key), [400, 'BAD_FIELD']);
   });
 
   it('REST returns MESSAGE_UNKNOWN for message 0 instead of a page', async () => {
@@ -417,17 +445,17 @@ describe('bad input that is specific to one transport', () => {
     const client = await connect(url, 'json');
     await client.hello(anna.accessToken);
     const to = `direct:${ben.userId}`;
-    const sendOf = (n: number): object => ({
+    const buildSendFrame = (n: number): object => ({
       id: 1000 + n,
       send: { to, clientMessageId: randomUUID(), body: { message: textMessage(`${n}`) } },
     });
     // All frames in a single WebSocket message are checked before the server can respond to any of them.
-    client.sendRaw(JSON.stringify(Array.from({ length: 40 }, (_, n) => sendOf(n))));
-    const callOf = (n: number): object => ({
+    client.sendRaw(JSON.stringify(Array.from({ length: 40 }, (_, n) => buildSendFrame(n))));
+    const buildCallFrame = (n: number): object => ({
       id: 2000 + n,
       call: { method: 'Users.Get', request: { userId: 'me' } },
     });
-    client.sendRaw(JSON.stringify(Array.from({ length: 300 }, (_, n) => callOf(n))));
+    client.sendRaw(JSON.stringify(Array.from({ length: 300 }, (_, n) => buildCallFrame(n))));
     await client.waitFor(() => client.frames.filter(({ id }) => id >= 1000).length === 340);
     const refused = client.frames.filter(({ id, error }) => id >= 1000 && error !== undefined);
     assert.ok(refused.length >= 8, `${refused.length} refused`);
@@ -494,14 +522,14 @@ function canEncode(method: MethodName, fields: Record<string, unknown>): boolean
   }
 }
 
-function field(number: number, inside: readonly number[]): number[] {
-  return [...varint(number * 8 + 2), ...varint(inside.length), ...inside];
+function encodeField(number: number, inside: readonly number[]): number[] {
+  return [...encodeVarint(number * 8 + 2), ...encodeVarint(inside.length), ...inside];
 }
 
-function bytes(text: string): number[] {
+function toBytes(text: string): number[] {
   return [...Buffer.from(text)];
 }
 
-function varint(value: number): number[] {
-  return value < 128 ? [value] : [(value & 127) | 128, ...varint(value >>> 7)];
+function encodeVarint(value: number): number[] {
+  return value < 128 ? [value] : [(value & 127) | 128, ...encodeVarint(value >>> 7)];
 }

@@ -38,7 +38,7 @@ interface Row {
   readonly clientMessageId: string;
 }
 
-interface Answer {
+interface PublishResponse {
   readonly commit?: { readonly conversationId: string; readonly sequence: number } | null;
   readonly error?: { readonly code: string; readonly info: { readonly reason: string } } | null;
 }
@@ -50,7 +50,7 @@ interface Page {
 }
 
 interface BrokerClient extends Client {
-  Publish(caller: Metadata): ClientDuplexStream<object, Answer>;
+  Publish(caller: Metadata): ClientDuplexStream<object, PublishResponse>;
   Subscribe(request: object, caller: Metadata): ClientReadableStream<Page>;
   Read(
     request: object,
@@ -74,14 +74,19 @@ describe('conformance of broker.v1, including a node crash', () => {
     return stdout.trim();
   };
   const broker = (): BrokerClient =>
-    clientOf('parley/broker/v1/broker.proto', 'proto', 'parley.broker.v1.BrokerService', address());
+    createGrpcClient(
+      'parley/broker/v1/broker.proto',
+      'proto',
+      'parley.broker.v1.BrokerService',
+      address(),
+    );
   let pair: [Account, Account];
   let caller: Metadata;
   before(async () => {
     const [anna, ben] = await createUsers(server().url, 2);
     assert.ok(anna !== undefined && ben !== undefined);
     pair = [anna, ben];
-    caller = bearing(await token('shop', 'broker', 'act_as'));
+    caller = bearerMetadata(await token('shop', 'broker', 'act_as'));
   });
 
   it('the README’s fifteen-line example publishes and subscribes', async () => {
@@ -96,14 +101,14 @@ describe('conformance of broker.v1, including a node crash', () => {
       address(),
     ];
     const child = spawn(process.execPath, args, { cwd: ROOT, stdio: ['ignore', 'pipe', 'pipe'] });
-    let said = '';
+    let output = '';
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (bytes: Buffer) => {
-        said += bytes.toString();
-        if (said.includes('on its way')) child.kill();
+        output += bytes.toString();
+        if (output.includes('on its way')) child.kill();
       });
     await once(child, 'close');
-    assert.match(said, /published [\s\S]*sequence: 1[\s\S]*subscribed [\s\S]*on its way/);
+    assert.match(output, /published [\s\S]*sequence: 1[\s\S]*subscribed [\s\S]*on its way/);
     const reader = await createApiClient(server().url, ben, 'rest');
     const { messages } = await reader.callOk('Messages.List', {
       conversationId: `direct:${anna.userId}`,
@@ -117,20 +122,20 @@ describe('conformance of broker.v1, including a node crash', () => {
   it('returns one response per request in request order, including errors (G3)', async () => {
     const [anna, ben] = pair;
     const to = `direct:${ben.userId}`;
-    const nobody = newId('usr', Date.now());
+    const unknownUser = newId('usr', Date.now());
     const requests: [object, string][] = [
-      [sendOf(anna, to, 'one'), 'ok'],
-      [sendOf(anna, to, ''), 'BAD_TEXT'],
-      [sendOf(anna, 'nowhere', 'x'), 'BAD_ID'],
+      [buildSend(anna, to, 'one'), 'ok'],
+      [buildSend(anna, to, ''), 'BAD_TEXT'],
+      [buildSend(anna, 'nowhere', 'x'), 'BAD_ID'],
       [{ send: { to, body: textContent('x') } }, 'BAD_FIELD'],
       [{ as: anna.userId }, 'BAD_FIELD'],
-      [sendOf({ userId: nobody }, to, 'x'), 'USER_UNKNOWN'],
-      [sendOf(anna, `direct:${nobody}`, 'x'), 'USER_UNKNOWN'],
-      [sendOf(ben, `direct:${anna.userId}`, 'two'), 'ok'],
+      [buildSend({ userId: unknownUser }, to, 'x'), 'USER_UNKNOWN'],
+      [buildSend(anna, `direct:${unknownUser}`, 'x'), 'USER_UNKNOWN'],
+      [buildSend(ben, `direct:${anna.userId}`, 'two'), 'ok'],
     ];
     const stream = broker().Publish(caller);
-    const answers: Answer[] = [];
-    stream.on('data', (answer: Answer) => answers.push(answer));
+    const answers: PublishResponse[] = [];
+    stream.on('data', (answer: PublishResponse) => answers.push(answer));
     for (const [request] of requests) stream.write(request);
     stream.end();
     await once(stream, 'end');
@@ -146,10 +151,10 @@ describe('conformance of broker.v1, including a node crash', () => {
     const reader = await goOnline(server().url, ben);
     const { conversationId, sequence } = await reader.sendText(`direct:${anna.userId}`, 'hello?');
     const epoch = (await reader.callOk('Conversations.Get', { conversationId })).epoch;
-    const following = follow(client, caller, [{ conversationId, cursor: { epoch, sequence } }]);
+    const following = subscribe(client, caller, [{ conversationId, cursor: { epoch, sequence } }]);
     await following.caughtUp;
     const stream = client.Publish(caller).resume();
-    stream.write(sendOf(anna, conversationId, 'from the service'));
+    stream.write(buildSend(anna, conversationId, 'from the service'));
     await reader.socket.waitForRow(conversationId, sequence + 1);
     const answer = await reader.sendText(conversationId, 'thanks');
     await following.reached(answer.sequence);
@@ -166,7 +171,7 @@ describe('conformance of broker.v1, including a node crash', () => {
     const published = async (metadata: Metadata): Promise<string> => {
       const stream = broker().Publish(metadata);
       stream.on('data', () => undefined);
-      stream.write(sendOf(anna, `direct:${ben.userId}`, 'x'));
+      stream.write(buildSend(anna, `direct:${ben.userId}`, 'x'));
       const [error] = (await once(stream, 'error')) as [ServiceError];
       return String(error.metadata.get('parley-reason')[0]);
     };
@@ -179,11 +184,11 @@ describe('conformance of broker.v1, including a node crash', () => {
         );
       });
     assert.equal(await published(new Metadata()), 'TOKEN_INVALID');
-    assert.equal(await published(bearing('pst_nonsense')), 'TOKEN_INVALID');
-    assert.equal(await published(bearing(anna.accessToken)), 'TOKEN_INVALID');
-    assert.equal(await published(bearing(reading)), 'SCOPE_REQUIRED');
-    assert.equal(await read(bearing(chatting)), 'SCOPE_REQUIRED');
-    assert.equal(await read(bearing(reading)), 'CONVERSATION_UNKNOWN');
+    assert.equal(await published(bearerMetadata('pst_nonsense')), 'TOKEN_INVALID');
+    assert.equal(await published(bearerMetadata(anna.accessToken)), 'TOKEN_INVALID');
+    assert.equal(await published(bearerMetadata(reading)), 'SCOPE_REQUIRED');
+    assert.equal(await read(bearerMetadata(chatting)), 'SCOPE_REQUIRED');
+    assert.equal(await read(bearerMetadata(reading)), 'CONVERSATION_UNKNOWN');
     const rest = await call(server().url, 'GET', '/v1/users/me', { token: reading });
     assert.equal(rest.status, 401, 'a service has no user');
   });
@@ -193,8 +198,8 @@ describe('conformance of broker.v1, including a node crash', () => {
     assert.ok(anna !== undefined && ben !== undefined);
     const stream = broker().Publish(caller);
     const publish = async (): Promise<string> => {
-      stream.write(sendOf(anna, `direct:${ben.userId}`, 'x'));
-      const [answer] = (await once(stream, 'data')) as [Answer];
+      stream.write(buildSend(anna, `direct:${ben.userId}`, 'x'));
+      const [answer] = (await once(stream, 'data')) as [PublishResponse];
       return answer.error?.info.reason ?? 'committed';
     };
     const operate = (command: string): Promise<unknown> =>
@@ -216,7 +221,7 @@ describe('conformance of broker.v1, including a node crash', () => {
   });
 
   it('reflection lists the service and the health check reports SERVING', async () => {
-    const reflection = clientOf<
+    const reflection = createGrpcClient<
       Client & { ServerReflectionInfo(): ClientDuplexStream<object, object> }
     >(
       'grpc/reflection/v1/reflection.proto',
@@ -232,7 +237,7 @@ describe('conformance of broker.v1, including a node crash', () => {
     const [file] = (await once(info, 'data')) as [object];
     assert.match(JSON.stringify(file), /fileDescriptorProto/);
     info.end();
-    const health = clientOf<
+    const health = createGrpcClient<
       Client & { Check(request: object, done: (error: unknown, answer: object) => void): void }
     >(
       'health/v1/health.proto',
@@ -252,13 +257,13 @@ describe('conformance of broker.v1, including a node crash', () => {
     const outboxId = randomUUID();
     const names = Array.from({ length: PUBLISHED }, () => randomUUID());
     const first = await publishAll(broker(), caller, [
-      sendOf(anna, `direct:${ben.userId}`, 'begin'),
+      buildSend(anna, `direct:${ben.userId}`, 'begin'),
     ]);
     const [begin] = first;
     assert.ok(begin !== undefined);
     const { conversationId } = begin;
     const cursor = {
-      epoch: await epochOf(server().url, ben, conversationId),
+      epoch: await fetchEpoch(server().url, ben, conversationId),
       sequence: begin.sequence,
     };
     const requests = names.map((clientMessageId, i) => ({
@@ -272,7 +277,7 @@ describe('conformance of broker.v1, including a node crash', () => {
         body: textContent(`order ${i + 1}`),
       },
     }));
-    const early = follow(broker(), caller, [{ conversationId, cursor }]);
+    const early = subscribe(broker(), caller, [{ conversationId, cursor }]);
     // Wait for the reader to catch up first. If it started late, it would not see row 100 until all rows were
     // committed.
     await early.caughtUp;
@@ -286,7 +291,7 @@ describe('conformance of broker.v1, including a node crash', () => {
     await server().start();
 
     // The outcome of unanswered requests is unknown, so resend everything starting from the first unanswered request.
-    const late = follow(broker(), caller, [
+    const late = subscribe(broker(), caller, [
       { conversationId, cursor: { epoch: cursor.epoch, sequence: early.last } },
     ]);
     await publishWindowed(broker(), caller, requests.slice(died), committed);
@@ -305,7 +310,7 @@ describe('conformance of broker.v1, including a node crash', () => {
       rows.map(({ clientMessageId }) => clientMessageId),
       names,
     );
-    const whole = follow(broker(), caller, [{ conversationId, cursor }]);
+    const whole = subscribe(broker(), caller, [{ conversationId, cursor }]);
     await whole.reached(end);
     assert.deepEqual(
       whole.rows.map(({ clientMessageId }) => clientMessageId),
@@ -359,7 +364,7 @@ async function publishWindowed(
     if (answered === requests.length) stream.end();
   };
   await new Promise<void>((done) => {
-    stream.on('data', ({ commit, error }: Answer) => {
+    stream.on('data', ({ commit, error }: PublishResponse) => {
       assert.equal(error ?? undefined, undefined);
       committed.push(Number(commit?.sequence));
       answered++;
@@ -378,7 +383,7 @@ async function publishAll(
 ): Promise<{ readonly conversationId: string; readonly sequence: number }[]> {
   const stream = client.Publish(caller);
   const commits: { conversationId: string; sequence: number }[] = [];
-  stream.on('data', ({ commit }: Answer) => {
+  stream.on('data', ({ commit }: PublishResponse) => {
     if (commit) commits.push(commit);
   });
   for (const request of requests) stream.write(request);
@@ -387,7 +392,7 @@ async function publishAll(
   return commits;
 }
 
-interface Following {
+interface Subscription {
   readonly stream: ClientReadableStream<Page>;
   readonly rows: Row[];
   readonly sequences: readonly number[];
@@ -396,7 +401,7 @@ interface Following {
   reached(sequence: number): Promise<void>;
 }
 
-function follow(client: BrokerClient, caller: Metadata, conversations: object[]): Following {
+function subscribe(client: BrokerClient, caller: Metadata, conversations: object[]): Subscription {
   const stream = client.Subscribe({ conversations }, caller);
   const rows: Row[] = [];
   const waits: { readonly sequence: number; readonly done: () => void }[] = [];
@@ -430,7 +435,12 @@ function follow(client: BrokerClient, caller: Metadata, conversations: object[])
   };
 }
 
-function clientOf<T = BrokerClient>(file: string, folder: string, name: string, to: string): T {
+function createGrpcClient<T = BrokerClient>(
+  file: string,
+  folder: string,
+  name: string,
+  to: string,
+): T {
   const definition = loadSync(file, {
     includeDirs: [join(ROOT, folder)],
     longs: Number,
@@ -441,17 +451,17 @@ function clientOf<T = BrokerClient>(file: string, folder: string, name: string, 
   return new (at as ServiceClientConstructor)(to, credentials.createInsecure()) as T;
 }
 
-function bearing(token: string): Metadata {
+function bearerMetadata(token: string): Metadata {
   const metadata = new Metadata();
   metadata.set('authorization', `Bearer ${token}`);
   return metadata;
 }
 
-function sendOf({ userId }: { readonly userId: string }, to: string, body: string): object {
+function buildSend({ userId }: { readonly userId: string }, to: string, body: string): object {
   return { as: userId, send: { to, clientMessageId: randomUUID(), body: textContent(body) } };
 }
 
-async function epochOf(url: string, account: Account, conversationId: string): Promise<number> {
+async function fetchEpoch(url: string, account: Account, conversationId: string): Promise<number> {
   const reader = await createApiClient(url, account, 'rest');
   return (await reader.callOk('Conversations.Get', { conversationId })).epoch;
 }

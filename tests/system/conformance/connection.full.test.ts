@@ -102,8 +102,8 @@ for (const format of SOCKETS) {
       assert.ok(a !== undefined && l !== undefined && b !== undefined);
       let id = '';
       for (const n of [1, 2, 3]) {
-        const said = await a.sendText(`direct:${ben.userId}`, `from the phone ${n}`);
-        id = said.commit?.conversationId ?? '';
+        const sent = await a.sendText(`direct:${ben.userId}`, `from the phone ${n}`);
+        id = sent.commit?.conversationId ?? '';
       }
       await b.sendText(`direct:${anna.userId}`, 'from ben');
       const devices = [a, l, b];
@@ -162,8 +162,8 @@ for (const format of SOCKETS) {
       assert.equal(error, undefined);
       assert.deepEqual(await second.ended, { code: 4502, reason: 'SESSION_REVOKED' });
       for (const { accessToken: token } of [laptop, tablet]) {
-        const asked = { method: 'Users.Get' as const, fields: { userId: 'me' }, token };
-        assert.equal((await callRest(url, asked)).status, 401);
+        const request = { method: 'Users.Get' as const, fields: { userId: 'me' }, token };
+        assert.equal((await callRest(url, request)).status, 401);
       }
       assert.ok(
         (await kept.socket.request({ ping: {} })).pong !== undefined,
@@ -201,8 +201,8 @@ describe('conformance of token expiry', () => {
         'it was warned',
       );
     }
-    const asked = { method: 'Users.Get' as const, fields: { userId: 'me' } };
-    const expired = await callRest(url, { ...asked, token: phone.accessToken });
+    const request = { method: 'Users.Get' as const, fields: { userId: 'me' } };
+    const expired = await callRest(url, { ...request, token: phone.accessToken });
     assert.deepEqual([expired.status, expired.body['reason']], [401, 'TOKEN_EXPIRED']);
     for (const format of SOCKETS) {
       const late = await connect(url, format);
@@ -220,7 +220,7 @@ describe('conformance of token expiry', () => {
       const next = await connect(url, SOCKETS[i] ?? 'json');
       const epoch = client.frames.find(({ ready }) => ready !== undefined)?.ready?.epoch ?? 0;
       const cursors = [{ conversationId, epoch, sequence }];
-      const resume = { syncToken: syncTokenOf(client), cursors };
+      const resume = { syncToken: getSyncToken(client), cursors };
       const ready = await next.hello(accessToken, { resume });
       assert.equal(ready.ready?.resumed, true);
       assert.deepEqual(next.rows(conversationId), [{ sequence: 2, body: 'missed' }]);
@@ -275,7 +275,7 @@ describe('conformance of silent connections', () => {
   });
 });
 
-function syncTokenOf(client: TestClient): string {
+function getSyncToken(client: TestClient): string {
   const given = client.frames.findLast(
     ({ token, caughtUp }) => token !== undefined || caughtUp !== undefined,
   );

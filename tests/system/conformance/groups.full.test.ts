@@ -48,9 +48,9 @@ for (const transport of TRANSPORTS) {
       assert.equal(mine.me?.historyFrom, JOINED_AT);
       assert.deepEqual([mine.me.unreadCount, mine.me.readThrough], [1, JOINED_AT]);
       const places = [JOINED_AT, after.sequence];
-      const asked: object[] = [{}, { before: JOINED_AT + 5 }, { after: 3 }, { around: 250 }];
-      asked.push({ atTimeMs: 1 }, { before: 400 }, { limit: 200 });
-      for (const range of asked) {
+      const ranges: object[] = [{}, { before: JOINED_AT + 5 }, { after: 3 }, { around: 250 }];
+      ranges.push({ atTimeMs: 1 }, { before: 400 }, { limit: 200 });
+      for (const range of ranges) {
         const page = await joined.callOk('Messages.List', { conversationId, ...range });
         const seen = page.messages.map((message) => message.sequence);
         assert.ok(
@@ -236,11 +236,14 @@ describe('conformance of large groups', () => {
         createApiClient(url, await addDevice(url, author.account, transport), transport),
       ),
     );
-    for (const asking of [author, ...elsewhere]) {
-      const told = await asking.callOk('Messages.ListReceipts', { conversationId, sequence });
-      assert.deepEqual(told.counts, { sequence, ...counts });
-      const have = told.receipts.filter((one) => one.deliveredThrough >= sequence);
-      const read = told.receipts.filter((one) => one.readThrough >= sequence);
+    for (const requester of [author, ...elsewhere]) {
+      const response = await requester.callOk('Messages.ListReceipts', {
+        conversationId,
+        sequence,
+      });
+      assert.deepEqual(response.counts, { sequence, ...counts });
+      const have = response.receipts.filter((one) => one.deliveredThrough >= sequence);
+      const read = response.receipts.filter((one) => one.readThrough >= sequence);
       assert.deepEqual([have.length, read.length], [ONLINE - 1, 10]);
     }
     const offline = await Promise.all(members.slice(ONLINE).map((one) => goOnline(url, one)));
@@ -254,7 +257,9 @@ describe('conformance of large groups', () => {
         receipts?.counts.some((one) => one.sequence === sequence && one.delivered === GROUP - 1) ??
         false,
     );
-    await Promise.all(devices.slice(1, 4).map((one) => sees(one, conversationId, sequence)));
+    await Promise.all(
+      devices.slice(1, 4).map((one) => assertVisible(one, conversationId, sequence)),
+    );
     const after = await author.callOk('Messages.ListReceipts', { conversationId, sequence });
     assert.deepEqual(after.counts, { sequence, of: 49, queued: 0, delivered: 49, read: 10 });
   });
@@ -284,7 +289,11 @@ describe('conformance of large groups', () => {
   });
 });
 
-async function sees(one: ApiClient, conversationId: string, sequence: number): Promise<void> {
+async function assertVisible(
+  one: ApiClient,
+  conversationId: string,
+  sequence: number,
+): Promise<void> {
   const { messages } = await one.callOk('Messages.List', { conversationId });
   assert.ok(messages.some((message) => message.sequence === sequence));
 }

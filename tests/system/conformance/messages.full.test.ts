@@ -45,10 +45,10 @@ for (const transport of TRANSPORTS) {
       await phone.callOk('Messages.Report', {
         read: [{ conversationId, epoch: before.epoch, sequence }],
       });
-      const told = await laptop.socket.waitFor(
+      const frame = await laptop.socket.waitFor(
         ({ receipts }) => receipts?.conversationId === conversationId && receipts.me !== undefined,
       );
-      assert.deepEqual(told.receipts?.me, {
+      assert.deepEqual(frame.receipts?.me, {
         readThrough: sequence,
         deliveredThrough: sequence,
         unreadCount: 0,
@@ -79,15 +79,15 @@ for (const transport of TRANSPORTS) {
       assert.equal(recent?.messages[0]?.content?.message?.text?.body, 'are you there?');
       const epoch = listed.conversations[0]?.epoch ?? 0;
       await peer.callOk('Messages.Report', { delivered: [{ conversationId, epoch, sequence }] });
-      const heard = (wanted: 'deliveredThrough' | 'readThrough'): Promise<unknown> =>
+      const waitForReceipt = (wanted: 'deliveredThrough' | 'readThrough'): Promise<unknown> =>
         author.socket.waitFor(
           ({ receipts }) =>
             receipts?.conversationId === conversationId && receipts.peer?.[wanted] === sequence,
         );
-      await heard('deliveredThrough');
+      await waitForReceipt('deliveredThrough');
       assert.deepEqual(await counts(), { sequence, of: 1, queued: 0, delivered: 1, read: 0 });
       await peer.callOk('Messages.Report', { read: [{ conversationId, epoch, sequence }] });
-      await heard('readThrough');
+      await waitForReceipt('readThrough');
       assert.deepEqual(await counts(), { sequence, of: 1, queued: 0, delivered: 1, read: 1 });
       const conversation = await author.callOk('Conversations.Get', { conversationId });
       const { peerDeliveredThrough, peerReadThrough } = conversation;
@@ -161,24 +161,24 @@ for (const transport of TRANSPORTS) {
       const theirs = await createApiClient(url, ben, 'rest');
       const { conversationId, sequence } = await mine.sendText(`direct:${ben.userId}`, 'first');
       assert.equal(
-        await theirs.expectRejection('Messages.Send', edit(conversationId, sequence, 'ha')),
+        await theirs.expectRejection('Messages.Send', buildEdit(conversationId, sequence, 'ha')),
         'ROLE_REQUIRED',
       );
       assert.equal(
-        await theirs.expectRejection('Messages.Send', remove(conversationId, sequence)),
+        await theirs.expectRejection('Messages.Send', buildDelete(conversationId, sequence)),
         'ROLE_REQUIRED',
       );
-      await mine.callOk('Messages.Send', edit(conversationId, sequence, 'second'));
+      await mine.callOk('Messages.Send', buildEdit(conversationId, sequence, 'second'));
       const [message] = (await theirs.callOk('Messages.List', { conversationId, sequence }))
         .messages;
       assert.equal(message?.content?.message?.text?.body, 'second');
       assert.deepEqual([message.editCount, message.sequence, message.changeSequence], [1, 1, 2]);
-      await mine.callOk('Messages.Send', remove(conversationId, sequence));
+      await mine.callOk('Messages.Send', buildDelete(conversationId, sequence));
       assert.equal(
-        await mine.expectRejection('Messages.Send', edit(conversationId, sequence, 'third')),
+        await mine.expectRejection('Messages.Send', buildEdit(conversationId, sequence, 'third')),
         'TARGET_DELETED',
       );
-      const again = await mine.callOk('Messages.Send', remove(conversationId, sequence));
+      const again = await mine.callOk('Messages.Send', buildDelete(conversationId, sequence));
       assert.equal(again.sequence, 3, 'deleted again answers the old sequence');
       const { head } = await mine.callOk('Conversations.Get', { conversationId });
       assert.equal(head, 3);
@@ -192,8 +192,8 @@ for (const transport of TRANSPORTS) {
         `direct:${ben.userId}`,
         'SECRET-one',
       );
-      await author.callOk('Messages.Send', edit(conversationId, sequence, 'SECRET-two'));
-      await author.callOk('Messages.Send', remove(conversationId, sequence));
+      await author.callOk('Messages.Send', buildEdit(conversationId, sequence, 'SECRET-two'));
+      await author.callOk('Messages.Send', buildDelete(conversationId, sequence));
       const reader = await createApiClient(url, ben, transport);
       const list = await reader.callOk('Messages.List', { conversationId });
       const [tombstone] = list.messages;
@@ -226,7 +226,7 @@ for (const transport of TRANSPORTS) {
         const headers = { authorization: `Bearer ${token}` };
         everywhere.push((await fetchRest(target, { method: 'GET', headers })).body as never);
       }
-      for (const said of everywhere) assert.doesNotMatch(JSON.stringify(said), /SECRET/);
+      for (const response of everywhere) assert.doesNotMatch(JSON.stringify(response), /SECRET/);
     });
 
     it('pages around, before, after and at a time without gaps or overlaps (case 40, R100)', async () => {
@@ -297,7 +297,10 @@ describe('conformance of late edits', () => {
     assert.ok(anna !== undefined && ben !== undefined);
     const late = async (transport: Transport, to: string, sequence: number): Promise<ApiClient> => {
       const one = await createApiClient(url, anna, transport);
-      const refused = await one.expectRejection('Messages.Send', edit(to, sequence, 'too late'));
+      const refused = await one.expectRejection(
+        'Messages.Send',
+        buildEdit(to, sequence, 'too late'),
+      );
       assert.equal(refused, 'EDIT_WINDOW_PASSED', getTransportName(transport));
       return one;
     };
@@ -306,12 +309,12 @@ describe('conformance of late edits', () => {
     // Pipeline both sends, because writing the message to disk may take longer than the edit window.
     const [{ conversationId, sequence }] = await Promise.all([
       author.send(buildOutboxSend(to, outbox, 1)),
-      author.send({ ...buildOutboxSend(to, outbox, 2), ...edit(to, 1, 'in time') }),
+      author.send({ ...buildOutboxSend(to, outbox, 2), ...buildEdit(to, 1, 'in time') }),
     ]);
     await deliberatePause(EDIT_WINDOW_MS + 100, 'the edit window of a real server passes');
     for (const transport of TRANSPORTS) await late(transport, conversationId, sequence);
     const rest = await createApiClient(url, anna, 'rest');
-    await rest.callOk('Messages.Send', remove(conversationId, sequence));
+    await rest.callOk('Messages.Send', buildDelete(conversationId, sequence));
   });
 });
 
@@ -326,8 +329,8 @@ describe('conformance of many edits', () => {
     const author = await goOnline(url, anna);
     const { conversationId, sequence } = await author.sendText(`direct:${ben.userId}`, '0');
     for (let n = 1; n <= EDITS_MAX; n++)
-      await author.callOk('Messages.Send', edit(conversationId, sequence, `${n}`));
-    const once = edit(conversationId, sequence, 'more');
+      await author.callOk('Messages.Send', buildEdit(conversationId, sequence, `${n}`));
+    const once = buildEdit(conversationId, sequence, 'more');
     assert.equal(await author.expectRejection('Messages.Send', once), 'EDIT_WINDOW_PASSED');
     const [message] = (await author.callOk('Messages.List', { conversationId })).messages;
     assert.deepEqual(
@@ -337,11 +340,11 @@ describe('conformance of many edits', () => {
   });
 });
 
-function edit(to: string, sequence: number, body: string): object {
+function buildEdit(to: string, sequence: number, body: string): object {
   const content = { edit: { target: { sequence }, message: { text: { body } } } };
   return { to, clientMessageId: randomUUID(), body: content };
 }
 
-function remove(to: string, sequence: number): object {
+function buildDelete(to: string, sequence: number): object {
   return { to, clientMessageId: randomUUID(), body: { delete: { target: { sequence } } } };
 }

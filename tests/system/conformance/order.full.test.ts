@@ -47,13 +47,13 @@ describe('conformance of order and sync', () => {
     await Promise.all(
       speakers.slice(1).map(async (one, i) => {
         for (let n = 1; n <= EACH; n++) {
-          const said = `sender ${i} says ${n}`;
+          const text = `sender ${i} says ${n}`;
           const commit =
             one.socket === undefined
-              ? await one.sendText(conversationId, said)
-              : (await one.socket.sendText(conversationId, said)).commit;
+              ? await one.sendText(conversationId, text)
+              : (await one.socket.sendText(conversationId, text)).commit;
           assert.ok(commit !== undefined);
-          texts.set(commit.sequence, said);
+          texts.set(commit.sequence, text);
         }
       }),
     );
@@ -79,11 +79,19 @@ describe('conformance of order and sync', () => {
     );
     for (const transport of TRANSPORTS) {
       const reader = await createApiClient(url, owner.account, transport);
-      assert.deepEqual(await listed(reader, conversationId), wanted, getTransportName(transport));
-      assert.deepEqual(await rowsOf(reader, conversationId), wanted, getTransportName(transport));
+      assert.deepEqual(
+        await listMessageTexts(reader, conversationId),
+        wanted,
+        getTransportName(transport),
+      );
+      assert.deepEqual(
+        await listRowTexts(reader, conversationId),
+        wanted,
+        getTransportName(transport),
+      );
     }
     for (const i of Array.from({ length: SENDERS }, (_, n) => n)) {
-      const own = wanted.filter((said) => said?.startsWith(`sender ${i} `) === true);
+      const own = wanted.filter((text) => text?.startsWith(`sender ${i} `) === true);
       assert.deepEqual(
         own,
         Array.from({ length: EACH }, (_, n) => `sender ${i} says ${n + 1}`),
@@ -126,7 +134,7 @@ describe('conformance of order and sync', () => {
         new ApiClient(url, ben, format, next),
         await createApiClient(url, ben, 'rest'),
       ])
-        await completes(reader, { conversationId, epoch, sequence: 1 }, MISSED + 1);
+        await assertCatchesUp(reader, { conversationId, epoch, sequence: 1 }, MISSED + 1);
     });
 
   it('a stalled reader gets gaps or 4002 and catches up later, without affecting others (case 30)', async () => {
@@ -151,12 +159,12 @@ describe('conformance of order and sync', () => {
       Array.from({ length: count + 1 }, (_, i) => i + 1),
     );
     stalled.socket.socket.resume();
-    const told = await Promise.race([
+    const received = await Promise.race([
       stalled.socket.waitFor(({ gap }) => gap?.conversationId === conversationId),
       stalled.socket.ended,
     ]);
-    if ('code' in told) assert.equal(told.code, 4002);
-    else assert.equal(told.gap?.head, count + 1);
+    if ('code' in received) assert.equal(received.code, 4002);
+    else assert.equal(received.gap?.head, count + 1);
     const last = stalled.socket.rows(conversationId).length;
     assert.deepEqual(
       stalled.socket.rows(conversationId).map(({ sequence }) => sequence),
@@ -206,12 +214,17 @@ describe('conformance of order and sync', () => {
           ? (await reader.callOk('Messages.ListRows', { conversationId, limit: PAGE })).rows
           : socket.frames.flatMap((frame) => frame.rows?.items ?? []).flatMap((item) => item.rows);
       const pages = [early.messages, middle.messages, late.messages];
-      const orders: (() => Fold)[] = [
-        () => new Fold().pages(pages[0]).rows(rows),
-        () => new Fold().rows(rows).pages(pages[0]),
-        () => new Fold().pages(pages[2]).rows(rows),
-        () => new Fold().rows(rows.slice(0, 8)).pages(pages[1]).rows(rows.slice(6)).pages(pages[0]),
-        () => new Fold().pages(pages[1]).pages(pages[2]).pages(pages[0]).rows(rows),
+      const orders: (() => MessageMerger)[] = [
+        () => new MessageMerger().pages(pages[0]).rows(rows),
+        () => new MessageMerger().rows(rows).pages(pages[0]),
+        () => new MessageMerger().pages(pages[2]).rows(rows),
+        () =>
+          new MessageMerger()
+            .rows(rows.slice(0, 8))
+            .pages(pages[1])
+            .rows(rows.slice(6))
+            .pages(pages[0]),
+        () => new MessageMerger().pages(pages[1]).pages(pages[2]).pages(pages[0]).rows(rows),
       ];
       const wanted = ['text 1', 'edited twice', 'text 3', '-', '-', 'text 6'];
       for (const [i, order] of orders.entries())
@@ -219,7 +232,7 @@ describe('conformance of order and sync', () => {
       const sync = await reader.callOk('Sync.SyncConversation', {
         conversationId,
         cursor: {
-          epoch: early.head === 6 ? await epochOf(reader, conversationId) : 0,
+          epoch: early.head === 6 ? await fetchEpoch(reader, conversationId) : 0,
           sequence: 6,
         },
       });
@@ -232,8 +245,8 @@ describe('conformance of order and sync', () => {
   it('the delta and a resume include all 3 changed conversations out of 10,000 (case 38, R043, R044, R045, R223)', async () => {
     const { url } = server();
     const anna = await goOnline(url, await createUser(url));
-    const ids = await manyGroups(anna, CONVERSATIONS);
-    const all = await wholeList(anna, '');
+    const ids = await createGroups(anna, CONVERSATIONS);
+    const all = await listAllConversations(anna, '');
     assert.equal(all.ids.size, CONVERSATIONS);
     const touched = [ids[17], ids[5000], ids[9999]].map((id) => id ?? '');
     await anna.sendText(touched[0] ?? '', 'news');
@@ -247,13 +260,13 @@ describe('conformance of order and sync', () => {
     });
     for (const transport of TRANSPORTS) {
       const reader = await createApiClient(url, anna.account, transport);
-      const delta = await wholeList(reader, all.syncToken);
+      const delta = await listAllConversations(reader, all.syncToken);
       assert.deepEqual(
         [...delta.ids].toSorted(compare),
         touched.toSorted(compare),
         getTransportName(transport),
       );
-      const nothing = await wholeList(reader, delta.syncToken);
+      const nothing = await listAllConversations(reader, delta.syncToken);
       assert.deepEqual([...nothing.ids], []);
       if (transport === 'rest') continue;
       // Connected, authenticated and caught up.
@@ -304,7 +317,7 @@ describe('conformance of order and sync', () => {
  * Calls SyncConversation from the cursor, then List to fill the remaining gap, and checks that every sequence number is
  * present.
  */
-async function completes(
+async function assertCatchesUp(
   reader: ApiClient,
   from: { readonly conversationId: string; readonly epoch: number; readonly sequence: number },
   head: number,
@@ -333,15 +346,15 @@ async function completes(
 }
 
 /** Implements the client rule from docs/build/protocol.md: for each row, the higher changeSequence wins. */
-class Fold {
+class MessageMerger {
   readonly #messages = new Map<number, { text: string; change: number }>();
 
   pages(page: readonly Plain<Message>[] | undefined): this {
     for (const { sequence, content, deleted, changeSequence } of page ?? []) {
       const known = this.#messages.get(sequence);
       if (known !== undefined && changeSequence <= known.change) continue;
-      const said = deleted ? '-' : (content?.message?.text?.body ?? '');
-      this.#messages.set(sequence, { text: said, change: changeSequence });
+      const text = deleted ? '-' : (content?.message?.text?.body ?? '');
+      this.#messages.set(sequence, { text, change: changeSequence });
     }
     return this;
   }
@@ -363,7 +376,7 @@ class Fold {
   }
 
   state(): string[] {
-    return [...this.#messages].toSorted(([a], [b]) => a - b).map(([, { text: said }]) => said);
+    return [...this.#messages].toSorted(([a], [b]) => a - b).map(([, { text }]) => text);
   }
 }
 
@@ -371,11 +384,14 @@ function compare(a: string, b: string): number {
   return a < b ? -1 : 1;
 }
 
-async function epochOf(reader: ApiClient, conversationId: string): Promise<number> {
+async function fetchEpoch(reader: ApiClient, conversationId: string): Promise<number> {
   return (await reader.callOk('Conversations.Get', { conversationId })).epoch;
 }
 
-async function listed(reader: ApiClient, conversationId: string): Promise<(string | undefined)[]> {
+async function listMessageTexts(
+  reader: ApiClient,
+  conversationId: string,
+): Promise<(string | undefined)[]> {
   const found: (string | undefined)[] = [];
   for (let after = 0, head = 1; after < head; ) {
     const page = await reader.callOk('Messages.List', {
@@ -395,7 +411,10 @@ async function listed(reader: ApiClient, conversationId: string): Promise<(strin
   return found;
 }
 
-async function rowsOf(reader: ApiClient, conversationId: string): Promise<(string | undefined)[]> {
+async function listRowTexts(
+  reader: ApiClient,
+  conversationId: string,
+): Promise<(string | undefined)[]> {
   const found: (string | undefined)[] = [];
   let cursor: object = {};
   for (;;) {
@@ -420,7 +439,7 @@ async function flood(client: TestClient, to: string, count: number): Promise<voi
 }
 
 /** Creates single-member groups with raw frames, so that the test client does not have to process each response. */
-async function manyGroups({ socket }: { socket: TestClient }, count: number): Promise<string[]> {
+async function createGroups({ socket }: { socket: TestClient }, count: number): Promise<string[]> {
   const ids: string[] = [];
   for (let made = 0; made < count; made += AT_ONCE) {
     const from = 1_000_000 + made;
@@ -443,7 +462,7 @@ async function manyGroups({ socket }: { socket: TestClient }, count: number): Pr
   return ids;
 }
 
-async function wholeList(
+async function listAllConversations(
   reader: ApiClient,
   since: string,
 ): Promise<{ readonly ids: ReadonlySet<string>; readonly syncToken: string }> {

@@ -14,7 +14,7 @@ const ROUNDS = 25;
 const AT_ONCE = 4;
 
 /** Returns a kilobyte of text that is unique to this conversation throughout. */
-function bodyOf(conversation: number, sequence: number): string {
+function createBody(conversation: number, sequence: number): string {
   return `${conversation}/${sequence} `.repeat(150).slice(0, 1024);
 }
 
@@ -35,7 +35,7 @@ describe('pages for many concurrent readers (R004, R100)', () => {
         const author = await createApiClient(url, writer, 'rest');
         let conversationId = '';
         for (let n = 1; n <= MESSAGES; n++)
-          ({ conversationId } = await author.sendText(`direct:${reader.userId}`, bodyOf(i, n)));
+          ({ conversationId } = await author.sendText(`direct:${reader.userId}`, createBody(i, n)));
         const socket = await new TestClient({ url: to, format }).waitForOpen();
         await socket.hello(reader.accessToken, {});
         const by = new ApiClient(url, reader, format, socket);
@@ -58,7 +58,7 @@ describe('pages for many concurrent readers (R004, R100)', () => {
           assert.ok(page !== undefined && 'messages' in page);
           assert.deepEqual(
             page.messages.map(({ content }) => content?.message?.text?.body),
-            Array.from({ length: PAGE }, (_, n) => bodyOf(i, before - PAGE + n)),
+            Array.from({ length: PAGE }, (_, n) => createBody(i, before - PAGE + n)),
           );
         }
       }
@@ -89,9 +89,9 @@ describe('pages for many concurrent readers (R004, R100)', () => {
         for (let n = 0; n < 5; n++) await author.sendText(`direct:${writer.userId}`, 'meanwhile');
         await deliberatePause(500, 'how long the client does not read');
         socket.socket.resume();
-        const told = await Promise.race([Promise.all(pages), socket.ended]);
-        assert.ok(!('code' in told), `closed: ${JSON.stringify(told)}`);
-        for (const { messages, cut } of told) {
+        const outcome = await Promise.race([Promise.all(pages), socket.ended]);
+        assert.ok(!('code' in outcome), `closed: ${JSON.stringify(outcome)}`);
+        for (const { messages, cut } of outcome) {
           assert.ok(cut && messages.length > 0);
           const [first] = messages;
           const found = messages.map(({ sequence }) => sequence);
@@ -115,16 +115,16 @@ describe('pages for many concurrent readers (R004, R100)', () => {
     for (let n = 1; n <= MESSAGES; n++)
       await author.sendText(`direct:${reader.userId}`, `${n}/${'語'.repeat(7000)}`);
     const authorization = `Bearer ${reader.accessToken}`;
-    const asked = async (path: string): Promise<number[]> => {
+    const fetchPage = async (path: string): Promise<number[]> => {
       const answer = await fetch(new URL(path, url), { headers: { authorization } });
       const { messages } = (await answer.json()) as { messages: { content: string }[] };
       return messages.map(({ content }) => Number.parseInt(content, 10));
     };
     const all = Array.from({ length: MESSAGES }, (_, i) => i + 1);
     const history = `/get-chat-history?user_id=${writer.userId}`;
-    assert.deepEqual(await asked(`${history}&limit=200`), all);
-    assert.deepEqual(await asked(`${history}&limit=30&before=51`), all.slice(20, 50));
-    assert.deepEqual(await asked(`${history}&limit=200&filter=unread`), all);
-    assert.deepEqual(await asked('/get-messages?limit=200'), all);
+    assert.deepEqual(await fetchPage(`${history}&limit=200`), all);
+    assert.deepEqual(await fetchPage(`${history}&limit=30&before=51`), all.slice(20, 50));
+    assert.deepEqual(await fetchPage(`${history}&limit=200&filter=unread`), all);
+    assert.deepEqual(await fetchPage('/get-messages?limit=200'), all);
   });
 });

@@ -15,7 +15,7 @@ describe('conformance of the plain API', () => {
   closeAfterEach();
   let made = 0;
 
-  const ask = async (
+  const request = async (
     verb: string,
     path: string,
     options: { body?: object; as?: Json; key?: string } = {},
@@ -32,17 +32,17 @@ describe('conformance of the plain API', () => {
   };
   const signUp = async (): Promise<Json> => {
     const username = `plain-${process.pid}-${++made}`;
-    const answer = await ask('POST', '/signup', {
+    const answer = await request('POST', '/signup', {
       body: { username, password: 'a long enough one' },
     });
     assert.equal(answer.status, 201);
     return { ...answer.body, username };
   };
-  const accountOf = (person: Json): Account =>
+  const toAccount = (user: Json): Account =>
     ({
-      userId: person['user_id'],
-      deviceId: person['device_id'],
-      accessToken: person['access_token'],
+      userId: user['user_id'],
+      deviceId: user['device_id'],
+      accessToken: user['access_token'],
     }) as unknown as Account;
 
   it('POST /signup, /login and /refresh-token sign in and return regular API tokens (case 55, R124)', async () => {
@@ -58,18 +58,18 @@ describe('conformance of the plain API', () => {
     assert.equal(anna['expires_in'], 600);
     const { username } = anna;
     const credentials = { username, password: 'a long enough one', device_id: anna['device_id'] };
-    const again = await ask('POST', '/login', { body: credentials });
+    const again = await request('POST', '/login', { body: credentials });
     assert.deepEqual(
       [again.status, again.body['user_id'], again.body['device_id']],
       [200, anna['user_id'], anna['device_id']],
     );
     const keys = ['access_token', 'device_id', 'expires_in', 'refresh_token', 'user_id'];
     assert.deepEqual(Object.keys(again.body).toSorted(compare), keys);
-    const wrong = await ask('POST', '/login', {
+    const wrong = await request('POST', '/login', {
       body: { ...credentials, password: 'another one' },
     });
     assert.deepEqual([wrong.status, wrong.body['reason']], [401, 'LOGIN_FAILED']);
-    const fresh = await ask('POST', '/refresh-token', {
+    const fresh = await request('POST', '/refresh-token', {
       body: { refresh_token: again.body['refresh_token'] },
     });
     assert.equal(fresh.status, 200);
@@ -77,7 +77,7 @@ describe('conformance of the plain API', () => {
     const token = String(fresh.body['access_token']);
     const me = await call(server().url, 'GET', '/v1/users/me', { token });
     assert.equal(me.body['userId'], anna['user_id']);
-    const missing = await ask('POST', '/signup', { body: { username } });
+    const missing = await request('POST', '/signup', { body: { username } });
     assert.deepEqual([missing.status, missing.body['reason']], [400, 'BAD_FIELD']);
   });
 
@@ -91,12 +91,12 @@ describe('conformance of the plain API', () => {
         message_type: 'text',
         content: `by ${path}`,
       };
-      const sent = await ask('POST', path, { body, as: anna, key });
+      const sent = await request('POST', path, { body, as: anna, key });
       assert.equal(sent.status, 201);
-      const again = await ask('POST', path, { body, as: anna, key });
+      const again = await request('POST', path, { body, as: anna, key });
       assert.equal(again.headers.get('idempotent-replayed'), 'true');
       assert.equal(again.body['message_id'], sent.body['message_id']);
-      const reader = await createApiClient(server().url, accountOf(ben), 'rest');
+      const reader = await createApiClient(server().url, toAccount(ben), 'rest');
       const conversationId = String(sent.body['conversation_id']);
       const { messages } = await reader.callOk('Messages.List', { conversationId });
       const last = messages.at(-1);
@@ -110,7 +110,7 @@ describe('conformance of the plain API', () => {
       assert.equal(last?.content?.message?.text?.body, `by ${path}`);
     }
     const refused = async (body: object): Promise<unknown> =>
-      (await ask('POST', '/messages', { body, as: anna })).body['reason'];
+      (await request('POST', '/messages', { body, as: anna })).body['reason'];
     const to = { receiver_id: ben['user_id'] };
     assert.equal(await refused({ ...to, content: '' }), 'BAD_TEXT');
     assert.equal(await refused({ content: 'x' }), 'BAD_FIELD');
@@ -123,17 +123,20 @@ describe('conformance of the plain API', () => {
   it("GET /messages and /get-chat-history return every column and each message's delivery status (case 55, R121, R152-R154)", async () => {
     const [anna, ben] = [await signUp(), await signUp()];
     for (const content of ['one', 'two', 'three'])
-      await ask('POST', '/messages', { body: { receiver_id: ben['user_id'], content }, as: anna });
+      await request('POST', '/messages', {
+        body: { receiver_id: ben['user_id'], content },
+        as: anna,
+      });
     const direct = `user_id=${String(ben['user_id'])}`;
     const statuses = async (): Promise<unknown[]> => {
-      const { body } = await ask('GET', `/get-chat-history?${direct}`, { as: anna });
+      const { body } = await request('GET', `/get-chat-history?${direct}`, { as: anna });
       return (body['messages'] as Json[]).map((message) => message['status']);
     };
     assert.deepEqual(await statuses(), ['stored', 'stored', 'stored']);
-    const theirs = await ask('GET', '/messages?filter=unread', { as: ben });
+    const theirs = await request('GET', '/messages?filter=unread', { as: ben });
     assert.deepEqual(theirs.body['unread_count'], 3);
     const [first] = theirs.body['messages'] as Json[];
-    const reader = await createApiClient(server().url, accountOf(ben), 'rest');
+    const reader = await createApiClient(server().url, toAccount(ben), 'rest');
     const conversationId = String(first?.['conversation_id']);
     const { messages } = await reader.callOk('Messages.List', { conversationId });
     assert.deepEqual(first, {
@@ -159,14 +162,18 @@ describe('conformance of the plain API', () => {
       read: [{ conversationId, epoch, sequence: 1 }],
     });
     assert.deepEqual(await statuses(), ['read', 'delivered', 'stored']);
-    const page = await ask('GET', `/messages?conversation_id=${conversationId}&before=3&limit=1`, {
-      as: ben,
-    });
+    const page = await request(
+      'GET',
+      `/messages?conversation_id=${conversationId}&before=3&limit=1`,
+      {
+        as: ben,
+      },
+    );
     assert.deepEqual(
       (page.body['messages'] as Json[]).map((message) => message['sequence']),
       [2],
     );
-    const foreign = await ask('GET', `/messages?conversation_id=${conversationId}`, {
+    const foreign = await request('GET', `/messages?conversation_id=${conversationId}`, {
       as: await signUp(),
     });
     assert.deepEqual([foreign.status, foreign.body['reason']], [404, 'CONVERSATION_UNKNOWN']);
@@ -175,22 +182,22 @@ describe('conformance of the plain API', () => {
   it('GET /conversations returns every column, paginated and sorted by newest message (case 55, R104, R159, R160)', async () => {
     const [anna, ben] = [await signUp(), await signUp()];
     const long = '語'.repeat(200);
-    const group = await ask('POST', '/create-group', {
+    const group = await request('POST', '/create-group', {
       body: { group_name: 'walkers', member_ids: [ben['user_id']] },
       as: anna,
     });
     const to = { receiver_id: ben['user_id'] };
-    const direct = await ask('POST', '/messages', { body: { ...to, content: long }, as: anna });
+    const direct = await request('POST', '/messages', { body: { ...to, content: long }, as: anna });
     const ids = [direct.body['conversation_id'], group.body['group_id']];
     const page = async (query: string): Promise<Json> =>
-      (await ask('GET', `/conversations${query}`, { as: ben })).body;
-    const idsOf = (body: Json): unknown[] =>
+      (await request('GET', `/conversations${query}`, { as: ben })).body;
+    const getIds = (body: Json): unknown[] =>
       (body['conversations'] as Json[]).map((one) => one['conversation_id']);
     const all = await page('');
-    assert.deepEqual(idsOf(all), ids);
+    assert.deepEqual(getIds(all), ids);
     assert.equal(all['next_page_token'], null);
     const [first] = all['conversations'] as Json[];
-    const reader = await createApiClient(server().url, accountOf(ben), 'rest');
+    const reader = await createApiClient(server().url, toAccount(ben), 'rest');
     const conversationId = String(ids[0]);
     const resource = await reader.callOk('Conversations.Get', { conversationId });
     assert.deepEqual(first, {
@@ -208,16 +215,16 @@ describe('conformance of the plain API', () => {
     });
     const one = await page('?limit=1');
     const two = await page(`?limit=1&page_token=${String(one['next_page_token'])}`);
-    assert.deepEqual([...idsOf(one), ...idsOf(two)], ids);
-    const said = { group_id: ids[1], content: 'up' };
-    await ask('POST', '/messages', { body: said, as: anna });
-    assert.deepEqual(idsOf(await page('')), ids.toReversed(), 'by their last messages');
-    const edited = await ask('PATCH', `/v1/conversations/${conversationId}/messages/1`, {
+    assert.deepEqual([...getIds(one), ...getIds(two)], ids);
+    const message = { group_id: ids[1], content: 'up' };
+    await request('POST', '/messages', { body: message, as: anna });
+    assert.deepEqual(getIds(await page('')), ids.toReversed(), 'by their last messages');
+    const edited = await request('PATCH', `/v1/conversations/${conversationId}/messages/1`, {
       body: { message: { text: { body: 'edited' } } },
       as: anna,
     });
     assert.equal(edited.status, 200);
-    assert.deepEqual(idsOf(await page('')), ids.toReversed(), 'an edit moves nothing');
+    assert.deepEqual(getIds(await page('')), ids.toReversed(), 'an edit moves nothing');
   });
 
   it('a message deleted before it was read is neither returned nor counted (R121, R125)', async () => {
@@ -225,17 +232,17 @@ describe('conformance of the plain API', () => {
     const sent: Json[] = [];
     for (const content of ['oops', 'hello']) {
       const body = { receiver_id: ben['user_id'], content };
-      sent.push((await ask('POST', '/messages', { body, as: anna })).body);
+      sent.push((await request('POST', '/messages', { body, as: anna })).body);
     }
     const place = `/v1/conversations/${String(sent[0]?.['conversation_id'])}/messages`;
-    const taken = await ask('DELETE', `${place}/1`, { as: anna });
+    const taken = await request('DELETE', `${place}/1`, { as: anna });
     assert.ok(taken.status < 300, JSON.stringify(taken.body));
     for (const path of [
       '/get-messages',
       '/messages',
       `/messages?user_id=${String(anna['user_id'])}`,
     ]) {
-      const { body } = await ask('GET', path, { as: ben });
+      const { body } = await request('GET', path, { as: ben });
       const contents = (body['messages'] as Json[]).map(({ content }) => content);
       assert.deepEqual([path, contents], [path, ['hello']]);
       if (path !== '/get-messages') assert.equal(body['unread_count'], 1);
@@ -244,14 +251,14 @@ describe('conformance of the plain API', () => {
 
   it('finds unread messages beyond pages of the user’s own messages, up to `before` (case 55, R121)', async () => {
     const [anna, ben] = [await signUp(), await signUp()];
-    const writer = await goOnline(server().url, accountOf(anna));
+    const writer = await goOnline(server().url, toAccount(anna));
     for (let n = 1; n <= 60; n++)
       await writer.sendText(`direct:${String(ben['user_id'])}`, `own ${n}`);
-    const reader = await createApiClient(server().url, accountOf(ben), 'rest');
+    const reader = await createApiClient(server().url, toAccount(ben), 'rest');
     for (const n of [1, 2, 3])
       await reader.sendText(`direct:${String(anna['user_id'])}`, `answer ${n}`);
     const unread = async (more: string): Promise<unknown[]> => {
-      const { status, body } = await ask('GET', `/messages?limit=50${more}`, { as: anna });
+      const { status, body } = await request('GET', `/messages?limit=50${more}`, { as: anna });
       assert.equal(status, 200, JSON.stringify(body));
       assert.equal(body['unread_count'], 3);
       return (body['messages'] as Json[]).map(({ content }) => content);
@@ -264,11 +271,14 @@ describe('conformance of the plain API', () => {
 
   it('GET /get-messages returns undelivered messages until they are acknowledged (case 55, R125, R031)', async () => {
     const [anna, ben] = [await signUp(), await signUp()];
-    const live = await goOnline(server().url, accountOf(anna));
+    const live = await goOnline(server().url, toAccount(anna));
     for (const content of ['one', 'two'])
-      await ask('POST', '/messages', { body: { receiver_id: ben['user_id'], content }, as: anna });
+      await request('POST', '/messages', {
+        body: { receiver_id: ben['user_id'], content },
+        as: anna,
+      });
     const fetched = async (query = ''): Promise<[unknown[], string]> => {
-      const { status, body } = await ask('GET', `/get-messages${query}`, { as: ben });
+      const { status, body } = await request('GET', `/get-messages${query}`, { as: ben });
       assert.equal(status, 200);
       const contents = (body['messages'] as Json[]).map(({ content }) => content);
       return [contents, String(body['ack'])];
@@ -278,10 +288,10 @@ describe('conformance of the plain API', () => {
     assert.deepEqual((await fetched())[0], first, 'what was not acknowledged comes again');
     assert.deepEqual((await fetched(`?ack=${encodeURIComponent(ack)}`))[0], []);
     await live.socket.waitFor(({ receipts }) => receipts?.peer?.deliveredThrough === 2);
-    const wrong = await ask('GET', '/get-messages?ack=nonsense', { as: ben });
+    const wrong = await request('GET', '/get-messages?ack=nonsense', { as: ben });
     assert.deepEqual([wrong.status, wrong.body['reason']], [400, 'BAD_CURSOR']);
     // This ack is from an epoch before a restore, when the same sequence numbers referred to different messages.
-    await ask('POST', '/messages', {
+    await request('POST', '/messages', {
       body: { receiver_id: ben['user_id'], content: 'new' },
       as: anna,
     });
@@ -294,7 +304,7 @@ describe('conformance of the plain API', () => {
 
   it('GET /get-messages returns an ack that fits in a URL for any number of conversations and skips the user’s own messages (case 55, R125)', async () => {
     const [anna, ben] = [await signUp(), await signUp()];
-    const writer = await goOnline(server().url, accountOf(anna));
+    const writer = await goOnline(server().url, toAccount(anna));
     const groups = 250;
     for (let made = 0; made < groups; made += 50)
       await Promise.all(
@@ -306,7 +316,7 @@ describe('conformance of the plain API', () => {
     const seen = new Set<unknown>();
     for (let ack = ''; ; ) {
       const query = `/get-messages?limit=200&ack=${encodeURIComponent(ack)}`;
-      const { status, body } = await ask('GET', query, { as: ben });
+      const { status, body } = await request('GET', query, { as: ben });
       assert.equal(status, 200, JSON.stringify(body));
       for (const { content } of body['messages'] as Json[]) seen.add(content);
       ack = String(body['ack']);
@@ -314,18 +324,18 @@ describe('conformance of the plain API', () => {
       if (ack === '') break;
     }
     assert.equal(seen.size, groups, 'each was handed out');
-    const own = await ask('GET', '/get-messages', { as: anna });
+    const own = await request('GET', '/get-messages', { as: anna });
     assert.deepEqual(own.body, { messages: [], ack: '' }, 'nobody else wrote anything');
     // If the user's own messages precede another user's message, that message is still returned exactly once.
     const direct = `direct:${String(ben['user_id'])}`;
     for (let n = 0; n < 12; n++) await writer.sendText(direct, `own ${n}`);
-    const reader = await createApiClient(server().url, accountOf(ben), 'rest');
+    const reader = await createApiClient(server().url, toAccount(ben), 'rest');
     for (const n of [1, 2])
       await reader.sendText(`direct:${String(anna['user_id'])}`, `answer ${n}`);
     const handed: unknown[] = [];
     for (let ack = '', round = 0; round < 3; round++) {
       const query = `/get-messages?limit=1&ack=${encodeURIComponent(ack)}`;
-      const { body } = await ask('GET', query, { as: anna });
+      const { body } = await request('GET', query, { as: anna });
       handed.push(...(body['messages'] as Json[]).map(({ content }) => content));
       ack = String(body['ack']);
     }
@@ -334,13 +344,13 @@ describe('conformance of the plain API', () => {
 
   it('POST /update-status and GET /get-status store a status with the account (case 55, R126)', async () => {
     const [anna, ben] = [await signUp(), await signUp()];
-    const set = await ask('POST', '/update-status', {
+    const set = await request('POST', '/update-status', {
       body: { status: 'busy', status_text: 'in a meeting' },
       as: anna,
     });
     assert.equal(set.status, 200);
     const query = `/get-status?user_id=${String(anna['user_id'])}`;
-    const got = await ask('GET', query, { as: ben });
+    const got = await request('GET', query, { as: ben });
     const { last_seen: lastSeen, ...rest } = got.body;
     assert.deepEqual(rest, {
       user_id: anna['user_id'],
@@ -348,23 +358,23 @@ describe('conformance of the plain API', () => {
       status_text: 'in a meeting',
     });
     assert.ok(lastSeen === null || (typeof lastSeen === 'string' && Date.parse(lastSeen) > 0));
-    const reader = await createApiClient(server().url, accountOf(ben), 'rest');
+    const reader = await createApiClient(server().url, toAccount(ben), 'rest');
     const user = await reader.callOk('Users.Get', { userId: anna['user_id'] });
     assert.equal(user.statusText, 'in a meeting');
-    const wrong = await ask('POST', '/update-status', { body: { status: 'asleep' }, as: anna });
+    const wrong = await request('POST', '/update-status', { body: { status: 'asleep' }, as: anna });
     assert.deepEqual([wrong.status, wrong.body['reason']], [400, 'UNKNOWN_FIELD']);
-    assert.equal((await ask('GET', query, { as: ben })).body['status'], 'busy');
+    assert.equal((await request('GET', query, { as: ben })).body['status'], 'busy');
   });
 
   it('POST /create-group, /add-member and /remove-member produce the group that Get returns (case 55, R127, R156, R157)', async () => {
     const [anna, ben, cleo] = [await signUp(), await signUp(), await signUp()];
-    const created = await ask('POST', '/create-group', {
+    const created = await request('POST', '/create-group', {
       body: { group_name: 'walkers', member_ids: [ben['user_id']] },
       as: anna,
     });
     assert.equal(created.status, 201);
     const groupId = String(created.body['group_id']);
-    const owner = await createApiClient(server().url, accountOf(anna), 'rest');
+    const owner = await createApiClient(server().url, toAccount(anna), 'rest');
     const group = await owner.callOk('Conversations.Get', { conversationId: groupId });
     assert.deepEqual(created.body, {
       group_id: group.conversationId,
@@ -374,7 +384,7 @@ describe('conformance of the plain API', () => {
       updated_at: new Date(group.updateTimeMs).toISOString(),
     });
     const member = { group_id: groupId, user_id: cleo['user_id'] };
-    const added = await ask('POST', '/add-member', {
+    const added = await request('POST', '/add-member', {
       body: { ...member, role: 'admin' },
       as: anna,
     });
@@ -387,16 +397,16 @@ describe('conformance of the plain API', () => {
       joined_at: new Date(found?.joinTimeMs ?? 0).toISOString(),
       role: 'admin',
     });
-    const said = await ask('POST', '/messages', {
+    const message = await request('POST', '/messages', {
       body: { group_id: groupId, content: 'hi' },
       as: cleo,
     });
-    assert.equal(said.status, 201);
-    const notHis = await ask('POST', '/remove-member', { body: member, as: ben });
+    assert.equal(message.status, 201);
+    const notHis = await request('POST', '/remove-member', { body: member, as: ben });
     assert.deepEqual([notHis.status, notHis.body['reason']], [403, 'ROLE_REQUIRED']);
-    const removed = await ask('POST', '/remove-member', { body: member, as: anna });
+    const removed = await request('POST', '/remove-member', { body: member, as: anna });
     assert.deepEqual([removed.status, removed.body['user_id']], [200, cleo['user_id']]);
-    const gone = await ask('POST', '/messages', {
+    const gone = await request('POST', '/messages', {
       body: { group_id: groupId, content: 'x' },
       as: cleo,
     });

@@ -39,8 +39,8 @@ export class RandomFrames {
   #state = 4711;
 
   /** `conversationId` is a conversation that the sender is not in. `nobody` is a user who does not exist. */
-  constructor(conversationId: string, nobody: string) {
-    this.#soundFrames = soundFrames(conversationId, nobody);
+  constructor(conversationId: string, unknownUser: string) {
+    this.#soundFrames = buildValidFrames(conversationId, unknownUser);
   }
 
   /** Sends a hello and a batch of frames, then waits until all are handled or the connection closes. */
@@ -49,13 +49,13 @@ export class RandomFrames {
     const ended = client.ended.then(({ code, reason }) => ({ ended: `${code} ${reason}` }));
     const hello = await Promise.race([client.hello(token), ended]);
     assert.ok('ready' in hello && hello.ready !== undefined, JSON.stringify(hello));
-    let told = 0;
-    for (; told < BATCH && client.socket.readyState === 1; told++)
+    let sent = 0;
+    for (; sent < BATCH && client.socket.readyState === 1; sent++)
       client.sendRaw(format === 'json' ? this.#json() : this.#bytes());
     await Promise.race([client.request({ ping: {} }), client.ended]);
     for (const { error } of client.frames) if (error !== undefined) this.reasons.add(error.reason);
     client.close();
-    return told;
+    return sent;
   }
 
   /** Sends the same requests over HTTP, and returns the responses that indicate a server error. */
@@ -71,7 +71,7 @@ export class RandomFrames {
       for (let spoilt = this.#below(3); spoilt >= 0 && Object.keys(request).length > 0; spoilt--)
         this.#spoil(request);
       const method = call['method'] as MethodName;
-      const answer = await callRest(url, { method, fields: request, token }).catch(inNoUrl);
+      const answer = await callRest(url, { method, fields: request, token }).catch(ignoreUriError);
       if (answer === undefined) continue;
       const { reason } = answer.body;
       this.reasons.add(typeof reason === 'string' ? reason : 'done');
@@ -91,7 +91,7 @@ export class RandomFrames {
 
   #bytes(): Buffer {
     const seed = this.#pick(this.#soundFrames);
-    const bytes = Buffer.from(addLengthPrefix(up.encode(protoFrame(seed))));
+    const bytes = Buffer.from(addLengthPrefix(up.encode(toProtoFrame(seed))));
     if (this.#below(500) === 0) bytes[0] = this.#below(256);
     for (let i = this.#below(3); i >= 0; i--)
       bytes[Math.min(bytes.length - 1, 4 + this.#below(bytes.length))] = this.#below(256);
@@ -126,11 +126,11 @@ export function readResidentMiB(pid: number): number {
 }
 
 /** A lone surrogate cannot be encoded in a path. */
-function inNoUrl(error: unknown): undefined {
+function ignoreUriError(error: unknown): undefined {
   if (!(error instanceof URIError)) throw error;
 }
 
-function protoFrame(frame: Json): object {
+function toProtoFrame(frame: Json): object {
   const call = frame['call'] as { method: 'Messages.List'; request: object } | undefined;
   if (call === undefined) return frame;
   const { input } = getMethod(call.method);
@@ -140,7 +140,7 @@ function protoFrame(frame: Json): object {
   };
 }
 
-function soundFrames(conversationId: string, nobody: string): Json[] {
+function buildValidFrames(conversationId: string, unknownUser: string): Json[] {
   const mark = { conversationId, epoch: 1, sequence: 3 };
   const message = { text: { body: 'x 👋', entities: [{ type: 'bold', offset: 0, length: 1 }] } };
   const send = (body: object): Json => ({
@@ -158,10 +158,10 @@ function soundFrames(conversationId: string, nobody: string): Json[] {
     send({ message }),
     send({ edit: { target: { sequence: 1 }, message } }),
     send({ delete: { target: { clientSeq: 1 } } }),
-    { send: { to: `direct:${nobody}`, clientMessageId: randomUUID(), body: { message } } },
+    { send: { to: `direct:${unknownUser}`, clientMessageId: randomUUID(), body: { message } } },
     { receipt: { delivered: [mark], read: [mark, mark] } },
     { typing: { conversationId, state: 'typing' } },
-    { focus: { conversations: [conversationId], users: [nobody] } },
+    { focus: { conversations: [conversationId], users: [unknownUser] } },
     { ping: {} },
     { pong: {} },
     call('Messages.List', { conversationId, before: 3, limit: 10 }),
@@ -173,14 +173,14 @@ function soundFrames(conversationId: string, nobody: string): Json[] {
     call('Sync.SyncConversation', { conversationId, cursor: { epoch: 1, sequence: 1 }, limit: 3 }),
     call('Conversations.Get', { conversationId }),
     call('Conversations.ListMembers', { conversationId, pageSize: 3, pageToken: 'AQAB' }),
-    call('Conversations.AddMembers', { conversationId, userIds: [nobody], role: 'admin' }),
+    call('Conversations.AddMembers', { conversationId, userIds: [unknownUser], role: 'admin' }),
     call('Conversations.SetMyState', {
       conversationId,
       me: { pinned: true },
       updateMask: ['pinned'],
     }),
     call('Conversations.Update', { conversationId, conversation: { name: 'x' }, ifMatch: '1' }),
-    call('Users.Get', { userId: nobody }),
+    call('Users.Get', { userId: unknownUser }),
   ];
   return frames.map((frame, i) => ({ id: 100 + i, ...frame }));
 }

@@ -83,13 +83,14 @@ describe('requirements not covered by the cases', () => {
       const { body } = await fetchRest(target, { method: 'GET', headers });
       return (body['messages'] as { content: string }[]).map(({ content }) => content);
     };
-    const said = (who: string): string[] => Array.from({ length: 7 }, (_, i) => `${who} ${i + 1}`);
-    assert.deepEqual(await history(`user_id=${ben.userId}`), said('ben'));
-    assert.deepEqual(await history(`user_id=${cleo.userId}`), said('cleo'));
-    assert.deepEqual(await history(`conversation_id=${conversationId}`), said('all'));
+    const buildTexts = (who: string): string[] =>
+      Array.from({ length: 7 }, (_, i) => `${who} ${i + 1}`);
+    assert.deepEqual(await history(`user_id=${ben.userId}`), buildTexts('ben'));
+    assert.deepEqual(await history(`user_id=${cleo.userId}`), buildTexts('cleo'));
+    assert.deepEqual(await history(`conversation_id=${conversationId}`), buildTexts('all'));
     const page = `user_id=${ben.userId}&limit=3`;
-    assert.deepEqual(await history(page), said('ben').slice(4));
-    assert.deepEqual(await history(`${page}&before=5`), said('ben').slice(1, 4));
+    assert.deepEqual(await history(page), buildTexts('ben').slice(4));
+    assert.deepEqual(await history(`${page}&before=5`), buildTexts('ben').slice(1, 4));
   });
 
   it('message ids are unique, sort by time and by sequence within a conversation, and identify one message together with the conversation (R142, R150, R151)', async () => {
@@ -168,8 +169,8 @@ describe('requirements not covered by the cases', () => {
     const { url } = server();
     const [anna, ben] = await two();
     const writer = await goOnline(url, anna);
-    const asked = await writer.sendText(`direct:${ben.userId}`, 'shall we?');
-    const { conversationId: to, sequence: replyTo, messageId: forwardOf } = asked;
+    const question = await writer.sendText(`direct:${ben.userId}`, 'shall we?');
+    const { conversationId: to, sequence: replyTo, messageId: forwardOf } = question;
     for (const transport of TRANSPORTS) {
       const one = await createApiClient(url, ben, transport);
       const message = { text: { body: 'yes' }, replyTo, forwardOf };

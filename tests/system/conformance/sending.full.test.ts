@@ -25,7 +25,7 @@ import {
 import { useSharedServer } from './shared-server.ts';
 import { getDirectId, buildOutboxSend, listRows, listBodies } from './message-content.ts';
 
-type Committed = Awaited<ReturnType<ApiClient['sendText']>>;
+type SendResult = Awaited<ReturnType<ApiClient['sendText']>>;
 
 for (const transport of TRANSPORTS) {
   describe(`conformance of sending on ${getTransportName(transport)}`, () => {
@@ -39,7 +39,7 @@ for (const transport of TRANSPORTS) {
     };
 
     it('creates one conversation with the computed id and both rows in one order when both users send first concurrently (case 1)', async () => {
-      const [anna, ben] = await pair(speakers);
+      const [anna, ben] = await createPair(speakers);
       const [a, b] = await Promise.all([
         anna.sendText(`direct:${ben.userId}`, 'from anna'),
         ben.sendText(`direct:${anna.userId}`, 'from ben'),
@@ -56,7 +56,7 @@ for (const transport of TRANSPORTS) {
     });
 
     it('creates one group for a repeated requestId, even concurrently (case 2, R005)', async () => {
-      const [anna, ben] = await pair(speakers);
+      const [anna, ben] = await createPair(speakers);
       const requestId = randomUUID();
       const request = { requestId, name: 'walkers', members: [ben.userId] };
       const [first, second] = await Promise.all([
@@ -80,7 +80,7 @@ for (const transport of TRANSPORTS) {
     });
 
     it('delivers sends queued for a group created offline in order once the group exists (case 3)', async () => {
-      const [anna, ben] = await pair(speakers);
+      const [anna, ben] = await createPair(speakers);
       const requestId = randomUUID();
       const id = encodeId(
         'cnv',
@@ -111,7 +111,7 @@ for (const transport of TRANSPORTS) {
       const group = await anna.createGroup([ben]);
       const nobodys = groupConversationRaw(newRawId(Date.now()), newRawId(Date.now()));
       const random = encodeId('cnv', nobodys);
-      const asked = async (id: string): Promise<Rejection[]> => [
+      const collectRejections = async (id: string): Promise<Rejection[]> => [
         await eve.refusal('Conversations.Get', { conversationId: id }),
         await eve.refusal('Conversations.ListMembers', { conversationId: id }),
         await eve.refusal('Messages.List', { conversationId: id }),
@@ -148,14 +148,14 @@ for (const transport of TRANSPORTS) {
           body: { delete: { target: { sequence: 1 } } },
         }),
       ];
-      const unknown = await asked(random);
+      const unknown = await collectRejections(random);
       for (const { reason } of unknown) assert.equal(reason, 'CONVERSATION_UNKNOWN');
       assert.deepEqual(
-        await asked(group.conversationId),
+        await collectRejections(group.conversationId),
         unknown,
         'reason, code, text and details',
       );
-      assert.deepEqual(await asked(conversationId), unknown);
+      assert.deepEqual(await collectRejections(conversationId), unknown);
       const { sequence } = await anna.sendText(group.conversationId, 'for members');
       const mark = { epoch: group.epoch, sequence };
       for (const id of [random, group.conversationId])
@@ -167,32 +167,32 @@ for (const transport of TRANSPORTS) {
 
     it('returns the original commit for a repeated number, even over another connection (case 6, R138)', async () => {
       const { url } = server();
-      const [anna, ben] = await pair(speakers);
+      const [anna, ben] = await createPair(speakers);
       const sent = buildOutboxSend(`direct:${ben.userId}`, randomUUID(), 1);
       const first = await anna.send(sent);
       const again = await anna.send(sent);
       assert.equal(first.replayed, false);
-      isReplay(again, first);
+      assertReplay(again, first);
       const other: Transport = transport === 'rest' ? 'json' : 'rest';
       const elsewhere = await createApiClient(url, anna.account, other);
-      isReplay(await elsewhere.send(sent), first);
+      assertReplay(await elsewhere.send(sent), first);
       assert.deepEqual(await listBodies(ben, first.conversationId), ['1']);
     });
 
     it('stores one row for an id reused without an outbox, and reports a conflict if the content differs (cases 7, 8)', async () => {
-      const [anna, ben] = await pair(speakers);
+      const [anna, ben] = await createPair(speakers);
       const to = `direct:${ben.userId}`;
       const clientMessageId = randomUUID();
       const first = await anna.send({ to, clientMessageId, body: textContent('once') });
       const again = await anna.send({ to, clientMessageId, body: textContent('once') });
-      isReplay(again, first);
+      assertReplay(again, first);
       const changed = { to, clientMessageId, body: textContent('twice') };
       assert.equal(await anna.expectRejection('Messages.Send', changed), 'IDEMPOTENCY_CONFLICT');
       assert.deepEqual(await listBodies(ben, first.conversationId), ['once']);
     });
 
     it('rejects a repeated number with different content with IDEMPOTENCY_CONFLICT and appends nothing (case 8)', async () => {
-      const [anna, ben] = await pair(speakers);
+      const [anna, ben] = await createPair(speakers);
       const sent = buildOutboxSend(`direct:${ben.userId}`, randomUUID(), 1);
       const { conversationId } = await anna.send(sent);
       const otherText = { ...sent, body: textContent('other') };
@@ -203,7 +203,7 @@ for (const transport of TRANSPORTS) {
     });
 
     it('rejects a send whose predecessor is missing with OUT_OF_ORDER, and accepts both in order (case 9)', async () => {
-      const [anna, ben] = await pair(speakers);
+      const [anna, ben] = await createPair(speakers);
       const to = `direct:${ben.userId}`;
       const outbox = randomUUID();
       const second = buildOutboxSend(to, outbox, 2);
@@ -223,7 +223,7 @@ for (const transport of TRANSPORTS) {
     });
 
     it('allows skipping numbers, but not using a skipped number later (case 9)', async () => {
-      const [anna, ben] = await pair(speakers);
+      const [anna, ben] = await createPair(speakers);
       const to = `direct:${ben.userId}`;
       const outbox = randomUUID();
       await anna.send({ ...buildOutboxSend(to, outbox, 4), after: 0 });
@@ -233,7 +233,7 @@ for (const transport of TRANSPORTS) {
     });
 
     it('gives a restored phone IDEMPOTENCY_CONFLICT within the window and TOO_OLD below it (case 11)', async () => {
-      const [anna, ben] = await pair(speakers);
+      const [anna, ben] = await createPair(speakers);
       const to = `direct:${ben.userId}`;
       const outbox = randomUUID();
       let conversationId = '';
@@ -257,7 +257,7 @@ for (const transport of TRANSPORTS) {
     });
 
     it('returns the original commit for a send retried after a removal, but rejects a new send (case 12, G5)', async () => {
-      const [anna, ben] = await pair(speakers);
+      const [anna, ben] = await createPair(speakers);
       const { conversationId } = await anna.createGroup([ben]);
       const sent = buildOutboxSend(conversationId, randomUUID(), 1);
       const named = {
@@ -268,15 +268,15 @@ for (const transport of TRANSPORTS) {
       const first = await ben.send(sent);
       const second = await ben.send(named);
       await anna.callOk('Conversations.RemoveMember', { conversationId, userId: ben.userId });
-      isReplay(await ben.send(sent), first);
-      isReplay(await ben.send(named), second);
+      assertReplay(await ben.send(sent), first);
+      assertReplay(await ben.send(named), second);
       const next = buildOutboxSend(conversationId, sent.outboxId, 2);
       assert.equal(await ben.expectRejection('Messages.Send', next), 'NOT_A_MEMBER');
       assert.deepEqual(await listBodies(anna, conversationId), ['1', 'by name']);
     });
 
     it('accepts 8,000 code points, rejects 8,001 with BAD_TEXT and rejects 65 KiB with PAYLOAD_TOO_LARGE (case 14)', async () => {
-      const [anna, ben] = await pair(speakers);
+      const [anna, ben] = await createPair(speakers);
       const to = `direct:${ben.userId}`;
       const full = '👋'.repeat(8000);
       const { conversationId } = await anna.sendText(to, full);
@@ -295,7 +295,7 @@ for (const transport of TRANSPORTS) {
     });
 
     it('preserves joiners, right-to-left marks and decomposed letters byte for byte (case 15)', async () => {
-      const [anna, ben] = await pair(speakers);
+      const [anna, ben] = await createPair(speakers);
       const odd = ['👩‍👩‍👧', '\u202eabc\u202c', 'e\u0301', '\u00e9', 'a\tb\nc', '\ufeffx', ' x '];
       const commits = [];
       for (const one of odd) commits.push(await anna.sendText(`direct:${ben.userId}`, one));
@@ -304,7 +304,7 @@ for (const transport of TRANSPORTS) {
 
     it('lists a conversation for both users immediately after its first commit (G8)', async () => {
       for (let n = 0; n < 15; n++) {
-        const [anna, ben] = await pair(speakers);
+        const [anna, ben] = await createPair(speakers);
         const { conversationId } = await anna.sendText(`direct:${ben.userId}`, 'first');
         for (const one of [ben, anna]) {
           const { conversations } = await one.callOk('Sync.ListConversations', {});
@@ -317,7 +317,7 @@ for (const transport of TRANSPORTS) {
     });
 
     it('gives a message sent after another user’s commit a higher sequence and no earlier time (case 18, G4)', async () => {
-      const [anna, ben] = await pair(speakers);
+      const [anna, ben] = await createPair(speakers);
       const { conversationId } = await anna.createGroup([ben]);
       let last = { sequence: 1, timeMs: 0 };
       for (let i = 0; i < 20; i++) {
@@ -330,7 +330,7 @@ for (const transport of TRANSPORTS) {
   });
 }
 
-async function pair(
+async function createPair(
   speakers: (count: number) => Promise<ApiClient[]>,
 ): Promise<[ApiClient, ApiClient]> {
   const [anna, ben] = await speakers(2);
@@ -339,6 +339,6 @@ async function pair(
 }
 
 /** The offline count (`queued`) is a current value, so it may differ. Everything else must match the original commit. */
-function isReplay(again: Committed, first: Committed): void {
+function assertReplay(again: SendResult, first: SendResult): void {
   assert.deepEqual({ ...again, queued: 0 }, { ...first, queued: 0, replayed: true });
 }

@@ -18,7 +18,7 @@ export function useSharedServer(): () => ServerUnderTest {
   let server: ServerUnderTest | undefined;
   shared.users++;
   before(async () => {
-    shared.server ??= started(GENEROUS);
+    shared.server ??= startServer(GENEROUS);
     server = await shared.server;
   });
   after(async () => {
@@ -34,7 +34,7 @@ export function useSharedServer(): () => ServerUnderTest {
 export function useDedicatedServer(env: Readonly<Record<string, string>>): () => ServerUnderTest {
   let server: ServerUnderTest | undefined;
   before(async () => {
-    server = await started({ ...GENEROUS, ...env });
+    server = await startServer({ ...GENEROUS, ...env });
   });
   after(async () => {
     await server?.remove();
@@ -45,7 +45,7 @@ export function useDedicatedServer(env: Readonly<Record<string, string>>): () =>
   };
 }
 
-async function started(env: Readonly<Record<string, string>>): Promise<ServerUnderTest> {
+async function startServer(env: Readonly<Record<string, string>>): Promise<ServerUnderTest> {
   const server = new ServerUnderTest({ env });
   await server.start();
   return server;

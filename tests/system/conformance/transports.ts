@@ -58,7 +58,7 @@ export interface Rejection {
 
 export type Reply<T> = { readonly done: Plain<T> } | { readonly refusal: Rejection };
 
-export interface Sent {
+export interface SendInput {
   readonly to: string;
   readonly outboxId?: string;
   readonly clientSeq?: number;
@@ -99,7 +99,7 @@ export class ApiClient {
       method === 'Messages.Send'
         ? await this.socket.request({ send: request })
         : await this.socket.call(method, request);
-    return replyOf<Responses[M]>(method, answer);
+    return toReply<Responses[M]>(method, answer);
   }
 
   /** Returns the response, and fails the test on an error. */
@@ -132,7 +132,7 @@ export class ApiClient {
     });
   }
 
-  send(sent: Sent): Promise<Plain<messages.Commit>> {
+  send(sent: SendInput): Promise<Plain<messages.Commit>> {
     return this.callOk('Messages.Send', { clientMessageId: randomUUID(), ...sent });
   }
 
@@ -180,7 +180,7 @@ export function closeAfterEach(): void {
 /** Opens a connection without sending anything. */
 export async function connect(url: string, format: 'json' | 'proto'): Promise<TestClient> {
   const edge = `${url.replace('http', 'ws')}/v1/ws`;
-  const faster = format === 'json' ? String((await meta(url))['webSocketUrl']) : edge;
+  const faster = format === 'json' ? String((await fetchMeta(url))['webSocketUrl']) : edge;
   const client = new TestClient({ url: faster, format });
   opened.push(client);
   return client.waitForOpen();
@@ -199,15 +199,19 @@ export async function createApiClient(
   return new ApiClient(url, account, transport, client);
 }
 
-export type Live = ApiClient & { readonly socket: TestClient };
+export type LiveClient = ApiClient & { readonly socket: TestClient };
 
 /** Returns a device with a live connection. The connection uses the given transport's wire format, if it has one. */
 export async function goOnline(
   url: string,
   account: Account,
   transport: Transport = 'json',
-): Promise<Live> {
-  return (await createApiClient(url, account, transport === 'rest' ? 'json' : transport)) as Live;
+): Promise<LiveClient> {
+  return (await createApiClient(
+    url,
+    account,
+    transport === 'rest' ? 'json' : transport,
+  )) as LiveClient;
 }
 
 export function textContent(body: string): object {
@@ -238,7 +242,7 @@ export async function callRest(url: string, request: RestRequest): Promise<RestR
     return encodeURIComponent(typeof value === 'string' ? value : JSON.stringify(value ?? ''));
   });
   const target = new URL(filled, url);
-  if (verb === 'GET') target.search = new URLSearchParams(queryOf(rest)).toString();
+  if (verb === 'GET') target.search = new URLSearchParams(toQueryParams(rest)).toString();
   return fetchRest(target, {
     method: verb,
     headers: { authorization: `Bearer ${request.token}`, ...request.headers },
@@ -248,22 +252,22 @@ export async function callRest(url: string, request: RestRequest): Promise<RestR
 
 export async function fetchRest(target: URL, init: RequestInit): Promise<RestResponse> {
   const response = await fetch(target, init);
-  const said = await response.text();
-  const body = said === '' ? {} : (JSON.parse(said) as Record<string, unknown>);
+  const responseText = await response.text();
+  const body = responseText === '' ? {} : (JSON.parse(responseText) as Record<string, unknown>);
   return { status: response.status, headers: response.headers, body };
 }
 
 export function parseRejection(body: Readonly<Record<string, unknown>>): Rejection {
   const { code, reason, message, metadata = {} } = body;
-  const told = { code: String(code), reason: String(reason), message: String(message) };
-  return { ...told, details: metadata as Rejection['details'] };
+  const summary = { code: String(code), reason: String(reason), message: String(message) };
+  return { ...summary, details: metadata as Rejection['details'] };
 }
 
-async function meta(url: string): Promise<Record<string, unknown>> {
+async function fetchMeta(url: string): Promise<Record<string, unknown>> {
   return (await (await fetch(new URL('/v1/meta', url))).json()) as Record<string, unknown>;
 }
 
-function replyOf<T>(method: MethodName, answer: ReceivedFrame): Reply<T> {
+function toReply<T>(method: MethodName, answer: ReceivedFrame): Reply<T> {
   const { commit, error, result } = answer;
   if (error !== undefined) {
     const { code, reason, message, metadata } = error;
@@ -276,11 +280,11 @@ function replyOf<T>(method: MethodName, answer: ReceivedFrame): Reply<T> {
   return { done: (isBytes ? output.decode(response) : output.fromJson(response)) as Plain<T> };
 }
 
-function queryOf(fields: Readonly<Record<string, unknown>>, prefix = ''): [string, string][] {
+function toQueryParams(fields: Readonly<Record<string, unknown>>, prefix = ''): [string, string][] {
   return Object.entries(fields).flatMap(([name, value]): [string, string][] => {
     if (Array.isArray(value)) return value.map((one) => [prefix + name, String(one)]);
     if (typeof value === 'object' && value !== null)
-      return queryOf(value as Record<string, unknown>, `${prefix}${name}.`);
+      return toQueryParams(value as Record<string, unknown>, `${prefix}${name}.`);
     return [[prefix + name, String(value)]];
   });
 }

@@ -58,11 +58,11 @@ describe('a disk that fills up (R144, R210, R224)', () => {
 
   it('allows deletes, markers, settings and account operations while space is low, but not edits or new groups', async () => {
     const bo = await createUser(server.url, 'bo');
-    const crew = { requestId: crypto.randomUUID(), name: 'crew', members: [bo.userId] };
-    const made = await ask('POST', '/v1/conversations', crew);
+    const groupRequest = { requestId: crypto.randomUUID(), name: 'crew', members: [bo.userId] };
+    const made = await request('POST', '/v1/conversations', groupRequest);
     assert.equal(made.status, 201, JSON.stringify(made.body));
     const group = `/v1/conversations/${String(made.body['conversationId'])}`;
-    const kept = await ask('POST', `${group}/messages`, message('to be deleted'));
+    const kept = await request('POST', `${group}/messages`, message('to be deleted'));
     assert.equal(kept.status, 201, JSON.stringify(kept.body));
     const one = `${group}/messages/${String(kept.body['sequence'])}`;
     fill(4 * MIB);
@@ -71,10 +71,10 @@ describe('a disk that fills up (R144, R210, R224)', () => {
     const edit = { clientMessageId, message: { text: { body: 'longer than before' } } };
     for (const [verb, path, body] of [
       ['PATCH', one, edit],
-      ['POST', '/v1/conversations', { ...crew, requestId: crypto.randomUUID() }],
+      ['POST', '/v1/conversations', { ...groupRequest, requestId: crypto.randomUUID() }],
       ['POST', `${group}/messages`, message('one more')],
     ] as const) {
-      const refused = await ask(verb, path, body);
+      const refused = await request(verb, path, body);
       assert.deepEqual([refused.status, refused.body['reason']], [503, 'OVERLOADED'], verb);
       assert.match(String(refused.body['message']), /disk is nearly full/);
     }
@@ -92,13 +92,13 @@ describe('a disk that fills up (R144, R210, R224)', () => {
       ['PATCH', `${group}/me`, { archived: true }],
       ['DELETE', `${group}/members/${bo.userId}`, undefined],
     ] as const) {
-      const { status, body: said } = await ask(verb, path, body);
-      assert.ok(status < 300, `${verb} ${path}: ${status} ${JSON.stringify(said)}`);
+      const { status, body: responseBody } = await request(verb, path, body);
+      assert.ok(status < 300, `${verb} ${path}: ${status} ${JSON.stringify(responseBody)}`);
     }
     assert.ok((await createUser(server.url, 'late')).accessToken !== '', 'signs up');
     rmSync(filler);
     await waitFor(async () => (await send()) === 'accepted', 'accepted again');
-    const { body } = await ask('GET', `${group}/messages?limit=100`);
+    const { body } = await request('GET', `${group}/messages?limit=100`);
     assert.ok(!JSON.stringify(body).includes('to be deleted'));
   });
 
@@ -176,7 +176,7 @@ describe('a disk that fills up (R144, R210, R224)', () => {
     while (performance.now() < end) if ((await send()) !== 'accepted') return;
   }
 
-  function ask(verb: string, path: string, body?: object): Promise<ApiResponse> {
+  function request(verb: string, path: string, body?: object): Promise<ApiResponse> {
     const more = body === undefined ? {} : { body };
     return call(server.url, verb, path, { ...more, token: ana.accessToken });
   }
@@ -194,7 +194,7 @@ describe('a disk that fills up (R144, R210, R224)', () => {
   async function send(): Promise<string> {
     const text = `note ${++count}`;
     try {
-      const answer = await ask('POST', `${conversation()}/messages`, message(text));
+      const answer = await request('POST', `${conversation()}/messages`, message(text));
       if (answer.status !== 201) return String(answer.body['reason']);
       acknowledged.push(text);
       return 'accepted';

@@ -53,13 +53,13 @@ describe('the power-cut interposer', () => {
     interposer.holdSyncs();
     const held = start(`const a=fs.openSync('held','w');fs.writeSync(a,'lost');
       process.stdout.write('.');fs.fdatasyncSync(a);process.stdout.write('synced');`);
-    let said = '';
-    held.stdout.on('data', (bytes: Buffer) => (said += bytes.toString()));
+    let output = '';
+    held.stdout.on('data', (bytes: Buffer) => (output += bytes.toString()));
     await once(held.stdout, 'data');
     await new Promise((done) => setTimeout(done, 100));
     held.kill('SIGKILL');
     await once(held, 'close');
-    assert.equal(said, '.');
+    assert.equal(output, '.');
     assert.equal(interposer.cut(lose).lost, 1);
     run(`const a=fs.openSync('held','w');fs.writeSync(a,'kept');fs.fdatasyncSync(a);`);
     assert.equal(interposer.cut(lose).lost, 0);

@@ -8,16 +8,16 @@ import {
 import { ANA, BO, textContent, ClientFixture } from '../../test/client-fixture.ts';
 
 /** Feeds events to the machine at chosen times and returns its effects. */
-class Script {
+class MachineDriver {
   readonly machine = new ConnectionMachine(4_000);
   nowMs = 0;
-  chance = 0.5;
+  randomValue = 0.5;
 
   step(event: ConnectionEvent): readonly ConnectionEffect[] {
     return this.machine.step(event, {
       nowMs: 1_000_000 + this.nowMs,
       monotonicMs: this.nowMs,
-      chance: this.chance,
+      chance: this.randomValue,
     });
   }
 
@@ -31,23 +31,23 @@ class Script {
   }
 }
 
-function retryMs(effects: readonly ConnectionEffect[]): number | undefined {
+function findRetryMs(effects: readonly ConnectionEffect[]): number | undefined {
   for (const effect of effects)
     if (effect.is === 'timer' && effect.name === 'retry') return effect.ms;
   return undefined;
 }
 
-function kinds(effects: readonly ConnectionEffect[]): string[] {
+function getKinds(effects: readonly ConnectionEffect[]): string[] {
   return effects.filter((e) => e.is !== 'timer' && e.is !== 'clear').map((e) => e.is);
 }
 
 describe('connection machine', () => {
   it('requests a credential, connects, sends hello, becomes ready, catches up and goes live', () => {
-    const script = new Script();
-    assert.deepEqual(kinds(script.step({ is: 'start' })), ['credential']);
+    const script = new MachineDriver();
+    assert.deepEqual(getKinds(script.step({ is: 'start' })), ['credential']);
     assert.equal(script.machine.phase, 'connecting');
     const credential = { is: 'credential' as const, token: 't', expiresInMs: 60_000 };
-    assert.deepEqual(kinds(script.step(credential)), ['open']);
+    assert.deepEqual(getKinds(script.step(credential)), ['open']);
     assert.deepEqual(script.step({ is: 'opened' }), [{ is: 'hello', token: 't' }]);
     script.step({ is: 'ready', baseMs: 500, maxMs: 30_000 });
     assert.equal(script.machine.phase, 'catching-up');
@@ -56,12 +56,12 @@ describe('connection machine', () => {
   });
 
   it('waits random(0, min(max, base·2^n)) before each attempt and resets the backoff after a stable connection (S16)', () => {
-    const script = new Script();
+    const script = new MachineDriver();
     script.live();
-    script.chance = 0.999;
+    script.randomValue = 0.999;
     const waits: number[] = [];
     for (let i = 0; i < 9; i++) {
-      const ms = retryMs(script.step({ is: 'closed', code: 1006, reason: '' }));
+      const ms = findRetryMs(script.step({ is: 'closed', code: 1006, reason: '' }));
       waits.push(Math.round((ms ?? -1) / 0.999));
       script.nowMs += ms ?? 0;
       assert.equal(script.machine.phase, 'offline');
@@ -72,18 +72,18 @@ describe('connection machine', () => {
     script.step({ is: 'ready', baseMs: 500, maxMs: 30_000 });
     script.step({ is: 'timer', name: 'stable' });
     assert.equal(
-      Math.round((retryMs(script.step({ is: 'closed', code: 1006, reason: '' })) ?? 0) / 0.999),
+      Math.round((findRetryMs(script.step({ is: 'closed', code: 1006, reason: '' })) ?? 0) / 0.999),
       500,
     );
   });
 
   it('keeps backing off if the server accepts and immediately drops connections', () => {
-    const script = new Script();
+    const script = new MachineDriver();
     script.live();
-    script.chance = 0.999;
+    script.randomValue = 0.999;
     let last = 0;
     for (let i = 0; i < 5; i++) {
-      const ms = retryMs(script.step({ is: 'closed', code: 1011, reason: '' })) ?? 0;
+      const ms = findRetryMs(script.step({ is: 'closed', code: 1011, reason: '' })) ?? 0;
       assert.ok(ms > last);
       last = ms;
       script.nowMs += ms;
@@ -94,35 +94,37 @@ describe('connection machine', () => {
   });
 
   it('waits at least retryAfterMs, even when the network comes back (S16)', () => {
-    const script = new Script();
+    const script = new MachineDriver();
     script.step({ is: 'start' });
     script.step({ is: 'credential', token: 't', expiresInMs: 600_000 });
     script.step({ is: 'opened' });
-    const ms = retryMs(script.step({ is: 'refused', reason: 'OVERLOADED', retryAfterMs: 9_000 }));
+    const ms = findRetryMs(
+      script.step({ is: 'refused', reason: 'OVERLOADED', retryAfterMs: 9_000 }),
+    );
     assert.equal(ms, 9_000);
     script.nowMs = 2_000;
-    const nudged = retryMs(script.step({ is: 'signal', signal: 'online' })) ?? 0;
+    const nudged = findRetryMs(script.step({ is: 'signal', signal: 'online' })) ?? 0;
     assert.ok(nudged >= 7_000 && nudged <= 8_000);
   });
 
   it('retries within a second after an online or focus event (S16)', () => {
-    const script = new Script();
+    const script = new MachineDriver();
     script.live();
-    script.chance = 0.9;
+    script.randomValue = 0.9;
     for (let i = 0; i < 8; i++) {
-      const ms = retryMs(script.step({ is: 'closed', code: 1006, reason: '' })) ?? 0;
+      const ms = findRetryMs(script.step({ is: 'closed', code: 1006, reason: '' })) ?? 0;
       script.nowMs += ms;
       script.step({ is: 'timer', name: 'retry' });
     }
     script.step({ is: 'closed', code: 1006, reason: '' });
     for (const signal of ['online', 'wake'] as const) {
-      const ms = retryMs(script.step({ is: 'signal', signal })) ?? Number.POSITIVE_INFINITY;
+      const ms = findRetryMs(script.step({ is: 'signal', signal })) ?? Number.POSITIVE_INFINITY;
       assert.ok(ms <= 1_000);
     }
   });
 
   it('pings after 30 s without a frame and then waits 5 s, or 3 s after sleep or focus (S16, web case 14)', () => {
-    const script = new Script();
+    const script = new MachineDriver();
     script.live();
     assert.ok(
       script
@@ -131,7 +133,7 @@ describe('connection machine', () => {
     );
     script.nowMs = 30_000;
     const pinged = script.step({ is: 'timer', name: 'silence' });
-    assert.deepEqual(kinds(pinged), ['ping']);
+    assert.deepEqual(getKinds(pinged), ['ping']);
     assert.ok(pinged.some((e) => e.is === 'timer' && e.name === 'pong' && e.ms === 5_000));
     assert.ok(script.step({ is: 'heard' }).some((e) => e.is === 'clear' && e.name === 'pong'));
     // The timer fires 20 s late because the device was asleep.
@@ -140,31 +142,31 @@ describe('connection machine', () => {
     assert.ok(late.some((e) => e.is === 'timer' && e.name === 'pong' && e.ms === 3_000));
     const focused = script.step({ is: 'signal', signal: 'wake' });
     assert.ok(focused.some((e) => e.is === 'timer' && e.name === 'pong' && e.ms === 3_000));
-    assert.deepEqual(kinds(script.step({ is: 'timer', name: 'pong' })), ['close']);
+    assert.deepEqual(getKinds(script.step({ is: 'timer', name: 'pong' })), ['close']);
     assert.equal(script.machine.phase, 'offline');
     assert.equal(script.machine.reason, 'PING_TIMEOUT');
   });
 
   it('abandons an attempt that is not ready within 4 s (S15)', () => {
-    const script = new Script();
+    const script = new MachineDriver();
     script.step({ is: 'start' });
     const opened = script.step({ is: 'credential', token: 't', expiresInMs: 600_000 });
     assert.ok(opened.some((e) => e.is === 'timer' && e.name === 'ready' && e.ms === 4_000));
-    assert.deepEqual(kinds(script.step({ is: 'timer', name: 'ready' })), ['close']);
+    assert.deepEqual(getKinds(script.step({ is: 'timer', name: 'ready' })), ['close']);
     assert.equal(script.machine.phase, 'offline');
   });
 
   it('reuses a valid credential for every reconnect without requesting a new one (S17)', () => {
-    const script = new Script();
+    const script = new MachineDriver();
     script.live();
     for (let i = 0; i < 5; i++) {
       script.step({ is: 'closed', code: 1006, reason: '' });
-      assert.deepEqual(kinds(script.step({ is: 'timer', name: 'retry' })), ['open']);
+      assert.deepEqual(getKinds(script.step({ is: 'timer', name: 'retry' })), ['open']);
     }
   });
 
   it('does not use an expired credential and rejects one that is already expired when supplied (S17)', () => {
-    const script = new Script();
+    const script = new MachineDriver();
     script.live();
     script.step({ is: 'closed', code: 1006, reason: '' });
     script.nowMs = 700_000;
@@ -173,71 +175,72 @@ describe('connection machine', () => {
       [{ is: 'credential', why: 'expiring' }],
     );
     const expired = script.step({ is: 'credential', token: 'old', expiresInMs: 0 });
-    assert.ok(!kinds(expired).includes('open'));
+    assert.ok(!getKinds(expired).includes('open'));
     assert.equal(script.machine.reason, 'TOKEN_EXPIRED');
-    assert.ok((retryMs(expired) ?? -1) >= 0);
+    assert.ok((findRetryMs(expired) ?? -1) >= 0);
   });
 
   it('requests a credential once on an expiry warning and sends it over the open connection (S17)', () => {
-    const script = new Script();
+    const script = new MachineDriver();
     script.live();
     assert.deepEqual(script.step({ is: 'expiring' }), [{ is: 'credential', why: 'expiring' }]);
     assert.deepEqual(script.step({ is: 'expiring' }), []);
-    assert.deepEqual(kinds(script.step({ is: 'credential', token: 'u', expiresInMs: 600_000 })), [
-      'auth',
-    ]);
+    assert.deepEqual(
+      getKinds(script.step({ is: 'credential', token: 'u', expiresInMs: 600_000 })),
+      ['auth'],
+    );
     assert.equal(script.machine.phase, 'live');
   });
 
   it('requests a new credential immediately after a rejection, backs off after a second one, and gives up only on TOKEN_INVALID (S17, case 22)', () => {
-    const script = new Script();
+    const script = new MachineDriver();
     script.live();
-    assert.deepEqual(kinds(script.step({ is: 'closed', code: 4005, reason: 'TOKEN_EXPIRED' })), [
+    assert.deepEqual(getKinds(script.step({ is: 'closed', code: 4005, reason: 'TOKEN_EXPIRED' })), [
       'credential',
     ]);
     script.step({ is: 'credential', token: 'u', expiresInMs: 600_000 });
     script.step({ is: 'opened' });
     const again = script.step({ is: 'refused', reason: 'TOKEN_EXPIRED', retryAfterMs: 0 });
-    assert.ok(retryMs(again) !== undefined);
+    assert.ok(findRetryMs(again) !== undefined);
     script.step({ is: 'timer', name: 'retry' });
     script.step({ is: 'credential', token: 'v', expiresInMs: 600_000 });
     script.step({ is: 'opened' });
     const over = script.step({ is: 'refused', reason: 'TOKEN_INVALID', retryAfterMs: 0 });
-    assert.ok(kinds(over).includes('signed-out'));
+    assert.ok(getKinds(over).includes('signed-out'));
     assert.equal(script.machine.phase, 'stopped');
   });
 
   it('retries a temporarily unavailable credential and signs out if the session has ended (S17)', () => {
-    const script = new Script();
+    const script = new MachineDriver();
     script.step({ is: 'start' });
     const failed = script.step({
       is: 'credential-failed',
       reason: 'BACKEND_UNAVAILABLE',
       retryAfterMs: 0,
     });
-    assert.ok(retryMs(failed) !== undefined);
+    assert.ok(findRetryMs(failed) !== undefined);
     script.step({ is: 'timer', name: 'retry' });
     const over = script.step({
       is: 'credential-failed',
       reason: 'SESSION_REVOKED',
       retryAfterMs: 0,
     });
-    assert.deepEqual(kinds(over), ['signed-out']);
+    assert.deepEqual(getKinds(over), ['signed-out']);
   });
 
   it('asks the user to sign in after the session expires instead of retrying forever', () => {
     const ended = { is: 'credential-failed', reason: 'TOKEN_EXPIRED', retryAfterMs: 0 } as const;
-    const returning = new Script();
+    const returning = new MachineDriver();
     returning.step({ is: 'start' });
-    assert.deepEqual(kinds(returning.step(ended)), ['signed-out']);
-    const staying = new Script();
+    assert.deepEqual(getKinds(returning.step(ended)), ['signed-out']);
+    const staying = new MachineDriver();
     staying.live();
     staying.step({ is: 'expiring' });
-    assert.deepEqual(kinds(staying.step(ended)), ['close', 'signed-out']);
+    assert.deepEqual(getKinds(staying.step(ended)), ['close', 'signed-out']);
   });
 
   it('retries a refresh immediately if its response is lost, without waiting for the connection to end (S17)', () => {
-    const script = new Script();
+    const script = new MachineDriver();
     script.live();
     script.step({ is: 'expiring' });
     const lost = {
@@ -257,9 +260,10 @@ describe('connection machine', () => {
     }
     assert.ok((waits[0] ?? 0) <= 500);
     assert.ok((waits[7] ?? 0) > 10_000 && (waits[7] ?? 0) <= 30_000);
-    assert.deepEqual(kinds(script.step({ is: 'credential', token: 'u', expiresInMs: 600_000 })), [
-      'auth',
-    ]);
+    assert.deepEqual(
+      getKinds(script.step({ is: 'credential', token: 'u', expiresInMs: 600_000 })),
+      ['auth'],
+    );
     script.step({ is: 'expiring' });
     const [first] = script.step(lost);
     assert.ok(first?.is === 'timer' && first.ms <= 500);
@@ -282,18 +286,18 @@ describe('connection machine', () => {
       [4509, undefined],
       [4777, undefined],
     ] as const) {
-      const script = new Script();
+      const script = new MachineDriver();
       script.live();
       const effects = script.step({ is: 'closed', code, reason: '' });
-      assert.equal(retryMs(effects), undefined, String(code));
+      assert.equal(findRetryMs(effects), undefined, String(code));
       assert.equal(script.machine.phase, 'stopped');
-      if (kind !== undefined) assert.ok(kinds(effects).includes(kind));
+      if (kind !== undefined) assert.ok(getKinds(effects).includes(kind));
     }
     for (const code of [1000, 1006, 1011, 4000, 4001, 4002, 4003, 4004, 4007, 4008, 4009, 4400]) {
-      const script = new Script();
+      const script = new MachineDriver();
       script.live();
       assert.notEqual(
-        retryMs(script.step({ is: 'closed', code, reason: '' })),
+        findRetryMs(script.step({ is: 'closed', code, reason: '' })),
         undefined,
         String(code),
       );
@@ -301,20 +305,20 @@ describe('connection machine', () => {
   });
 
   it('reconnects within the given time on drain (case 31)', () => {
-    const script = new Script();
+    const script = new MachineDriver();
     script.live();
-    script.chance = 0.5;
+    script.randomValue = 0.5;
     const effects = script.step({ is: 'drain', reconnectAfterMs: 4_000 });
     assert.deepEqual(effects, [{ is: 'timer', name: 'drain', ms: 2_000 }]);
-    assert.deepEqual(kinds(script.step({ is: 'timer', name: 'drain' })), ['close', 'open']);
+    assert.deepEqual(getKinds(script.step({ is: 'timer', name: 'drain' })), ['close', 'open']);
   });
 
   it('clears every timer and closes on stop (S18)', () => {
-    const script = new Script();
+    const script = new MachineDriver();
     script.live();
     const effects = script.step({ is: 'stop' });
     assert.equal(effects.filter((e) => e.is === 'clear').length, 8);
-    assert.deepEqual(kinds(effects), ['close']);
+    assert.deepEqual(getKinds(effects), ['close']);
   });
 });
 
@@ -323,24 +327,24 @@ describe('connection', () => {
     const attempts = new Map<number, number>();
     let total = 0;
     for (let n = 0; n < 200; n++) {
-      const script = new Script();
+      const script = new MachineDriver();
       let seed = n + 1;
-      const chance = (): number => {
+      const random = (): number => {
         seed = (seed * 1_103_515_245 + 12_345) % 2_147_483_648;
         return seed / 2_147_483_648;
       };
-      for (let i = 0; i < 5; i++) chance();
+      for (let i = 0; i < 5; i++) random();
       script.live();
-      script.chance = chance();
-      let ms = retryMs(script.step({ is: 'closed', code: 1006, reason: '' })) ?? 0;
+      script.randomValue = random();
+      let ms = findRetryMs(script.step({ is: 'closed', code: 1006, reason: '' })) ?? 0;
       while (script.nowMs + ms < 60_000) {
         script.nowMs += ms;
-        script.chance = chance();
+        script.randomValue = random();
         script.step({ is: 'timer', name: 'retry' });
         const second = Math.floor(script.nowMs / 1000);
         attempts.set(second, (attempts.get(second) ?? 0) + 1);
         total += 1;
-        ms = retryMs(script.step({ is: 'closed', code: 1006, reason: '' })) ?? 0;
+        ms = findRetryMs(script.step({ is: 'closed', code: 1006, reason: '' })) ?? 0;
       }
       script.nowMs += ms;
       const second = Math.floor(script.nowMs / 1000);

@@ -13,9 +13,9 @@ const SEND: ClientFrame = {
 };
 const CALL: ClientFrame = { id: 8, call: { method: 'Messages.List', request: {} } };
 
-class Talk {
+class TransportFixture {
   readonly http = new ScriptedHttp();
-  readonly heard: ServerFrame[] = [];
+  readonly received: ServerFrame[] = [];
   readonly closed: (readonly [number, string])[] = [];
   readonly connection: TransportConnection;
 
@@ -23,7 +23,7 @@ class Talk {
     this.connection = make(this.http.fetch).open('https://chat.example/', {
       opened: () =>
         this.connection.send([{ id: 1, hello: { token: 't1', push: 'full', features: [] } }]),
-      frames: (frames) => this.heard.push(...frames),
+      frames: (frames) => this.received.push(...frames),
       closed: (code, reason) => this.closed.push([code, reason]),
     });
   }
@@ -31,54 +31,54 @@ class Talk {
   /** Returns the frames received since the last call. */
   async took(): Promise<ServerFrame[]> {
     await tick();
-    return this.heard.splice(0);
+    return this.received.splice(0);
   }
 }
 
 describe('long-poll transport', () => {
-  let talk: Talk;
+  let fixture: TransportFixture;
   let poll: ScriptedRequest;
   beforeEach(async () => {
-    talk = new Talk(longPollTransport);
-    const open = await talk.http.next('/v1/session:open');
+    fixture = new TransportFixture(longPollTransport);
+    const open = await fixture.http.next('/v1/session:open');
     assert.deepEqual(open.json, { id: 1, hello: { token: 't1', push: 'full', features: [] } });
     open.respond(READY);
-    poll = await talk.http.next('/v1/session:poll');
+    poll = await fixture.http.next('/v1/session:poll');
     assert.deepEqual(poll.json, { connectionId: 'con_1', after: 0, waitMs: 25_000 });
-    assert.deepEqual(await talk.took(), [READY]);
+    assert.deepEqual(await fixture.took(), [READY]);
   });
 
   it('acknowledges received frames with the next poll', async () => {
     poll.respond({ frames: [{ ping: {} }, { token: { syncToken: 't' } }], last: 2 });
-    assert.equal((await talk.http.next()).json['after'], 2);
-    assert.deepEqual(await talk.took(), [{ ping: {} }, { token: { syncToken: 't' } }]);
+    assert.equal((await fixture.http.next()).json['after'], 2);
+    assert.deepEqual(await fixture.took(), [{ ping: {} }, { token: { syncToken: 't' } }]);
   });
 
   it('retries a lost response with a shorter wait and gives up after the third', async () => {
     poll.respond({ frames: [{ pong: {} }], last: 1 });
-    (await talk.http.next()).fail();
-    const second = await talk.http.next();
+    (await fixture.http.next()).fail();
+    const second = await fixture.http.next();
     assert.deepEqual([second.json['after'], second.json['waitMs']], [1, 12_500]);
     second.respond('<h1>504 Gateway Time-out</h1>', 504);
-    (await talk.http.next()).fail();
+    (await fixture.http.next()).fail();
     await tick();
-    assert.deepEqual(talk.closed, [[1006, '']]);
-    await talk.http.assertNoRequests();
+    assert.deepEqual(fixture.closed, [[1006, '']]);
+    await fixture.http.assertNoRequests();
   });
 
   it('submits sends in order, one request at a time, without blocking calls', async () => {
-    talk.connection.send([SEND]);
-    const first = await talk.http.next('/v1/session:submit');
+    fixture.connection.send([SEND]);
+    const first = await fixture.http.next('/v1/session:submit');
     assert.deepEqual(first.json, { connectionId: 'con_1', frames: [SEND] });
-    talk.connection.send([{ ...SEND, id: 9 }]);
-    talk.connection.send([{ ...SEND, id: 10 }, CALL]);
-    const call = await talk.http.next('/v1/session:submit');
+    fixture.connection.send([{ ...SEND, id: 9 }]);
+    fixture.connection.send([{ ...SEND, id: 10 }, CALL]);
+    const call = await fixture.http.next('/v1/session:submit');
     assert.deepEqual(call.json['frames'], [CALL]);
-    await talk.http.assertNoRequests();
+    await fixture.http.assertNoRequests();
     call.respond({ frames: [{ id: 8, result: {} }] });
-    assert.deepEqual(await talk.took(), [{ id: 8, result: {} }]);
+    assert.deepEqual(await fixture.took(), [{ id: 8, result: {} }]);
     first.respond({ frames: [{ id: 7, commit: {} }] });
-    const rest = (await talk.http.next()).json['frames'] as ClientFrame[];
+    const rest = (await fixture.http.next()).json['frames'] as ClientFrame[];
     assert.deepEqual(
       rest.map((frame) => frame.id),
       [9, 10],
@@ -87,39 +87,39 @@ describe('long-poll transport', () => {
 
   it('uses a renewed token for subsequent requests', async () => {
     assert.equal(poll.token, 'Bearer t1');
-    talk.connection.send([{ auth: { token: 't2' } }]);
-    assert.equal((await talk.http.next()).token, 'Bearer t2');
+    fixture.connection.send([{ auth: { token: 't2' } }]);
+    assert.equal((await fixture.http.next()).token, 'Bearer t2');
   });
 
   it('closes the connection after an unanswered submit, because its outcome is unknown', async () => {
-    talk.connection.send([SEND]);
-    (await talk.http.next()).fail();
+    fixture.connection.send([SEND]);
+    (await fixture.http.next()).fail();
     await tick();
-    assert.deepEqual(talk.closed, [[1006, '']]);
+    assert.deepEqual(fixture.closed, [[1006, '']]);
     assert.ok(poll.signal.aborted);
   });
 
   it('takes the close reason from the session’s last frame, not from a late submit', async () => {
-    talk.connection.send([SEND]);
-    (await talk.http.next()).respond({ reason: 'CONNECTION_UNKNOWN' }, 404);
+    fixture.connection.send([SEND]);
+    (await fixture.http.next()).respond({ reason: 'CONNECTION_UNKNOWN' }, 404);
     await tick();
-    assert.deepEqual(talk.closed, []);
+    assert.deepEqual(fixture.closed, []);
     const close = { close: { code: 4505, reason: 'REPLACED' } };
     poll.respond({ frames: [close], last: 1 });
-    assert.deepEqual(await talk.took(), [close]);
-    (await talk.http.next()).respond({ reason: 'CONNECTION_UNKNOWN' }, 404);
+    assert.deepEqual(await fixture.took(), [close]);
+    (await fixture.http.next()).respond({ reason: 'CONNECTION_UNKNOWN' }, 404);
     await tick();
-    assert.deepEqual(talk.closed, [[1006, 'CONNECTION_UNKNOWN']]);
+    assert.deepEqual(fixture.closed, [[1006, 'CONNECTION_UNKNOWN']]);
   });
 
   it('sends bye and nothing after it', async () => {
-    talk.connection.send([{ bye: {} }]);
-    talk.connection.close(1000, '');
-    assert.deepEqual((await talk.http.next()).json['frames'], [{ bye: {} }]);
+    fixture.connection.send([{ bye: {} }]);
+    fixture.connection.close(1000, '');
+    assert.deepEqual((await fixture.http.next()).json['frames'], [{ bye: {} }]);
     assert.ok(poll.signal.aborted);
-    talk.connection.send([SEND]);
-    await talk.http.assertNoRequests();
-    assert.deepEqual(talk.closed, []);
+    fixture.connection.send([SEND]);
+    await fixture.http.assertNoRequests();
+    assert.deepEqual(fixture.closed, []);
   });
 });
 
@@ -135,10 +135,10 @@ describe('Connect transport', () => {
   }
 
   it('reassembles frames from one streamed response regardless of chunk boundaries', async () => {
-    const talk = new Talk(connectTransport);
-    const asked = await talk.http.next(STREAM);
-    assert.deepEqual(asked.body, new Uint8Array(envelope(asked.json)));
-    const down = asked.stream('application/connect+json');
+    const fixture = new TransportFixture(connectTransport);
+    const request = await fixture.http.next(STREAM);
+    assert.deepEqual(request.body, new Uint8Array(envelope(request.json)));
+    const down = request.stream('application/connect+json');
     const bytes = Buffer.concat([
       envelope(READY),
       envelope({ flow: { scope: '€' } }),
@@ -146,20 +146,20 @@ describe('Connect transport', () => {
     ]);
     for (const byte of bytes) down.enqueue(Uint8Array.of(byte));
     await tick();
-    assert.deepEqual(await talk.took(), [READY, { flow: { scope: '€' } }, { ping: {} }]);
+    assert.deepEqual(await fixture.took(), [READY, { flow: { scope: '€' } }, { ping: {} }]);
     down.enqueue(bytes);
-    assert.equal((await talk.took()).length, 3);
-    talk.connection.send([SEND]);
-    const submit = await talk.http.next('/parley.client.v1.SessionService/Submit');
+    assert.equal((await fixture.took()).length, 3);
+    fixture.connection.send([SEND]);
+    const submit = await fixture.http.next('/parley.client.v1.SessionService/Submit');
     assert.deepEqual(submit.json, { connectionId: 'con_1', frames: [SEND] });
     down.close();
     await tick();
-    assert.deepEqual(talk.closed, [[1006, '']]);
+    assert.deepEqual(fixture.closed, [[1006, '']]);
   });
 
   it('reports a rejected hello with its reason, as on a WebSocket', async () => {
-    const talk = new Talk(connectTransport);
-    const down = (await talk.http.next(STREAM)).stream('application/connect+json');
+    const fixture = new TransportFixture(connectTransport);
+    const down = (await fixture.http.next(STREAM)).stream('application/connect+json');
     const info = Buffer.concat([
       Buffer.from([10, 13]),
       Buffer.from('TOKEN_EXPIRED'),
@@ -169,14 +169,14 @@ describe('Connect transport', () => {
       { type: 'parley.v1.ErrorInfo', value: info.toString('base64').replace(/=+$/, '') },
     ];
     down.enqueue(envelope({ error: { code: 'unauthenticated', message: 'too old', details } }, 2));
-    const [refused] = await talk.took();
+    const [refused] = await fixture.took();
     assert.deepEqual([refused?.id, refused?.error?.reason], [1, 'TOKEN_EXPIRED']);
   });
 
   it('does not treat a proxy’s page as a response', async () => {
-    const talk = new Talk(connectTransport);
-    (await talk.http.next(STREAM)).respond('<h1>Sign in to the guest network</h1>');
+    const fixture = new TransportFixture(connectTransport);
+    (await fixture.http.next(STREAM)).respond('<h1>Sign in to the guest network</h1>');
     await tick();
-    assert.deepEqual(talk.closed, [[1006, '']]);
+    assert.deepEqual(fixture.closed, [[1006, '']]);
   });
 });

@@ -11,7 +11,7 @@ const URL = 'https://chat.example';
 const HELLO: ClientFrame = { id: 1, hello: { token: 't', push: 'full', features: [] } };
 const READY = { id: 1, ready: {} };
 
-interface Opened {
+interface OpenedTransport {
   readonly name: TransportName;
   readonly events: TransportEvents;
   readonly sent: ClientFrame[];
@@ -19,11 +19,11 @@ interface Opened {
 }
 
 /** Fake transports controlled by the test. */
-class Track {
+class RaceFixture {
   readonly host = new FakeHost();
-  readonly opened: Opened[] = [];
+  readonly opened: OpenedTransport[] = [];
   readonly stored: StoredPair[] = [];
-  readonly told: string[] = [];
+  readonly notified: string[] = [];
   race!: Race;
   attempt!: Attempt;
 
@@ -50,8 +50,8 @@ class Track {
     this.attempt = this.race.open(URL, {
       opened: () => this.attempt.send([HELLO]),
       frames: (frames) =>
-        this.told.push(...frames.flatMap((frame) => Object.keys(frame).at(-1) ?? [])),
-      closed: (code) => this.told.push(`closed ${code}`),
+        this.notified.push(...frames.flatMap((frame) => Object.keys(frame).at(-1) ?? [])),
+      closed: (code) => this.notified.push(`closed ${code}`),
     });
   }
 
@@ -59,7 +59,7 @@ class Track {
     return this.opened.map(({ name }) => name);
   }
 
-  of(name: TransportName): Opened {
+  of(name: TransportName): OpenedTransport {
     const found = this.opened.findLast((each) => each.name === name);
     assert.ok(found, `${name} was not opened`);
     return found;
@@ -69,7 +69,7 @@ class Track {
     return {
       name,
       open: (_url, events) => {
-        const opened: Opened = { name, events, sent: [], isClosed: false };
+        const opened: OpenedTransport = { name, events, sent: [], isClosed: false };
         this.opened.push(opened);
         return {
           send: (frames) => opened.sent.push(...frames),
@@ -83,9 +83,9 @@ class Track {
 }
 
 describe('transport race', () => {
-  let track: Track;
+  let track: RaceFixture;
   beforeEach(() => {
-    track = new Track();
+    track = new RaceFixture();
     track.start();
   });
 
@@ -94,7 +94,7 @@ describe('transport race', () => {
     track.of('websocket').events.opened();
     track.of('websocket').events.frames([READY]);
     await track.host.advance(600_000);
-    assert.deepEqual([track.names, track.stored, track.told], [['websocket'], [], ['ready']]);
+    assert.deepEqual([track.names, track.stored, track.notified], [['websocket'], [], ['ready']]);
     assert.equal(track.attempt.transport?.name, 'websocket');
   });
 
@@ -106,7 +106,7 @@ describe('transport race', () => {
     track.of('long-poll').events.closed(1006, '');
     track.of('connect').events.opened();
     track.of('connect').events.frames([READY]);
-    assert.deepEqual([track.told, track.attempt.transport?.name], [['ready'], 'connect']);
+    assert.deepEqual([track.notified, track.attempt.transport?.name], [['ready'], 'connect']);
   });
 
   it('starts another transport after two seconds and uses the first that gets a response', async () => {
@@ -129,19 +129,19 @@ describe('transport race', () => {
     assert.deepEqual(track.of('long-poll').sent, [HELLO]);
     track.of('websocket').events.closed(1006, '');
     track.of('long-poll').events.frames([READY]);
-    assert.deepEqual(track.told, ['ready']);
+    assert.deepEqual(track.notified, ['ready']);
   });
 
   it('does not retry a server rejection on another transport', () => {
     track.of('websocket').events.opened();
     track.of('websocket').events.closed(4501, 'TOKEN_INVALID');
-    assert.deepEqual([track.names, track.told], [['websocket'], ['closed 4501']]);
+    assert.deepEqual([track.names, track.notified], [['websocket'], ['closed 4501']]);
   });
 
   it('reports the server as unavailable once all transports have failed', () => {
     for (const name of ['websocket', 'long-poll', 'connect'] as const)
       track.of(name).events.closed(1006, '');
-    assert.deepEqual(track.told, ['closed 1006']);
+    assert.deepEqual(track.notified, ['closed 1006']);
   });
 
   it('starts with the transport that last worked, even after a reload', () => {
@@ -165,7 +165,7 @@ describe('transport race', () => {
     assert.equal(track.opened.length, 3);
     await track.host.advance(1_000);
     track.of('websocket').events.opened();
-    assert.deepEqual([track.of('websocket').sent, track.told], [[], ['ready', 'drain']]);
+    assert.deepEqual([track.of('websocket').sent, track.notified], [[], ['ready', 'drain']]);
     track.attempt.close(1000, '');
     track.start();
     assert.deepEqual(track.names, ['websocket']);

@@ -33,35 +33,35 @@ class FakeSocket {
   }
 }
 
-function opened(url = 'https://chat.example/'): {
+function openSocket(url = 'https://chat.example/'): {
   socket: FakeSocket;
-  heard: ServerFrame[];
+  received: ServerFrame[];
   closed: number[];
   connection: ReturnType<ReturnType<typeof webSocketTransport>['open']>;
 } {
-  const heard: ServerFrame[] = [];
+  const received: ServerFrame[] = [];
   const closed: number[] = [];
   const connection = webSocketTransport(FakeSocket).open(url, {
     opened: () => undefined,
-    frames: (frames) => heard.push(...frames),
+    frames: (frames) => received.push(...frames),
     closed: (code) => closed.push(code),
   });
   const socket = FakeSocket.last;
   assert.ok(socket);
   socket.onopen?.({} as never);
-  return { socket, heard, closed, connection };
+  return { socket, received, closed, connection };
 }
 
 describe('WebSocket transport', () => {
   it('uses parley.v1.json at /v1/ws under the server’s URL', () => {
-    const { socket } = opened();
+    const { socket } = openSocket();
     assert.equal(socket.url, 'wss://chat.example/v1/ws');
     assert.deepEqual(socket.protocols, ['parley.v1.json']);
-    assert.equal(opened('ws://127.0.0.1:9/v1/ws').socket.url, 'ws://127.0.0.1:9/v1/ws');
+    assert.equal(openSocket('ws://127.0.0.1:9/v1/ws').socket.url, 'ws://127.0.0.1:9/v1/ws');
   });
 
   it('sends one frame as is, several as an array, and many as messages smaller than 256 KiB', () => {
-    const { socket, connection } = opened();
+    const { socket, connection } = openSocket();
     connection.send([{ ping: {} }]);
     assert.equal(socket.sent[0], '{"ping":{}}');
     connection.send([{ ping: {} }, { bye: {} }]);
@@ -75,27 +75,27 @@ describe('WebSocket transport', () => {
   });
 
   it('receives frames and arrays of frames in order, and closes with 1007 on invalid data', () => {
-    const { socket, heard, closed } = opened();
+    const { socket, received, closed } = openSocket();
     socket.emitMessage('{"ping":{}}');
     socket.emitMessage('[{"pong":{}},{"drain":{}}]');
     assert.deepEqual(
-      heard.map((frame) => Object.keys(frame)[0]),
+      received.map((frame) => Object.keys(frame)[0]),
       ['ping', 'pong', 'drain'],
     );
     socket.emitMessage('not json');
     assert.deepEqual(closed, [1007]);
     socket.emitMessage('{"ping":{}}');
-    assert.equal(heard.length, 3);
+    assert.equal(received.length, 3);
   });
 
   it('reports the close once and nothing after it', () => {
-    const { socket, closed, connection } = opened();
+    const { socket, closed, connection } = openSocket();
     socket.onclose?.({ code: 4005, reason: 'TOKEN_EXPIRED' } as never);
     socket.onclose?.({ code: 1006 } as never);
     assert.deepEqual(closed, [4005]);
     connection.send([{ ping: {} }]);
     assert.deepEqual(socket.sent, []);
-    const silent = opened();
+    const silent = openSocket();
     silent.connection.close(1000, '');
     silent.socket.onclose?.({ code: 1000 } as never);
     assert.deepEqual(silent.closed, []);

@@ -14,9 +14,9 @@ describe('the signed vault entry of a device', () => {
   afterEach(() => mock.restoreAll());
 
   it('is kept on a platform where a second signature would differ, as in Safari', async () => {
-    const world = new E2eeFixture();
-    const ana = await world.startReadyDevice(ANA, 'a1');
-    const before = structuredClone(world.server.vaults.get(ANA)?.get('device/a1'));
+    const fixture = new E2eeFixture();
+    const ana = await fixture.startReadyDevice(ANA, 'a1');
+    const before = structuredClone(fixture.server.vaults.get(ANA)?.get('device/a1'));
     assert.ok(before !== undefined);
     mock.method(
       crypto.subtle,
@@ -25,14 +25,14 @@ describe('the signed vault entry of a device', () => {
     );
     await checkVault(ana);
     assert.ok(ana.isReady);
-    assert.deepEqual(structuredClone(world.server.vaults.get(ANA)?.get('device/a1')), before);
+    assert.deepEqual(structuredClone(fixture.server.vaults.get(ANA)?.get('device/a1')), before);
   });
 
   it('is replaced if it belongs to another device', async () => {
-    const world = new E2eeFixture();
-    const ana = await world.startReadyDevice(ANA, 'a1');
-    await world.linkDevice(ANA, 'a2', ana);
-    const vault = world.server.vaults.get(ANA);
+    const fixture = new E2eeFixture();
+    const ana = await fixture.startReadyDevice(ANA, 'a1');
+    await fixture.linkDevice(ANA, 'a2', ana);
+    const vault = fixture.server.vaults.get(ANA);
     const [own, other] = [vault?.get('device/a1'), vault?.get('device/a2')];
     assert.ok(vault !== undefined && own !== undefined && other !== undefined);
     vault.set('device/a1', { ...other, version: own.version });

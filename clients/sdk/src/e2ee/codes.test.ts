@@ -10,12 +10,12 @@ import {
   computeSafetyDigits,
 } from './codes.ts';
 
-const key = (byte: number): Uint8Array<ArrayBuffer> => new Uint8Array(32).fill(byte);
+const createKey = (byte: number): Uint8Array<ArrayBuffer> => new Uint8Array(32).fill(byte);
 
 describe('codes', () => {
   it('computes the same safety number for both users, as specified in the design', () => {
-    const ana = { userId: 'usr_ana', accountKey: key(1) };
-    const bob = { userId: 'usr_bob', accountKey: key(2) };
+    const ana = { userId: 'usr_ana', accountKey: createKey(1) };
+    const bob = { userId: 'usr_bob', accountKey: createKey(2) };
     const digits = '031539940337158469446271142572057142246560523355362742050612';
     assert.equal(computeSafetyDigits(ana, bob), digits);
     assert.equal(computeSafetyDigits(bob, ana), digits);

@@ -25,7 +25,7 @@ export interface ChainOptions {
   readonly shelf: DeviceStore;
   /** Called with each member's key at the time of a commit. */
   readonly onMembers: (
-    people: ReadonlyMap<UserId, Bytes>,
+    users: ReadonlyMap<UserId, Bytes>,
     sequence: Sequence,
     timeMs: number,
   ) => void;
@@ -414,9 +414,9 @@ export class CommitChain {
   #isValidGroup(group: Group): boolean {
     const { client, groups, id } = this.#options;
     const peer = getVerifiedPeer(client, id);
-    const people = [...groups.getMembers(group).keys()];
+    const users = [...groups.getMembers(group).keys()];
     const isAmongUs =
-      peer === undefined || people.every((user) => [peer, client.me()].includes(user));
+      peer === undefined || users.every((user) => [peer, client.me()].includes(user));
     return isAmongUs && getChainId(group).startsWith(`${id}/`);
   }
 
@@ -427,18 +427,18 @@ export class CommitChain {
   ): Promise<void> {
     const { groups, onMembers } = this.#options;
     const { group, keyNumber } = reached;
-    const people = groups.getMembers(group);
+    const users = groups.getMembers(group);
     const secret = await groups.exportSecret(group);
-    const step = { chain: getChainId(group), commit: sequence, timeMs, secret, people };
+    const step = { chain: getChainId(group), commit: sequence, timeMs, secret, people: users };
     // If the previous tree is not available, every member is reported as added. If the commit has been processed
     // before, no members are reported as added.
     const previous = ring.has(sequence) ? undefined : (ring.latestBefore(sequence) ?? 0);
     const before = new Set(
-      previous === undefined ? people.keys() : this.#getMembers(ring, previous),
+      previous === undefined ? users.keys() : this.#getMembers(ring, previous),
     );
-    const added = [...people.keys()].filter((user) => !before.has(user));
+    const added = [...users.keys()].filter((user) => !before.has(user));
     ring.addCommit({ ...step, added, keyNumber, group: groups.encode(group) });
-    onMembers(people, sequence, timeMs);
+    onMembers(users, sequence, timeMs);
   }
 
   async #readVault(ring: KeyRing, withPackages: boolean): Promise<void> {

@@ -275,10 +275,8 @@ export class ConversationKeys {
     const next = await this.#extendGroup(own, wanted);
     if (next !== undefined) return next;
     const groupId = new TextEncoder().encode(`${id}/${toBase64(randomBytes(ID_BYTES))}`);
-    const { people, place } = wanted;
-    const add = await this.#claimPackages(
-      [...people.keys()].filter((user) => user !== client.me()),
-    );
+    const { people: users, place } = wanted;
+    const add = await this.#claimPackages([...users.keys()].filter((user) => user !== client.me()));
     const { welcome: commit, ...founded } = await mapKeyErrors(
       groups.create(own, groupId, add, place),
     );
@@ -290,7 +288,7 @@ export class ConversationKeys {
   /** Returns undefined if the target state cannot be reached from the latest commit. */
   async #extendGroup(
     own: Account,
-    { people, commit, place }: CommitTarget,
+    { people: users, commit, place }: CommitTarget,
   ): Promise<PendingCommit | undefined> {
     const { groups } = this.#options;
     const before = commit === 0 ? undefined : await this.chain.getGroup(commit);
@@ -299,12 +297,12 @@ export class ConversationKeys {
     // Members who have left and rejoined since the commit must be added again, because they may have removed a device
     // in the meantime, and that device still knows the group state.
     const stays = (user: UserId): boolean =>
-      present.has(user) && (people.get(user) ?? Infinity) <= commit;
+      present.has(user) && (users.get(user) ?? Infinity) <= commit;
     const ownKey = present.get(own.userId) ?? own.publicKey;
     if (!stays(own.userId) || toBase64(ownKey) !== toBase64(own.publicKey)) return undefined;
-    const add = await this.#claimPackages([...people.keys()].filter((user) => !stays(user)));
+    const add = await this.#claimPackages([...users.keys()].filter((user) => !stays(user)));
     // An update path without recipients does not produce a secret.
-    if ([...people.keys()].filter(stays).length + add.length < 2) return undefined;
+    if ([...users.keys()].filter(stays).length + add.length < 2) return undefined;
     const remove = [...present.keys()].filter((user) => !stays(user));
     const change = await mapKeyErrors(groups.change(before, { add, remove, place }));
     const size = change.commit.length + (change.welcome?.length ?? 0);
@@ -318,7 +316,7 @@ export class ConversationKeys {
     const { client, id } = this.#options;
     const peer = getVerifiedPeer(client, id, known?.peerUserId);
     if (peer !== undefined) return new Map([client.me(), peer].map((user) => [user, 0]));
-    const people = new Map<UserId, Sequence>();
+    const users = new Map<UserId, Sequence>();
     let pageToken = '';
     for (let page = 0; page < PAGES_MAX; page++) {
       const answer = await client.call<{
@@ -330,12 +328,12 @@ export class ConversationKeys {
         ...(pageToken === '' ? {} : { pageToken }),
       });
       for (const { userId, joinSequence = 0 } of answer.members ?? [])
-        people.set(userId, joinSequence);
+        users.set(userId, joinSequence);
       pageToken = answer.nextPageToken ?? '';
       if (pageToken === '') break;
     }
-    if (!people.has(client.me())) throw new ClientError('NOT_A_MEMBER', 'no longer a member');
-    return people;
+    if (!users.has(client.me())) throw new ClientError('NOT_A_MEMBER', 'no longer a member');
+    return users;
   }
 
   /** Returns one key package per user. The server issues only a few per minute, so they are cached until used. */

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { DeviceStore } from './device-store.ts';
 
-function deviceOf(user: string) {
+function createFakeDevice(user: string) {
   const kept = new Map<string, { key: readonly (string | number)[]; value: unknown }>();
   return {
     kept,
@@ -21,7 +21,7 @@ function deviceOf(user: string) {
 
 describe('encryption state on a device', () => {
   it('is encrypted in the database, readable after a restart, and appears empty elsewhere', async () => {
-    const device = deviceOf('usr_shelf1');
+    const device = createFakeDevice('usr_shelf1');
     await new DeviceStore(device).write([['ring', 'cnv_talk'], { secret: 'plain to see' }]);
     assert.doesNotMatch(JSON.stringify([...device.kept.values()]), /plain/);
     const again = new DeviceStore(device);

@@ -66,7 +66,7 @@ const SECRET_BYTES = 32;
 const PLACE = 0xf0a0;
 
 /** The group must have at least one other member after the commit, because an update path without recipients does not produce a secret. */
-export async function commitOf(
+export async function buildCommit(
   group: ClientState,
   { proposals, place }: { readonly proposals: readonly Proposal[]; readonly place: string },
   suite: Suite,

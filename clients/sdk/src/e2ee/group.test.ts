@@ -8,36 +8,36 @@ import { decodeMlsMessage, encodeMlsMessage } from 'ts-mls/message.js';
 import { createRandom } from '../../test/random.ts';
 import { toBase64 } from '../media/bytes.ts';
 import { type Account, type Group, Groups, type PackageKeys } from './group.ts';
-import { commitOf } from './group-commit.ts';
+import { buildCommit } from './group-commit.ts';
 import { toUnshared, randomBytes, type Suite } from './suite.ts';
 
 const RUNS = Number(process.env['E2EE_RUNS'] ?? 1);
 const STEPS = 12;
 const END_MS = Date.now() + 3_600_000;
 
-interface Person {
+interface TestUser {
   readonly account: Account;
   group?: Group;
 }
 
-async function people(groups: Groups, count: number): Promise<Person[]> {
+async function createUsers(groups: Groups, count: number): Promise<TestUser[]> {
   const names = Array.from({ length: count }, (_, i) => `usr_${i}`);
   return Promise.all(names.map(async (name) => ({ account: await groups.createAccount(name) })));
 }
 
-async function secretOf(groups: Groups, { group }: Person): Promise<string | undefined> {
+async function exportGroupSecret(groups: Groups, { group }: TestUser): Promise<string | undefined> {
   return group === undefined ? undefined : toBase64(await groups.exportSecret(group));
 }
 
 describe('groups of accounts', () => {
   it('gives the secret to added and remaining members but not to removed ones, despite races for each commit', async () => {
     const groups = await Groups.open();
-    for (let seed = 1; seed <= RUNS; seed++) await aLife(groups, seed);
+    for (let seed = 1; seed <= RUNS; seed++) await simulateGroup(groups, seed);
   });
 
   it('prevents a removed member from deriving later secrets, even if the same commit reuses its leaf', async () => {
     const groups = await Groups.open();
-    const [ana, bo, cy] = (await people(groups, 3)) as [Person, Person, Person];
+    const [ana, bo, cy] = (await createUsers(groups, 3)) as [TestUser, TestUser, TestUser];
     const forBo = await groups.createPackage(bo.account, END_MS);
     const { group, welcome } = await groups.create(ana.account, randomBytes(16), [forBo.open]);
     const old = await groups.join(bo.account, welcome, forBo.keys);
@@ -55,7 +55,7 @@ describe('groups of accounts', () => {
 
   it('rejects a second leaf for an account, a commit from another group, and modified bytes', async () => {
     const groups = await Groups.open();
-    const [ana, bo] = (await people(groups, 2)) as [Person, Person];
+    const [ana, bo] = (await createUsers(groups, 2)) as [TestUser, TestUser];
     const first = await groups.createPackage(bo.account, END_MS);
     const second = await groups.createPackage(bo.account, END_MS);
     const both = [first.open, second.open];
@@ -73,7 +73,7 @@ describe('groups of accounts', () => {
   it('rejects a member’s commit that has no new secret, changes more than membership, or changes a key', async () => {
     const groups = await Groups.open();
     const { suite } = groups;
-    const [ana, bo, cy] = (await people(groups, 3)) as [Person, Person, Person];
+    const [ana, bo, cy] = (await createUsers(groups, 3)) as [TestUser, TestUser, TestUser];
     const forBo = await groups.createPackage(bo.account, END_MS);
     const { group, welcome } = await groups.create(ana.account, randomBytes(16), [forBo.open]);
     const joined = await groups.join(bo.account, welcome, forBo.keys);
@@ -93,7 +93,7 @@ describe('groups of accounts', () => {
       proposalType: 'group_context_extensions' as const,
       groupContextExtensions: { extensions: [] },
     };
-    const { commit } = await commitOf(group, { proposals: [proposal], place: '' }, suite);
+    const { commit } = await buildCommit(group, { proposals: [proposal], place: '' }, suite);
     await assert.rejects(groups.follow(joined, commit), /unsupported proposal/);
     const other = await groups.createAccount('usr_0');
     const tree = group.ratchetTree.map((node, i) =>
@@ -110,14 +110,14 @@ describe('groups of accounts', () => {
     };
     const twoKeys = { ...suite, signature: { ...suite.signature, sign } };
     const wanted = { proposals: [], place: '' };
-    const swapped = await commitOf({ ...group, ratchetTree: tree }, wanted, twoKeys);
+    const swapped = await buildCommit({ ...group, ratchetTree: tree }, wanted, twoKeys);
     await assert.rejects(groups.follow(joined, swapped.commit), { message: /account key changed/ });
   });
 
   it('accepts a commit or Welcome only if it is intact, signed by a member and used in the place it was created for', async () => {
     const groups = await Groups.open();
     const { suite } = groups;
-    const [ana, bo, cy] = (await people(groups, 3)) as [Person, Person, Person];
+    const [ana, bo, cy] = (await createUsers(groups, 3)) as [TestUser, TestUser, TestUser];
     const forBo = await groups.createPackage(bo.account, END_MS);
     const forCy = await groups.createPackage(cy.account, END_MS);
     const founded = await groups.create(ana.account, randomBytes(16), [forBo.open], 'here');
@@ -147,9 +147,9 @@ describe('groups of accounts', () => {
         : node,
     );
     for (const [made, reason] of [
-      [await commitOf({ ...group, ratchetTree }, wanted, suite), /invalid leaf signature/],
-      [await commitOf(group, wanted, stranger), /invalid signature/],
-      [await commitOf(group, wanted, careless), /invalid confirmation tag/],
+      [await buildCommit({ ...group, ratchetTree }, wanted, suite), /invalid leaf signature/],
+      [await buildCommit(group, wanted, stranger), /invalid signature/],
+      [await buildCommit(group, wanted, careless), /invalid confirmation tag/],
     ] as const) {
       assert.ok(made.welcome !== undefined);
       await assert.rejects(groups.join(cy.account, made.welcome, forCy.keys), reason);
@@ -158,7 +158,7 @@ describe('groups of accounts', () => {
 
   it('lets another device of the account process its commits only with the data that the first device stored', async () => {
     const groups = await Groups.open();
-    const [ana, bo] = (await people(groups, 2)) as [Person, Person];
+    const [ana, bo] = (await createUsers(groups, 2)) as [TestUser, TestUser];
     const forBo = await groups.createPackage(bo.account, END_MS);
     const founded = await groups.create(ana.account, randomBytes(16), [forBo.open]);
     assert.ok(founded.own !== undefined);
@@ -177,7 +177,7 @@ describe('groups of accounts', () => {
 
   it('restores a stored group unchanged, and the restored group can add members', async () => {
     const groups = await Groups.open();
-    const [ana, bo] = (await people(groups, 2)) as [Person, Person];
+    const [ana, bo] = (await createUsers(groups, 2)) as [TestUser, TestUser];
     const { group } = await groups.create(ana.account, randomBytes(16), []);
     const kept = groups.decode(groups.encode(group));
     const forBo = await groups.createPackage(bo.account, END_MS);
@@ -190,21 +190,21 @@ describe('groups of accounts', () => {
 });
 
 /** Simulates users joining, leaving and rotating keys. At each step, several commits race and the first one wins. */
-async function aLife(groups: Groups, seed: number): Promise<void> {
-  const chance = createRandom(seed);
-  const all = await people(groups, 7);
-  const first = all[0] as Person;
+async function simulateGroup(groups: Groups, seed: number): Promise<void> {
+  const random = createRandom(seed);
+  const all = await createUsers(groups, 7);
+  const first = all[0] as TestUser;
   first.group = (await groups.create(first.account, randomBytes(16), [])).group;
   for (let step = 0; step < STEPS; step++) {
     const inside = all.filter(({ group }) => group !== undefined);
     const outside = all.filter(({ group }) => group === undefined);
-    const maker = chance.pick(inside);
-    const rival = chance.pick(inside);
-    const added = outside.filter(() => chance.below(3) === 0);
+    const maker = random.pick(inside);
+    const rival = random.pick(inside);
+    const added = outside.filter(() => random.below(3) === 0);
     const others = inside.filter((one) => one !== maker);
-    const removed = others.filter(() => chance.below(5) === 0);
+    const removed = others.filter(() => random.below(5) === 0);
     if (others.length - removed.length + added.length === 0) continue;
-    const keys = new Map<Person, PackageKeys>();
+    const keys = new Map<TestUser, PackageKeys>();
     const add = [];
     for (const one of added) {
       const made = await groups.createPackage(one.account, END_MS);
@@ -224,11 +224,15 @@ async function aLife(groups: Groups, seed: number): Promise<void> {
     maker.group = next.group;
     for (const [one, own] of keys)
       one.group = await groups.join(one.account, next.welcome as never, own);
-    const secret = await secretOf(groups, maker);
+    const secret = await exportGroupSecret(groups, maker);
     for (const one of all) {
       const isIn =
         one === maker || (others.includes(one) && !removed.includes(one)) || keys.has(one);
-      assert.equal(await secretOf(groups, one), isIn ? secret : undefined, `seed ${seed}, ${step}`);
+      assert.equal(
+        await exportGroupSecret(groups, one),
+        isIn ? secret : undefined,
+        `seed ${seed}, ${step}`,
+      );
     }
     if (all.filter(({ group }) => group !== undefined).length < 2) continue;
     const after = await groups.change(maker.group, { add: [], remove: [] });

@@ -43,7 +43,7 @@ import { decryptGroupInfo, decryptGroupSecrets, type Welcome } from 'ts-mls/welc
 import { toBase64 } from '../media/bytes.ts';
 import type { UserId } from '../protocol/contract.ts';
 import {
-  commitOf,
+  buildCommit,
   type GroupChange,
   derivePath,
   type OwnCommitSecrets,
@@ -173,7 +173,7 @@ export class Groups {
       return { proposalType: 'add', add: { keyPackage: message.keyPackage } };
     });
     const { place = '' } = change;
-    return commitOf(group, { proposals: [...removes, ...adds], place }, this.suite);
+    return buildCommit(group, { proposals: [...removes, ...adds], place }, this.suite);
   }
 
   /** Applies another member's commit and returns the updated group, or undefined if the commit removed this account. */

@@ -23,8 +23,8 @@ const END_MS = Date.now() + 3_600_000;
 /** All pending work finishes within this many calls and timers. */
 const TURNS = 300;
 
-interface Talk {
-  readonly world: E2eeFixture;
+interface ChatFixture {
+  readonly fixture: E2eeFixture;
   readonly ana: E2eeDevice;
   readonly bo: E2eeDevice;
   /** The attacker's `Groups` instance. */
@@ -32,30 +32,30 @@ interface Talk {
 }
 
 /** Runs the test with deterministic scheduling. */
-function talking(test: (talk: Talk) => Promise<void>): () => Promise<void> {
+function withChat(test: (chat: ChatFixture) => Promise<void>): () => Promise<void> {
   const turns = new SeededScheduler(createRandom(1));
-  return () => turns.run(async () => test(await talkIn(new E2eeFixture(turns))));
+  return () => turns.run(async () => test(await setUpChat(new E2eeFixture(turns))));
 }
 
-async function talkIn(world: E2eeFixture): Promise<Talk> {
+async function setUpChat(fixture: E2eeFixture): Promise<ChatFixture> {
   const [ana, bo] = [
-    await world.startReadyDevice(ANA, 'a1'),
-    await world.startReadyDevice(BO, 'b1'),
+    await fixture.startReadyDevice(ANA, 'a1'),
+    await fixture.startReadyDevice(BO, 'b1'),
   ];
   await bo.write(DM, 'Hello');
   assert.deepEqual(await readTexts(ana), ['Hello']);
-  return { world, ana, bo, groups: await Groups.open() };
+  return { fixture, ana, bo, groups: await Groups.open() };
 }
 
-function settled(device: E2eeDevice): Promise<void> {
+function settleDevice(device: E2eeDevice): Promise<void> {
   let turn = 0;
   return device.until(() => turn++ === TURNS);
 }
 
 /** Makes the server return a different key package for Bo. */
-function swapPackage(world: E2eeFixture, open: Uint8Array): void {
-  const call = world.server.call.bind(world.server);
-  world.server.call = (user: UserId, device: string, method: string, request: AnyRequest) =>
+function swapPackage(fixture: E2eeFixture, open: Uint8Array): void {
+  const call = fixture.server.call.bind(fixture.server);
+  fixture.server.call = (user: UserId, device: string, method: string, request: AnyRequest) =>
     method === 'Keys.Claim'
       ? { packages: [{ userId: BO, package: toBase64(open) }] }
       : call(user, device, method, request);
@@ -64,8 +64,8 @@ function swapPackage(world: E2eeFixture, open: Uint8Array): void {
 describe('an eavesdropping server', () => {
   it(
     'cannot give its own keys to a device, whether the device has keys or is waiting for them',
-    talking(async ({ world, ana, groups }) => {
-      const phone = await world.startDevice(ANA, 'a2');
+    withChat(async ({ fixture, ana, groups }) => {
+      const phone = await fixture.startDevice(ANA, 'a2');
       const { code } = await phone.e2ee.link();
       const { publicKey, privateKey } = await groups.createAccount(ANA);
       const vaultKeys = [{ number: 9, key: toBase64(randomBytes(32)) }];
@@ -74,7 +74,7 @@ describe('an eavesdropping server', () => {
         privateKey: toBase64(privateKey),
         vaultKeys,
       };
-      const vault = world.server.vaults.get(ANA);
+      const vault = fixture.server.vaults.get(ANA);
       for (const deviceId of ['a1', 'a2']) {
         const shown = fromBase64(vault?.get(`device/${deviceId}`)?.sealed ?? '');
         const device = { userId: ANA, deviceId };
@@ -82,10 +82,10 @@ describe('an eavesdropping server', () => {
         vault?.set(`keys/${deviceId}`, { version: 9, sealed: toBase64(sealed) });
       }
       const request = { accountKey: secrets.publicKey, replace: true };
-      world.server.call(ANA, 'a1', 'Keys.Put', request);
+      fixture.server.call(ANA, 'a1', 'Keys.Put', request);
       for (const device of [ana, phone]) {
         device.port.onOnline();
-        await settled(device);
+        await settleDevice(device);
         assert.equal(device.e2ee.state.get().phase, 'locked');
       }
       // The server also cannot swap in another key for the pending device.
@@ -94,7 +94,10 @@ describe('an eavesdropping server', () => {
       const entry = fromBase64(vault?.get('device/a2')?.sealed ?? '');
       entry.set(key);
       vault?.set('device/a2', { version: 9, sealed: toBase64(entry) });
-      world.server.call(ANA, 'a1', 'Keys.Put', { ...request, accountKey: await accountKeyOf(ana) });
+      fixture.server.call(ANA, 'a1', 'Keys.Put', {
+        ...request,
+        accountKey: await getAccountKey(ana),
+      });
       ana.port.onOnline();
       await ana.until(() => ana.isReady);
       await assert.rejects(ana.e2ee.approve(code), { reason: 'BAD_FIELD' });
@@ -103,15 +106,15 @@ describe('an eavesdropping server', () => {
 
   it(
     'cannot revive a secret for a removed device by replaying its commit',
-    talking(async ({ world, ana, bo }) => {
-      const phone = await world.linkDevice(BO, 'b2', bo);
+    withChat(async ({ fixture, ana, bo }) => {
+      const phone = await fixture.linkDevice(BO, 'b2', bo);
       const thief = phone.clone();
       phone.isRemoved = true;
-      world.server.removeDevice(BO, 'b2');
+      fixture.server.removeDevice(BO, 'b2');
       await bo.e2ee.changeKeys();
-      assert.deepEqual(world.getKinds(), ['commit', 'app', 'commit']);
+      assert.deepEqual(fixture.getKinds(), ['commit', 'app', 'commit']);
       await ana.read(DM);
-      world.replayRow(1);
+      fixture.replayRow(1);
       await ana.write(DM, 'a secret');
       assert.deepEqual((await readTexts(bo)).at(-1), 'a secret');
       assert.deepEqual((await readTexts(thief)).at(-1), undefined);
@@ -120,17 +123,17 @@ describe('an eavesdropping server', () => {
 
   it(
     'cannot keep reading through a device that was removed while its account was not in the group',
-    talking(async ({ world, ana, bo }) => {
-      const log = world.server.createGroup(1, [ANA, BO]);
+    withChat(async ({ fixture, ana, bo }) => {
+      const log = fixture.server.createGroup(1, [ANA, BO]);
       await ana.write(log.id, 'Hello');
-      const phone = await world.linkDevice(BO, 'b2', bo);
+      const phone = await fixture.linkDevice(BO, 'b2', bo);
       await phone.read(log.id);
-      world.server.changeMembers(log, BO, 'removed');
+      fixture.server.changeMembers(log, BO, 'removed');
       const thief = phone.clone();
       phone.isRemoved = true;
-      world.server.removeDevice(BO, 'b2');
+      fixture.server.removeDevice(BO, 'b2');
       await bo.e2ee.changeKeys();
-      world.server.changeMembers(log, BO, 'added');
+      fixture.server.changeMembers(log, BO, 'added');
       await ana.write(log.id, 'a secret');
       assert.deepEqual((await readTexts(bo, log.id)).at(-1), 'a secret');
       assert.deepEqual((await readTexts(thief, log.id)).at(-1), undefined);
@@ -139,8 +142,8 @@ describe('an eavesdropping server', () => {
 
   it(
     'cannot replay a commit that it previously rejected, to benefit a device that has since been removed',
-    talking(async ({ world, ana }) => {
-      const { server } = world;
+    withChat(async ({ fixture, ana }) => {
+      const { server } = fixture;
       const call = server.call.bind(server);
       let refused: AnyRequest | undefined;
       server.call = (user, device, method, request) => {
@@ -150,7 +153,7 @@ describe('an eavesdropping server', () => {
         throw new ClientError('BACKEND_UNAVAILABLE', 'so it says');
       };
       await ana.write(NOTES, 'to myself');
-      const phone = await world.linkDevice(ANA, 'a2', ana);
+      const phone = await fixture.linkDevice(ANA, 'a2', ana);
       await phone.read(NOTES);
       const thief = phone.clone();
       phone.isRemoved = true;
@@ -159,7 +162,7 @@ describe('an eavesdropping server', () => {
       const { body = {}, clientMessageId = '' } = refused ?? {};
       const mlsEpoch = server.logs.get(NOTES)?.mlsEpoch ?? 0;
       const content = { sealed: { ...body.sealed, mlsEpoch } };
-      world.appendRow({ timeMs: 1, senderUserId: ANA, clientMessageId, content }, NOTES);
+      fixture.appendRow({ timeMs: 1, senderUserId: ANA, clientMessageId, content }, NOTES);
       await ana.write(NOTES, 'a secret');
       assert.deepEqual((await readTexts(ana, NOTES)).at(-1), 'a secret');
       assert.deepEqual((await readTexts(thief, NOTES)).at(-1), undefined);
@@ -168,10 +171,10 @@ describe('an eavesdropping server', () => {
 
   it(
     'cannot force encryption with older keys by withholding the latest commit',
-    talking(async ({ world, ana, bo }) => {
+    withChat(async ({ fixture, ana, bo }) => {
       await bo.e2ee.changeKeys();
       await ana.read(DM);
-      const { server } = world;
+      const { server } = fixture;
       const resource = server.getResource.bind(server);
       server.getResource = (id, user) => {
         const now = resource(id, user);
@@ -185,11 +188,11 @@ describe('an eavesdropping server', () => {
 
   it(
     'cannot replay a message under the same keys or after newer ones',
-    talking(async ({ world, ana, bo }) => {
-      world.replayRow(2);
+    withChat(async ({ fixture, ana, bo }) => {
+      fixture.replayRow(2);
       assert.deepEqual(await readTexts(ana), ['Hello', undefined]);
       await bo.e2ee.changeKeys();
-      world.replayRow(2);
+      fixture.replayRow(2);
       ana.restart();
       await ana.start();
       assert.deepEqual((await readTexts(ana)).at(-1), undefined);
@@ -202,8 +205,8 @@ describe('an eavesdropping server', () => {
   ] as const)
     it(
       `cannot ${what}`,
-      talking(async ({ world, ana, groups }) => {
-        const answer = world.server.call(CY, '', 'Keys.Claim', { userIds: [ANA] }) as {
+      withChat(async ({ fixture, ana, groups }) => {
+        const answer = fixture.server.call(CY, '', 'Keys.Claim', { userIds: [ANA] }) as {
           packages: { package: string }[];
         };
         const add = [fromBase64(answer.packages[0]?.package ?? '')];
@@ -216,24 +219,24 @@ describe('an eavesdropping server', () => {
         );
         const sealed = { scheme: 'parley.mls', version: 1, kind: 'commit' as const, mlsEpoch: 1 };
         const content = { sealed: { ...sealed, ciphertext: toBase64(welcome) } };
-        world.appendRow({ timeMs: 1, senderUserId: BO, clientMessageId: 'forged', content });
+        fixture.appendRow({ timeMs: 1, senderUserId: BO, clientMessageId: 'forged', content });
         await ana.write(DM, 'a secret');
-        assert.deepEqual(world.getKinds(), ['commit', 'app', 'commit', 'commit', 'app']);
+        assert.deepEqual(fixture.getKinds(), ['commit', 'app', 'commit', 'commit', 'app']);
       }),
     );
 
   it(
     'cannot substitute another user’s key package, and a package with a different key is reported, even in a new conversation',
-    talking(async ({ world, ana, groups }) => {
-      const { id } = world.server.createGroup(1, [ANA, BO]);
+    withChat(async ({ fixture, ana, groups }) => {
+      const { id } = fixture.server.createGroup(1, [ANA, BO]);
       const cy = await groups.createPackage(await groups.createAccount(CY), END_MS);
-      swapPackage(world, cy.open);
+      swapPackage(fixture, cy.open);
       const sealing = { key: 'k', refusal: 'STALE_MLS_EPOCH' as const };
       const content = { message: { text: { body: 'a secret' } } };
       const sealed = async (): Promise<unknown> => ana.port.seal(id, content, sealing);
       await assert.rejects(sealed(), { reason: 'KEYS_EXHAUSTED' });
       const forged = await groups.createPackage(await groups.createAccount(BO), END_MS);
-      swapPackage(world, forged.open);
+      swapPackage(fixture, forged.open);
       await sealed();
       assert.deepEqual(
         [...(await ana.read(id)).values()],
@@ -250,16 +253,16 @@ describe('a forged key for a verified user', () => {
   ] as const)
     it(
       `is reported and unverified in the group, even if the server ${time} the commit`,
-      talking(async ({ world, ana, groups }) => {
+      withChat(async ({ fixture, ana, groups }) => {
         await ana.e2ee.setVerified(BO, true);
         const verified = await ana.e2ee.safetyNumber(BO);
         swapPackage(
-          world,
+          fixture,
           (await groups.createPackage(await groups.createAccount(BO), END_MS)).open,
         );
-        world.server.nowMs += shiftMs;
+        fixture.server.nowMs += shiftMs;
         for (const number of [1, 2]) {
-          const { id, rows } = world.server.createGroup(number, [ANA, BO]);
+          const { id, rows } = fixture.server.createGroup(number, [ANA, BO]);
           await ana.write(id, 'a secret');
           // The row's timestamp may differ from the one in the acknowledgement.
           rows.splice(0, rows.length, ...rows.map((row) => ({ ...row, timeMs: 1 })));
@@ -276,13 +279,13 @@ describe('a forged key for a verified user', () => {
 describe('a key that a user has replaced', () => {
   it(
     'causes one notice in each existing conversation, and none in a new one',
-    talking(async ({ world, ana, bo }) => {
+    withChat(async ({ fixture, ana, bo }) => {
       const changes = async (id: string): Promise<unknown[]> =>
         [...(await ana.read(id)).values()].flatMap((body) => body?.secured?.changed ?? []);
       await bo.e2ee.beginAnew();
       await ana.read(DM);
       assert.deepEqual(await changes(DM), [BO]);
-      const { id } = world.server.createGroup(1, [ANA, BO]);
+      const { id } = fixture.server.createGroup(1, [ANA, BO]);
       await ana.write(id, 'hello');
       assert.deepEqual(await changes(id), []);
     }),
@@ -292,16 +295,16 @@ describe('a key that a user has replaced', () => {
 describe('abandoned keys', () => {
   it(
     'are reported if a server brings them back, and have a different safety number',
-    talking(async ({ world, ana, bo, groups }) => {
-      const account = await accountOf(bo);
+    withChat(async ({ fixture, ana, bo, groups }) => {
+      const account = await loadAccount(bo);
       await bo.e2ee.beginAnew();
       await ana.read(DM);
       const compared = await ana.e2ee.safetyNumber(BO);
       assert.equal(compared?.digits, (await bo.e2ee.safetyNumber(ANA))?.digits);
       await ana.e2ee.setVerified(BO, true);
       const former = await groups.createPackage(account, END_MS);
-      swapPackage(world, former.open);
-      const { id } = world.server.createGroup(1, [ANA, BO]);
+      swapPackage(fixture, former.open);
+      const { id } = fixture.server.createGroup(1, [ANA, BO]);
       await ana.write(id, 'a secret');
       const [begin] = (await ana.read(id)).values();
       assert.deepEqual(begin, { secured: { began: true, changed: [BO], added: [BO] } });
@@ -309,7 +312,7 @@ describe('abandoned keys', () => {
       // A commit that no one can process also causes Ana to reset the direct conversation.
       const sealed = { scheme: 'parley.mls', version: 1, kind: 'commit' as const, mlsEpoch: 1 };
       const content = { sealed: { ...sealed, previous: 1, ciphertext: toBase64(randomBytes(9)) } };
-      world.appendRow({ timeMs: 1, senderUserId: BO, clientMessageId: 'garbage', content });
+      fixture.appendRow({ timeMs: 1, senderUserId: BO, clientMessageId: 'garbage', content });
       await ana.write(DM, 'another');
       const shown = await ana.e2ee.safetyNumber(BO);
       assert.notEqual(shown?.digits, compared?.digits);
@@ -321,23 +324,23 @@ describe('abandoned keys', () => {
 describe('a member who sends a commit that no one can process', () => {
   it(
     'does not prevent other members from sending',
-    talking(async ({ world, ana, bo }) => {
+    withChat(async ({ fixture, ana, bo }) => {
       const sealed = { scheme: 'parley.mls', version: 1, kind: 'commit' as const, mlsEpoch: 1 };
       const content = {
         sealed: { ...sealed, previous: 1, ciphertext: toBase64(randomBytes(500)) },
       };
-      world.appendRow({ timeMs: 1, senderUserId: BO, clientMessageId: 'garbage', content });
+      fixture.appendRow({ timeMs: 1, senderUserId: BO, clientMessageId: 'garbage', content });
       await ana.write(DM, 'still here');
       assert.deepEqual(await readTexts(bo), ['Hello', 'still here']);
     }),
   );
 });
 
-async function accountKeyOf(device: E2eeDevice): Promise<string> {
-  return toBase64((await accountOf(device)).publicKey);
+async function getAccountKey(device: E2eeDevice): Promise<string> {
+  return toBase64((await loadAccount(device)).publicKey);
 }
 
-async function accountOf(device: E2eeDevice): Promise<Account> {
+async function loadAccount(device: E2eeDevice): Promise<Account> {
   const kept = device.storage.get('e2ee/account')?.value as { readonly secrets: Secrets };
   return accountIn(device.parts.user, kept.secrets);
 }

@@ -47,9 +47,9 @@ export class KnownKeys {
     return key === undefined ? undefined : fromBase64(key);
   }
 
-  async observe(people: ReadonlyMap<UserId, Bytes>, ref: CommitRef, timeMs: number): Promise<void> {
+  async observe(users: ReadonlyMap<UserId, Bytes>, ref: CommitRef, timeMs: number): Promise<void> {
     const changed: [UserId, UserKeyRecord][] = [];
-    for (const [user, bytes] of people) {
+    for (const [user, bytes] of users) {
       const key = toBase64(bytes);
       const before = this.#users?.get(user);
       if (before === undefined) changed.push([user, { key, sinceMs: timeMs, former: [] }]);

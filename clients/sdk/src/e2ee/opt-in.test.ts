@@ -5,41 +5,41 @@ import { ANA, BO } from '../../test/client-fixture.ts';
 import type { E2eeClient, EncryptionState } from './e2ee-interface.ts';
 import { areKeysAbandoned } from './opt-in.ts';
 
-function optionalWorld(): E2eeFixture {
-  const world = new E2eeFixture();
-  world.server.isOptional = true;
-  return world;
+function createOptInFixture(): E2eeFixture {
+  const fixture = new E2eeFixture();
+  fixture.server.isOptional = true;
+  return fixture;
 }
 
 describe('optional encryption', () => {
   it('encrypts nothing until a member turns it on, then both members encrypt', async () => {
-    const world = optionalWorld();
+    const fixture = createOptInFixture();
     const [ana, bo] = [
-      await world.startReadyDevice(ANA, 'a1'),
-      await world.startReadyDevice(BO, 'b1'),
+      await fixture.startReadyDevice(ANA, 'a1'),
+      await fixture.startReadyDevice(BO, 'b1'),
     ];
     await ana.write(DM, 'before');
-    assert.deepEqual(world.getKinds(), [undefined]);
+    assert.deepEqual(fixture.getKinds(), [undefined]);
     await bo.e2ee.enable(DM);
     await bo.e2ee.enable(DM);
     await ana.write(DM, 'after');
-    assert.deepEqual(world.getKinds(), [undefined, undefined, 'commit', 'app']);
+    assert.deepEqual(fixture.getKinds(), [undefined, undefined, 'commit', 'app']);
     assert.equal((await readTexts(bo)).at(-1), 'after');
   });
 
   it('creates an empty DM encrypted, once the other user has keys', async () => {
-    const world = optionalWorld();
-    const ana = await world.startReadyDevice(ANA, 'a1');
+    const fixture = createOptInFixture();
+    const ana = await fixture.startReadyDevice(ANA, 'a1');
     await assert.rejects(ana.e2ee.enable(DM), { reason: 'KEYS_EXHAUSTED' });
-    await world.startReadyDevice(BO, 'b1');
+    await fixture.startReadyDevice(BO, 'b1');
     await ana.e2ee.enable(DM);
-    assert.deepEqual(world.getKinds(), ['commit']);
+    assert.deepEqual(fixture.getKinds(), ['commit']);
   });
 
   it('links a device with a code that the existing device created', async () => {
-    const world = optionalWorld();
-    const laptop = await world.startReadyDevice(ANA, 'a1');
-    const phone = await world.startDevice(ANA, 'a2');
+    const fixture = createOptInFixture();
+    const laptop = await fixture.startReadyDevice(ANA, 'a1');
+    const phone = await fixture.startDevice(ANA, 'a2');
     const code = laptop.e2ee.newLinkCode();
     await assert.rejects(phone.e2ee.link('0000'), { reason: 'BAD_FIELD' });
     const { linked } = await phone.e2ee.link(code);
@@ -52,60 +52,60 @@ describe('optional encryption', () => {
   });
 
   it('lets a user without encrypted chats sign in again and read a DM that is encrypted later', async () => {
-    const world = optionalWorld();
+    const fixture = createOptInFixture();
     const [first, bo] = [
-      await world.startReadyDevice(ANA, 'a1'),
-      await world.startReadyDevice(BO, 'b1'),
+      await fixture.startReadyDevice(ANA, 'a1'),
+      await fixture.startReadyDevice(BO, 'b1'),
     ];
     await bo.write(DM, 'before');
     await first.port.stop();
     // Signing out ends the session but leaves the device's vault entries in place.
-    world.server.devices.get(ANA)?.delete('a1');
-    const second = await world.startReadyDevice(ANA, 'a2');
+    fixture.server.devices.get(ANA)?.delete('a1');
+    const second = await fixture.startReadyDevice(ANA, 'a2');
     await bo.e2ee.enable(DM);
     await bo.write(DM, 'after');
-    assert.equal(world.getKinds().at(-1), 'app');
+    assert.equal(fixture.getKinds().at(-1), 'app');
     assert.equal((await readTexts(second)).at(-1), 'after');
   });
 
   it('replaces the keys of a signed-out device only if they protect nothing', async () => {
-    const world = optionalWorld();
-    await world.startReadyDevice(ANA, 'a1');
-    await world.startReadyDevice(BO, 'b1');
-    world.server.removeDevice(ANA, 'a1');
-    const second = await world.startReadyDevice(ANA, 'a2');
+    const fixture = createOptInFixture();
+    await fixture.startReadyDevice(ANA, 'a1');
+    await fixture.startReadyDevice(BO, 'b1');
+    fixture.server.removeDevice(ANA, 'a1');
+    const second = await fixture.startReadyDevice(ANA, 'a2');
     await second.e2ee.enable(DM);
-    world.server.removeDevice(ANA, 'a2');
-    const third = await world.startDevice(ANA, 'a3');
+    fixture.server.removeDevice(ANA, 'a2');
+    const third = await fixture.startDevice(ANA, 'a3');
     await third.until(() => third.e2ee.state.get().phase === 'locked');
     const locked = { phase: 'locked', hasRecovery: false } as const;
     const client = {
       isOptional: () => true,
       deviceId: () => 'a3',
       call: async (method: string, request: object) =>
-        world.server.call(ANA, 'a3', method, request),
+        fixture.server.call(ANA, 'a3', method, request),
     } as unknown as E2eeClient;
     const none = { recent: [], share: async () => undefined };
     const isAbandoned = (state: EncryptionState): Promise<boolean> =>
       areKeysAbandoned(client, state, none);
     assert.equal(await isAbandoned(locked), false, 'an encrypted conversation exists');
-    world.server.logs.clear();
+    fixture.server.logs.clear();
     assert.equal(await isAbandoned(locked), true);
     assert.equal(await isAbandoned({ ...locked, hasRecovery: true }), false);
-    world.server.devices.get(ANA)?.add('a4');
+    fixture.server.devices.get(ANA)?.add('a4');
     assert.equal(await isAbandoned(locked), false, 'another device is signed in');
   });
 
   it('keeps the keys if the account knows an encrypted conversation that the server does not list', async () => {
-    const world = optionalWorld();
-    const first = await world.startReadyDevice(ANA, 'a1');
-    await world.startReadyDevice(BO, 'b1');
+    const fixture = createOptInFixture();
+    const first = await fixture.startReadyDevice(ANA, 'a1');
+    await fixture.startReadyDevice(BO, 'b1');
     await first.e2ee.enable(DM);
-    await first.until(() => world.server.vaults.get(ANA)?.has('encrypted') === true);
+    await first.until(() => fixture.server.vaults.get(ANA)?.has('encrypted') === true);
     await first.port.stop();
-    world.server.removeDevice(ANA, 'a1');
-    world.server.logs.clear();
-    const second = await world.startDevice(ANA, 'a2');
+    fixture.server.removeDevice(ANA, 'a1');
+    fixture.server.logs.clear();
+    const second = await fixture.startDevice(ANA, 'a2');
     // A vault check reads the records either as its last step or before deciding to keep the keys.
     await second.until(() => second.port.wasEncrypted(DM));
     assert.equal(second.e2ee.state.get().phase, 'locked');

@@ -92,17 +92,21 @@ export async function createSuite(): Promise<Suite> {
 /** Ed25519. Private keys are in PKCS #8 format, and public keys are 32 raw bytes. */
 function createSignature(): Signature {
   const keys = new LruCache<Promise<CryptoKey>>(KEYS_MAX);
-  const keyOf = (format: 'pkcs8' | 'raw', bytes: Uint8Array, use: KeyUsage): Promise<CryptoKey> =>
+  const importKey = (
+    format: 'pkcs8' | 'raw',
+    bytes: Uint8Array,
+    use: KeyUsage,
+  ): Promise<CryptoKey> =>
     keys.of(toBase64(bytes), () =>
       crypto.subtle.importKey(format, toUnshared(bytes), ED25519, false, [use]),
     );
   return {
     async sign(privateKey, message) {
-      const key = await keyOf('pkcs8', privateKey, 'sign');
+      const key = await importKey('pkcs8', privateKey, 'sign');
       return new Uint8Array(await crypto.subtle.sign(ED25519, key, toUnshared(message)));
     },
     async verify(publicKey, message, signature) {
-      const key = await keyOf('raw', publicKey, 'verify');
+      const key = await importKey('raw', publicKey, 'verify');
       return crypto.subtle.verify(ED25519, key, toUnshared(signature), toUnshared(message));
     },
     async keygen() {

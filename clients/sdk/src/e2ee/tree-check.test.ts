@@ -22,7 +22,7 @@ type Parent = Extract<Node, { nodeType: 'parent' }>['parent'];
  * Creates a group of eight. The last member joins after the fifth member has updated the keys on its path, so a parent
  * node lists the last leaf as unmerged.
  */
-async function eightIn(groups: Groups): Promise<Group> {
+async function createGroupOfEight(groups: Groups): Promise<Group> {
   const accounts: Account[] = [];
   for (let i = 0; i < 8; i++) accounts.push(await groups.createAccount(`usr_${i}`));
   const packages = await Promise.all(accounts.map((each) => groups.createPackage(each, END_MS)));
@@ -47,7 +47,7 @@ describe('the tree of a group', () => {
   it('is accepted if it is valid, and rejected if it contains anything that members did not sign', async () => {
     const groups = await Groups.open();
     const { suite } = groups;
-    const { ratchetTree: tree, groupContext } = await eightIn(groups);
+    const { ratchetTree: tree, groupContext } = await createGroupOfEight(groups);
     await checkTree(tree, groupContext, suite);
     // The parent node of the upper half lists the eighth leaf as unmerged.
     const listing = tree[UPPER];

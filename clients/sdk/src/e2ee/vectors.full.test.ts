@@ -27,35 +27,56 @@ const groups = Groups.open();
 describe('the public MLS test vectors', () => {
   it('match for labels, signatures and encryption', async () => {
     const { suite } = await groups;
-    for (const each of vectors<Basics>('crypto-basics')) {
+    for (const each of loadVectors<CryptoBasics>('crypto-basics')) {
       const { derive_secret: d, expand_with_label: e, encrypt_with_label: s } = each;
-      assert.deepEqual(await deriveSecret(hex(d.secret), d.label, suite.kdf), hex(d.out));
-      const expanded = expandWithLabel(hex(e.secret), e.label, hex(e.context), e.length, suite.kdf);
-      assert.deepEqual(await expanded, hex(e.out));
+      assert.deepEqual(await deriveSecret(fromHex(d.secret), d.label, suite.kdf), fromHex(d.out));
+      const expanded = expandWithLabel(
+        fromHex(e.secret),
+        e.label,
+        fromHex(e.context),
+        e.length,
+        suite.kdf,
+      );
+      assert.deepEqual(await expanded, fromHex(e.out));
       const { label, content, priv, pub, signature } = each.sign_with_label;
-      const signed = await signWithLabel(pkcs8(priv), label, hex(content), suite.signature);
-      for (const one of [signed, hex(signature)])
-        assert.ok(await verifyWithLabel(hex(pub), label, hex(content), one, suite.signature));
-      const key = await suite.hpke.importPrivateKey(hex(s.priv));
-      const [kem, sealed] = [hex(s.kem_output), hex(s.ciphertext)];
-      const open = await decryptWithLabel(key, s.label, hex(s.context), kem, sealed, suite.hpke);
-      assert.deepEqual(open, hex(s.plaintext));
+      const signed = await signWithLabel(toPkcs8(priv), label, fromHex(content), suite.signature);
+      for (const one of [signed, fromHex(signature)])
+        assert.ok(
+          await verifyWithLabel(fromHex(pub), label, fromHex(content), one, suite.signature),
+        );
+      const key = await suite.hpke.importPrivateKey(fromHex(s.priv));
+      const [kem, sealed] = [fromHex(s.kem_output), fromHex(s.ciphertext)];
+      const open = await decryptWithLabel(
+        key,
+        s.label,
+        fromHex(s.context),
+        kem,
+        sealed,
+        suite.hpke,
+      );
+      assert.deepEqual(open, fromHex(s.plaintext));
     }
   });
 
   it('match for the secrets of each epoch', async () => {
     const { suite } = await groups;
-    for (const { initial_init_secret: first, epochs } of vectors<KeySchedule>('key-schedule')) {
-      let init: Uint8Array = hex(first);
+    for (const { initial_init_secret: first, epochs } of loadVectors<KeySchedule>('key-schedule')) {
+      let init: Uint8Array = fromHex(first);
       for (const epoch of epochs) {
-        const context = decodeGroupContext(hex(epoch.group_context), 0)?.[0];
+        const context = decodeGroupContext(fromHex(epoch.group_context), 0)?.[0];
         assert.ok(context !== undefined);
-        const [commit, psk] = [hex(epoch.commit_secret), hex(epoch.psk_secret)];
+        const [commit, psk] = [fromHex(epoch.commit_secret), fromHex(epoch.psk_secret)];
         const { keySchedule } = await initializeEpoch(init, commit, context, psk, suite.kdf);
-        assert.deepEqual(keySchedule.exporterSecret, hex(epoch.exporter_secret));
+        assert.deepEqual(keySchedule.exporterSecret, fromHex(epoch.exporter_secret));
         const { label, context: about, length, secret } = epoch.exporter;
-        const exported = mlsExporter(keySchedule.exporterSecret, label, hex(about), length, suite);
-        assert.deepEqual(await exported, hex(secret));
+        const exported = mlsExporter(
+          keySchedule.exporterSecret,
+          label,
+          fromHex(about),
+          length,
+          suite,
+        );
+        assert.deepEqual(await exported, fromHex(secret));
         init = keySchedule.initSecret;
       }
     }
@@ -63,25 +84,28 @@ describe('the public MLS test vectors', () => {
 
   it('have trees that pass the join check, unless a signature was made for another group', async () => {
     const { suite } = await groups;
-    for (const { tree, tree_hashes: hashes, group_id: id } of vectors<Tree>('tree-validation')) {
-      const decoded = decodeRatchetTree(hex(tree), 0)?.[0];
+    for (const { tree, tree_hashes: hashes, group_id: id } of loadVectors<Tree>(
+      'tree-validation',
+    )) {
+      const decoded = decodeRatchetTree(fromHex(tree), 0)?.[0];
       assert.ok(decoded !== undefined);
       const root = hashes[2 ** Math.floor(Math.log2(hashes.length)) - 1];
-      const context = { groupId: hex(id), treeHash: hex(root ?? '') };
+      const context = { groupId: fromHex(id), treeHash: fromHex(root ?? '') };
       await checkTree(decoded, context, suite);
-      const other = { groupId: hex(`00${id}`), treeHash: hex(id) };
+      const other = { groupId: fromHex(`00${id}`), treeHash: fromHex(id) };
       await assert.rejects(checkTree(decoded, other, suite));
     }
   });
 
   for (const name of ['welcome', 'handling-commit', 'random'])
     it(`bring a passive client to the expected state: ${name}`, async () => {
-      for (const each of vectors<PassiveClient>(`passive-client-${name}`)) await listen(each);
+      for (const each of loadVectors<PassiveClient>(`passive-client-${name}`))
+        await runPassiveClient(each);
     });
 });
 
 /** Byte strings are hex-encoded. */
-interface Basics {
+interface CryptoBasics {
   readonly derive_secret: { readonly secret: string; readonly label: string; readonly out: string };
   readonly expand_with_label: {
     readonly secret: string;
@@ -145,21 +169,21 @@ interface PassiveClient {
   }[];
 }
 
-async function listen(each: PassiveClient): Promise<void> {
+async function runPassiveClient(each: PassiveClient): Promise<void> {
   const { suite } = await groups;
-  const package_ = message(each.key_package);
-  const welcome = message(each.welcome);
+  const package_ = parseMessage(each.key_package);
+  const welcome = parseMessage(each.welcome);
   assert.ok(package_.wireformat === 'mls_key_package' && welcome.wireformat === 'mls_welcome');
   const { keyPackage } = package_;
   const keys = {
-    initPrivateKey: hex(each.init_priv),
-    hpkePrivateKey: hex(each.encryption_priv),
-    signaturePrivateKey: pkcs8(each.signature_priv),
+    initPrivateKey: fromHex(each.init_priv),
+    hpkePrivateKey: fromHex(each.encryption_priv),
+    signaturePrivateKey: toPkcs8(each.signature_priv),
   };
   const known: Record<string, Uint8Array> = {};
-  for (const { psk_id: id, psk } of each.external_psks) known[toBase64(hex(id))] = hex(psk);
+  for (const { psk_id: id, psk } of each.external_psks) known[toBase64(fromHex(id))] = fromHex(psk);
   const tree =
-    each.ratchet_tree === null ? [] : [decodeRatchetTree(hex(each.ratchet_tree), 0)?.[0]];
+    each.ratchet_tree === null ? [] : [decodeRatchetTree(fromHex(each.ratchet_tree), 0)?.[0]];
   const secrets = makePskIndex(undefined, known);
   let state: ClientState = await joinGroup(
     welcome.welcome,
@@ -169,7 +193,7 @@ async function listen(each: PassiveClient): Promise<void> {
     suite,
     ...tree,
   );
-  assert.deepEqual(state.keySchedule.epochAuthenticator, hex(each.initial_epoch_authenticator));
+  assert.deepEqual(state.keySchedule.epochAuthenticator, fromHex(each.initial_epoch_authenticator));
   if (tree.length === 0 && each.external_psks.length === 0) {
     const { signaturePublicKey, credential } = keyPackage.leafNode;
     assert.ok(credential.credentialType === 'basic');
@@ -180,37 +204,37 @@ async function listen(each: PassiveClient): Promise<void> {
     };
     const ref = Uint8Array.from(await makeKeyPackageRef(keyPackage, suite.hash));
     const own = { ref, initKey: keys.initPrivateKey, leafKey: keys.hpkePrivateKey };
-    const joined = await (await groups).join(account, hex(each.welcome), own);
+    const joined = await (await groups).join(account, fromHex(each.welcome), own);
     assert.deepEqual(joined.keySchedule, state.keySchedule);
   }
   for (const { proposals, commit, epoch_authenticator: end } of each.epochs) {
     for (const text of [...proposals, commit]) {
-      const handshake = message(text);
+      const handshake = parseMessage(text);
       assert.ok('publicMessage' in handshake || 'privateMessage' in handshake);
       const index = makePskIndex(state, known);
       state = (await processMessage(handshake, state, index, acceptAll, suite)).newState;
     }
-    assert.deepEqual(state.keySchedule.epochAuthenticator, hex(end));
+    assert.deepEqual(state.keySchedule.epochAuthenticator, fromHex(end));
     await checkTree(state.ratchetTree, state.groupContext, suite);
   }
 }
 
-function vectors<T>(name: string): T[] {
+function loadVectors<T>(name: string): T[] {
   const packed = readFileSync(join(FOLDER, `${name}.json.gz`));
   return JSON.parse(gunzipSync(packed).toString()) as T[];
 }
 
-function message(text: string): MLSMessage {
-  const found = decodeMlsMessage(hex(text), 0)?.[0];
+function parseMessage(text: string): MLSMessage {
+  const found = decodeMlsMessage(fromHex(text), 0)?.[0];
   assert.ok(found !== undefined);
   return found;
 }
 
-function hex(text: string): Uint8Array<ArrayBuffer> {
+function fromHex(text: string): Uint8Array<ArrayBuffer> {
   return Uint8Array.from(Buffer.from(text, 'hex'));
 }
 
 /** Wraps a 32-byte Ed25519 key in the format that the platform accepts. */
-function pkcs8(key: string): Uint8Array<ArrayBuffer> {
-  return hex(`302e020100300506032b657004220420${key}`);
+function toPkcs8(key: string): Uint8Array<ArrayBuffer> {
+  return fromHex(`302e020100300506032b657004220420${key}`);
 }

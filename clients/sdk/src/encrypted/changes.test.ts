@@ -28,7 +28,7 @@ const row = fc
   })
   .map(({ who, what }) => ({ senderUserId: who, body: what }));
 
-function known(rows: readonly LogRow[]): Map<string, MemberChanges> {
+function collectChanges(rows: readonly LogRow[]): Map<string, MemberChanges> {
   const changes = new Map<string, MemberChanges>();
   for (const { senderUserId = '', body = {}, ...rest } of rows)
     changes.set(senderUserId, withChange(changes.get(senderUserId) ?? {}, { ...rest, body }));
@@ -36,7 +36,7 @@ function known(rows: readonly LogRow[]): Map<string, MemberChanges> {
 }
 
 /** Models a server that can read the rows: only the sender can edit, and a duplicate add or remove does not produce a row. */
-function atServer(rows: readonly LogRow[]): Message {
+function applyOnServer(rows: readonly LogRow[]): Message {
   let message = first;
   const reacted = new Set<string>();
   for (const each of rows) {
@@ -52,7 +52,7 @@ function atServer(rows: readonly LogRow[]): Message {
   return message;
 }
 
-function shown({ content, editTimeMs, reactions = [] }: Message): unknown {
+function toVisibleFields({ content, editTimeMs, reactions = [] }: Message): unknown {
   const counts = reactions.map(({ emoji, count, me = false }) => ({ emoji, count, me }));
   return { content, editTimeMs, reactions: counts.sort((a, b) => (a.emoji < b.emoji ? -1 : 1)) };
 }
@@ -63,17 +63,17 @@ describe('changes to end-to-end encrypted messages', () => {
       fc.property(
         fc.array(row, { maxLength: 10 }),
         fc.array(fc.nat(9), { maxLength: 12 }),
-        (said, order) => {
-          const rows = said.map((each, i) => ({ ...each, sequence: i + 4, timeMs: i + 4 }));
+        (actions, order) => {
+          const rows = actions.map((each, i) => ({ ...each, sequence: i + 4, timeMs: i + 4 }));
           const seen: LogRow[] = [];
           let held: Message | undefined;
           for (const next of [...order.flatMap((i) => rows[i] ?? []), ...rows]) {
             seen.push(next);
             // Apply more changes to a message that already has some applied.
-            held = pickNewer(held, withChanges(held ?? first, known(seen), ANA));
+            held = pickNewer(held, withChanges(held ?? first, collectChanges(seen), ANA));
           }
-          const last = pickNewer(held, withChanges(first, known(rows), ANA));
-          assert.deepEqual(shown(last), shown(atServer(rows)));
+          const last = pickNewer(held, withChanges(first, collectChanges(rows), ANA));
+          assert.deepEqual(toVisibleFields(last), toVisibleFields(applyOnServer(rows)));
           assert.equal(pickNewer(last, toTombstone(first, 4)).deleted, true);
           assert.equal(pickNewer(toTombstone(first, 4), last).deleted, true);
         },
@@ -83,7 +83,7 @@ describe('changes to end-to-end encrypted messages', () => {
 
   it('show who reacted without asking the server', () => {
     const reaction = { target, emoji: 'a' };
-    const changes = known([
+    const changes = collectChanges([
       { sequence: 4, senderUserId: ANA, body: { reaction } },
       { sequence: 5, senderUserId: 'usr_bo', body: { reaction: { target, emoji: 'b' } } },
       { sequence: 6, senderUserId: ANA, body: { reaction: { ...reaction, op: 'remove' } } },

@@ -28,10 +28,10 @@ type Device = TestDevice & { readonly e2ee: EndToEnd };
 
 const STEPS_MAX = 20_000;
 
-class EncryptingWorld extends ClientFixture {
+class EncryptionFixture extends ClientFixture {
   readonly keys = new E2eeServer();
   /** Every frame that a client sent, as JSON. */
-  heard = '';
+  received = '';
   /** May modify a request or respond in place of the server. */
   tamper: (frame: ClientFrame) => ServerFrame | undefined = () => undefined;
   readonly clients: TestDevice['client'][] = [];
@@ -41,7 +41,7 @@ class EncryptingWorld extends ClientFixture {
     this.server.features = ['encryption', 'search'];
     const sends = new FakeKeys(this.server);
     this.server.onRequest = (frame, connection) => {
-      this.heard += JSON.stringify(frame);
+      this.received += JSON.stringify(frame);
       const lie = this.tamper(frame);
       const { method = '', request } = frame.call ?? {};
       if (lie !== undefined || !method.startsWith('Keys.'))
@@ -94,32 +94,32 @@ class EncryptingWorld extends ClientFixture {
 }
 
 describe('a client on a dishonest server', () => {
-  let world: EncryptingWorld;
+  let fixture: EncryptionFixture;
   const twoUsers = async (): Promise<[Device, Device]> => {
-    world = new EncryptingWorld();
-    return [await world.device(ANA), await world.device(BO)];
+    fixture = new EncryptionFixture();
+    return [await fixture.device(ANA), await fixture.device(BO)];
   };
   afterEach(async () => {
-    for (const client of world.clients) await client.stop();
+    for (const client of fixture.clients) await client.stop();
   });
 
   it('reports each member that the server adds without a row, and remembers them', async () => {
     const [ana, bo] = await twoUsers();
-    await world.device(CY);
-    const [made, log] = await world.group(ana);
+    await fixture.device(CY);
+    const [made, log] = await fixture.group(ana);
     const views = [made, bo.client.conversation(made.id)].map((chat) => {
       chat.members.subscribe(() => undefined);
       return { members: chat.members, timeline: chat.timeline() };
     });
     const commitWith = async (users: readonly string[]): Promise<void> => {
-      world.tamper = ({ call }) => {
+      fixture.tamper = ({ call }) => {
         if (call?.method !== 'Conversations.ListMembers') return undefined;
-        world.tamper = () => undefined;
+        fixture.tamper = () => undefined;
         return { result: { members: users.map((userId) => ({ userId })) } };
       };
-      assert.equal(await world.outcome(ana.e2ee.changeKeys()), 'ok');
+      assert.equal(await fixture.outcome(ana.e2ee.changeKeys()), 'ok');
     };
-    await world.until(() => views.every(({ members }) => members.get().items.length === 2));
+    await fixture.until(() => views.every(({ members }) => members.get().items.length === 2));
     for (const count of [1, 2]) {
       await commitWith([ANA, BO, CY]);
       for (const { members, timeline } of views) {
@@ -127,12 +127,12 @@ describe('a client on a dishonest server', () => {
           timeline
             .get()
             .rows.filter((row) => row.is === 'service' && row.secured?.added?.includes(CY));
-        await world.until(() => notices().length === count && members.get().items.length === 3);
+        await fixture.until(() => notices().length === count && members.get().items.length === 3);
         assert.deepEqual(members.get().items.at(-1), { userId: CY, unlisted: true });
       }
       await commitWith([ANA, BO]);
       for (const { members } of views) {
-        await world.until(() => members.get().items.length === 2);
+        await fixture.until(() => members.get().items.length === 2);
         assert.deepEqual(members.get().former, [CY]);
       }
     }
@@ -141,22 +141,22 @@ describe('a client on a dishonest server', () => {
 
   it('shows a removed member whom the server keeps in the tree as a reader', async () => {
     const [ana] = await twoUsers();
-    const [group, log] = await world.group(ana);
+    const [group, log] = await fixture.group(ana);
     const timeline = group.timeline();
     group.members.subscribe(() => undefined);
     log.members.delete(BO);
-    world.server.append(log, ANA, { member: { change: 'removed', userIds: [BO] } });
-    await world.until(() => group.members.get().former?.includes(BO) === true);
+    fixture.server.append(log, ANA, { member: { change: 'removed', userIds: [BO] } });
+    await fixture.until(() => group.members.get().former?.includes(BO) === true);
     const removal = log.head;
-    world.tamper = ({ call }) =>
+    fixture.tamper = ({ call }) =>
       call?.method === 'Conversations.ListMembers'
         ? { result: { members: [{ userId: ANA }, { userId: BO }] } }
         : undefined;
-    await world.sent(group.send(textContent('without Bo')));
-    world.tamper = () => undefined;
+    await fixture.sent(group.send(textContent('without Bo')));
+    fixture.tamper = () => undefined;
     // Any subsequent membership row triggers another commit.
-    world.server.append(log, ANA, { member: { change: 'removed', userIds: [] } });
-    await world.advance(1_000);
+    fixture.server.append(log, ANA, { member: { change: 'removed', userIds: [] } });
+    await fixture.advance(1_000);
     const notices = timeline
       .get()
       .rows.filter((row) => row.is === 'service' && row.sequence > removal && row.secured?.added);
@@ -169,19 +169,19 @@ describe('a client on a dishonest server', () => {
 
   it('shows the readers of a group if the server withholds the member list', async () => {
     const [ana] = await twoUsers();
-    await world.device(CY);
-    const [group] = await world.group(ana);
-    world.tamper = ({ call }) =>
+    await fixture.device(CY);
+    const [group] = await fixture.group(ana);
+    fixture.tamper = ({ call }) =>
       call?.method === 'Conversations.ListMembers'
         ? { result: { members: [ANA, BO, CY].map((userId) => ({ userId })) } }
         : undefined;
-    assert.equal(await world.outcome(ana.e2ee.changeKeys()), 'ok');
-    world.tamper = ({ call }) =>
+    assert.equal(await fixture.outcome(ana.e2ee.changeKeys()), 'ok');
+    fixture.tamper = ({ call }) =>
       call?.method === 'Conversations.ListMembers'
         ? { error: { reason: 'OVERLOADED' } }
         : undefined;
     group.members.subscribe(() => undefined);
-    await world.advance(500);
+    await fixture.advance(500);
     assert.deepEqual(
       group.members.get().items,
       [ANA, BO, CY].map((userId) => ({ userId })),
@@ -190,7 +190,7 @@ describe('a client on a dishonest server', () => {
 
   it('sends nothing to a group that the server presents as a DM', async () => {
     const [ana] = await twoUsers();
-    await world.device(CY);
+    await fixture.device(CY);
     const log = new FakeConversation(groupConversationId(BO, crypto.randomUUID()), 'direct');
     const member = {
       role: 'member',
@@ -201,99 +201,99 @@ describe('a client on a dishonest server', () => {
     } as const;
     for (const user of [ANA, BO, CY]) log.members.set(user, { ...member });
     log.encryption = 'mls';
-    log.service({ created: {} }, world.server.tick());
-    world.server.conversations.set(log.id, log);
-    world.server.pushToUser(ANA, { conversations: { items: [log.getResource(ANA)] } });
-    await world.advance(500);
+    log.service({ created: {} }, fixture.server.tick());
+    fixture.server.conversations.set(log.id, log);
+    fixture.server.pushToUser(ANA, { conversations: { items: [log.getResource(ANA)] } });
+    await fixture.advance(500);
     const chat = ana.client.conversation(log.id);
     const { accepted } = chat.send(textContent('for Bo only'));
-    const outcome = await world.outcome(accepted);
-    assert.doesNotMatch(world.heard, /"kind":"app"/);
+    const outcome = await fixture.outcome(accepted);
+    assert.doesNotMatch(fixture.received, /"kind":"app"/);
     assert.equal(outcome, 'ENCRYPTION_MISMATCH');
   });
 
   it('keeps a DM between two users if the server presents it as a group for one commit', async () => {
     const [ana] = await twoUsers();
-    await world.device(CY);
+    await fixture.device(CY);
     const chat = ana.client.direct(BO);
-    await world.sent(chat.send(textContent('first')));
-    const log = world.server.direct(ANA, BO);
+    await fixture.sent(chat.send(textContent('first')));
+    const log = fixture.server.direct(ANA, BO);
     const { peerUserId: _peer, ...resource } = log.getResource(ANA);
-    world.tamper = ({ call }) => {
+    fixture.tamper = ({ call }) => {
       if (call?.method === 'Conversations.Get') return { result: { ...resource, kind: 'group' } };
       if (call?.method !== 'Conversations.ListMembers') return undefined;
       return { result: { members: [ANA, BO, CY].map((userId) => ({ userId })) } };
     };
-    world.server.pushToUser(ANA, { conversations: { items: [{ ...resource, kind: 'group' }] } });
-    await world.advance(500);
-    world.heard = '';
-    assert.equal(await world.outcome(ana.e2ee.changeKeys()), 'ok');
-    assert.ok(!world.heard.includes(CY), 'no key package of the third user is claimed');
+    fixture.server.pushToUser(ANA, { conversations: { items: [{ ...resource, kind: 'group' }] } });
+    await fixture.advance(500);
+    fixture.received = '';
+    assert.equal(await fixture.outcome(ana.e2ee.changeKeys()), 'ok');
+    assert.ok(!fixture.received.includes(CY), 'no key package of the third user is claimed');
     assert.deepEqual([chat.info.get().kind, chat.info.get().peer], ['direct', BO]);
   });
 
   it('removes a third reader from a DM that a device first saw as a group', async () => {
     const [ana] = await twoUsers();
-    await world.device(CY);
-    const log = world.server.direct(ANA, BO);
+    await fixture.device(CY);
+    const log = fixture.server.direct(ANA, BO);
     log.encryption = 'mls';
-    log.service({ created: {} }, world.server.tick());
+    log.service({ created: {} }, fixture.server.tick());
     const honest = log.getResource.bind(log);
     log.getResource = (user) => ({ ...honest(user), kind: 'group', peerUserId: '' });
-    world.tamper = ({ call }) =>
+    fixture.tamper = ({ call }) =>
       call?.method === 'Conversations.ListMembers'
         ? { result: { members: [ANA, BO, CY].map((userId) => ({ userId })) } }
         : undefined;
-    world.server.pushToUser(ANA, { conversations: { items: [log.getResource(ANA)] } });
-    await world.advance(500);
-    await world.sent(ana.client.conversation(log.id).send(textContent('to a group of three')));
+    fixture.server.pushToUser(ANA, { conversations: { items: [log.getResource(ANA)] } });
+    await fixture.advance(500);
+    await fixture.sent(ana.client.conversation(log.id).send(textContent('to a group of three')));
     const withCy = log.mlsCommit;
     await ana.client.stop();
     await ana.store.wipe('cache');
     log.getResource = honest;
     const deviceId = `dev_${ANA}_0`;
-    const { client } = await world.startDevice(ANA, {
+    const { client } = await fixture.startDevice(ANA, {
       e2ee: endToEnd(),
       store: ana.store,
       deviceId,
     });
-    world.clients.push(client);
-    await world.sent(client.direct(BO).send(textContent('for Bo only')));
+    fixture.clients.push(client);
+    await fixture.sent(client.direct(BO).send(textContent('for Bo only')));
     assert.ok((log.written.at(-1)?.body?.sealed?.mlsEpoch ?? 0) > withCy);
   });
 
   it('re-enables encryption after the server is restored from an earlier backup', async () => {
     const [ana] = await twoUsers();
-    const { server } = world;
+    const { server } = fixture;
     const log = server.direct(ANA, BO);
     const before = server.postMessage(log, BO, 'before');
-    world.tamper = ({ call }) => {
+    fixture.tamper = ({ call }) => {
       if (call?.method !== 'Conversations.Update') return undefined;
       server.append(server.direct(ANA, BO), ANA, { update: { fields: ['encryption'] } });
       return { result: {} };
     };
     const chat = ana.client.direct(BO);
     const timeline = chat.timeline();
-    assert.equal(await world.outcome(ana.e2ee.enable(chat.id)), 'ok');
-    await world.until(() => chat.info.get().encrypted);
-    await world.advance(500);
+    assert.equal(await fixture.outcome(ana.e2ee.enable(chat.id)), 'ok');
+    await fixture.until(() => chat.info.get().encrypted);
+    await fixture.advance(500);
     const restored = new FakeConversation(log.id, 'direct');
     for (const [user, member] of log.members) restored.members.set(user, member);
     restored.epoch = log.epoch + 1;
     restored.add(before);
     server.conversations.set(log.id, restored);
     server.pushToUser(ANA, { conversations: { items: [restored.getResource(ANA)] } });
-    await world.advance(1_000);
+    await fixture.advance(1_000);
     assert.deepEqual(getTexts(timeline), ['before']);
-    await world.sent(chat.send(textContent('secret')));
-    await world.until(() => getTexts(timeline).includes('secret'));
+    await fixture.sent(chat.send(textContent('secret')));
+    await fixture.until(() => getTexts(timeline).includes('secret'));
     assert.deepEqual(getTexts(timeline), ['before', 'secret']);
-    assert.doesNotMatch(world.heard, /secret/);
+    assert.doesNotMatch(fixture.received, /secret/);
   });
 
   it('sends no plaintext to a new group whose encryption flag the server drops', async () => {
     const [ana] = await twoUsers();
-    world.tamper = ({ call }) => {
+    fixture.tamper = ({ call }) => {
       if (call?.method === 'Conversations.Create')
         Object.assign(call.request as object, { encryption: 'none' });
       return undefined;
@@ -302,16 +302,16 @@ describe('a client on a dishonest server', () => {
     assert.ok(group !== undefined);
     const { accepted } = group.send(textContent('secret text'));
     accepted.catch(() => undefined);
-    await world.until(() => group.info.get().onServer);
-    await world.advance(200_000);
-    assert.equal(await world.outcome(accepted), 'ENCRYPTION_MISMATCH');
+    await fixture.until(() => group.info.get().onServer);
+    await fixture.advance(200_000);
+    assert.equal(await fixture.outcome(accepted), 'ENCRYPTION_MISMATCH');
     assert.equal(group.info.get().encrypted, true);
-    assert.doesNotMatch(world.heard, /secret/);
+    assert.doesNotMatch(fixture.received, /secret/);
   });
 
   it('sends no plaintext when only another device of the account has seen encryption', async () => {
     const [ana] = await twoUsers();
-    const plain = world.server.group(BO, '00000000-0000-4000-8000-000000000001', {
+    const plain = fixture.server.group(BO, '00000000-0000-4000-8000-000000000001', {
       name: 'Crew',
       members: [ANA],
     });
@@ -320,22 +320,22 @@ describe('a client on a dishonest server', () => {
     const laptop = createClient({
       url: 'http://fake',
       credential: async () => ({ token: 'token', userId: ANA, deviceId: 'laptop' }),
-      transports: [world.server.createTransport(ANA, 'laptop')],
+      transports: [fixture.server.createTransport(ANA, 'laptop')],
       ...{ host: ana.host, e2ee, media: files },
     });
-    world.clients.push(laptop);
+    fixture.clients.push(laptop);
     await laptop.start();
-    await world.until(() => e2ee.state.get().phase === 'locked');
+    await fixture.until(() => e2ee.state.get().phase === 'locked');
     const chat = laptop.conversation(plain.id);
-    await world.sent(chat.send(textContent('not encrypted yet')));
+    await fixture.sent(chat.send(textContent('not encrypted yet')));
     // Only notify the first device that the group is now encrypted.
     const resource = { ...plain.getResource(ANA), encryption: 'mls' as const };
-    world.server
+    fixture.server
       .getConnections(ANA)
       .find(({ deviceId }) => deviceId !== 'laptop')
       ?.push({ conversations: { items: [resource] } });
-    await world.until(() => world.keys.vaults.get(ANA)?.has('encrypted') === true);
-    await world.advance(61_000);
+    await fixture.until(() => fixture.keys.vaults.get(ANA)?.has('encrypted') === true);
+    await fixture.advance(61_000);
     assert.equal(chat.info.get().encrypted, false);
     chat.send(textContent('secret text'), {
       files: [{ blob: new Blob(['x']), name: 'secret file', plain: true }],
@@ -343,57 +343,59 @@ describe('a client on a dishonest server', () => {
     chat.send(textContent('secret text'));
     chat.update({ name: 'secret name' }).catch(() => undefined);
     laptop.search({ text: 'secret', in: chat.id }).subscribe(() => undefined);
-    assert.equal(await world.outcome(chat.bots.run(BO, 'secret command')), 'ENCRYPTION_MISMATCH');
-    await world.until(() => world.heard.includes('Media.Create') && chat.info.get().encrypted);
-    await world.advance(2_000);
-    assert.doesNotMatch(world.heard, /secret/);
+    assert.equal(await fixture.outcome(chat.bots.run(BO, 'secret command')), 'ENCRYPTION_MISMATCH');
+    await fixture.until(
+      () => fixture.received.includes('Media.Create') && chat.info.get().encrypted,
+    );
+    await fixture.advance(2_000);
+    assert.doesNotMatch(fixture.received, /secret/);
   });
 
   it('keeps the plaintext history if the vault reports encryption before the server does', async () => {
     const [ana] = await twoUsers();
-    const log = world.server.group(BO, '00000000-0000-4000-8000-000000000002', {
+    const log = fixture.server.group(BO, '00000000-0000-4000-8000-000000000002', {
       name: 'Crew',
       members: [ANA],
     });
     const chat = ana.client.conversation(log.id);
     const timeline = chat.timeline();
-    world.keys.vaults.get(ANA)?.set('encrypted', { version: 1, sealed: btoa(log.id) });
-    world.server.cut();
-    await world.until(() => chat.info.get().encrypted);
-    world.server.pushToUser(ANA, { conversations: { items: [log.getResource(ANA)] } });
-    world.server.postMessage(log, BO, 'in plaintext');
-    await world.advance(500);
+    fixture.keys.vaults.get(ANA)?.set('encrypted', { version: 1, sealed: btoa(log.id) });
+    fixture.server.cut();
+    await fixture.until(() => chat.info.get().encrypted);
+    fixture.server.pushToUser(ANA, { conversations: { items: [log.getResource(ANA)] } });
+    fixture.server.postMessage(log, BO, 'in plaintext');
+    await fixture.advance(500);
     assert.deepEqual(getTexts(timeline), ['in plaintext']);
-    world.server.append(log, BO, { update: { fields: ['encryption'] } });
-    await world.sent(chat.send(textContent('encrypted')));
-    await world.until(() => getTexts(timeline).includes('encrypted'));
+    fixture.server.append(log, BO, { update: { fields: ['encryption'] } });
+    await fixture.sent(chat.send(textContent('encrypted')));
+    await fixture.until(() => getTexts(timeline).includes('encrypted'));
     assert.deepEqual(getTexts(timeline), ['in plaintext', 'encrypted']);
   });
 
   it('sends nothing to an encrypted conversation if it was created without encryption', async () => {
     const [ana] = await twoUsers();
-    const [{ id }] = await world.group(ana);
-    const { client } = await world.startDevice(BO);
-    world.clients.push(client);
+    const [{ id }] = await fixture.group(ana);
+    const { client } = await fixture.startDevice(BO);
+    fixture.clients.push(client);
     const chat = client.conversation(id);
     for (const attempt of [
       () => chat.send(textContent('secret')).accepted,
       () => chat.update({ name: 'secret' }),
       () => chat.bots.run(ANA, 'secret'),
     ])
-      assert.equal(await world.outcome(attempt()), 'ENCRYPTION_MISMATCH');
-    assert.doesNotMatch(world.heard, /secret/);
+      assert.equal(await fixture.outcome(attempt()), 'ENCRYPTION_MISMATCH');
+    assert.doesNotMatch(fixture.received, /secret/);
   });
 
   it('gives an edit the expiry of its message', async () => {
     const [ana] = await twoUsers();
-    const [group, log] = await world.group(ana);
+    const [group, log] = await fixture.group(ana);
     group.timeline();
-    const { key } = await world.sent(
+    const { key } = await fixture.sent(
       group.send({ ...textContent('first'), expireAfterMs: 3_600_000 }),
     );
     const endMs = (log.written.at(-1)?.timeMs ?? 0) + 3_600_000;
-    await world.sent(group.edit(key, textContent('second')));
+    await fixture.sent(group.edit(key, textContent('second')));
     const { timeMs = 0, body } = log.written.at(-1) ?? {};
     const editEndMs = timeMs + (body?.sealed?.expireAfterMs ?? Infinity);
     // The fake server's clock does not advance, but the client's does.
@@ -403,23 +405,24 @@ describe('a client on a dishonest server', () => {
   for (const deleter of ['its author', 'an admin while the author is offline'])
     it(`deletes all edits of a message that is deleted by ${deleter}`, async () => {
       const [ana, bo] = await twoUsers();
-      const [admin, log] = await world.group(ana);
+      const [admin, log] = await fixture.group(ana);
       const author = bo.client.conversation(admin.id);
       const timeline = admin.timeline();
       author.timeline();
-      const { key } = await world.sent(author.send(textContent('first')));
+      const { key } = await fixture.sent(author.send(textContent('first')));
       const first = log.head;
-      for (const text of ['second', 'third']) await world.sent(author.edit(key, textContent(text)));
-      await world.until(() => getTexts(timeline).includes('third'));
+      for (const text of ['second', 'third'])
+        await fixture.sent(author.edit(key, textContent(text)));
+      await fixture.until(() => getTexts(timeline).includes('third'));
       if (deleter === 'its author') await ana.client.stop();
       else await bo.client.stop();
       const remaining = deleter === 'its author' ? author : admin;
       const shown = remaining.timeline();
-      await world.sent(remaining.remove(key, 'all'));
-      await world.until(() =>
+      await fixture.sent(remaining.remove(key, 'all'));
+      await fixture.until(() =>
         log.rows.slice(first - 1).every(({ body }) => body?.sealed === undefined),
       );
-      await world.advance(1_000);
+      await fixture.advance(1_000);
       assert.equal(
         messages(shown).filter((row) => row.deleted).length,
         1,

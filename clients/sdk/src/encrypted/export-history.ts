@@ -12,17 +12,17 @@ const PAGE_ROWS = 200;
 /** Files are referenced but not downloaded. Rejects if there is no connection. */
 export async function* exportHistory(context: EncryptionContext): AsyncGenerator<string> {
   const { client } = context;
-  const people = new Set<UserId>([client.me()]);
+  const users = new Set<UserId>([client.me()]);
   yield formatLine({ type: 'history', version: 1 });
   for (const { id, resource } of [...context.getSync().machine.logs.values()]) {
     if (resource.encryption !== 'mls' || resource.createTimeMs === undefined) continue;
     const { kind = 'group', name, description, createTimeMs: timeMs, peerUserId = '' } = resource;
     const members = kind === 'direct' ? [...new Set([client.me(), peerUserId])] : undefined;
-    for (const member of members ?? []) people.add(member);
+    for (const member of members ?? []) users.add(member);
     yield formatLine({ type: 'conversation', id, kind, name, description, timeMs, members });
-    yield* exportMessages(context, id, people);
+    yield* exportMessages(context, id, users);
   }
-  for (const id of people) {
+  for (const id of users) {
     const { username, displayName } = client.people.getCached(id) ?? {};
     if (id !== '') yield formatLine({ type: 'person', id, username, name: displayName });
   }
@@ -31,7 +31,7 @@ export async function* exportHistory(context: EncryptionContext): AsyncGenerator
 async function* exportMessages(
   context: EncryptionContext,
   id: ConversationId,
-  people: Set<UserId>,
+  users: Set<UserId>,
 ): AsyncGenerator<string> {
   const { client, store } = context;
   for (let before = (client.getLog(id)?.head ?? 0) + 1; before > 1; ) {
@@ -46,7 +46,7 @@ async function* exportMessages(
         const reactors = listReactors(changes.of(sequence), emoji).map(({ userId }) => userId);
         return { emoji, people: reactors };
       });
-      for (const each of [senderUserId, ...reacted.flatMap((one) => one.people)]) people.add(each);
+      for (const each of [senderUserId, ...reacted.flatMap((one) => one.people)]) users.add(each);
       const isPinned = client.getLog(id)?.resource.pins?.includes(sequence);
       const shown = { ...toExportRecord(message), reactions: reacted, pinned: isPinned };
       yield formatLine({ type: 'message', conversation: id, ...shown });

@@ -13,7 +13,7 @@ import {
   ClientFixture,
 } from '../../test/client-fixture.ts';
 
-class Crew extends ClientFixture {
+class GroupFixture extends ClientFixture {
   readonly keys: FakeKeys = new FakeKeys(this.server);
 
   constructor() {
@@ -42,31 +42,33 @@ class Crew extends ClientFixture {
 
 describe('encrypted groups', () => {
   it('have a name that members can read but the server cannot', async () => {
-    const crew = new Crew();
-    const ana = await crew.encrypted(ANA);
-    const bo = await crew.encrypted(BO);
+    const fixture = new GroupFixture();
+    const ana = await fixture.encrypted(ANA);
+    const bo = await fixture.encrypted(BO);
     const made = ana.client.encrypted?.createGroup({ name: 'The\ncrew', members: [BO] });
     assert.ok(made !== undefined);
     assert.deepEqual([made.info.get().name, made.info.get().encrypted], ['The crew', true]);
     const names = new Set<string>();
     made.info.subscribe(() => names.add(made.info.get().name));
     made.send(textContent('hello'));
-    await crew.advance(3_000);
-    const group = crew.server.conversations.get(made.id);
+    await fixture.advance(3_000);
+    const group = fixture.server.conversations.get(made.id);
     assert.ok(group !== undefined);
     const seen = bo.client.conversation(made.id);
     const timeline = seen.timeline();
-    await crew.advance(500);
+    await fixture.advance(500);
     assert.deepEqual([...names], ['The crew'], 'it is never without one');
     assert.equal(seen.info.get().name, 'The crew');
     assert.deepEqual(getTexts(timeline), ['hello']);
     await made.update({ name: 'Old salts', description: 'Who was there' });
-    await crew.advance(1_000);
+    await fixture.advance(1_000);
     const { name, description } = seen.info.get();
     assert.deepEqual([name, description], ['Old salts', 'Who was there']);
-    const told = timeline.get().rows.flatMap((row) => (row.is === 'service' ? [row.update] : []));
+    const updates = timeline
+      .get()
+      .rows.flatMap((row) => (row.is === 'service' ? [row.update] : []));
     assert.deepEqual(
-      told.flatMap((update) => update?.name ?? []),
+      updates.flatMap((update) => update?.name ?? []),
       ['Old salts'],
     );
     await assert.rejects(made.update({ name: ' ' }), { reason: 'BAD_TEXT' });
@@ -76,20 +78,20 @@ describe('encrypted groups', () => {
   });
 
   it('send their name once to members who join later, without showing a rename', async () => {
-    const crew = new Crew();
-    const phones = [await crew.encrypted(ANA), await crew.encrypted(BO)];
+    const fixture = new GroupFixture();
+    const phones = [await fixture.encrypted(ANA), await fixture.encrypted(BO)];
     const [ana, bo] = phones as [TestDevice, TestDevice];
     const made = ana.client.encrypted?.createGroup({ name: 'The crew', members: [BO] });
     assert.ok(made !== undefined);
     made.send(textContent('hello'));
-    await crew.advance(3_000);
-    const group = crew.server.conversations.get(made.id);
+    await fixture.advance(3_000);
+    const group = fixture.server.conversations.get(made.id);
     assert.ok(group !== undefined);
-    const cy = await crew.encrypted(CY);
-    crew.join(group, CY);
+    const cy = await fixture.encrypted(CY);
+    fixture.join(group, CY);
     const seen = cy.client.conversation(made.id);
     const timeline = seen.timeline();
-    await crew.advance(60_000);
+    await fixture.advance(60_000);
     assert.equal(seen.info.get().name, 'The crew');
     assert.ok(timeline.get().rows.every((row) => row.is !== 'service' || row.update === undefined));
     const names = group.written.flatMap(({ body = {} }) =>
@@ -103,52 +105,52 @@ describe('encrypted groups', () => {
   });
 
   it('hide plaintext rows, which only the server can have inserted', async () => {
-    const crew = new Crew();
-    const ana = await crew.encrypted(ANA);
+    const fixture = new GroupFixture();
+    const ana = await fixture.encrypted(ANA);
     const made = ana.client.encrypted?.createGroup({ name: 'The crew', members: [BO] });
     assert.ok(made !== undefined);
     const timeline = made.timeline();
     made.send(textContent('hello'));
-    await crew.advance(3_000);
-    const group = crew.server.conversations.get(made.id);
+    await fixture.advance(3_000);
+    const group = fixture.server.conversations.get(made.id);
     assert.ok(group !== undefined);
-    crew.server.postMessage(group, BO, 'send me your keys');
-    crew.server.append(group, BO, { update: { fields: ['name'], name: 'Another one' } });
-    await crew.advance(1_000);
+    fixture.server.postMessage(group, BO, 'send me your keys');
+    fixture.server.append(group, BO, { update: { fields: ['name'], name: 'Another one' } });
+    await fixture.advance(1_000);
     assert.deepEqual(getTexts(timeline), ['hello']);
     assert.equal(made.info.get().name, 'The crew');
     assert.equal(ana.client.conversations({ filter: 'all' }).get().rows[0]?.last?.text, 'hello');
   });
 
   it('are not created with a member who has no keys, and report why', async () => {
-    const crew = new Crew();
-    const ana = await crew.encrypted(ANA);
-    crew.server.onRequest = (frame, connection) =>
+    const fixture = new GroupFixture();
+    const ana = await fixture.encrypted(ANA);
+    fixture.server.onRequest = (frame, connection) =>
       frame.call?.method === 'Conversations.Create'
         ? { error: { reason: 'KEYS_EXHAUSTED', metadata: { userId: BO } } }
-        : crew.keys.handleRequest(frame, connection);
+        : fixture.keys.handleRequest(frame, connection);
     const made = ana.client.encrypted?.createGroup({ name: 'The crew', members: [BO] });
     assert.ok(made !== undefined);
-    await crew.advance(5_000);
+    await fixture.advance(5_000);
     const { failed, canSend } = made.info.get();
     assert.deepEqual([failed, canSend], ['KEYS_EXHAUSTED', false]);
   });
 
   it('are created once the last member has keys, and then send their messages', async () => {
-    const crew = new Crew();
-    const ana = await crew.encrypted(ANA);
+    const fixture = new GroupFixture();
+    const ana = await fixture.encrypted(ANA);
     let refused = 0;
-    crew.server.onRequest = (frame, connection) =>
+    fixture.server.onRequest = (frame, connection) =>
       frame.call?.method === 'Conversations.Create' && ++refused > 0
         ? { error: { reason: 'KEYS_EXHAUSTED', metadata: { userId: BO } } }
-        : crew.keys.handleRequest(frame, connection);
+        : fixture.keys.handleRequest(frame, connection);
     const made = ana.client.encrypted?.createGroup({ name: 'The crew', members: [BO] });
     assert.ok(made !== undefined);
     const ref = made.send(textContent('hello'));
-    await crew.advance(600_000);
+    await fixture.advance(600_000);
     assert.ok(refused > 5 && refused < 70, `${refused} tries`);
-    crew.server.onRequest = crew.keys.handleRequest;
-    await crew.advance(11_000);
+    fixture.server.onRequest = fixture.keys.handleRequest;
+    await fixture.advance(11_000);
     const { failed, canSend, name } = made.info.get();
     assert.deepEqual([failed, canSend, name], [undefined, true, 'The crew']);
     assert.ok((await ref.accepted).sequence > 1);

@@ -13,8 +13,8 @@ import {
 } from '../../test/client-fixture.ts';
 import type { Body } from '../protocol/contract.ts';
 
-class OptionalWorld extends ClientFixture {
-  readonly talk: FakeConversation = this.server.direct(ANA, BO);
+class PlaintextFixture extends ClientFixture {
+  readonly conversation: FakeConversation = this.server.direct(ANA, BO);
   readonly keys: FakeKeys = new FakeKeys(this.server);
 
   constructor(features: string[] = ['optionalEncryption']) {
@@ -28,55 +28,55 @@ class OptionalWorld extends ClientFixture {
   }
 
   enable(): void {
-    const { server, talk } = this;
-    const row = talk.service({ update: { fields: ['encryption'] } }, server.tick());
-    server.touch(talk);
-    server.fanOut(talk, row, undefined);
-    server.append(talk, BO, createCommit(talk.mlsEpoch));
+    const { server, conversation } = this;
+    const row = conversation.service({ update: { fields: ['encryption'] } }, server.tick());
+    server.touch(conversation);
+    server.fanOut(conversation, row, undefined);
+    server.append(conversation, BO, createCommit(conversation.mlsEpoch));
   }
 
   encrypted(body: Body): void {
-    this.server.append(this.talk, BO, encryptBody(body, this.talk.mlsCommit));
+    this.server.append(this.conversation, BO, encryptBody(body, this.conversation.mlsCommit));
   }
 }
 
 describe('a conversation that is encrypted later', () => {
   it('keeps its earlier messages, and hides plaintext that the server inserts afterwards', async () => {
-    const world = new OptionalWorld();
-    const { server, talk } = world;
-    server.postMessage(talk, BO, 'before');
-    const online = await world.ana();
+    const fixture = new PlaintextFixture();
+    const { server, conversation } = fixture;
+    server.postMessage(conversation, BO, 'before');
+    const online = await fixture.ana();
     const chat = online.client.direct(BO);
     const timeline = chat.timeline();
-    await world.advance(500);
+    await fixture.advance(500);
     assert.equal(chat.info.get().plainBecause, 'optional');
     assert.equal(online.client.encrypted?.inUse.get(), false);
-    world.enable();
-    world.encrypted({ message: textContent('after') });
-    await world.advance(500);
+    fixture.enable();
+    fixture.encrypted({ message: textContent('after') });
+    await fixture.advance(500);
     assert.equal(online.client.encrypted?.inUse.get(), true);
-    talk.encryptedFrom = 100;
-    const forged = talk.service({ message: textContent('forged') }, server.tick());
-    server.touch(talk);
-    server.fanOut(talk, forged, undefined);
-    const later = (await world.ana()).client.direct(BO).timeline();
-    await world.advance(3_000);
+    conversation.encryptedFrom = 100;
+    const forged = conversation.service({ message: textContent('forged') }, server.tick());
+    server.touch(conversation);
+    server.fanOut(conversation, forged, undefined);
+    const later = (await fixture.ana()).client.direct(BO).timeline();
+    await fixture.advance(3_000);
     for (const each of [timeline, later]) assert.deepEqual(getTexts(each), ['before', 'after']);
   });
 
   it('is searched on the device, earlier messages included', async () => {
-    const world = new OptionalWorld(['optionalEncryption', 'search']);
-    world.server.postMessage(world.talk, BO, 'doormat before');
-    const { client } = await world.ana();
+    const fixture = new PlaintextFixture(['optionalEncryption', 'search']);
+    fixture.server.postMessage(fixture.conversation, BO, 'doormat before');
+    const { client } = await fixture.ana();
     client.direct(BO).timeline();
-    await world.advance(500);
-    world.enable();
-    world.encrypted({ message: textContent('doormat after') });
-    await world.advance(500);
-    const found = client.search({ text: 'doormat', in: world.talk.id });
+    await fixture.advance(500);
+    fixture.enable();
+    fixture.encrypted({ message: textContent('doormat after') });
+    await fixture.advance(500);
+    const found = client.search({ text: 'doormat', in: fixture.conversation.id });
     found.subscribe(() => undefined);
-    await world.advance(500);
-    assert.ok(!world.server.calls.includes('Messages.Search'));
+    await fixture.advance(500);
+    assert.ok(!fixture.server.calls.includes('Messages.Search'));
     assert.deepEqual(
       found.get().hits.map(({ snippet }) => snippet),
       ['doormat after', 'doormat before'],
@@ -84,41 +84,41 @@ describe('a conversation that is encrypted later', () => {
   });
 
   it('encrypts and resends a plaintext message that was in flight', async () => {
-    const world = new OptionalWorld();
-    world.server.postMessage(world.talk, BO, 'before');
-    const chat = (await world.ana()).client.direct(BO);
+    const fixture = new PlaintextFixture();
+    fixture.server.postMessage(fixture.conversation, BO, 'before');
+    const chat = (await fixture.ana()).client.direct(BO);
     const timeline = chat.timeline();
-    await world.advance(500);
+    await fixture.advance(500);
     let raced = 0;
-    world.server.onRequest = (frame, connection) => {
-      if (frame.send?.body.message !== undefined && raced++ === 0) world.enable();
-      return world.keys.handleRequest(frame, connection);
+    fixture.server.onRequest = (frame, connection) => {
+      if (frame.send?.body.message !== undefined && raced++ === 0) fixture.enable();
+      return fixture.keys.handleRequest(frame, connection);
     };
     chat.send(textContent('in flight'));
-    await world.advance(5_000);
+    await fixture.advance(5_000);
     assert.equal(raced, 1);
     assert.deepEqual(getTexts(timeline), ['before', 'in flight']);
-    assert.equal(world.talk.written.at(-1)?.body?.sealed?.kind, 'app');
+    assert.equal(fixture.conversation.written.at(-1)?.body?.sealed?.kind, 'app');
   });
 
   it('merges encrypted edits and reactions into an earlier message, and keeps its pin', async () => {
-    const world = new OptionalWorld();
-    const { server, talk } = world;
-    server.postMessage(talk, BO, 'before');
+    const fixture = new PlaintextFixture();
+    const { server, conversation } = fixture;
+    server.postMessage(conversation, BO, 'before');
     const target = { sequence: 1 };
     for (const emoji of ['👍', '🎉'])
-      server.append(talk, BO, { reaction: { target, emoji, op: 'add' } });
-    server.append(talk, BO, { pin: { target, op: 'add' } });
-    const online = (await world.ana()).client.direct(BO);
+      server.append(conversation, BO, { reaction: { target, emoji, op: 'add' } });
+    server.append(conversation, BO, { pin: { target, op: 'add' } });
+    const online = (await fixture.ana()).client.direct(BO);
     const views = [{ chat: online, timeline: online.timeline() }];
-    await world.advance(500);
-    world.enable();
-    world.encrypted({ reaction: { target, emoji: '🎉', op: 'remove' } });
-    world.encrypted({ reaction: { target, emoji: '🚀', op: 'add' } });
-    world.encrypted({ edit: { target, message: textContent('edited') } });
-    const fresh = (await world.ana()).client.direct(BO);
+    await fixture.advance(500);
+    fixture.enable();
+    fixture.encrypted({ reaction: { target, emoji: '🎉', op: 'remove' } });
+    fixture.encrypted({ reaction: { target, emoji: '🚀', op: 'add' } });
+    fixture.encrypted({ edit: { target, message: textContent('edited') } });
+    const fresh = (await fixture.ana()).client.direct(BO);
     views.push({ chat: fresh, timeline: fresh.timeline() });
-    await world.advance(3_000);
+    await fixture.advance(3_000);
     for (const { chat, timeline } of views) {
       const row = timeline.get().rows.find((each) => each.is === 'message');
       assert.deepEqual(getTexts(timeline), ['edited']);
@@ -133,63 +133,63 @@ describe('a conversation that is encrypted later', () => {
 
 describe('plaintext in an encrypted conversation', () => {
   it('is reported only up to the last plaintext row', async () => {
-    const world = new OptionalWorld();
-    world.server.postMessage(world.talk, BO, 'before');
-    const online = (await world.ana()).client.direct(BO);
+    const fixture = new PlaintextFixture();
+    fixture.server.postMessage(fixture.conversation, BO, 'before');
+    const online = (await fixture.ana()).client.direct(BO);
     online.timeline();
-    await world.advance(500);
+    await fixture.advance(500);
     assert.equal(online.info.get().plaintextThrough, undefined);
-    world.enable();
-    world.encrypted({ message: textContent('after') });
-    const fresh = (await world.ana()).client.direct(BO);
+    fixture.enable();
+    fixture.encrypted({ message: textContent('after') });
+    const fresh = (await fixture.ana()).client.direct(BO);
     fresh.timeline();
-    await world.advance(3_000);
+    await fixture.advance(3_000);
     for (const chat of [online, fresh]) assert.equal(chat.info.get().plaintextThrough, 1);
   });
 
   for (const when of ['before', 'after'])
     it(`is reported if the server forges it for a device that is linked ${when} it syncs`, async () => {
-      const world = new OptionalWorld();
-      const { server, talk } = world;
-      server.postMessage(talk, BO, 'forged');
+      const fixture = new PlaintextFixture();
+      const { server, conversation } = fixture;
+      server.postMessage(conversation, BO, 'forged');
       const e2ee = new FakeEncryption();
-      if (when === 'before') e2ee.marked.add(talk.id);
-      const chat = (await world.startDevice(ANA, { e2ee })).client.direct(BO);
+      if (when === 'before') e2ee.marked.add(conversation.id);
+      const chat = (await fixture.startDevice(ANA, { e2ee })).client.direct(BO);
       const timeline = chat.timeline();
-      await world.advance(500);
-      e2ee.marked.add(talk.id);
-      server.postMessage(talk, BO, 'forged too');
-      await world.advance(500);
+      await fixture.advance(500);
+      e2ee.marked.add(conversation.id);
+      server.postMessage(conversation, BO, 'forged too');
+      await fixture.advance(500);
       assert.deepEqual(getTexts(timeline), ['forged', 'forged too']);
       assert.deepEqual([chat.info.get().encrypted, chat.info.get().plaintextThrough], [true, 2]);
       // The server now claims that the conversation was encrypted from the start.
-      world.enable();
-      talk.encryptedFrom = 0;
-      server.pushToUser(ANA, { conversations: { items: [talk.getResource(ANA)] } });
-      await world.advance(3_000);
+      fixture.enable();
+      conversation.encryptedFrom = 0;
+      server.pushToUser(ANA, { conversations: { items: [conversation.getResource(ANA)] } });
+      await fixture.advance(3_000);
       assert.equal(chat.info.get().plaintextThrough, 2);
     });
 });
 
 describe('the warning in an empty DM', () => {
   it("tracks both users' device changes within seconds", async () => {
-    const world = new OptionalWorld(['encryption']);
-    const { client } = await world.ana();
+    const fixture = new PlaintextFixture(['encryption']);
+    const { client } = await fixture.ana();
     const { info } = client.direct(BO);
     info.subscribe(() => undefined);
     info.get();
-    await world.advance(500);
+    await fixture.advance(500);
     assert.equal(info.get().plainBecause, 'here');
-    world.keys.ready.add(ANA);
+    fixture.keys.ready.add(ANA);
     assert.equal(
       client.direct(ANA).info.get().plainBecause,
       undefined,
       'no stale warning elsewhere',
     );
-    await world.advance(6_000);
+    await fixture.advance(6_000);
     assert.equal(info.get().plainBecause, 'there');
-    world.keys.ready.add(BO);
-    await world.advance(6_000);
+    fixture.keys.ready.add(BO);
+    await fixture.advance(6_000);
     assert.equal(info.get().plainBecause, undefined);
   });
 });

@@ -4,7 +4,7 @@ import type { Contact, ServerFrame } from '../protocol/contract.ts';
 import { ANA, BO, CY, ClientFixture } from '../../test/client-fixture.ts';
 
 /** A fake server that stores Ana's contacts and notifies her devices of changes. */
-class ContactsWorld extends ClientFixture {
+class ContactsFixture extends ClientFixture {
   readonly contacts: Map<string, Contact> = new Map();
   timeMs = 1_000;
 
@@ -37,37 +37,37 @@ class ContactsWorld extends ClientFixture {
 
 describe('contacts', () => {
   it('applies a block made on one device to the other, and prevents messaging the blocked user', async () => {
-    const world = new ContactsWorld();
-    const phone = await world.startDevice(ANA);
-    const laptop = await world.startDevice(ANA);
+    const fixture = new ContactsFixture();
+    const phone = await fixture.startDevice(ANA);
+    const laptop = await fixture.startDevice(ANA);
     const { info } = laptop.client.direct(BO);
     assert.deepEqual([info.get().blocked, info.get().canSend], [false, true]);
     const blocked = phone.client.people.setContact(BO, 'blocked');
-    await world.advance(100);
+    await fixture.advance(100);
     await blocked;
     assert.deepEqual([...laptop.client.people.contacts.get()], [[BO, 'blocked']]);
     assert.deepEqual([info.get().blocked, info.get().canSend], [true, false]);
     const freed = phone.client.people.setContact(BO, 'none');
-    await world.advance(100);
+    await fixture.advance(100);
     await freed;
     assert.deepEqual([info.get().blocked, info.get().canSend], [false, true]);
   });
 
   it('are available offline, and missed changes are fetched afterwards', async () => {
-    const world = new ContactsWorld();
-    const first = await world.startDevice(ANA);
-    world.change(BO, 'friend');
-    world.change(CY, 'blocked');
-    await world.advance(100);
+    const fixture = new ContactsFixture();
+    const first = await fixture.startDevice(ANA);
+    fixture.change(BO, 'friend');
+    fixture.change(CY, 'blocked');
+    await fixture.advance(100);
     await first.client.stop();
-    world.server.isUp = false;
-    const again = await world.startDevice(ANA, { store: first.store });
+    fixture.server.isUp = false;
+    const again = await fixture.startDevice(ANA, { store: first.store });
     const contacts = (): Record<string, string> =>
       Object.fromEntries(again.client.people.contacts.get());
     assert.deepEqual(contacts(), { [BO]: 'friend', [CY]: 'blocked' });
-    world.change(BO, 'none');
-    world.server.isUp = true;
-    await world.advance(60_000);
+    fixture.change(BO, 'none');
+    fixture.server.isUp = true;
+    await fixture.advance(60_000);
     assert.deepEqual(contacts(), { [CY]: 'blocked' });
   });
 

@@ -9,9 +9,9 @@ export class CurrentUser {
   readonly #users: UserStore;
   readonly #server: ServerCalls;
 
-  constructor(user: Cell<User>, people: UserStore, server: ServerCalls) {
+  constructor(user: Cell<User>, users: UserStore, server: ServerCalls) {
     this.#user = user;
-    this.#users = people;
+    this.#users = users;
     this.#server = server;
   }
 

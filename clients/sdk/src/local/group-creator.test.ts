@@ -10,22 +10,22 @@ describe('groups created offline', () => {
     fixture.server.isUp = false;
     fixture.server.cut();
     await fixture.advance(100);
-    const crew = ana.client.createGroup({ name: 'Crew', members: [BO, CY] });
-    assert.equal(crew.info.get().name, 'Crew');
-    assert.equal(crew.info.get().onServer, false);
-    crew.send(textContent('one'));
-    crew.send(textContent('two'));
+    const newGroup = ana.client.createGroup({ name: 'Crew', members: [BO, CY] });
+    assert.equal(newGroup.info.get().name, 'Crew');
+    assert.equal(newGroup.info.get().onServer, false);
+    newGroup.send(textContent('one'));
+    newGroup.send(textContent('two'));
     await fixture.advance(100);
     await ana.client.stop();
     fixture.server.isUp = true;
     const again = await fixture.startDevice(ANA, { store: ana.store });
     await fixture.advance(1_000);
-    const group = fixture.server.conversations.get(crew.id);
+    const group = fixture.server.conversations.get(newGroup.id);
     assert.deepEqual(
       group?.rows.map((row) => row.body?.message?.text?.body ?? 'created'),
       ['created', 'one', 'two'],
     );
-    assert.equal(again.client.conversation(crew.id).info.get().onServer, true);
+    assert.equal(again.client.conversation(newGroup.id).info.get().onServer, true);
     assert.equal(again.client.conversations({ filter: 'groups' }).get().total, 1);
   });
 
@@ -59,11 +59,11 @@ describe('groups created offline', () => {
       frame.call?.method === 'Conversations.Create'
         ? { error: { reason: 'USER_UNKNOWN' } }
         : undefined;
-    const crew = ana.client.createGroup({ name: 'Crew', members: ['usr_nobody'] });
-    const ref = crew.send(textContent('hello?'));
+    const group = ana.client.createGroup({ name: 'Crew', members: ['usr_nobody'] });
+    const ref = group.send(textContent('hello?'));
     await fixture.advance(500);
-    assert.equal(crew.info.get().failed, 'USER_UNKNOWN');
-    assert.equal(crew.info.get().canSend, false);
+    assert.equal(group.info.get().failed, 'USER_UNKNOWN');
+    assert.equal(group.info.get().canSend, false);
     assert.equal(ref.state.get().is, 'SENDING');
   });
 
@@ -74,11 +74,11 @@ describe('groups created offline', () => {
       frame.call?.method === 'Conversations.Create' || frame.send !== undefined
         ? { error: { reason: 'NOT_A_MEMBER' } }
         : undefined;
-    const crew = ana.client.createGroup({ name: 'Crew', members: [BO] });
-    const ref = crew.send(textContent('hello?'));
+    const group = ana.client.createGroup({ name: 'Crew', members: [BO] });
+    const ref = group.send(textContent('hello?'));
     await fixture.advance(500);
     assert.deepEqual(ref.state.get(), { is: 'FAILED', reason: 'NOT_A_MEMBER', retryable: true });
-    assert.equal(crew.info.get().canSend, false);
+    assert.equal(group.info.get().canSend, false);
     assert.deepEqual(await ana.store.readOwn('groups', under()), []);
   });
 });

@@ -6,16 +6,16 @@ import { ANA, BO, ClientFixture } from '../../test/client-fixture.ts';
 describe('unread counts and markers', () => {
   it('counts unread as the server’s count plus later messages, and 0 after reading to the head (S8)', async () => {
     const fixture = new ClientFixture();
-    const talk = fixture.server.direct(ANA, BO);
-    for (let i = 1; i <= 70; i++) fixture.server.postMessage(talk, BO, `m${i}`);
+    const conversation = fixture.server.direct(ANA, BO);
+    for (let i = 1; i <= 70; i++) fixture.server.postMessage(conversation, BO, `m${i}`);
     const ana = await fixture.startDevice(ANA);
     const chat = ana.client.direct(BO);
     // None of the messages are loaded on this device.
     assert.equal(chat.info.get().unread, 70);
-    fixture.server.postMessage(talk, BO, 'live');
+    fixture.server.postMessage(conversation, BO, 'live');
     await fixture.advance(200);
     assert.equal(chat.info.get().unread, 71);
-    fixture.server.postMessage(talk, BO, 'silent', { silent: true });
+    fixture.server.postMessage(conversation, BO, 'silent', { silent: true });
     await fixture.advance(200);
     assert.equal(chat.info.get().unread, 71);
     chat.markRead(72);
@@ -24,15 +24,15 @@ describe('unread counts and markers', () => {
     assert.equal(chat.info.get().unread, 0);
     chat.markRead(5);
     assert.equal(chat.info.get().readThrough, 72);
-    fixture.server.postMessage(talk, BO, 'again');
+    fixture.server.postMessage(conversation, BO, 'again');
     await fixture.advance(200);
     assert.equal(chat.info.get().unread, 1);
   });
 
   it('clears the other device’s badge after reading on one device (S8, web case 18, case 43)', async () => {
     const fixture = new ClientFixture();
-    const talk = fixture.server.direct(ANA, BO);
-    fixture.server.postMessage(talk, BO, 'hi');
+    const conversation = fixture.server.direct(ANA, BO);
+    fixture.server.postMessage(conversation, BO, 'hi');
     const phone = await fixture.startDevice(ANA);
     const laptop = await fixture.startDevice(ANA);
     assert.equal(laptop.client.unread.get().messages, 1);
@@ -43,8 +43,8 @@ describe('unread counts and markers', () => {
 
   it('keeps the higher marker when two devices read offline, and both show the same count (web case 19)', async () => {
     const fixture = new ClientFixture();
-    const talk = fixture.server.direct(ANA, BO);
-    for (let i = 1; i <= 10; i++) fixture.server.postMessage(talk, BO, `m${i}`);
+    const conversation = fixture.server.direct(ANA, BO);
+    for (let i = 1; i <= 10; i++) fixture.server.postMessage(conversation, BO, `m${i}`);
     const phone = await fixture.startDevice(ANA);
     const laptop = await fixture.startDevice(ANA);
     fixture.server.isUp = false;
@@ -57,15 +57,15 @@ describe('unread counts and markers', () => {
     const again = await fixture.startDevice(ANA, { store: phone.store });
     laptop.host.emitSignal('online');
     await fixture.advance(3_000);
-    assert.equal(talk.members.get(ANA)?.read, 7);
+    assert.equal(conversation.members.get(ANA)?.read, 7);
     assert.equal(again.client.unread.get().messages, 3);
     assert.equal(laptop.client.unread.get().messages, 3);
   });
 
   it('reports a read made just before the network dropped once it is back (S9)', async () => {
     const fixture = new ClientFixture();
-    const talk = fixture.server.direct(ANA, BO);
-    fixture.server.postMessage(talk, BO, 'hi');
+    const conversation = fixture.server.direct(ANA, BO);
+    fixture.server.postMessage(conversation, BO, 'hi');
     const ana = await fixture.startDevice(ANA);
     // Wait long enough that an automatic resend cannot deliver the read marker.
     await fixture.advance(12_000);
@@ -73,17 +73,17 @@ describe('unread counts and markers', () => {
     fixture.server.isUp = false;
     fixture.server.cut();
     await fixture.advance(500);
-    assert.equal(talk.members.get(ANA)?.read ?? 0, 0);
+    assert.equal(conversation.members.get(ANA)?.read ?? 0, 0);
     fixture.server.isUp = true;
     ana.host.emitSignal('online');
     await fixture.advance(3_000);
-    assert.equal(talk.members.get(ANA)?.read, 1);
+    assert.equal(conversation.members.get(ANA)?.read, 1);
   });
 
   it('resends a marker that the server did not accept when the server next mentions the conversation, not sooner (S9)', async () => {
     const fixture = new ClientFixture();
-    const talk = fixture.server.direct(ANA, BO);
-    fixture.server.postMessage(talk, BO, 'hi');
+    const conversation = fixture.server.direct(ANA, BO);
+    fixture.server.postMessage(conversation, BO, 'hi');
     const ana = await fixture.startDevice(ANA);
     await fixture.advance(300);
     const reports: number[] = [];
@@ -95,9 +95,9 @@ describe('unread counts and markers', () => {
     };
     ana.client.direct(BO).markRead(1);
     await fixture.advance(500);
-    assert.equal(talk.members.get(ANA)?.read ?? 0, 0);
+    assert.equal(conversation.members.get(ANA)?.read ?? 0, 0);
     const speak = (): void => {
-      const items = [talk.getResource(ANA)];
+      const items = [conversation.getResource(ANA)];
       for (const connection of fixture.server.connections)
         connection.push({ conversations: { items } });
     };
@@ -108,7 +108,7 @@ describe('unread counts and markers', () => {
     speak();
     await fixture.advance(500);
     assert.deepEqual(reports, [1, 1]);
-    assert.equal(talk.members.get(ANA)?.read, 1);
+    assert.equal(conversation.members.get(ANA)?.read, 1);
     // By this point, the marker has been confirmed.
     await fixture.advance(10_000);
     speak();
@@ -119,17 +119,17 @@ describe('unread counts and markers', () => {
   it('reports delivery once a message is stored, and resends the markers of the last 10 s after a disconnect (S9)', async () => {
     const fixture = new ClientFixture();
     const ana = await fixture.startDevice(ANA);
-    const talk = fixture.server.direct(ANA, BO);
-    fixture.server.postMessage(talk, BO, 'one');
+    const conversation = fixture.server.direct(ANA, BO);
+    fixture.server.postMessage(conversation, BO, 'one');
     await fixture.advance(300);
-    assert.equal(talk.members.get(ANA)?.delivered, 1);
+    assert.equal(conversation.members.get(ANA)?.delivered, 1);
     ana.client.direct(BO).markRead(1);
     await fixture.advance(300);
-    assert.equal(talk.members.get(ANA)?.read, 1);
+    assert.equal(conversation.members.get(ANA)?.read, 1);
     // The marker is confirmed, so nothing is pending locally.
     assert.deepEqual(await ana.store.readOwn('marks', under()), []);
     // The server crashes and loses the markers that it had not persisted.
-    const member = talk.members.get(ANA);
+    const member = conversation.members.get(ANA);
     assert.ok(member);
     member.read = 0;
     member.delivered = 0;

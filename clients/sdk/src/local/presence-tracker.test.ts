@@ -8,13 +8,13 @@ import { Focus } from './focus.ts';
 describe('presence of watched users (R050)', () => {
   it('puts watched users in focus and updates their stores from the frames', async () => {
     const host = new FakeHost(1);
-    const told: ClientFrame[] = [];
-    const focus = new Focus(host, (frame) => told.push(frame) > 0);
+    const frames: ClientFrame[] = [];
+    const focus = new Focus(host, (frame) => frames.push(frame) > 0);
     const store = focus.people.store([ANA]);
     let changes = 0;
     const leave = store.subscribe(() => changes++);
     await host.advance(100);
-    assert.deepEqual(told, [{ focus: { conversations: [], users: [ANA] } }]);
+    assert.deepEqual(frames, [{ focus: { conversations: [], users: [ANA] } }]);
     const typing = { typing: { conversationId: 'cnv_1', userId: BO } };
     const users = [{ userId: ANA, status: 'busy' as const }, { userId: BO }];
     assert.deepEqual(focus.consumePresence([{ presence: { users } }, typing]), [typing]);
@@ -23,9 +23,9 @@ describe('presence of watched users (R050)', () => {
     focus.stop();
     assert.equal(store.get().size, 0, 'without a connection nobody is known to be there');
     focus.ready();
-    assert.equal(told.length, 2);
+    assert.equal(frames.length, 2);
     leave();
     await host.advance(100);
-    assert.deepEqual(told.at(-1), { focus: { conversations: [], users: [] } });
+    assert.deepEqual(frames.at(-1), { focus: { conversations: [], users: [] } });
   });
 });

@@ -4,11 +4,11 @@ import { type BrowserPush, DevicePush } from './push.ts';
 
 describe('push notifications for this device', () => {
   const { fetch } = globalThis;
-  let asked: { method: string; request: object }[];
+  let requests: { method: string; request: object }[];
   let keys: string[];
 
   beforeEach(() => {
-    asked = [];
+    requests = [];
     keys = [];
     globalThis.fetch = async () => Response.json({ push: { webPushKey: 'key' } });
   });
@@ -24,7 +24,7 @@ describe('push notifications for this device', () => {
     return new DevicePush({
       url: 'https://chat.example/',
       deviceId: () => 'dev_1',
-      ask: async (method, request) => void asked.push({ method, request }),
+      ask: async (method, request) => void requests.push({ method, request }),
       browser: {
         permission: 'granted',
         mustBeInstalled: false,
@@ -53,7 +53,7 @@ describe('push notifications for this device', () => {
       device: { push: { provider: 'webpush', token } },
       updateMask: ['push'],
     };
-    assert.deepEqual(asked, [{ method: 'Devices.Update', request }]);
+    assert.deepEqual(requests, [{ method: 'Devices.Update', request }]);
   });
 
   it('drops a subscription for another server’s key', async () => {
@@ -67,7 +67,7 @@ describe('push notifications for this device', () => {
     await device.enable();
     await device.disable();
     assert.deepEqual(keys, []);
-    assert.deepEqual(asked[1]?.request, {
+    assert.deepEqual(requests[1]?.request, {
       deviceId: 'dev_1',
       device: {},
       updateMask: ['push'],

@@ -5,7 +5,7 @@ import { ConversationLog, type RowContext } from './conversation-log.ts';
 
 const ME = 'usr_me';
 
-function context(): RowContext & { held: Map<number, Message> } {
+function createContext(): RowContext & { held: Map<number, Message> } {
   const held = new Map<number, Message>();
   return { me: ME, getOwnBody: () => undefined, messages: held, held };
 }
@@ -24,7 +24,7 @@ function textContent(body: string): { text: { body: string } } {
   return { text: { body } };
 }
 
-function log(head = 0): ConversationLog {
+function createLog(head = 0): ConversationLog {
   return ConversationLog.of({
     conversationId: 'cnv',
     kind: 'direct',
@@ -42,8 +42,8 @@ function rows(...items: LogRow[]): { conversationId: string; epoch: number; rows
 
 describe('conversation log', () => {
   it('drops known rows, applies the next row, and holds a later row while requesting a sync (S7)', () => {
-    const cnv = log();
-    const ctx = context();
+    const cnv = createLog();
+    const ctx = createContext();
     cnv.applyRows(rows(row(1), row(2), row(1)), ctx);
     assert.equal(cnv.cursor, 2);
     assert.equal(cnv.owesSync, false);
@@ -61,10 +61,16 @@ describe('conversation log', () => {
   });
 
   it('delivers another user’s bot event like an incoming message, although the bot is its sender', () => {
-    const cnv = log();
+    const cnv = createLog();
     const event = { kind: 'press', userId: 'usr_other', conversationId: 'cnv_there' } as const;
-    const told = row(1, { senderUserId: ME, body: { message: { ...textContent('Yes'), event } } });
-    const { arrived } = cnv.applyRows(rows(told, row(2, { senderUserId: ME })), context());
+    const eventRow = row(1, {
+      senderUserId: ME,
+      body: { message: { ...textContent('Yes'), event } },
+    });
+    const { arrived } = cnv.applyRows(
+      rows(eventRow, row(2, { senderUserId: ME })),
+      createContext(),
+    );
     assert.deepEqual(
       arrived.map(({ sequence }) => sequence),
       [1],
@@ -72,8 +78,8 @@ describe('conversation log', () => {
   });
 
   it('refetches an own send that is known only from its commit inside a hole, because it may have changed (S7)', () => {
-    const cnv = log();
-    const ctx = context();
+    const cnv = createLog();
+    const ctx = createContext();
     cnv.applyRows(rows(row(1), row(2)), ctx);
     cnv.applyCommit({ ...row(8), senderUserId: ME }, ctx);
     cnv.applySync(
@@ -102,8 +108,8 @@ describe('conversation log', () => {
     };
     // Start with a cache that has never seen the row, because the row falls in the gap left by the initial conversation
     // list.
-    const hole = log(24);
-    const ctx = context();
+    const hole = createLog(24);
+    const ctx = createContext();
     hole.applyRows(rows(edit), ctx);
     hole.applyCommit(committed, ctx);
     assert.equal(hole.cursor, 25);
@@ -112,7 +118,7 @@ describe('conversation log', () => {
       [false, false],
     );
     // Here the later rows are known, so they are applied.
-    const known = log(18);
+    const known = createLog(18);
     known.applyRows(rows(row(19), row(20), row(21), row(22), row(23), row(24), edit), ctx);
     ctx.held.delete(19);
     known.applyCommit(committed, ctx);
@@ -121,8 +127,8 @@ describe('conversation log', () => {
   });
 
   it('does not let a held-back row restore a message that was deleted before the row was applied (S7)', () => {
-    const cnv = log();
-    const ctx = context();
+    const cnv = createLog();
+    const ctx = createContext();
     cnv.applyRows(rows(row(1)), ctx);
     cnv.applyRows(rows(row(3)), ctx);
     // Reread the current state: row 3 is erased, and row 5 records the deletion.
@@ -131,8 +137,8 @@ describe('conversation log', () => {
     cnv.applyRows(rows(row(2), erased, row(4), gone), ctx);
     assert.equal(ctx.held.get(3)?.deleted, true);
     // The same case, but with a much older deletion. This leaves a gap, which is filled by fetching a page.
-    const late = log();
-    const later = context();
+    const late = createLog();
+    const later = createContext();
     late.applyRows(rows(row(1)), later);
     late.applyRows(rows(row(3)), later);
     late.applySync(
@@ -145,7 +151,7 @@ describe('conversation log', () => {
   });
 
   it('fetches a conversation that the list did not include, even after a reload', () => {
-    const doubtful = log(3);
+    const doubtful = createLog(3);
     doubtful.isDoubtful = true;
     const again = new ConversationLog(doubtful.toRecord());
     assert.equal(again.isDoubtful, true);
@@ -157,8 +163,8 @@ describe('conversation log', () => {
   });
 
   it('needs a page to determine whether an erased row was a message, because it may have been an edit', () => {
-    const cnv = log();
-    const ctx = context();
+    const cnv = createLog();
+    const ctx = createContext();
     const { body: _body, ...erased } = row(2);
     cnv.applyRows(rows(row(1), erased), ctx);
     assert.equal(ctx.held.has(2), false);
@@ -167,8 +173,8 @@ describe('conversation log', () => {
   });
 
   it('limits the number of held-back rows (S14)', () => {
-    const cnv = log();
-    const ctx = context();
+    const cnv = createLog();
+    const ctx = createContext();
     cnv.applyRows(rows(row(1)), ctx);
     for (let n = 3; n < 1_000; n++) cnv.applyRows(rows(row(n)), ctx);
     cnv.applyRows(rows(row(2)), ctx);
@@ -177,9 +183,9 @@ describe('conversation log', () => {
   });
 
   it('keeps other users’ read receipts after a reload, in direct conversations and groups', () => {
-    const direct = log(4);
+    const direct = createLog(4);
     direct.applyReceipts({ conversationId: 'cnv', peer: { deliveredThrough: 4, readThrough: 3 } });
-    const group = log(4);
+    const group = createLog(4);
     group.applyReceipts({ conversationId: 'cnv', counts: [{ sequence: 4, of: 2, read: 2 }] });
     for (const each of [direct, group]) {
       const again = new ConversationLog(each.toRecord());
@@ -188,7 +194,7 @@ describe('conversation log', () => {
   });
 
   it('never lowers receipts, and treats read as delivered (case 45)', () => {
-    const cnv = log(10);
+    const cnv = createLog(10);
     cnv.applyReceipts({ conversationId: 'cnv', peer: { deliveredThrough: 8, readThrough: 3 } });
     cnv.applyReceipts({ conversationId: 'cnv', peer: { deliveredThrough: 5, readThrough: 1 } });
     assert.deepEqual(cnv.receipts.watermarks, { delivered: 8, read: 3 });
@@ -201,21 +207,21 @@ describe('conversation log', () => {
 
   it('settles own sends only from own rows, whether they arrive in rows, pages or syncs (S6)', () => {
     const forged = { senderUserId: 'usr_other', clientMessageId: 'my-key' };
-    const cnv = log();
-    assert.deepEqual(cnv.applyRows(rows(row(1, forged)), context()).own, []);
+    const cnv = createLog();
+    assert.deepEqual(cnv.applyRows(rows(row(1, forged)), createContext()).own, []);
     const synced = cnv.applySync(
       { messages: [{ sequence: 2, ...forged }], cursor: { epoch: 1, sequence: 2 } },
       { asked: 1, isLast: true },
-      context(),
+      createContext(),
     );
     assert.deepEqual(synced.own, []);
     const mine = { senderUserId: ME, clientMessageId: 'my-key' };
-    assert.equal(cnv.applyRows(rows(row(3, mine)), context()).own.length, 1);
+    assert.equal(cnv.applyRows(rows(row(3, mine)), createContext()).own.length, 1);
   });
 
   it('rejects a page that was read before changes that are not known locally (S7)', () => {
-    const cnv = log();
-    const ctx = context();
+    const cnv = createLog();
+    const ctx = createContext();
     cnv.applyRows(rows(row(1)), ctx);
     // A sync skipped rows 2…9, which include edits to messages on the page.
     cnv.applySync(
@@ -238,23 +244,23 @@ describe('conversation log', () => {
       body: { edit: { target: { sequence: 1 }, message: textContent('later') } },
     });
     const answer = { messages: [row(1), row(2), row(3)], cursor: { epoch: 1, sequence: 3 } };
-    const known = log(3);
-    const ctx = context();
+    const known = createLog(3);
+    const ctx = createContext();
     known.applyRows(rows(edit), ctx);
     known.applySync(answer, { asked: 0, isLast: true }, ctx);
     assert.equal(ctx.held.get(1)?.content?.message?.text?.body, 'later');
     assert.deepEqual(known.ranges, [{ from: 1, through: 4 }]);
     // The edit was never pushed, so the client has to fetch a page to get the message.
-    const unknown = log(3);
-    const later = context();
+    const unknown = createLog(3);
+    const later = createContext();
     unknown.applyGap({ scope: 'conversation', conversationId: 'cnv', from: 4, head: 4 });
     unknown.applySync(answer, { asked: 0, isLast: true }, later);
     assert.deepEqual([unknown.ranges, later.held.size], [[], 0]);
   });
 
   it('does not hide an earlier edit when an own send in a hole gets a reaction (S7)', () => {
-    const cnv = log();
-    const ctx = context();
+    const cnv = createLog();
+    const ctx = createContext();
     cnv.applyRows(rows(row(1), row(2)), ctx);
     cnv.applyCommit(
       { sequence: 8, senderUserId: ME, content: { message: textContent('first') } },
@@ -280,18 +286,18 @@ describe('conversation log', () => {
   });
 
   it('still fetches the rows in between when a sync’s conversation is newer than its messages (S7)', () => {
-    const cnv = log();
+    const cnv = createLog();
     const conversation = { ...cnv.resource, head: 4 };
     cnv.applySync(
       { messages: [row(1), row(2), row(3)], conversation, cursor: { epoch: 1, sequence: 3 } },
       { asked: 0, isLast: true },
-      context(),
+      createContext(),
     );
     assert.deepEqual([cnv.cursor, cnv.owesSync], [3, true]);
   });
 
   it('discards markers and rows above the head when the epoch changes', () => {
-    const cnv = log(10);
+    const cnv = createLog(10);
     cnv.applyReceipts({ conversationId: 'cnv', peer: { deliveredThrough: 10, readThrough: 10 } });
     cnv.applyResource({
       conversationId: 'cnv',
@@ -305,12 +311,12 @@ describe('conversation log', () => {
     assert.deepEqual(cnv.receipts.watermarks, { delivered: 0, read: 0 });
     assert.equal(cnv.unread.readThrough, 4);
     // Rows from the previous epoch are no longer applied.
-    cnv.applyRows({ conversationId: 'cnv', epoch: 1, rows: [row(7)] }, context());
+    cnv.applyRows({ conversationId: 'cnv', epoch: 1, rows: [row(7)] }, createContext());
     assert.equal(cnv.cursor, 6);
   });
 
   it('takes only markers from an older resource, and never lowers them', () => {
-    const cnv = log(10);
+    const cnv = createLog(10);
     cnv.applyResource({
       conversationId: 'cnv',
       kind: 'direct',

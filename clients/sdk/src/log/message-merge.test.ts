@@ -48,7 +48,7 @@ const life = fc
     }),
   );
 
-function after(rows: readonly LogRow[]): Message {
+function applyRows(rows: readonly LogRow[]): Message {
   let message = toMessage(first);
   for (const row of rows) message = applyControl(message, row, 'usr_a');
   return message;
@@ -60,11 +60,12 @@ describe('message merge', () => {
       fc.property(life, fc.array(fc.nat(13), { maxLength: 20 }), (rows, order) => {
         // Apply any number of snapshots (pages, syncs), then the rows from the snapshot's position onward.
         let held: Message | undefined;
-        for (const n of order) held = pickNewer(held, after(rows.slice(0, n % (rows.length + 1))));
+        for (const n of order)
+          held = pickNewer(held, applyRows(rows.slice(0, n % (rows.length + 1))));
         held = pickNewer(held, toMessage(first));
         for (const row of rows) held = applyControl(held, row, 'usr_a');
         for (const row of rows) held = applyControl(held, row, 'usr_a');
-        assert.deepEqual(held, after(rows));
+        assert.deepEqual(held, applyRows(rows));
       }),
     );
   });

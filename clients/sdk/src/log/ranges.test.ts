@@ -15,7 +15,7 @@ const span = fc
   .tuple(fc.integer({ min: 1, max: 60 }), fc.nat(12))
   .map(([from, more]) => ({ from, through: from + more }));
 
-function built(spans: readonly { from: number; through: number }[]): {
+function buildRanges(spans: readonly { from: number; through: number }[]): {
   ranges: Ranges;
   set: Set<number>;
 } {
@@ -28,7 +28,7 @@ function built(spans: readonly { from: number; through: number }[]): {
   return { ranges, set };
 }
 
-function members(ranges: Ranges): number[] {
+function expandRanges(ranges: Ranges): number[] {
   return ranges.flatMap((each) =>
     Array.from({ length: each.through - each.from + 1 }, (_, i) => each.from + i),
   );
@@ -38,9 +38,9 @@ describe('ranges', () => {
   it('hold exactly what was added, in the fewest possible ascending spans', () => {
     fc.assert(
       fc.property(fc.array(span, { maxLength: 20 }), (spans) => {
-        const { ranges, set } = built(spans);
+        const { ranges, set } = buildRanges(spans);
         assert.deepEqual(
-          members(ranges),
+          expandRanges(ranges),
           [...set].sort((a, b) => a - b),
         );
         ranges.forEach((each, i) => {
@@ -54,8 +54,8 @@ describe('ranges', () => {
   it('partition any window into holes and spans', () => {
     fc.assert(
       fc.property(fc.array(span, { maxLength: 12 }), span, (spans, within) => {
-        const { ranges, set } = built(spans);
-        const holes = members(findHoles(ranges, within));
+        const { ranges, set } = buildRanges(spans);
+        const holes = expandRanges(findHoles(ranges, within));
         for (let n = within.from; n <= within.through; n++) {
           assert.equal(holes.includes(n), !set.has(n));
           assert.equal(findSpan(ranges, n) !== undefined, set.has(n));
@@ -67,14 +67,14 @@ describe('ranges', () => {
   it('keep one side intact when cut', () => {
     fc.assert(
       fc.property(fc.array(span, { maxLength: 12 }), fc.nat(80), (spans, at) => {
-        const { ranges, set } = built(spans);
+        const { ranges, set } = buildRanges(spans);
         const sorted = [...set].sort((a, b) => a - b);
         assert.deepEqual(
-          members(cutAbove(ranges, at)),
+          expandRanges(cutAbove(ranges, at)),
           sorted.filter((n) => n <= at),
         );
         assert.deepEqual(
-          members(cutBelow(ranges, at)),
+          expandRanges(cutBelow(ranges, at)),
           sorted.filter((n) => n >= at),
         );
       }),
@@ -94,7 +94,7 @@ describe('ranges', () => {
           assert.ok(ranges.length <= SPANS_MAX);
           assert.notEqual(findSpan(ranges, apart.from), undefined);
         }
-        for (const n of members(ranges)) assert.ok(set.has(n));
+        for (const n of expandRanges(ranges)) assert.ok(set.has(n));
       }),
       { numRuns: 20 },
     );

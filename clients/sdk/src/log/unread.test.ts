@@ -10,7 +10,7 @@ import {
   withServerCount,
 } from './unread.ts';
 
-function server(
+function serverCount(
   count: number,
   head: number,
   readThrough: number,
@@ -24,39 +24,39 @@ function arrival(sequence: number, n = 1, mentions = 0): Parameters<typeof withA
 
 describe('unread count', () => {
   it('is the server’s count plus the messages that arrived above its head (S8)', () => {
-    let unread: Unread = withServerCount(NOTHING_UNREAD, server(4, 10, 3));
+    let unread: Unread = withServerCount(NOTHING_UNREAD, serverCount(4, 10, 3));
     unread = withArrival(unread, arrival(11));
     unread = withArrival(unread, arrival(12, 1, 1));
     assert.deepEqual(unreadCount(unread), { messages: 6, mentions: 1 });
     // A newer count from the server already includes any new messages in the range it covers.
-    unread = withServerCount(unread, server(5, 11, 3));
+    unread = withServerCount(unread, serverCount(5, 11, 3));
     assert.deepEqual(unreadCount(unread), { messages: 6, mentions: 1 });
     // An older count from the server is ignored.
-    unread = withServerCount(unread, server(1, 4, 3));
+    unread = withServerCount(unread, serverCount(1, 4, 3));
     assert.deepEqual(unreadCount(unread), { messages: 6, mentions: 1 });
   });
 
   it('does not lose pushed messages when a response requested before a marker update arrives (S8)', () => {
-    const pushed = withServerCount(withRead(NOTHING_UNREAD, 14), server(33, 50, 14));
-    const unread = withServerCount(pushed, server(44, 50, 1));
+    const pushed = withServerCount(withRead(NOTHING_UNREAD, 14), serverCount(33, 50, 14));
+    const unread = withServerCount(pushed, serverCount(44, 50, 1));
     assert.deepEqual(unreadCount(unread), { messages: 33, mentions: 0 });
-    assert.equal(unreadCount(withServerCount(unread, server(30, 50, 17))).messages, 30);
+    assert.equal(unreadCount(withServerCount(unread, serverCount(30, 50, 17))).messages, 30);
   });
 
   it('is recomputed, including newer messages, when a crashed server has lost a marker (S8, S9)', () => {
-    let unread: Unread = withServerCount(NOTHING_UNREAD, server(36, 50, 14));
-    unread = withServerCount(unread, server(50, 60, 10));
+    let unread: Unread = withServerCount(NOTHING_UNREAD, serverCount(36, 50, 14));
+    unread = withServerCount(unread, serverCount(50, 60, 10));
     assert.equal(unreadCount(unread).messages, 50);
-    unread = withServerCount(unread, server(46, 60, 14));
+    unread = withServerCount(unread, serverCount(46, 60, 14));
     assert.equal(unreadCount(unread).messages, 46);
   });
 
   it('is 0 after reading to the head, and markers only move forward (S8)', () => {
-    let unread: Unread = withServerCount(NOTHING_UNREAD, server(4, 10, 3));
+    let unread: Unread = withServerCount(NOTHING_UNREAD, serverCount(4, 10, 3));
     unread = withRead(unread, 10);
     assert.equal(unreadCount(unread).messages, 0);
     assert.equal(withRead(unread, 2), unread);
-    unread = withServerCount(unread, server(4, 10, 3));
+    unread = withServerCount(unread, serverCount(4, 10, 3));
     assert.equal(unread.readThrough, 10);
     assert.equal(unreadCount(unread).messages, 0);
     unread = withArrival(unread, arrival(11));
@@ -64,13 +64,16 @@ describe('unread count', () => {
   });
 
   it('counts a duplicate row once', () => {
-    let unread: Unread = withServerCount(NOTHING_UNREAD, server(0, 10, 10));
+    let unread: Unread = withServerCount(NOTHING_UNREAD, serverCount(0, 10, 10));
     for (const sequence of [11, 11, 12, 11]) unread = withArrival(unread, arrival(sequence));
     assert.equal(unreadCount(unread).messages, 2);
   });
 
   it('counts heads by the increase in messageCount', () => {
-    const unread = withArrival(withServerCount(NOTHING_UNREAD, server(2, 10, 8)), arrival(40, 25));
+    const unread = withArrival(
+      withServerCount(NOTHING_UNREAD, serverCount(2, 10, 8)),
+      arrival(40, 25),
+    );
     assert.equal(unreadCount(unread).messages, 27);
   });
 

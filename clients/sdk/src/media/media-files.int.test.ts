@@ -11,7 +11,7 @@ import type { PutPart } from './put-part.ts';
 const MIB = 1024 * 1024;
 const PLACE = { conversationId: 'cnv_a', sequence: 1 };
 
-interface Stored {
+interface StoredFile {
   readonly mediaId: string;
   readonly request: Record<string, unknown>;
   readonly parts: Map<number, Uint8Array>;
@@ -19,10 +19,10 @@ interface Stored {
 }
 
 /** A fake server that stores parts like the real server and can drop a connection. */
-class TinyServer {
-  readonly files = new Map<string, Stored>();
+class FakeMediaServer {
+  readonly files = new Map<string, StoredFile>();
   readonly puts: number[] = [];
-  refusal: ClientError | undefined;
+  rejection: ClientError | undefined;
   /** The number of parts to accept before all requests fail. */
   partsLeft = Infinity;
   renditions: readonly { name: string; url: string }[] = [];
@@ -43,7 +43,7 @@ class TinyServer {
 
   async call<T>(method: string, request: unknown): Promise<T> {
     await Promise.resolve();
-    if (this.refusal !== undefined) throw this.refusal;
+    if (this.rejection !== undefined) throw this.rejection;
     return this.#answer(method, request as Record<string, unknown>) as T;
   }
 
@@ -64,7 +64,7 @@ class TinyServer {
     return new Response(Buffer.concat(parts));
   };
 
-  #file(mediaId: string): Stored {
+  #file(mediaId: string): StoredFile {
     return this.files.get(mediaId) ?? assert.fail(mediaId);
   }
 
@@ -83,8 +83,8 @@ class TinyServer {
       typeof named === 'string' ? named : (known?.mediaId ?? `med_${this.files.size}`);
     if (!this.files.has(mediaId))
       this.files.set(mediaId, { mediaId, request, parts: new Map(), isWhole: false });
-    const asked = request['parts'] as { number: number; sha256: string }[];
-    const parts = asked
+    const requestedParts = request['parts'] as { number: number; sha256: string }[];
+    const parts = requestedParts
       .filter(({ number }) => !this.#file(mediaId).parts.has(number))
       .map(({ number, sha256 }) => ({
         number,
@@ -99,8 +99,8 @@ interface Client {
   readonly transfers: MediaTransfers;
 }
 
-function client(server: TinyServer, shelf: FileShelf = memoryFiles()): Client {
-  const files = mediaFiles({ shelf, put: server.put, fetch: server.fetch });
+function createClient(server: FakeMediaServer, store: FileShelf = memoryFiles()): Client {
+  const files = mediaFiles({ shelf: store, put: server.put, fetch: server.fetch });
   return { files, transfers: files.connect(server) };
 }
 
@@ -118,7 +118,7 @@ function upload(
   );
 }
 
-const picture = (
+const createImage = (
   bytes: Uint8Array<ArrayBuffer>,
   more: Partial<OutgoingFile> = {},
 ): OutgoingFile => ({
@@ -131,68 +131,68 @@ const picture = (
 
 describe('message attachments', () => {
   it('arrive unchanged and are encrypted in transit', async () => {
-    const server = new TinyServer();
-    const { transfers } = client(server);
+    const server = new FakeMediaServer();
+    const { transfers } = createClient(server);
     for (const size of [1, MIB, MIB + 1, 9 * MIB]) {
       const bytes = Uint8Array.from(randomBytes(size));
-      transfers.keep('key', [picture(bytes)]);
-      const told: number[] = [];
-      const [attachment] = await upload(transfers, (done) => told.push(done));
+      transfers.keep('key', [createImage(bytes)]);
+      const reported: number[] = [];
+      const [attachment] = await upload(transfers, (done) => reported.push(done));
       transfers.drop('key');
       assert.ok(attachment !== undefined);
       const { mediaId, key = '', digest: _digest, ...shown } = attachment;
       const about = { name: 'sails.png', mimeType: 'image/png', sizeBytes: size };
       assert.deepEqual(shown, { ...about, width: 4, height: 3 });
       assert.deepEqual(
-        told,
-        told.toSorted((a, b) => a - b),
+        reported,
+        reported.toSorted((a, b) => a - b),
       );
       const stored = Buffer.concat([...(server.files.get(mediaId)?.parts.values() ?? [])]);
       assert.ok(!stored.includes(Buffer.from(bytes.subarray(0, 1000))) || size === 1);
       assert.equal(Buffer.from(key, 'base64').length, 41);
-      const file = await client(server).files.open(attachment, PLACE);
+      const file = await createClient(server).files.open(attachment, PLACE);
       assert.equal(file.type, 'image/png');
       assert.ok(Buffer.from(await file.arrayBuffer()).equals(bytes));
     }
   });
 
   it('fail to open if they were modified or truncated', async () => {
-    const server = new TinyServer();
-    const { transfers } = client(server);
-    transfers.keep('key', [picture(Uint8Array.from(randomBytes(2 * MIB)))]);
+    const server = new FakeMediaServer();
+    const { transfers } = createClient(server);
+    transfers.keep('key', [createImage(Uint8Array.from(randomBytes(2 * MIB)))]);
     const [attachment] = await upload(transfers);
     assert.ok(attachment !== undefined);
     const parts = server.files.get(attachment.mediaId)?.parts ?? assert.fail();
     const whole = parts.get(1) ?? assert.fail();
     const refused = { reason: 'CORRUPT_ENTRY' };
     parts.set(1, whole.slice(0, MIB + 16));
-    await assert.rejects(client(server).files.open(attachment, PLACE), refused);
+    await assert.rejects(createClient(server).files.open(attachment, PLACE), refused);
     const changed = whole.slice();
     changed[5] = (changed[5] ?? 0) ^ 1;
     parts.set(1, changed);
-    await assert.rejects(client(server).files.open(attachment, PLACE), refused);
+    await assert.rejects(createClient(server).files.open(attachment, PLACE), refused);
   });
 
   it('resume uploading the missing parts after a reload', async () => {
-    const server = new TinyServer();
-    const shelf = memoryFiles();
-    const first = client(server, shelf);
-    first.transfers.keep('key', [picture(Uint8Array.from(randomBytes(30 * MIB)))]);
+    const server = new FakeMediaServer();
+    const store = memoryFiles();
+    const first = createClient(server, store);
+    first.transfers.keep('key', [createImage(Uint8Array.from(randomBytes(30 * MIB)))]);
     server.partsLeft = 2;
     upload(first.transfers).catch(() => undefined);
     while (server.partsLeft >= 0) await new Promise((done) => setTimeout(done, 5));
     first.transfers.stop();
     server.partsLeft = Infinity;
-    await upload(client(server, shelf).transfers);
+    await upload(createClient(server, store).transfers);
     assert.deepEqual(server.puts, [1, 2, 3, 4]);
     assert.equal(server.files.size, 1);
   });
 
   it('stop uploading after a permanent rejection or when the message is cancelled', async () => {
-    const server = new TinyServer();
-    const { transfers, files } = client(server);
-    transfers.keep('key', [picture(new Uint8Array(10))]);
-    server.refusal = new ClientError('QUOTA_EXCEEDED', 'no space');
+    const server = new FakeMediaServer();
+    const { transfers, files } = createClient(server);
+    transfers.keep('key', [createImage(new Uint8Array(10))]);
+    server.rejection = new ClientError('QUOTA_EXCEEDED', 'no space');
     await assert.rejects(upload(transfers), { reason: 'QUOTA_EXCEEDED' });
     assert.equal((await files.waiting('key')).length, 1, 'it can be tried again');
     transfers.drop('key');
@@ -201,17 +201,17 @@ describe('message attachments', () => {
   });
 
   it('are removed from a device when it is signed out', async () => {
-    const { transfers, files } = client(new TinyServer());
-    transfers.keep('key', [picture(new Uint8Array(10))]);
+    const { transfers, files } = createClient(new FakeMediaServer());
+    transfers.keep('key', [createImage(new Uint8Array(10))]);
     assert.equal((await files.waiting('key')).length, 1);
     await files.wipe();
     assert.deepEqual(await files.waiting('key'), []);
   });
 
   it('include a video’s poster once the server has generated it', async () => {
-    const server = new TinyServer();
-    const { files, transfers } = client(server);
-    transfers.keep('key', [picture(new Uint8Array(10), { plain: true })]);
+    const server = new FakeMediaServer();
+    const { files, transfers } = createClient(server);
+    transfers.keep('key', [createImage(new Uint8Array(10), { plain: true })]);
     const [video] = await upload(transfers);
     assert.ok(video !== undefined);
     assert.equal(await files.poster(video, PLACE), undefined);
@@ -220,27 +220,27 @@ describe('message attachments', () => {
   });
 
   it('open as the original video and play as its rendition', async () => {
-    const server = new TinyServer();
-    const { transfers } = client(server);
-    transfers.keep('key', [picture(new Uint8Array(10), { plain: true })]);
+    const server = new FakeMediaServer();
+    const { transfers } = createClient(server);
+    transfers.keep('key', [createImage(new Uint8Array(10), { plain: true })]);
     const [video] = await upload(transfers);
     assert.ok(video !== undefined);
     server.renditions = [{ name: '720p', url: '/rendition' }];
-    const { files } = client(server);
+    const { files } = createClient(server);
     assert.equal(await files.link(video, PLACE), 'http://parley/rendition');
     assert.equal((await files.open(video, PLACE)).size, 10);
   });
 
   it('fail to upload if the store keeps rejecting them, but survive an outage', async () => {
     const uploadWith = (status: string): Promise<unknown> => {
-      const server = new TinyServer();
+      const server = new FakeMediaServer();
       let failures = 8;
       const put: PutPart = (...part) =>
         failures-- > 0
           ? Promise.reject(new ClientError('BACKEND_UNAVAILABLE', '', { metadata: { status } }))
           : server.put(...part);
       const transfers = mediaFiles({ put }).connect(server);
-      transfers.keep('key', [picture(new Uint8Array(10))]);
+      transfers.keep('key', [createImage(new Uint8Array(10))]);
       return upload(transfers);
     };
     await uploadWith('503');
@@ -249,7 +249,7 @@ describe('message attachments', () => {
   });
 
   it('fail to upload if the file can no longer be read', async () => {
-    const { transfers } = client(new TinyServer());
+    const { transfers } = createClient(new FakeMediaServer());
     const blob = new Blob(['content']);
     blob.slice = () => {
       throw new DOMException('deleted', 'NotFoundError');
@@ -259,14 +259,14 @@ describe('message attachments', () => {
   });
 
   it('never open as a web page, regardless of the type that the sender declares', async () => {
-    const server = new TinyServer();
-    const { transfers } = client(server);
+    const server = new FakeMediaServer();
+    const { transfers } = createClient(server);
     const blob = new Blob(['<script>'], { type: 'text/html' });
     transfers.keep('key', [{ blob, plain: true }]);
     const [attachment] = await upload(transfers);
     assert.ok(attachment !== undefined);
     assert.equal(attachment.key, undefined);
-    const file = await client(server).files.open(attachment, PLACE);
+    const file = await createClient(server).files.open(attachment, PLACE);
     assert.equal(file.type, 'application/octet-stream');
   });
 
@@ -280,12 +280,12 @@ describe('message attachments', () => {
       ['video/mp4', 'video/mp4'],
       ['audio/webm;codecs=opus', 'audio/webm'],
     ] as const) {
-      const server = new TinyServer();
-      const sender = client(server);
+      const server = new FakeMediaServer();
+      const sender = createClient(server);
       sender.transfers.keep('key', [{ blob: new Blob(['content'], { type }) }]);
       const [attachment] = await upload(sender.transfers);
       assert.ok(attachment !== undefined);
-      const received = await client(server).files.open(attachment, PLACE);
+      const received = await createClient(server).files.open(attachment, PLACE);
       const cached = await sender.files.open(attachment, PLACE);
       assert.deepEqual([received.type, cached.type], [expected, expected], type);
     }

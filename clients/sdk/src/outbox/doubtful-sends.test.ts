@@ -17,9 +17,9 @@ import { memoryStore } from '../storage/memory.ts';
  * Creates a phone whose next send is rejected because its local database is out of date. `answer` supplies the server's
  * responses to the phone's calls.
  */
-async function refusedOnce(
+async function setUpRejectedSend(
   answer: (call: NonNullable<ClientFrame['call']>, server: FakeServer) => ServerFrame | undefined,
-): Promise<{ world: ClientFixture; ana: TestDevice; refs: readonly MessageRef[] }> {
+): Promise<{ fixture: ClientFixture; ana: TestDevice; refs: readonly MessageRef[] }> {
   const fixture = new ClientFixture();
   const ana = await fixture.startDevice(ANA);
   fixture.server.timeMs = ana.host.nowMs();
@@ -36,7 +36,7 @@ async function refusedOnce(
   const refs = [chat.send(textContent('2'))];
   await fixture.advance(100);
   refs.push(chat.send(textContent('3')));
-  return { world: fixture, ana, refs };
+  return { fixture, ana, refs };
 }
 
 function getTexts(fixture: ClientFixture): (string | undefined)[] {
@@ -47,23 +47,23 @@ describe('comparison of doubtful sends', () => {
   it('retries a failed comparison, but not before the time that the server requested (S5)', async () => {
     const atMs: number[] = [];
     const phones: TestDevice[] = [];
-    const { world, ana, refs } = await refusedOnce(({ method }) => {
+    const { fixture, ana, refs } = await setUpRejectedSend(({ method }) => {
       if (method !== 'Sync.SyncConversation') return undefined;
       atMs.push(phones[0]?.host.monotonicMs() ?? 0);
       if (atMs.length > 1) return undefined;
       return { error: { reason: 'OVERLOADED', retryAfterMs: 7_000 } };
     });
     phones.push(ana);
-    await world.advance(6_500);
+    await fixture.advance(6_500);
     assert.equal(atMs.length, 1);
-    await world.advance(2_000);
-    assert.deepEqual(getTexts(world), ['1', '2', '3']);
+    await fixture.advance(2_000);
+    assert.deepEqual(getTexts(fixture), ['1', '2', '3']);
     for (const ref of refs) assert.equal(ref.state.get().is, 'SENT');
   });
 
   it('retries a timed-out comparison on the same connection (S5)', async () => {
     let lost = 0;
-    const { world, refs } = await refusedOnce(({ method }, server) => {
+    const { fixture, refs } = await setUpRejectedSend(({ method }, server) => {
       if (method !== 'Sync.SyncConversation' || lost > 0) return undefined;
       server.onFrame = (frame) => {
         if (frame.result === undefined || lost > 0) return [frame];
@@ -72,27 +72,27 @@ describe('comparison of doubtful sends', () => {
       };
       return undefined;
     });
-    const { attempts } = world.server;
-    await world.advance(30_000);
+    const { attempts } = fixture.server;
+    await fixture.advance(30_000);
     assert.equal(lost, 1);
-    assert.equal(world.server.attempts, attempts);
+    assert.equal(fixture.server.attempts, attempts);
     for (const ref of refs) assert.equal(ref.state.get().is, 'SENT');
   });
 
   it('backs off on a comparison that keeps failing, until it succeeds (S5)', async () => {
     let tries = 0;
     let isBroken = true;
-    const { world, refs } = await refusedOnce(({ method }) => {
+    const { fixture, refs } = await setUpRejectedSend(({ method }) => {
       if (method !== 'Sync.SyncConversation' || !isBroken) return undefined;
       tries += 1;
       return { error: { reason: 'RATE_LIMITED' } };
     });
-    await world.advance(600_000);
+    await fixture.advance(600_000);
     assert.ok(tries > 20 && tries < 60, `${tries} tries`);
     for (const ref of refs) assert.equal(ref.state.get().is, 'SENDING');
     isBroken = false;
-    await world.advance(31_000);
-    assert.deepEqual(getTexts(world), ['1', '2', '3']);
+    await fixture.advance(31_000);
+    assert.deepEqual(getTexts(fixture), ['1', '2', '3']);
     for (const ref of refs) assert.equal(ref.state.get().is, 'SENT');
   });
 
@@ -142,7 +142,7 @@ describe('comparison of doubtful sends', () => {
   });
 
   it('never compares a conversation twice concurrently, even across reconnects (S5)', async () => {
-    const { outbox, comparisons, host } = await refusedOutbox();
+    const { outbox, comparisons, host } = await createRejectedOutbox();
     assert.equal(comparisons.length, 1);
     outbox.disconnected();
     outbox.connected(undefined);
@@ -160,7 +160,7 @@ describe('comparison of doubtful sends', () => {
   });
 
   it('fails the send with COMMIT_UNKNOWN if the server permanently rejects the comparison (S5)', async () => {
-    const { outbox, comparisons, host } = await refusedOutbox();
+    const { outbox, comparisons, host } = await createRejectedOutbox();
     comparisons[0]?.reject(new ClientError('BAD_FIELD', 'this version asks wrongly'));
     await host.advance(60_000);
     assert.equal(comparisons.length, 1);
@@ -174,7 +174,7 @@ describe('comparison of doubtful sends', () => {
  * Creates a standalone outbox with a single send. The send is rejected in a way that shows that the outbox's database
  * is out of date.
  */
-async function refusedOutbox(): Promise<{
+async function createRejectedOutbox(): Promise<{
   outbox: Outbox;
   comparisons: { resolve(isWhole: boolean): void; reject(error: ClientError): void }[];
   host: FakeHost;

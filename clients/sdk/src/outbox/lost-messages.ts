@@ -67,8 +67,8 @@ export class LostMessages {
         if (!this.#context.isReady()) return;
         const lost = await this.#findLost(id, own);
         this.#waiting.delete(id);
-        const standing = own.slice(0, own.indexOf(lost[0] ?? NONE));
-        for (const message of lost) this.#requeue(id, message, standing.at(-1)?.sequence ?? 0);
+        const surviving = own.slice(0, own.indexOf(lost[0] ?? NONE));
+        for (const message of lost) this.#requeue(id, message, surviving.at(-1)?.sequence ?? 0);
       }
     } catch {
       // The connection was lost, or the server cannot respond right now.

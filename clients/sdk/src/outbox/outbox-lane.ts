@@ -273,6 +273,6 @@ export class OutboxLane {
 }
 
 /** Capped exponential backoff with jitter. */
-export function computeBackoffMs(tries: number, { chance }: EventContext): number {
-  return (0.5 + chance / 2) * Math.min(BACKOFF_MAX_MS, BACKOFF_BASE_MS * 2 ** tries);
+export function computeBackoffMs(tries: number, { chance: jitter }: EventContext): number {
+  return (0.5 + jitter / 2) * Math.min(BACKOFF_MAX_MS, BACKOFF_BASE_MS * 2 ** tries);
 }

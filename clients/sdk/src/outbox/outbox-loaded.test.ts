@@ -4,13 +4,13 @@ import { OutboxScript } from '../../test/outbox-script.ts';
 import type { OutboxEvent } from './outbox-events.ts';
 import { COMPARISONS_MAX } from './outbox-lane.ts';
 
-type Loaded = Extract<OutboxEvent, { is: 'loaded' }>;
+type LoadedEvent = Extract<OutboxEvent, { is: 'loaded' }>;
 
 /**
  * Simulates startup with these entries in the database, none of which has a sequence number yet. The `other` entry is
  * in a separate conversation.
  */
-function loaded(keys: readonly string[], nowMs: number): Loaded {
+function createLoadedEvent(keys: readonly string[], nowMs: number): LoadedEvent {
   return {
     is: 'loaded',
     outboxId: 'box-1',
@@ -92,7 +92,7 @@ describe('outbox machine with state from an earlier run', () => {
 
   it('sends one new number at a time after a start, until the server accepts one as new (S5)', () => {
     const script = new OutboxScript();
-    script.step(loaded(['a', 'b', 'c', 'd'], script.nowMs));
+    script.step(createLoadedEvent(['a', 'b', 'c', 'd'], script.nowMs));
     script.connect();
     script.compared('cnv', 'box-2');
     assert.deepEqual(script.takeSent(), ['a:1<0']);
@@ -108,7 +108,7 @@ describe('outbox machine with state from an earlier run', () => {
 
   it('sends nothing after a number that reveals a restored database (case 11)', () => {
     const script = new OutboxScript();
-    script.step(loaded(['a', 'b'], script.nowMs));
+    script.step(createLoadedEvent(['a', 'b'], script.nowMs));
     script.connect();
     script.compared('cnv', 'box-2');
     assert.deepEqual(script.takeSent(), ['a:1<0']);
@@ -121,7 +121,7 @@ describe('outbox machine with state from an earlier run', () => {
 
   it('compares sends from an earlier run before transmitting, settles those found, and holds new sends in the meantime (S5, case 11)', () => {
     const script = new OutboxScript();
-    const load = loaded(['a', 'b'], script.nowMs);
+    const load = createLoadedEvent(['a', 'b'], script.nowMs);
     script.step(load);
     script.connect();
     script.send('c');
@@ -138,7 +138,7 @@ describe('outbox machine with state from an earlier run', () => {
 
   it('compares a send that failed in an earlier run when it is retried, without blocking other sends (S5, S6)', () => {
     const script = new OutboxScript();
-    const load = loaded(['a'], script.nowMs);
+    const load = createLoadedEvent(['a'], script.nowMs);
     const failed = { reason: 'ROLE_REQUIRED', retryable: false } as const;
     script.step({ ...load, entries: load.entries.map((entry) => ({ ...entry, failed })) });
     script.connect();
@@ -154,7 +154,7 @@ describe('outbox machine with state from an earlier run', () => {
 
   it('transmits a numbered send with its number and fails an unnumbered one if the rows are unreadable (S5, S6)', () => {
     const script = new OutboxScript();
-    const load = loaded(['a', 'b'], script.nowMs);
+    const load = createLoadedEvent(['a', 'b'], script.nowMs);
     const [a, b] = load.entries;
     assert.ok(a && b);
     const number = { outboxId: 'box-1', clientSeq: 5, after: 4 };
@@ -179,7 +179,7 @@ describe('outbox machine with state from an earlier run', () => {
 
   it('sends numbers from an earlier run one at a time, so that none overtakes a used number', () => {
     const script = new OutboxScript();
-    const load = loaded(['a', 'b', 'c'], script.nowMs);
+    const load = createLoadedEvent(['a', 'b', 'c'], script.nowMs);
     const entries = load.entries.map((entry, i) => ({
       ...entry,
       number: { outboxId: 'box-1', clientSeq: 5 + i, after: 4 + i },
@@ -196,7 +196,7 @@ describe('outbox machine with state from an earlier run', () => {
 
   it('fails a send that refers to one cancelled just before the last run ended (S6)', () => {
     const script = new OutboxScript();
-    const load = loaded(['a', 'b'], script.nowMs);
+    const load = createLoadedEvent(['a', 'b'], script.nowMs);
     const [a, b] = load.entries;
     assert.ok(a && b);
     script.step({ ...load, entries: [a, { ...b, after: 'gone' }] });
@@ -211,7 +211,7 @@ describe('outbox machine with state from an earlier run', () => {
 
   it('compares a send on retry if it could not be compared and was then rejected (S5)', () => {
     const script = new OutboxScript();
-    const load = loaded(['a'], script.nowMs);
+    const load = createLoadedEvent(['a'], script.nowMs);
     const number = { outboxId: 'box-1', clientSeq: 5, after: 4 };
     script.step({ ...load, entries: load.entries.map((entry) => ({ ...entry, number })) });
     script.connect();
@@ -226,7 +226,7 @@ describe('outbox machine with state from an earlier run', () => {
 
   it('runs a separate comparison for a send that becomes doubtful during a comparison (S5)', () => {
     const script = new OutboxScript();
-    const load = loaded(['a', 'b'], script.nowMs);
+    const load = createLoadedEvent(['a', 'b'], script.nowMs);
     const [a, b] = load.entries;
     assert.ok(a && b);
     const failed = { reason: 'DEADLINE', retryable: true } as const;
@@ -243,7 +243,7 @@ describe('outbox machine with state from an earlier run', () => {
 
   it('compares eight conversations at once and starts the next when one ends, whatever its outcome (S14)', () => {
     const script = new OutboxScript();
-    const load = loaded(['a'], script.nowMs);
+    const load = createLoadedEvent(['a'], script.nowMs);
     const entries = Array.from({ length: COMPARISONS_MAX + 3 }, (_, i) =>
       load.entries.map((entry) => ({ ...entry, key: `k${i}`, conversationId: `c${i}` })),
     );
@@ -263,7 +263,7 @@ describe('outbox machine with state from an earlier run', () => {
 
   it('compares restored sends to a group created offline once the server has the group (S5)', () => {
     const script = new OutboxScript();
-    script.step(loaded(['a', 'other'], script.nowMs));
+    script.step(createLoadedEvent(['a', 'other'], script.nowMs));
     script.step({ is: 'held', conversationId: 'other', isHeld: true });
     script.connect();
     assert.deepEqual(script.comparisons, ['cnv']);

@@ -6,7 +6,7 @@ import { QUEUED_MS_MAX } from './pending-send.ts';
 import type { OutboxEntry } from './outbox-entry.ts';
 import type { OutboxEffect, OutboxEvent } from './outbox-events.ts';
 
-function editOf(key: string, target: { key: string }, queuedTimeMs: number): OutboxEntry {
+function createEdit(key: string, target: { key: string }, queuedTimeMs: number): OutboxEntry {
   const action = { is: 'edit', target, content: { text: { body: 'edited' } } } as const;
   return { ordinal: 2, key, conversationId: 'cnv', to: 'cnv', action, queuedTimeMs };
 }
@@ -34,7 +34,7 @@ describe('outbox machine', () => {
     script.connect();
     script.send('a');
     const target = { key: 'a' };
-    keep(script.step({ is: 'added', entry: editOf('b', target, script.nowMs) }));
+    keep(script.step({ is: 'added', entry: createEdit('b', target, script.nowMs) }));
     script.step({ is: 'saved', key: 'b' });
     const committed = { is: 'committed', key: 'a', commit: { conversationId: 'cnv', sequence: 7 } };
     const effects = script.step(committed as OutboxEvent);
@@ -48,7 +48,10 @@ describe('outbox machine', () => {
     assert.equal(kept.get('outbox 1'), undefined);
     const stored = kept.get('outbox 2') as OutboxEntry;
     assert.deepEqual(stored.number, { outboxId: 'box-1', clientSeq: 2, after: 1 });
-    assert.deepEqual(stored.action, { ...editOf('b', target, 0).action, target: { sequence: 7 } });
+    assert.deepEqual(stored.action, {
+      ...createEdit('b', target, 0).action,
+      target: { sequence: 7 },
+    });
     assert.equal((kept.get('lanes cnv') as { next: number }).next, 3);
   });
 

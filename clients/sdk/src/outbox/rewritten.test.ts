@@ -15,7 +15,7 @@ import { under } from '../storage/store-port.ts';
 const HOUR_MS = 3_600_000;
 
 /** Makes the fake server reject control characters other than line breaks, like the real server. */
-function strict(fixture: ClientFixture): void {
+function rejectControlChars(fixture: ClientFixture): void {
   fixture.server.onRequest = ({ send }) =>
     JSON.stringify(send?.body ?? {}).includes(String.raw`\u0007`)
       ? {
@@ -52,7 +52,7 @@ describe('pasted text', () => {
 
   it('names a rejected character, and the message can be rewritten under the same key', async () => {
     const fixture = new ClientFixture();
-    strict(fixture);
+    rejectControlChars(fixture);
     const ana = await fixture.startDevice(ANA);
     const chat = ana.client.direct(BO);
     const timeline = chat.timeline();
@@ -82,24 +82,24 @@ describe('pasted text', () => {
 
   it('can also be rewritten after a reload', async () => {
     const fixture = new ClientFixture();
-    strict(fixture);
+    rejectControlChars(fixture);
     const before = await fixture.startDevice(ANA);
     const { key } = before.client.direct(BO).send(textContent('\u0007'));
     await fixture.advance(300);
     before.crash();
     const after = await fixture.startDevice(ANA, { store: before.store });
     const ref = after.client.direct(BO).edit(key, textContent('said'));
-    assert.equal((await settled(fixture, ref.accepted)).sequence, 1);
+    assert.equal((await settle(fixture, ref.accepted)).sequence, 1);
     assert.equal(fixture.server.direct(ANA, BO).head, 1);
   });
 
   it('is resent unchanged and then edited if the failed message may be on the server', async () => {
     const fixture = new ClientFixture();
     const ana = await fixture.startDevice(ANA);
-    const ref = await ghost(fixture, ana);
+    const ref = await createUnackedMessage(fixture, ana);
     const edit = ana.client.direct(BO).edit(ref, textContent('said better'));
     assert.notEqual(edit.key, ref);
-    await settled(fixture, edit.accepted);
+    await settle(fixture, edit.accepted);
     const timeline = ana.client.direct(BO).timeline();
     await fixture.advance(300);
     assert.deepEqual(getTexts(timeline), ['said better']);
@@ -107,7 +107,7 @@ describe('pasted text', () => {
 });
 
 /** Creates a message that the server stored a day ago, without the sender ever receiving the acknowledgement. */
-async function ghost(fixture: ClientFixture, ana: TestDevice): Promise<string> {
+async function createUnackedMessage(fixture: ClientFixture, ana: TestDevice): Promise<string> {
   fixture.server.onFrame = (frame) =>
     frame.commit === undefined && frame.rows === undefined && frame.token === undefined
       ? [frame]
@@ -123,7 +123,7 @@ async function ghost(fixture: ClientFixture, ana: TestDevice): Promise<string> {
   return key;
 }
 
-async function settled<T>(fixture: ClientFixture, promise: Promise<T>): Promise<T> {
+async function settle<T>(fixture: ClientFixture, promise: Promise<T>): Promise<T> {
   await fixture.advance(40_000);
   return promise;
 }

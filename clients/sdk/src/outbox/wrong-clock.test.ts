@@ -13,7 +13,7 @@ import {
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 
-async function offline(): Promise<{ world: ClientFixture; ana: TestDevice }> {
+async function setUpOffline(): Promise<{ fixture: ClientFixture; ana: TestDevice }> {
   const fixture = new ClientFixture();
   const ana = await fixture.startDevice(ANA);
   ana.client.direct(CY).send(textContent('before'));
@@ -21,10 +21,10 @@ async function offline(): Promise<{ world: ClientFixture; ana: TestDevice }> {
   fixture.server.isUp = false;
   fixture.server.cut();
   await fixture.advance(100);
-  return { world: fixture, ana };
+  return { fixture, ana };
 }
 
-const sent = (fixture: ClientFixture): (string | undefined)[] =>
+const getSentTexts = (fixture: ClientFixture): (string | undefined)[] =>
   fixture.server.direct(ANA, BO).texts;
 
 describe('a corrected device clock', () => {
@@ -33,39 +33,39 @@ describe('a corrected device clock', () => {
     ['2 days ahead', 2],
   ] as const) {
     it(`still sends two messages written offline in order when the clock was ${name}`, async () => {
-      const { world, ana } = await offline();
+      const { fixture, ana } = await setUpOffline();
       ana.host.jumpClock(days * DAY_MS);
       ana.client.direct(BO).send(textContent('first'));
-      await world.advance(100);
+      await fixture.advance(100);
       ana.host.jumpClock(-days * DAY_MS);
       ana.client.direct(BO).send(textContent('second'));
-      await world.advance(100);
-      world.server.isUp = true;
-      await world.advance(40_000);
-      assert.deepEqual(sent(world), ['first', 'second']);
+      await fixture.advance(100);
+      fixture.server.isUp = true;
+      await fixture.advance(40_000);
+      assert.deepEqual(getSentTexts(fixture), ['first', 'second']);
     });
 
     it(`still sends them in order if the app reloads during the correction: ${name}`, async () => {
-      const { world, ana } = await offline();
+      const { fixture, ana } = await setUpOffline();
       ana.host.jumpClock(days * DAY_MS);
       ana.client.direct(BO).send(textContent('first'));
-      await world.advance(100);
+      await fixture.advance(100);
       ana.crash();
-      const after = world.createDevice(ANA, { store: ana.store });
+      const after = fixture.createDevice(ANA, { store: ana.store });
       await after.client.start();
       after.client.direct(BO).send(textContent('second'));
-      await world.advance(1_000);
-      world.server.isUp = true;
-      await world.advance(40_000);
-      assert.deepEqual(sent(world), ['first', 'second']);
+      await fixture.advance(1_000);
+      fixture.server.isUp = true;
+      await fixture.advance(40_000);
+      assert.deepEqual(getSentTexts(fixture), ['first', 'second']);
     });
   }
 
   it('still sorts a chat first if the user writes in it while the clock is an hour behind', async () => {
-    const { world, ana } = await offline();
+    const { fixture, ana } = await setUpOffline();
     ana.host.jumpClock(-HOUR_MS);
     ana.client.direct(BO).send(textContent('now'));
-    await world.advance(100);
+    await fixture.advance(100);
     const list = ana.client.conversations({ filter: 'all' });
     assert.deepEqual(
       list.get().rows.map((row) => row.peer),
@@ -75,23 +75,23 @@ describe('a corrected device clock', () => {
 
   it('still fails a message that waited two days while the app was closed or the device was asleep', async () => {
     for (const how of ['closed', 'asleep'] as const) {
-      const { world, ana } = await offline();
+      const { fixture, ana } = await setUpOffline();
       ana.client.direct(BO).send(textContent('stale'));
-      await world.advance(100);
+      await fixture.advance(100);
       let phone = ana;
       if (how === 'closed') {
         ana.crash();
         const host = new FakeHost(9);
         host.jumpClock(2 * DAY_MS);
-        phone = world.createDevice(ANA, { store: ana.store, host });
+        phone = fixture.createDevice(ANA, { store: ana.store, host });
         await phone.client.start();
       } else ana.host.jumpClock(2 * DAY_MS);
-      world.server.timeMs += 2 * DAY_MS;
-      world.server.isUp = true;
-      await world.advance(40_000);
-      assert.deepEqual(sent(world), [], how);
+      fixture.server.timeMs += 2 * DAY_MS;
+      fixture.server.isUp = true;
+      await fixture.advance(40_000);
+      assert.deepEqual(getSentTexts(fixture), [], how);
       const timeline = phone.client.direct(BO).timeline();
-      await world.advance(100);
+      await fixture.advance(100);
       const [row] = timeline.get().rows;
       assert.ok(row?.is === 'message');
       assert.deepEqual(row.state?.get(), { is: 'FAILED', reason: 'DEADLINE', retryable: true });
@@ -106,21 +106,21 @@ describe('a server clock that jumps', () => {
   ] as const)
     for (const how of ['in one run', 'with a reload between'] as const)
       it(`still sends messages that wait for a connection in order when it jumped ${name}, ${how}`, async () => {
-        const { world, ana } = await offline();
+        const { fixture, ana } = await setUpOffline();
         ana.client.direct(BO).send(textContent('first'));
-        await world.advance(100);
+        await fixture.advance(100);
         let phone = ana;
         if (how !== 'in one run') {
           ana.crash();
-          phone = world.createDevice(ANA, { store: ana.store });
+          phone = fixture.createDevice(ANA, { store: ana.store });
           await phone.client.start();
         }
         phone.client.direct(BO).send(textContent('second'));
-        await world.advance(100);
-        world.server.timeMs += days * DAY_MS;
-        world.server.isUp = true;
-        await world.advance(40_000);
-        assert.deepEqual(sent(world), ['first', 'second']);
+        await fixture.advance(100);
+        fixture.server.timeMs += days * DAY_MS;
+        fixture.server.isUp = true;
+        await fixture.advance(40_000);
+        assert.deepEqual(getSentTexts(fixture), ['first', 'second']);
       });
 
   it('still sends a message written before the correction, even if the client was closed in between', async () => {
@@ -139,6 +139,6 @@ describe('a server clock that jumps', () => {
     await fixture.advance(1_000);
     fixture.server.isUp = true;
     await fixture.advance(40_000);
-    assert.deepEqual(sent(fixture), ['first', 'second']);
+    assert.deepEqual(getSentTexts(fixture), ['first', 'second']);
   });
 });

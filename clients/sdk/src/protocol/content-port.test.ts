@@ -16,7 +16,7 @@ import { ClientError } from './errors.ts';
 import type { Body } from './contract.ts';
 
 /** A fake encryption module that is slowest on the first message. */
-class SlowSeal implements EncryptedConversations {
+class SlowEncryption implements EncryptedConversations {
   readonly inUse = new Cell(false);
   readonly seen: string[] = [];
   readonly #waiting: (() => void)[] = [];
@@ -63,7 +63,7 @@ describe('content encrypted before it leaves the device', () => {
   it('is sent in order however long encryption takes, is resent unchanged, and is shown as written', async () => {
     const fixture = new ClientFixture();
     const ana = fixture.createDevice(ANA);
-    const port = new SlowSeal();
+    const port = new SlowEncryption();
     const credential = async (): Promise<{ token: string; userId: string }> => ({
       token: `token ${ANA}`,
       userId: ANA,
@@ -80,9 +80,11 @@ describe('content encrypted before it leaves the device', () => {
     fixture.server.direct(ANA, BO).encryption = 'mls';
     await engine.start();
     await fixture.advance(500);
-    const talk = engine.direct(BO);
-    const timeline = talk.timeline();
-    const refs = ['one', 'two', 'to nobody', 'three'].map((text) => talk.send(textContent(text)));
+    const conversation = engine.direct(BO);
+    const timeline = conversation.timeline();
+    const refs = ['one', 'two', 'to nobody', 'three'].map((text) =>
+      conversation.send(textContent(text)),
+    );
     const refused = refs[2]?.accepted.catch((error: ClientError) => error.reason);
     await fixture.advance(100);
     assert.equal(fixture.server.direct(ANA, BO).rows.length, 0);

@@ -6,7 +6,7 @@ import { decodeId, directConversationId, encodeId, groupConversationId, isId } f
 import { newUuid } from './uuid.ts';
 import { ANA, BO } from '../../test/client-fixture.ts';
 
-function derived(label: string, ...parts: Uint8Array[]): string {
+function deriveExpectedId(label: string, ...parts: Uint8Array[]): string {
   const hash = createHash('sha256').update(label);
   for (const part of parts) hash.update(part);
   const raw = Uint8Array.from(hash.digest().subarray(0, 16));
@@ -30,7 +30,7 @@ describe('ids', () => {
   it('derives the same direct conversation ID from both users, whichever computes it', () => {
     const low = decodeId('usr', ANA) as Uint8Array;
     const high = decodeId('usr', BO) as Uint8Array;
-    assert.equal(directConversationId(ANA, BO), derived('parley.direct.v1\0', low, high));
+    assert.equal(directConversationId(ANA, BO), deriveExpectedId('parley.direct.v1\0', low, high));
     assert.equal(directConversationId(BO, ANA), directConversationId(ANA, BO));
     assert.notEqual(directConversationId(ANA, ANA), directConversationId(ANA, BO));
   });
@@ -39,7 +39,10 @@ describe('ids', () => {
     const requestId = '00112233-4455-4677-8899-aabbccddeeff';
     const uuid = Uint8Array.from(Buffer.from(requestId.replaceAll('-', ''), 'hex'));
     const creator = decodeId('usr', ANA) as Uint8Array;
-    assert.equal(groupConversationId(ANA, requestId), derived('parley.group.v1\0', creator, uuid));
+    assert.equal(
+      groupConversationId(ANA, requestId),
+      deriveExpectedId('parley.group.v1\0', creator, uuid),
+    );
   });
 
   it('derives no ID from a malformed user ID', () => {

@@ -20,7 +20,7 @@ import {
 const ALL = { from: [], through: ['\uffff'] };
 const BYTES_MAX = 200_000;
 
-async function bytesOf(store: StorePort): Promise<number> {
+async function measureBytes(store: StorePort): Promise<number> {
   let bytes = 0;
   for (const table of ['messages', 'pages', 'conversations', 'users', 'meta'] as const)
     for (const { value } of await store.readCache(table, ALL))
@@ -28,20 +28,20 @@ async function bytesOf(store: StorePort): Promise<number> {
   return bytes;
 }
 
-async function older(phone: TestDevice, timeline: Timeline, pages: number): Promise<void> {
+async function loadOlderPages(phone: TestDevice, timeline: Timeline, pages: number): Promise<void> {
   for (let i = 0; i < pages; i++)
     await Promise.all([timeline.more('older'), phone.host.advance(20)]);
 }
 
-async function withHistory(
+async function setUpHistory(
   count: number,
   store: StorePort = memoryStore(),
-): Promise<{ world: ClientFixture; ana: TestDevice }> {
+): Promise<{ fixture: ClientFixture; ana: TestDevice }> {
   const fixture = new ClientFixture();
-  const talk = fixture.server.direct(ANA, BO);
-  for (let i = 1; i <= count; i++) fixture.server.postMessage(talk, BO, `m${i}`);
+  const conversation = fixture.server.direct(ANA, BO);
+  for (let i = 1; i <= count; i++) fixture.server.postMessage(conversation, BO, `m${i}`);
   return {
-    world: fixture,
+    fixture,
     ana: await fixture.startDevice(ANA, { store, cacheBytesMax: BYTES_MAX }),
   };
 }
@@ -53,13 +53,13 @@ describe('the cache size limit', () => {
   ] as const) {
     it(`holds while 3,000 messages are read in ${name} (S12)`, async () => {
       const store = make();
-      const { ana } = await withHistory(3_000, store);
+      const { ana } = await setUpHistory(3_000, store);
       const timeline = ana.client.direct(BO).timeline();
-      await settled(ana);
+      await settle(ana);
       for (let i = 0; i < 59; i++) {
-        await older(ana, timeline, 1);
-        await settled(ana);
-        const bytes = await bytesOf(store);
+        await loadOlderPages(ana, timeline, 1);
+        await settle(ana);
+        const bytes = await measureBytes(store);
         assert.ok(bytes <= BYTES_MAX, `${bytes} after page ${i}`);
       }
       assert.equal(messages(timeline)[0]?.sequence, 1);
@@ -68,13 +68,13 @@ describe('the cache size limit', () => {
   }
 
   it('turns evicted rows into a gap that refills with the same content (S12)', async () => {
-    const { world, ana } = await withHistory(3_000);
+    const { fixture, ana } = await setUpHistory(3_000);
     const timeline = ana.client.direct(BO).timeline();
-    await world.advance(200);
-    await older(ana, timeline, 59);
-    const before = world.server.calls.length;
-    await Promise.all([timeline.moveTo({ sequence: 1_500 }), world.advance(500)]);
-    assert.ok(world.server.calls.slice(before).includes('Messages.List'), 'asked again');
+    await fixture.advance(200);
+    await loadOlderPages(ana, timeline, 59);
+    const before = fixture.server.calls.length;
+    await Promise.all([timeline.moveTo({ sequence: 1_500 }), fixture.advance(500)]);
+    assert.ok(fixture.server.calls.slice(before).includes('Messages.List'), 'asked again');
     const shown = messages(timeline);
     assert.ok(shown.length >= 50);
     for (const row of shown) assert.equal(row.content?.text?.body, `m${row.sequence}`);
@@ -82,16 +82,16 @@ describe('the cache size limit', () => {
   });
 
   it('shows evicted rows offline as a gap with a count instead of dropping them silently (S12)', async () => {
-    const { world, ana } = await withHistory(3_000);
+    const { fixture, ana } = await setUpHistory(3_000);
     const timeline = ana.client.direct(BO).timeline();
-    await world.advance(200);
-    await older(ana, timeline, 59);
-    world.server.isUp = false;
-    world.server.cut();
-    await world.advance(100);
-    await Promise.all([timeline.moveTo('latest'), world.advance(100)]);
+    await fixture.advance(200);
+    await loadOlderPages(ana, timeline, 59);
+    fixture.server.isUp = false;
+    fixture.server.cut();
+    await fixture.advance(100);
+    await Promise.all([timeline.moveTo('latest'), fixture.advance(100)]);
     // Every position is either a row or covered by a hole.
-    for (let i = 0; i < 12; i++) await older(ana, timeline, 1);
+    for (let i = 0; i < 12; i++) await loadOlderPages(ana, timeline, 1);
     let next: number | undefined;
     for (const row of timeline.get().rows) {
       if (row.is === 'hole') next = row.before;
@@ -103,18 +103,18 @@ describe('the cache size limit', () => {
   });
 
   it('never evicts the rows that a window shows, regardless of traffic elsewhere (S12)', async () => {
-    const { world, ana } = await withHistory(400);
+    const { fixture, ana } = await setUpHistory(400);
     const open = ana.client.direct(BO).timeline({ sequence: 100 });
-    await world.advance(300);
+    await fixture.advance(300);
     const shown = messages(open).map((row) => row.sequence ?? 0);
     assert.ok(shown.includes(100));
-    const other = world.server.direct(ANA, CY);
+    const other = fixture.server.direct(ANA, CY);
     for (let i = 0; i < 2_000; i++) {
-      world.server.postMessage(other, CY, `elsewhere ${i}`);
-      if (i % 50 === 0) await world.advance(50);
+      fixture.server.postMessage(other, CY, `elsewhere ${i}`);
+      if (i % 50 === 0) await fixture.advance(50);
     }
-    await world.advance(500);
-    assert.ok((await bytesOf(ana.store)) <= BYTES_MAX);
+    await fixture.advance(500);
+    assert.ok((await measureBytes(ana.store)) <= BYTES_MAX);
     const held = await ana.store.readCache('messages', {
       from: [open.get().rows.length === 0 ? '' : ana.client.direct(BO).id, 0],
       through: [ana.client.direct(BO).id, '\uffff'],
@@ -124,17 +124,17 @@ describe('the cache size limit', () => {
   });
 
   it('never evicts the outbox, drafts or markers (S12)', async () => {
-    const { world, ana } = await withHistory(500);
+    const { fixture, ana } = await setUpHistory(500);
     const chat = ana.client.direct(BO);
     const timeline = chat.timeline();
-    await world.advance(300);
-    world.server.isUp = false;
-    world.server.cut();
-    await world.advance(100);
+    await fixture.advance(300);
+    fixture.server.isUp = false;
+    fixture.server.cut();
+    await fixture.advance(100);
     chat.markRead(500);
     for (let i = 0; i < 30; i++) chat.send(textContent(`waiting ${i} ${'x'.repeat(2_000)}`));
     chat.draft.set({ text: 'half a thought' });
-    await world.advance(1_000);
+    await fixture.advance(1_000);
     const own = await Promise.all(
       (['outbox', 'drafts', 'marks'] as const).map((table) => ana.store.readOwn(table, ALL)),
     );
@@ -144,37 +144,37 @@ describe('the cache size limit', () => {
     );
     timeline.close();
     ana.crash();
-    const again = await world.startDevice(ANA, { store: ana.store, cacheBytesMax: 2_000 });
-    world.server.isUp = true;
+    const again = await fixture.startDevice(ANA, { store: ana.store, cacheBytesMax: 2_000 });
+    fixture.server.isUp = true;
     again.host.emitSignal('online');
-    await world.advance(5_000);
+    await fixture.advance(5_000);
     const back = again.client.direct(BO);
     assert.equal(back.draft.get().text, 'half a thought');
-    const talk = world.server.direct(ANA, BO);
-    assert.equal(talk.rows.filter((row) => row.senderUserId === ANA).length, 30);
-    assert.equal(talk.members.get(ANA)?.read, 500);
+    const conversation = fixture.server.direct(ANA, BO);
+    assert.equal(conversation.rows.filter((row) => row.senderUserId === ANA).length, 30);
+    assert.equal(conversation.members.get(ANA)?.read, 500);
   });
 
   it('accounts for existing data after a restart and keeps evicting (S12)', async () => {
-    const { world, ana } = await withHistory(700);
+    const { fixture, ana } = await setUpHistory(700);
     const timeline = ana.client.direct(BO).timeline();
-    await world.advance(200);
-    await older(ana, timeline, 13);
+    await fixture.advance(200);
+    await loadOlderPages(ana, timeline, 13);
     ana.crash();
-    const before = await bytesOf(ana.store);
-    const again = await world.startDevice(ANA, { store: ana.store, cacheBytesMax: 60_000 });
-    world.server.postMessage(world.server.direct(ANA, BO), BO, 'one more');
-    await world.advance(500);
-    const after = await bytesOf(ana.store);
+    const before = await measureBytes(ana.store);
+    const again = await fixture.startDevice(ANA, { store: ana.store, cacheBytesMax: 60_000 });
+    fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'one more');
+    await fixture.advance(500);
+    const after = await measureBytes(ana.store);
     assert.ok(before > 100_000 && after <= 60_000 + 20_000, `${before} then ${after}`);
     const latest = again.client.direct(BO).timeline();
-    await world.advance(200);
+    await fixture.advance(200);
     assert.equal(getTexts(latest).at(-1), 'one more');
   });
 });
 
 /** Real IndexedDB needs real event loop iterations, not virtual time. */
-async function settled(phone: TestDevice): Promise<void> {
+async function settle(phone: TestDevice): Promise<void> {
   for (let i = 0; i < 20; i++) {
     await new Promise((done) => setImmediate(done));
     await phone.host.advance(5);

@@ -5,7 +5,7 @@ import { type StorePort, under } from './store-port.ts';
 import { ANA, BO, textContent, getTexts, ClientFixture } from '../../test/client-fixture.ts';
 
 /** A store whose backend fails on demand. */
-class Flaky {
+class FlakyBackend {
   readonly inner = memoryStore();
   opens = 0;
   refusesOpen = false;
@@ -43,7 +43,7 @@ class Flaky {
 describe('saved store', () => {
   it('reopens once without data loss after the browser closes it (S12)', async () => {
     const fixture = new ClientFixture();
-    const flaky = new Flaky();
+    const flaky = new FlakyBackend();
     const ana = await fixture.startDevice(ANA, { store: flaky.port() });
     const { opens } = flaky;
     flaky.isClosed = true;
@@ -58,7 +58,7 @@ describe('saved store', () => {
 
   it('reports saved: false and keeps chat working in memory when storage fails permanently (S12, web case 50)', async () => {
     const fixture = new ClientFixture();
-    const flaky = new Flaky();
+    const flaky = new FlakyBackend();
     const ana = await fixture.startDevice(ANA, { store: flaky.port() });
     const timeline = ana.client.direct(BO).timeline();
     ana.client.direct(BO).send(textContent('before'));
@@ -79,7 +79,7 @@ describe('saved store', () => {
   it('also falls back to memory when storage fails from the start (web case 50)', async () => {
     const fixture = new ClientFixture();
     fixture.server.postMessage(fixture.server.direct(ANA, BO), BO, 'hi');
-    const flaky = new Flaky();
+    const flaky = new FlakyBackend();
     flaky.refusesOpen = true;
     flaky.isClosed = true;
     const ana = await fixture.startDevice(ANA, { store: flaky.port() });

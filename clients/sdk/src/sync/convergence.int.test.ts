@@ -106,13 +106,13 @@ const step: fc.Arbitrary<Step> = fc.oneof(
  * Over a WebSocket, replies and pushes arrive in the order the server wrote them. If they travel in separate requests,
  * either one may arrive first.
  */
-type Ahead = 'none' | 'replies' | 'pushes';
+type Reordering = 'none' | 'replies' | 'pushes';
 const BEHIND_MS = 30;
 
-class Run {
-  readonly world = new ClientFixture();
+class Simulation {
+  readonly fixture = new ClientFixture();
   readonly store = memoryStore();
-  readonly talk = this.world.server.direct(ANA, BO);
+  readonly conversation = this.fixture.server.direct(ANA, BO);
   readonly sent: string[] = [];
   phone!: TestDevice;
   #open: Timeline[] = [];
@@ -121,33 +121,37 @@ class Run {
   #fault: Extract<Step, { is: 'fault' }>['kind'] = 'none';
   #starts = 0;
   readonly #cacheBytesMax: number | undefined;
-  readonly #ahead: Ahead;
+  readonly #ahead: Reordering;
   readonly #isSealed: boolean;
   readonly #e2ee: FakeEncryption | undefined;
 
-  constructor(cacheBytesMax: number | undefined, ahead: Ahead, isSealed: boolean) {
+  constructor(cacheBytesMax: number | undefined, ahead: Reordering, isSealed: boolean) {
     this.#cacheBytesMax = cacheBytesMax;
     this.#ahead = ahead;
     this.#isSealed = isSealed;
     this.#e2ee = isSealed ? new FakeEncryption() : undefined;
     if (!isSealed) return;
-    this.world.server.features = ['encryption'];
-    this.world.server.append(this.talk, BO, createCommit(0));
+    this.fixture.server.features = ['encryption'];
+    this.fixture.server.append(this.conversation, BO, createCommit(0));
   }
 
   /** The conversation as it would look on a server that could read its messages. */
   get open(): FakeConversation {
-    return this.#isSealed ? createPlaintextCopy(this.talk) : this.talk;
+    return this.#isSealed ? createPlaintextCopy(this.conversation) : this.conversation;
   }
 
   theirs(body: Body): void {
     const isBare = !this.#isSealed || body.delete !== undefined;
-    this.world.server.append(this.talk, BO, isBare ? body : encryptBody(body, this.talk.mlsCommit));
+    this.fixture.server.append(
+      this.conversation,
+      BO,
+      isBare ? body : encryptBody(body, this.conversation.mlsCommit),
+    );
   }
 
   async start(): Promise<void> {
     this.#starts += 1;
-    this.phone = this.world.createDevice(ANA, {
+    this.phone = this.fixture.createDevice(ANA, {
       store: this.store,
       deviceId: 'dev_ana',
       seed: 1_000 + this.#starts,
@@ -156,7 +160,7 @@ class Run {
     });
     await this.phone.client.start();
     const { host } = this.phone;
-    this.world.server.onFrame = (frame, connection) => {
+    this.fixture.server.onFrame = (frame, connection) => {
       const frames = this.#passing(frame, connection);
       const isBehind =
         frame.id === undefined ? this.#ahead === 'replies' : this.#ahead === 'pushes';
@@ -181,13 +185,13 @@ class Run {
     if (frame.rows === undefined) return [frame];
     if (this.#fault === 'double') return [frame, frame];
     const item = frame.rows.items?.[0];
-    if (this.#fault !== 'gap' || item?.conversationId !== this.talk.id) return [frame];
+    if (this.#fault !== 'gap' || item?.conversationId !== this.conversation.id) return [frame];
     const from = item.rows?.[0]?.sequence ?? 1;
     return [
       {
         gap: {
           scope: 'conversation',
-          conversationId: this.talk.id,
+          conversationId: this.conversation.id,
           from,
           head: item.head ?? from,
           epoch: 7,
@@ -197,7 +201,7 @@ class Run {
   }
 
   async do(each: Step): Promise<void> {
-    const { server } = this.world;
+    const { server } = this.fixture;
     const chat = this.phone.client.direct(BO);
     const target = 'at' in each ? this.#message(each.at) : undefined;
     switch (each.is) {
@@ -210,7 +214,7 @@ class Run {
         return;
       }
       case 'theirs':
-        this.theirs({ message: textContent(`theirs ${this.talk.head}`) });
+        this.theirs({ message: textContent(`theirs ${this.conversation.head}`) });
         return;
       case 'edit':
         // When the server cannot read messages, it is up to the devices to enforce that users only edit their own
@@ -223,7 +227,7 @@ class Run {
           this.theirs({
             edit: {
               target: { sequence: target },
-              message: textContent(`edited ${this.talk.head}`),
+              message: textContent(`edited ${this.conversation.head}`),
             },
           });
         return;
@@ -239,7 +243,11 @@ class Run {
       case 'react':
         if (target !== undefined && !this.#isDeleted(target))
           this.theirs({
-            reaction: { target: { sequence: target }, emoji: `e${this.talk.head % 4}`, op: 'add' },
+            reaction: {
+              target: { sequence: target },
+              emoji: `e${this.conversation.head % 4}`,
+              op: 'add',
+            },
           });
         return;
       case 'my-edit':
@@ -256,7 +264,7 @@ class Run {
         if (this.#open.length > 2) this.#open.shift();
         oldest?.close();
         // Jump to an arbitrary position. Fetching the messages there may evict messages that were fetched earlier.
-        const sequence = 1 + ((each.at * 97) % this.talk.head);
+        const sequence = 1 + ((each.at * 97) % this.conversation.head);
         this.#open.push(chat.timeline({ sequence }));
         await this.phone.host.advance(5);
         return;
@@ -283,7 +291,7 @@ class Run {
         chat.timeline();
         return;
       case 'read':
-        chat.markRead(this.talk.head);
+        chat.markRead(this.conversation.head);
         return;
       case 'late':
         this.#isLate = true;
@@ -305,7 +313,7 @@ class Run {
   #setKeys(areHere: boolean): void {
     if (this.#e2ee === undefined) return;
     this.#e2ee.hasKeys = areHere;
-    if (areHere) this.#e2ee.client?.onKeysReady(this.talk.id);
+    if (areHere) this.#e2ee.client?.onKeysReady(this.conversation.id);
   }
 
   /** Clears all faults, so that the network is up and nothing else is lost, and then advances time. */
@@ -313,7 +321,7 @@ class Run {
     this.#fault = 'none';
     this.#setKeys(true);
     this.#deliverLate();
-    this.world.server.isUp = true;
+    this.fixture.server.isUp = true;
     this.phone.host.emitSignal('online');
     await this.phone.host.advance(60_000);
     this.theirs({ message: textContent('the last word') });
@@ -351,9 +359,9 @@ class Run {
       .map((row) => row.body?.message?.text?.body);
     assert.deepEqual(bodies, this.sent, 'each own message once, in the order of writing');
     assert.deepEqual(await this.store.readOwn('outbox', { from: [], through: ['\uffff'] }), []);
-    const mine = this.talk.getResource(ANA).me;
+    const mine = this.conversation.getResource(ANA).me;
     assert.equal(chat.info.get().unread, mine?.unreadCount);
-    assert.equal(this.talk.members.get(ANA)?.delivered, this.talk.head);
+    assert.equal(this.conversation.members.get(ANA)?.delivered, this.conversation.head);
     await this.#checkWeights();
   }
 
@@ -391,7 +399,7 @@ class Run {
     const shown = messages(timeline).find((each) => each.sequence === row?.sequence);
     if (shown === undefined) return;
     if (kind === 'my-react') chat.react(shown.key, '★', true);
-    else chat.edit(shown.key, textContent(`my edit ${this.talk.head}`));
+    else chat.edit(shown.key, textContent(`my edit ${this.conversation.head}`));
   }
 
   #message(place: number): number | undefined {
@@ -402,11 +410,11 @@ class Run {
   }
 
   #isDeleted(sequence: number): boolean {
-    return this.talk.messages.get(sequence)?.deleted === true;
+    return this.conversation.messages.get(sequence)?.deleted === true;
   }
 
   #isMine(sequence: number): boolean {
-    return this.talk.rows[sequence - 1]?.senderUserId === ANA;
+    return this.conversation.rows[sequence - 1]?.senderUserId === ANA;
   }
 }
 
@@ -419,16 +427,16 @@ describe('convergence', () => {
         fc.constantFrom(undefined, 2_000, 20_000),
         fc.record({
           pageMessagesMax: fc.constantFrom(Number.POSITIVE_INFINITY, 9),
-          ahead: fc.constantFrom<Ahead>('none', 'replies', 'pushes'),
+          ahead: fc.constantFrom<Reordering>('none', 'replies', 'pushes'),
           isSealed: fc.boolean(),
         }),
         async (steps, past, cacheBytesMax, { pageMessagesMax, ahead, isSealed }) => {
-          const run = new Run(cacheBytesMax, ahead, isSealed);
-          run.world.server.pageMessagesMax = pageMessagesMax;
+          const run = new Simulation(cacheBytesMax, ahead, isSealed);
+          run.fixture.server.pageMessagesMax = pageMessagesMax;
           // With a small cache, write enough messages to fill many more pages than the cache can hold.
           const count = cacheBytesMax === undefined ? past : past * 8;
           for (let i = 0; i < count; i++) run.theirs({ message: textContent(`past ${i}`) });
-          run.world.server.postMessage(run.world.server.direct(ANA, CY), CY, 'another talk');
+          run.fixture.server.postMessage(run.fixture.server.direct(ANA, CY), CY, 'another talk');
           await run.start();
           await run.phone.host.advance(200);
           for (const each of steps) await run.do(each);
@@ -436,7 +444,7 @@ describe('convergence', () => {
           await run.check();
           assert.equal(
             run.phone.client.unread.get().messages,
-            1 + (run.talk.getResource(ANA).me?.unreadCount ?? 0),
+            1 + (run.conversation.getResource(ANA).me?.unreadCount ?? 0),
           );
           await run.phone.client.stop();
           // Frames that are still in flight are discarded.

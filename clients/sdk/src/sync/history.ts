@@ -103,9 +103,9 @@ export class History {
     const log = this.#hooks.sync().machine.logs.get(id);
     if (log === undefined) return this.#rejectUnknown(id);
     // If we don't know the newest row at the time the send was created, compare against all readable rows.
-    const knownOf = ({ above }: OutboxEntry): Sequence | undefined =>
+    const getKnownSequence = ({ above }: OutboxEntry): Sequence | undefined =>
       above?.epoch === log.epoch ? (above.sequence ?? 0) : undefined;
-    const floor = Math.min(...left().map((entry) => knownOf(entry) ?? 0));
+    const floor = Math.min(...left().map((entry) => getKnownSequence(entry) ?? 0));
     let before = log.head + 1;
     while (left().length > 0 && before > floor + 1) {
       const request = { before, limit: Math.min(COMPARED_PAGE_ROWS, before - floor - 1) };
@@ -117,7 +117,7 @@ export class History {
     }
     // Pages contain only messages. Edits and deletions are separate rows.
     if (left().some(({ action }) => action.is !== 'message')) await this.#readRows(log, floor);
-    return left().every((entry) => (knownOf(entry) ?? 0) >= log.first - 1);
+    return left().every((entry) => (getKnownSequence(entry) ?? 0) >= log.first - 1);
   }
 
   /**

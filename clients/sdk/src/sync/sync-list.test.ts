@@ -70,7 +70,7 @@ describe('reading the whole list', () => {
       '11111111-1111-4111-8111-111111111111',
       '22222222-2222-4222-8222-222222222222',
     ];
-    const crew = fixture.server.group(BO, one, { name: 'Crew', members: [ANA] });
+    const group = fixture.server.group(BO, one, { name: 'Crew', members: [ANA] });
     const old = fixture.server.group(BO, other, { name: 'Old crew', members: [ANA] });
     const ana = await fixture.startDevice(ANA);
     const all = ana.client.conversations({ filter: 'all' });
@@ -85,7 +85,7 @@ describe('reading the whole list', () => {
       all.get().rows.map((row) => row.name),
       ['Crew'],
     );
-    assert.equal(ana.client.conversation(crew.id).info.get().role, 'member');
+    assert.equal(ana.client.conversation(group.id).info.get().role, 'member');
   });
 
   it('after the user is removed, unlists the conversation, keeps it findable by name, disables sending and shows no later rows (web case 42, case 49)', async () => {
@@ -96,16 +96,16 @@ describe('reading the whole list', () => {
       members: [ANA],
     });
     await fixture.advance(300);
-    const crew = ana.client.conversation(group.id);
-    const timeline = crew.timeline();
-    assert.equal(crew.info.get().canSend, true);
+    const crewGroup = ana.client.conversation(group.id);
+    const timeline = crewGroup.timeline();
+    assert.equal(crewGroup.info.get().canSend, true);
     const removed: string[] = [];
     ana.client.on('removed', ({ conversationId }) => removed.push(conversationId));
     group.members.delete(ANA);
     fixture.server.pushToUser(ANA, { conversations: { removed: [group.id] } });
     await fixture.advance(300);
-    assert.equal(crew.info.get().canSend, false);
-    assert.equal(crew.info.get().role, undefined);
+    assert.equal(crewGroup.info.get().canSend, false);
+    assert.equal(crewGroup.info.get().role, undefined);
     assert.deepEqual(removed, [group.id]);
     fixture.server.postMessage(group, BO, 'secret');
     await fixture.advance(300);

@@ -36,8 +36,8 @@ describe('sync', () => {
 
   it('applies changes from many pages and completes with the last page', async () => {
     const fixture = new ClientFixture();
-    const talk = fixture.server.direct(ANA, BO);
-    for (let i = 1; i <= 20; i++) fixture.server.postMessage(talk, BO, `m${i}`);
+    const conversation = fixture.server.direct(ANA, BO);
+    for (let i = 1; i <= 20; i++) fixture.server.postMessage(conversation, BO, `m${i}`);
     const ana = await fixture.startDevice(ANA);
     const before = ana.client.direct(BO).timeline();
     await fixture.advance(300);
@@ -46,11 +46,11 @@ describe('sync', () => {
     fixture.server.cut();
     await fixture.advance(100);
     for (let n = 1; n <= 20; n++)
-      fixture.server.append(talk, BO, {
+      fixture.server.append(conversation, BO, {
         edit: { target: { sequence: n }, message: { text: { body: `e${n}` } } },
       });
     // Send more messages than a resume can deliver.
-    for (let i = 0; i < 260; i++) fixture.server.postMessage(talk, BO, `away ${i}`);
+    for (let i = 0; i < 260; i++) fixture.server.postMessage(conversation, BO, `away ${i}`);
     fixture.server.pageMessagesMax = 6;
     fixture.server.calls.length = 0;
     fixture.server.isUp = true;
@@ -94,10 +94,10 @@ describe('sync', () => {
     await fixture.advance(2_000);
     await ana.client.stop();
     const again = await fixture.startDevice(ANA, { store: ana.store });
-    for (const [who, said] of [[BO, 'x'] as const, [CY, 'from another'] as const]) {
+    for (const [who, expected] of [[BO, 'x'] as const, [CY, 'from another'] as const]) {
       const timeline = again.client.direct(who).timeline();
       await fixture.advance(500);
-      assert.deepEqual(getTexts(timeline), [said]);
+      assert.deepEqual(getTexts(timeline), [expected]);
     }
   });
 
@@ -119,11 +119,11 @@ describe('sync', () => {
       },
     };
     await fixture.startDevice(ANA, { store });
-    const talk = fixture.server.direct(ANA, BO);
+    const conversation = fixture.server.direct(ANA, BO);
     const rowsAt = new Map<number, number>();
     for (let i = 0; i < 20; i++) {
-      fixture.server.postMessage(talk, BO, `m${i}`);
-      rowsAt.set(Number(fixture.server.token().slice(1)), talk.head);
+      fixture.server.postMessage(conversation, BO, `m${i}`);
+      rowsAt.set(Number(fixture.server.token().slice(1)), conversation.head);
       if (i % 3 === 0) await fixture.advance(50);
     }
     await fixture.advance(300);
@@ -170,14 +170,14 @@ describe('sync', () => {
   it('syncs a conversation when a row skips ahead, and keeps the out-of-order row (S7)', async () => {
     const fixture = new ClientFixture();
     const ana = await fixture.startDevice(ANA);
-    const talk = fixture.server.direct(ANA, BO);
-    fixture.server.postMessage(talk, BO, 'one');
+    const conversation = fixture.server.direct(ANA, BO);
+    fixture.server.postMessage(conversation, BO, 'one');
     const timeline = ana.client.direct(BO).timeline();
     await fixture.advance(200);
     fixture.server.onFrame = (frame) => (frame.rows === undefined ? [frame] : []);
-    fixture.server.postMessage(talk, BO, 'two');
+    fixture.server.postMessage(conversation, BO, 'two');
     fixture.server.onFrame = (frame) => [frame];
-    fixture.server.postMessage(talk, BO, 'three');
+    fixture.server.postMessage(conversation, BO, 'three');
     await fixture.advance(1_000);
     assert.deepEqual(getTexts(timeline), ['one', 'two', 'three']);
   });
@@ -187,26 +187,26 @@ describe('sync', () => {
     const ana = await fixture.startDevice(ANA);
     fixture.server.onFrame = (frame) => (frame.rows === undefined ? [frame] : [frame, frame]);
     const timeline = ana.client.direct(BO).timeline();
-    const talk = fixture.server.direct(ANA, BO);
-    const heard: string[] = [];
-    ana.client.on('message', ({ row }) => heard.push(row.content?.text?.body ?? ''));
-    fixture.server.postMessage(talk, BO, 'one');
-    fixture.server.append(talk, BO, {
+    const conversation = fixture.server.direct(ANA, BO);
+    const received: string[] = [];
+    ana.client.on('message', ({ row }) => received.push(row.content?.text?.body ?? ''));
+    fixture.server.postMessage(conversation, BO, 'one');
+    fixture.server.append(conversation, BO, {
       reaction: { target: { sequence: 1 }, emoji: '❤', op: 'add' },
     });
-    fixture.server.postMessage(talk, BO, 'two');
+    fixture.server.postMessage(conversation, BO, 'two');
     await fixture.advance(500);
     assert.deepEqual(getTexts(timeline), ['one', 'two']);
     assert.deepEqual(messages(timeline)[0]?.reactions, [{ emoji: '❤', count: 1 }]);
-    assert.deepEqual(heard, ['one', 'two']);
+    assert.deepEqual(received, ['one', 'two']);
     assert.equal(ana.client.unread.get().messages, 2);
   });
 
   it('applies a change to a page that was read before the change and shown after it (S7, case 34)', async () => {
     const fixture = new ClientFixture();
     const ana = await fixture.startDevice(ANA);
-    const talk = fixture.server.direct(ANA, BO);
-    for (let i = 1; i <= 60; i++) fixture.server.postMessage(talk, BO, `m${i}`);
+    const conversation = fixture.server.direct(ANA, BO);
+    for (let i = 1; i <= 60; i++) fixture.server.postMessage(conversation, BO, `m${i}`);
     await fixture.advance(500);
     await ana.client.stop();
     // On a new device, the timeline is all holes.
@@ -222,10 +222,10 @@ describe('sync', () => {
     const timeline = tablet.client.direct(BO).timeline();
     await fixture.advance(100);
     assert.equal(held.length, 1);
-    fixture.server.append(talk, BO, {
+    fixture.server.append(conversation, BO, {
       edit: { target: { sequence: 58 }, message: { text: { body: 'edited' } } },
     });
-    fixture.server.append(talk, BO, { delete: { target: { sequence: 59 } } });
+    fixture.server.append(conversation, BO, { delete: { target: { sequence: 59 } } });
     await fixture.advance(200);
     fixture.server.onFrame = (frame) => [frame];
     for (const deliver of held) deliver();
@@ -236,20 +236,22 @@ describe('sync', () => {
   it('receives edits and reactions made to cached messages while offline as changes, once each (case 33)', async () => {
     const fixture = new ClientFixture();
     const ana = await fixture.startDevice(ANA);
-    const talk = fixture.server.direct(ANA, BO);
+    const conversation = fixture.server.direct(ANA, BO);
     const timeline = ana.client.direct(BO).timeline();
-    for (let i = 1; i <= 3; i++) fixture.server.postMessage(talk, BO, `m${i}`);
+    for (let i = 1; i <= 3; i++) fixture.server.postMessage(conversation, BO, `m${i}`);
     await fixture.advance(300);
     fixture.server.isUp = false;
     fixture.server.cut();
     await fixture.advance(100);
-    fixture.server.append(talk, BO, {
+    fixture.server.append(conversation, BO, {
       edit: { target: { sequence: 1 }, message: { text: { body: 'E' } } },
     });
-    fixture.server.append(talk, BO, { delete: { target: { sequence: 2 } } });
+    fixture.server.append(conversation, BO, { delete: { target: { sequence: 2 } } });
     for (let i = 0; i < 50; i++)
-      fixture.server.append(talk, BO, { reaction: { target: { sequence: 3 }, emoji: `e${i}` } });
-    for (let i = 0; i < 300; i++) fixture.server.postMessage(talk, BO, `bulk ${i}`);
+      fixture.server.append(conversation, BO, {
+        reaction: { target: { sequence: 3 }, emoji: `e${i}` },
+      });
+    for (let i = 0; i < 300; i++) fixture.server.postMessage(conversation, BO, `bulk ${i}`);
     fixture.server.isUp = true;
     ana.host.emitSignal('online');
     await fixture.advance(2_000);
@@ -264,16 +266,16 @@ describe('sync', () => {
   it('rereads the list when the token is too old, and keeps bodies and cursors (case 28)', async () => {
     const fixture = new ClientFixture();
     const ana = await fixture.startDevice(ANA);
-    const talk = fixture.server.direct(ANA, BO);
-    for (let i = 1; i <= 3; i++) fixture.server.postMessage(talk, BO, `m${i}`);
+    const conversation = fixture.server.direct(ANA, BO);
+    for (let i = 1; i <= 3; i++) fixture.server.postMessage(conversation, BO, `m${i}`);
     await fixture.advance(300);
     fixture.server.isUp = false;
     fixture.server.cut();
     await fixture.advance(100);
-    fixture.server.append(talk, BO, {
+    fixture.server.append(conversation, BO, {
       edit: { target: { sequence: 2 }, message: { text: { body: 'E' } } },
     });
-    fixture.server.postMessage(talk, BO, 'm4');
+    fixture.server.postMessage(conversation, BO, 'm4');
     fixture.server.isUp = true;
     let isExpired = true;
     fixture.server.onRequest = (frame) => {
@@ -297,55 +299,55 @@ describe('sync', () => {
       ['RATE_LIMITED', 5_000, 5_000],
       ['DEADLINE', 0, 2_000],
     ] as const) {
-      const { world, rename, name } = await withGroup();
-      let asked = 0;
-      world.server.onRequest = (frame) => {
-        if (frame.call?.method !== 'Conversations.Get' || ++asked > 1) return undefined;
+      const { fixture, rename, name } = await setUpGroup();
+      let requestCount = 0;
+      fixture.server.onRequest = (frame) => {
+        if (frame.call?.method !== 'Conversations.Get' || ++requestCount > 1) return undefined;
         return { error: { reason, retryAfterMs } };
       };
       rename('Second name');
-      await world.advance(waitMs - 500);
-      assert.deepEqual([asked, name()], [1, 'First name'], reason);
-      await world.advance(1_500);
-      assert.deepEqual([asked, name()], [2, 'Second name'], reason);
-      await world.advance(30_000);
-      assert.equal(asked, 2, reason);
+      await fixture.advance(waitMs - 500);
+      assert.deepEqual([requestCount, name()], [1, 'First name'], reason);
+      await fixture.advance(1_500);
+      assert.deepEqual([requestCount, name()], [2, 'Second name'], reason);
+      await fixture.advance(30_000);
+      assert.equal(requestCount, 2, reason);
     }
   });
 
   it('reads a conversation on the next connection if a disconnect interrupted the read (S7)', async () => {
-    const { world, rename, name } = await withGroup();
-    let asked = 0;
-    world.server.onFrame = (frame) => {
+    const { fixture, rename, name } = await setUpGroup();
+    let requestCount = 0;
+    fixture.server.onFrame = (frame) => {
       const isResource = (frame.result as { memberCount?: number } | undefined)?.memberCount;
-      if (isResource === undefined || ++asked > 1) return [frame];
+      if (isResource === undefined || ++requestCount > 1) return [frame];
       return [];
     };
     rename('Second name');
-    await world.advance(1_000);
-    assert.deepEqual([asked, name()], [1, 'First name']);
-    world.server.cut();
-    await world.advance(5_000);
-    assert.deepEqual([asked, name()], [2, 'Second name']);
+    await fixture.advance(1_000);
+    assert.deepEqual([requestCount, name()], [1, 'First name']);
+    fixture.server.cut();
+    await fixture.advance(5_000);
+    assert.deepEqual([requestCount, name()], [2, 'Second name']);
     // The next connection does not fetch the conversation again.
-    world.server.cut();
-    await world.advance(5_000);
-    assert.equal(asked, 2);
+    fixture.server.cut();
+    await fixture.advance(5_000);
+    assert.equal(requestCount, 2);
   });
 
   it('bounds a flood of pushes by restarting from its token, and loses nothing (S14)', async () => {
     const fixture = new ClientFixture();
     const ana = await fixture.startDevice(ANA);
-    const talk = fixture.server.direct(ANA, BO);
-    fixture.server.postMessage(talk, BO, 'first');
+    const conversation = fixture.server.direct(ANA, BO);
+    fixture.server.postMessage(conversation, BO, 'first');
     await fixture.advance(300);
     const before = fixture.server.attempts;
     // Push frames faster than storage can accept them.
     const [connection] = fixture.server.getConnections(ANA);
     assert.ok(connection);
-    const noise = { conversationId: talk.id, userId: BO, state: 'stopped' as const };
+    const noise = { conversationId: conversation.id, userId: BO, state: 'stopped' as const };
     for (let i = 0; i < QUEUE_MAX + 500; i++) connection.pushRaw({ typing: noise });
-    fixture.server.postMessage(talk, BO, 'last');
+    fixture.server.postMessage(conversation, BO, 'last');
     await fixture.advance(5_000);
     assert.ok(fixture.server.attempts > before);
     const timeline = ana.client.direct(BO).timeline();
@@ -355,8 +357,8 @@ describe('sync', () => {
 });
 
 /** Creates a group, and returns a function that renames it by pushing only the row. */
-async function withGroup(): Promise<{
-  world: ClientFixture;
+async function setUpGroup(): Promise<{
+  fixture: ClientFixture;
   rename(to: string): void;
   name(): string;
 }> {
@@ -364,7 +366,7 @@ async function withGroup(): Promise<{
   const group = fixture.server.group(BO, 'crew', { name: 'First name', members: [ANA] });
   const ana = await fixture.startDevice(ANA);
   return {
-    world: fixture,
+    fixture,
     rename: (to) => {
       group.name = to;
       fixture.server.append(group, BO, { update: { fields: ['name'], name: to } });

@@ -14,7 +14,7 @@ import type { LockPort } from './locks.ts';
  * A minimal fake BroadcastChannel for the lock tests. Messages are delivered one tick later to all other channels with
  * the same name.
  */
-function channels(): { readonly Channel: ChannelConstructor; crash(): void } {
+function createFakeChannels(): { readonly Channel: ChannelConstructor; crash(): void } {
   const open = new Set<ChannelLike>();
   const Channel = class implements ChannelLike {
     onmessage: ((event: never) => void) | null = null;
@@ -48,12 +48,12 @@ describe('tab locks on a page served over plain HTTP', () => {
   }
 
   it('grant the lock to a tab that takes it and notify the former holder', async () => {
-    const { Channel } = channels();
+    const { Channel } = createFakeChannels();
     assert.deepEqual(await heldBy(createChannelLocks(Channel, new FakeHost())), ['first']);
   });
 
   it('grant the lock to a waiting tab only when the holder leaves', async () => {
-    const { Channel } = channels();
+    const { Channel } = createFakeChannels();
     const host = new FakeHost();
     const locks = createChannelLocks(Channel, host);
     const held = await locks.take('data');
@@ -69,7 +69,7 @@ describe('tab locks on a page served over plain HTTP', () => {
   });
 
   it('let another tab take over the lock of a tab that crashed silently', async () => {
-    const { Channel, crash } = channels();
+    const { Channel, crash } = createFakeChannels();
     const host = new FakeHost();
     const locks = createChannelLocks(Channel, host);
     await locks.take('data');
@@ -80,7 +80,7 @@ describe('tab locks on a page served over plain HTTP', () => {
   });
 
   it('grant the lock to one of two waiting tabs, and leave no timer when a tab gives up', async () => {
-    const { Channel } = channels();
+    const { Channel } = createFakeChannels();
     const host = new FakeHost(3);
     const locks = createChannelLocks(Channel, host);
     const held = await locks.take('data');

@@ -11,7 +11,7 @@ describe('when the tab that owns the client closes', () => {
     const second = await tabs.open();
     assert.equal(first.connection.get().passive, true);
     await second.stop();
-    tabs.world.server.postMessage(tabs.world.server.direct(ANA, BO), BO, 'anybody there?');
+    tabs.fixture.server.postMessage(tabs.fixture.server.direct(ANA, BO), BO, 'anybody there?');
     await tabs.advance(RELOAD_MS_MAX + 1_000);
     const { phase, passive, readOnly } = first.connection.get();
     assert.deepEqual(
@@ -88,7 +88,7 @@ describe('when the tab that owns the client closes', () => {
         [0, 0, 0],
         who,
       );
-      assert.equal(tabs.world.server.getConnections(ANA).length, 0);
+      assert.equal(tabs.fixture.server.getConnections(ANA).length, 0);
     }
   });
 });

@@ -7,7 +7,7 @@ import { TabsFixture } from '../../test/tabs-fixture.ts';
 import { ANA, BO, textContent, getTexts, ClientFixture } from '../../test/client-fixture.ts';
 
 /** Wraps the store that the tabs share, so that selected calls from one tab block until the test releases them. */
-function slow(
+function createBlockingStore(
   store: StorePort,
   waits: (method: string, ...args: unknown[]) => boolean,
 ): { readonly store: StorePort; goOn(): void } {
@@ -52,14 +52,14 @@ async function assertOneOwner(
   const { phase, reason, ...state } = passive.connection.get();
   assert.deepEqual({ phase, reason }, { phase: 'stopped', reason: 'REPLACED' });
   assert.equal(state.passive, true);
-  assert.equal(tabs.world.server.getConnections(ANA).length, 1);
+  assert.equal(tabs.fixture.server.getConnections(ANA).length, 1);
   assert.equal(tabs.getSentTexts().at(-1), 'of the owner');
 }
 
 /** Returns a tab whose storage is blocked during startup, and a second tab that starts in the meantime. */
-async function overtaken(
+async function startRacingTabs(
   tabs: TabsFixture,
-  held: ReturnType<typeof slow>,
+  held: ReturnType<typeof createBlockingStore>,
 ): Promise<readonly [ReturnType<TabsFixture['createTab']>, ReturnType<TabsFixture['createTab']>]> {
   const first = tabs.createTab({ store: held.store });
   const started = first.start();
@@ -88,7 +88,7 @@ describe('owner', () => {
     assert.equal(state.phase, 'stopped');
     assert.equal(state.reason, 'REPLACED');
     assert.equal(replaced.length, 1);
-    assert.equal(tabs.world.server.getConnections(ANA).length, 1);
+    assert.equal(tabs.fixture.server.getConnections(ANA).length, 1);
     assert.throws(
       () => first.direct(BO).send(textContent('too late')),
       (error) => error instanceof ClientError && error.reason === 'REPLACED',
@@ -132,7 +132,7 @@ describe('owner', () => {
     first.direct(BO).send(textContent('from the first'));
     await tabs.advance(300);
     assert.deepEqual(getTexts(timeline), ['from the second', 'from the first']);
-    assert.equal(tabs.world.server.direct(ANA, BO).head, 2);
+    assert.equal(tabs.fixture.server.direct(ANA, BO).head, 2);
   });
 
   it('20 alternating sends from two tabs arrive in order, once each (web case 16)', async () => {
@@ -181,25 +181,28 @@ describe('owner', () => {
     await tabs.open({ withLocks: false });
     await tabs.advance(500);
     assert.equal(first.connection.get().passive, true);
-    assert.equal(tabs.world.server.getConnections(ANA).length, 1);
-    const { attempts } = tabs.world.server;
+    assert.equal(tabs.fixture.server.getConnections(ANA).length, 1);
+    const { attempts } = tabs.fixture.server;
     await tabs.advance(60_000);
-    assert.equal(tabs.world.server.attempts, attempts);
+    assert.equal(tabs.fixture.server.attempts, attempts);
   });
 
   it('a tab that loses ownership before its first screen becomes passive and never connects (S11)', async () => {
     const tabs = new TabsFixture();
     await tabs.seedFromClosedTab();
-    const held = slow(tabs.store, (method, table) => method === 'readCache' && table === 'meta');
+    const held = createBlockingStore(
+      tabs.store,
+      (method, table) => method === 'readCache' && table === 'meta',
+    );
     const first = tabs.createTab({ store: held.store });
     const started = first.start();
     await tabs.advance(100);
     const second = await tabs.open();
-    const { attempts } = tabs.world.server;
+    const { attempts } = tabs.fixture.server;
     held.goOn();
     await started;
     await tabs.advance(2_000);
-    assert.equal(tabs.world.server.attempts, attempts);
+    assert.equal(tabs.fixture.server.attempts, attempts);
     await assertOneOwner(tabs, { owner: second, passive: first });
   });
 
@@ -208,14 +211,14 @@ describe('owner', () => {
     await tabs.seedFromClosedTab();
     const isRest = (method: string, table: unknown, from: unknown): boolean =>
       method === 'readCache' && table === 'conversations' && (from as unknown[]).length === 0;
-    const held = slow(tabs.store, isRest);
+    const held = createBlockingStore(tabs.store, isRest);
     const first = tabs.createTab({ store: held.store });
     await first.start();
     const second = await tabs.open();
-    const { attempts } = tabs.world.server;
+    const { attempts } = tabs.fixture.server;
     held.goOn();
     await tabs.advance(2_000);
-    assert.equal(tabs.world.server.attempts, attempts);
+    assert.equal(tabs.fixture.server.attempts, attempts);
     assert.equal(first.conversations({ filter: 'all' }).get().total, 2);
     await assertOneOwner(tabs, { owner: second, passive: first });
   });
@@ -223,22 +226,25 @@ describe('owner', () => {
   it('one tab ends up with both the lock and the fence if the lock is lost before the fence arrives (S11)', async () => {
     const tabs = new TabsFixture();
     await tabs.seedFromClosedTab();
-    const held = slow(tabs.store, (method) => method === 'claim');
-    const [first, second] = await overtaken(tabs, held);
+    const held = createBlockingStore(tabs.store, (method) => method === 'claim');
+    const [first, second] = await startRacingTabs(tabs, held);
     await assertOneOwner(tabs, { owner: first, passive: second });
   });
 
   it('on a new device with two tabs, the tab that cannot write its outbox id still starts', async () => {
     const tabs = new TabsFixture();
-    const held = slow(tabs.store, (method, key) => method === 'writeOwn' && key === 'outbox');
-    const [first, second] = await overtaken(tabs, held);
+    const held = createBlockingStore(
+      tabs.store,
+      (method, key) => method === 'writeOwn' && key === 'outbox',
+    );
+    const [first, second] = await startRacingTabs(tabs, held);
     await assertOneOwner(tabs, { owner: second, passive: first });
   });
 
   it('two concurrent takeOver calls are coalesced', async () => {
     const tabs = new TabsFixture();
     let claims = 0;
-    const counted = slow(tabs.store, (method) => {
+    const counted = createBlockingStore(tabs.store, (method) => {
       if (method === 'claim') claims += 1;
       return false;
     });
@@ -260,14 +266,14 @@ describe('owner', () => {
     await tabs.advance(2_000);
     assert.equal(first.connection.get().phase, 'stopped');
     assert.equal(second.connection.get().phase, 'live');
-    assert.equal(tabs.world.server.getConnections(ANA).length, 1);
+    assert.equal(tabs.fixture.server.getConnections(ANA).length, 1);
   });
 
   it("a passive tab neither cancels nor retries the owner's sends (S6, S11)", async () => {
     const tabs = new TabsFixture();
     const first = await tabs.open();
-    tabs.world.server.isUp = false;
-    tabs.world.server.cut();
+    tabs.fixture.server.isUp = false;
+    tabs.fixture.server.cut();
     await tabs.advance(300);
     const ref = first.direct(BO).send(textContent('regretted too late'));
     await tabs.advance(300);
@@ -277,7 +283,7 @@ describe('owner', () => {
     const timeline = first.direct(BO).timeline();
     await tabs.advance(100);
     assert.deepEqual(getTexts(timeline), ['regretted too late']);
-    tabs.world.server.isUp = true;
+    tabs.fixture.server.isUp = true;
     await tabs.advance(60_000);
     assert.deepEqual(tabs.getSentTexts(), ['regretted too late']);
   });
@@ -285,14 +291,14 @@ describe('owner', () => {
   it('a queued send resolves for its sender after ownership moves to another tab and back (S6)', async () => {
     const tabs = new TabsFixture();
     const first = await tabs.open();
-    tabs.world.server.isUp = false;
-    tabs.world.server.cut();
+    tabs.fixture.server.isUp = false;
+    tabs.fixture.server.cut();
     await tabs.advance(300);
     const ref = first.direct(BO).send(textContent('waits'));
     await tabs.advance(300);
     await tabs.open();
     await first.takeOver();
-    tabs.world.server.isUp = true;
+    tabs.fixture.server.isUp = true;
     await tabs.advance(60_000);
     assert.equal((await ref.accepted).sequence, 1);
     assert.equal(ref.state.get().is, 'SENT');
@@ -301,13 +307,13 @@ describe('owner', () => {
   it('a send that another tab completed in the meantime is reported to its sender as unknown (S6)', async () => {
     const tabs = new TabsFixture();
     const first = await tabs.open();
-    tabs.world.server.isUp = false;
-    tabs.world.server.cut();
+    tabs.fixture.server.isUp = false;
+    tabs.fixture.server.cut();
     await tabs.advance(300);
     const ref = first.direct(BO).send(textContent('sent by the second'));
     await tabs.advance(300);
     await tabs.open();
-    tabs.world.server.isUp = true;
+    tabs.fixture.server.isUp = true;
     await tabs.advance(60_000);
     await first.takeOver();
     await assert.rejects(

@@ -48,9 +48,9 @@ describe('conversation views', () => {
     const fixture = new ClientFixture();
     const ana = await fixture.startDevice(ANA);
     const timeline = ana.client.direct(BO).timeline();
-    const talk = fixture.server.direct(ANA, BO);
+    const dm = fixture.server.direct(ANA, BO);
     fixture.server.pushToUser(ANA, { hologram: { x: 1 } } as object);
-    fixture.server.append(talk, BO, { poll: { fallback: 'A poll: tea?' } } as object);
+    fixture.server.append(dm, BO, { poll: { fallback: 'A poll: tea?' } } as object);
     await fixture.advance(300);
     assert.deepEqual(getTexts(timeline), ['A poll: tea?']);
   });
@@ -122,22 +122,22 @@ describe('conversation views', () => {
   it('load receipts that were opened offline once the server is reachable', async () => {
     const fixture = new ClientFixture();
     const ana = await fixture.startDevice(ANA);
-    const crew = fixture.server.group(ANA, 'crew', { name: 'Crew', members: [BO, CY] });
-    const { sequence } = fixture.server.postMessage(crew, ANA, 'all here?');
+    const group = fixture.server.group(ANA, 'crew', { name: 'Crew', members: [BO, CY] });
+    const { sequence } = fixture.server.postMessage(group, ANA, 'all here?');
     await fixture.advance(300);
     fixture.server.isUp = false;
     fixture.server.cut();
     await fixture.advance(100);
-    Object.assign(crew.members.get(BO) ?? {}, { delivered: sequence, read: sequence });
-    const chat = ana.client.conversation(crew.id);
+    Object.assign(group.members.get(BO) ?? {}, { delivered: sequence, read: sequence });
+    const chat = ana.client.conversation(group.id);
     const watched = chat.receipts(sequence);
     const seen: number[] = [];
     watched.subscribe(() => seen.push(watched.get().read));
     await fixture.advance(100);
     assert.equal(watched.get().of, 0);
-    let asked = 0;
+    let requestCount = 0;
     fixture.server.onRequest = (frame) => {
-      if (frame.call?.method === 'Messages.ListReceipts') asked++;
+      if (frame.call?.method === 'Messages.ListReceipts') requestCount++;
       return undefined;
     };
     fixture.server.isUp = true;
@@ -147,7 +147,7 @@ describe('conversation views', () => {
     // The receipts are only fetched once, and are not refetched after a reconnect.
     fixture.server.cut();
     await fixture.advance(5_000);
-    assert.equal(asked, 1);
+    assert.equal(requestCount, 1);
   });
 
   it('find groups and users regardless of how their names are typed', async () => {
@@ -173,8 +173,8 @@ describe('conversation views', () => {
 
   it('exclude a muted conversation from the total until the mute expires', async () => {
     const fixture = new ClientFixture();
-    const talk = fixture.server.direct(ANA, BO);
-    for (const text of ['one', 'two', 'three']) fixture.server.postMessage(talk, BO, text);
+    const dm = fixture.server.direct(ANA, BO);
+    for (const text of ['one', 'two', 'three']) fixture.server.postMessage(dm, BO, text);
     fixture.server.postMessage(fixture.server.direct(ANA, CY), CY, 'loud');
     const ana = await fixture.startDevice(ANA);
     const totals: number[] = [];
@@ -194,8 +194,8 @@ describe('conversation views', () => {
     assert.equal(ana.client.unread.get().messages, 4);
     // Another client sets only the mute time.
     await fixture.advance(300);
-    talk.setSettings(ANA, { me: { muteUntilMs: ana.host.nowMs() + 60_000 } });
-    fixture.server.pushToUser(ANA, { conversations: { items: [talk.getResource(ANA)] } });
+    dm.setSettings(ANA, { me: { muteUntilMs: ana.host.nowMs() + 60_000 } });
+    fixture.server.pushToUser(ANA, { conversations: { items: [dm.getResource(ANA)] } });
     await fixture.advance(300);
     assert.deepEqual([ana.client.unread.get().messages, row()], [1, true]);
     await fixture.advance(60_000);
@@ -210,21 +210,21 @@ describe('conversation views', () => {
   it('count mentions in a conversation that is muted except for mentions', async () => {
     const fixture = new ClientFixture();
     const ana = await fixture.startDevice(ANA);
-    const crew = fixture.server.group(ANA, 'crew', { name: 'Crew', members: [BO] });
+    const group = fixture.server.group(ANA, 'crew', { name: 'Crew', members: [BO] });
     await fixture.advance(100);
-    ana.client.conversation(crew.id).notify('mentions');
+    ana.client.conversation(group.id).notify('mentions');
     await fixture.advance(300);
-    fixture.server.postMessage(crew, BO, 'all of you');
+    fixture.server.postMessage(group, BO, 'all of you');
     const entities = [{ type: 'mention' as const, offset: 0, length: 4, userId: ANA }];
-    fixture.server.append(crew, BO, { message: { text: { body: '@ana you', entities } } });
+    fixture.server.append(group, BO, { message: { text: { body: '@ana you', entities } } });
     await fixture.advance(300);
     assert.deepEqual(ana.client.unread.get(), { messages: 1, mentions: 1 });
   });
 
   it("show reactions immediately, add them to other users' reactions and list who reacted", async () => {
     const fixture = new ClientFixture();
-    const talk = fixture.server.direct(ANA, BO);
-    fixture.server.postMessage(talk, BO, 'tea?');
+    const dm = fixture.server.direct(ANA, BO);
+    fixture.server.postMessage(dm, BO, 'tea?');
     const ana = await fixture.startDevice(ANA);
     const chat = ana.client.direct(BO);
     const timeline = chat.timeline();
@@ -238,7 +238,7 @@ describe('conversation views', () => {
     assert.deepEqual(reactions(), [{ emoji: '👍', count: 1, me: true }]);
     await fixture.advance(300);
     assert.equal((await reacted.accepted).sequence, 2);
-    fixture.server.append(talk, BO, { reaction: { target: { sequence: 1 }, emoji: '👍' } });
+    fixture.server.append(dm, BO, { reaction: { target: { sequence: 1 }, emoji: '👍' } });
     await fixture.advance(300);
     assert.deepEqual(reactions(), [{ emoji: '👍', count: 2, me: true }]);
     assert.equal(chat.info.get().unread, 1);
@@ -252,9 +252,9 @@ describe('conversation views', () => {
 
   it('send a reaction in the form already on the message, or else in its canonical form', async () => {
     const fixture = new ClientFixture();
-    const talk = fixture.server.direct(ANA, BO);
-    fixture.server.postMessage(talk, BO, 'tea?');
-    fixture.server.append(talk, BO, { reaction: { target: { sequence: 1 }, emoji: '☕\ufe0f' } });
+    const dm = fixture.server.direct(ANA, BO);
+    fixture.server.postMessage(dm, BO, 'tea?');
+    fixture.server.append(dm, BO, { reaction: { target: { sequence: 1 }, emoji: '☕\ufe0f' } });
     const chat = (await fixture.startDevice(ANA)).client.direct(BO);
     const timeline = chat.timeline();
     await fixture.advance(300);
@@ -270,14 +270,14 @@ describe('conversation views', () => {
 
   it('pin a message for everyone, and forward it without its reply target and mentions', async () => {
     const fixture = new ClientFixture();
-    const talk = fixture.server.direct(ANA, BO);
+    const dm = fixture.server.direct(ANA, BO);
     const entities = [
       { type: 'mention', offset: 0, length: 1, userId: ANA },
       { type: 'bold', length: 1 },
     ];
     const message = { text: { body: 'a plan', entities }, replyTo: 1 };
-    fixture.server.postMessage(talk, ANA, 'what now?');
-    fixture.server.append(talk, BO, { message });
+    fixture.server.postMessage(dm, ANA, 'what now?');
+    fixture.server.append(dm, BO, { message });
     const ana = await fixture.startDevice(ANA);
     const [chat, notes] = [ana.client.direct(BO), ana.client.direct(CY)];
     const timeline = chat.timeline();
@@ -288,7 +288,7 @@ describe('conversation views', () => {
     const sent = chat.forward(row?.key ?? '', notes);
     await fixture.advance(300);
     assert.equal((await pinned.accepted).sequence, 3);
-    fixture.server.pushToUser(ANA, { conversations: { items: [talk.getResource(ANA)] } });
+    fixture.server.pushToUser(ANA, { conversations: { items: [dm.getResource(ANA)] } });
     await fixture.advance(300);
     assert.deepEqual(chat.info.get().pins, [2]);
     await sent.accepted;
@@ -296,8 +296,8 @@ describe('conversation views', () => {
     const { forwardOf = '', ...rest } = there?.body?.message ?? {};
     assert.deepEqual(rest, { text: { body: 'a plan', entities: [{ type: 'bold', length: 1 }] } });
     const raw = decodeId('msg', forwardOf) ?? assert.fail();
-    const timeMs = talk.rows[1]?.timeMs ?? 0;
-    const conversation = decodeId('cnv', talk.id) ?? assert.fail();
+    const timeMs = dm.rows[1]?.timeMs ?? 0;
+    const conversation = decodeId('cnv', dm.id) ?? assert.fail();
     assert.deepEqual(
       [raw[5], raw[10], raw[11]],
       [timeMs & 255, 0, (2 << 2) | ((conversation[11] ?? 0) & 3)],

@@ -8,17 +8,17 @@ describe('invitations', () => {
     const fixture = new ClientFixture();
     const ana = await fixture.startDevice(ANA);
     const group = ana.client.createGroup({ name: 'Crew', members: [] });
-    const asked: unknown[] = [];
+    const requests: unknown[] = [];
     fixture.server.onRequest = ({ call }) => {
       if (call?.method.endsWith('Invite') !== true) return undefined;
-      asked.push(call.request);
+      requests.push(call.request);
       return { result: { inviteId: 'inv_1', code: 'abc', conversationId: group.id } };
     };
     const expires = new Date(5_000);
     const making = group.invites.create({ usesMax: 3, expires });
     await fixture.advance(100);
     assert.equal((await making).link, 'http://fake/join/abc');
-    const { requestId, ...limits } = asked[0] as Record<string, unknown>;
+    const { requestId, ...limits } = requests[0] as Record<string, unknown>;
     assert.match(String(requestId), /^[0-9a-f-]{36}$/);
     assert.deepEqual(limits, {
       conversationId: group.id,
@@ -29,12 +29,12 @@ describe('invitations', () => {
     const ending = group.invites.revoke('inv_1');
     await fixture.advance(100);
     await ending;
-    assert.deepEqual(asked[1], { conversationId: group.id, inviteId: 'inv_1' });
+    assert.deepEqual(requests[1], { conversationId: group.id, inviteId: 'inv_1' });
   });
 
   it('add the user to a group through their link, and the group is listed immediately', async () => {
     const fixture = new ClientFixture();
-    const crew = fixture.server.group(BO, '00000000-0000-4000-8000-000000000001', {
+    const crewGroup = fixture.server.group(BO, '00000000-0000-4000-8000-000000000001', {
       name: 'Crew',
       members: [],
     });
@@ -43,13 +43,13 @@ describe('invitations', () => {
       if (call?.method !== 'Conversations.AcceptInvite') return undefined;
       assert.deepEqual(call.request, { code: 'abc' });
       const member = { role: 'member' as const, joinSequence: 1, read: 1, delivered: 1 };
-      crew.members.set(ANA, { ...member, historyFrom: 1 });
-      return { result: crew.getResource(ANA) };
+      crewGroup.members.set(ANA, { ...member, historyFrom: 1 });
+      return { result: crewGroup.getResource(ANA) };
     };
     const joining = ana.client.join('https://chat.example.org/join/abc');
     await fixture.advance(200);
     const group = await joining;
-    assert.deepEqual([group.id, group.info.get().name], [crew.id, 'Crew']);
+    assert.deepEqual([group.id, group.info.get().name], [crewGroup.id, 'Crew']);
     assert.equal(ana.client.conversations({ filter: 'all' }).get().rows[0]?.name, 'Crew');
   });
 

@@ -147,13 +147,11 @@ interface ListDependencies {
 export function createListSource(
   deps: ListDependencies,
 ): Omit<ListSource, 'row' | 'schedule' | 'closed'> {
-  const { own, people, connection } = deps;
+  const { own, people: users, connection } = deps;
   return {
     logs: () => deps.logs(),
     getNames: ({ resource }) =>
-      resource.kind === 'group'
-        ? [resource.name ?? '']
-        : people.getNames(resource.peerUserId ?? ''),
+      resource.kind === 'group' ? [resource.name ?? ''] : users.getNames(resource.peerUserId ?? ''),
     pendingTimeMs: (id) => {
       const newest = deps.outbox().machine.getEntries(id).at(-1);
       return newest === undefined ? undefined : getQueuedServerMs(newest);

@@ -7,14 +7,15 @@ import { ANA, BO, messages, type TestDevice, ClientFixture } from '../../test/cl
 const LIST = 'Messages.List';
 
 /** Creates a phone that opened a screenful of replies while it was offline. The quoted messages are not in its cache. */
-async function opened(
+async function setUpReplies(
   count: number,
-): Promise<{ world: ClientFixture; ana: TestDevice; timeline: Timeline }> {
+): Promise<{ fixture: ClientFixture; ana: TestDevice; timeline: Timeline }> {
   const fixture = new ClientFixture();
-  const talk = fixture.server.direct(ANA, BO);
-  for (let i = 1; i <= 400; i++) fixture.server.postMessage(talk, BO, `m${i}`);
+  const conversation = fixture.server.direct(ANA, BO);
+  for (let i = 1; i <= 400; i++) fixture.server.postMessage(conversation, BO, `m${i}`);
   const ana = await fixture.startDevice(ANA);
-  for (let i = 1; i <= count; i++) fixture.server.postMessage(talk, BO, `re ${i}`, { replyTo: i });
+  for (let i = 1; i <= count; i++)
+    fixture.server.postMessage(conversation, BO, `re ${i}`, { replyTo: i });
   await fixture.advance(300);
   fixture.server.isUp = false;
   fixture.server.cut();
@@ -23,13 +24,13 @@ async function opened(
   await fixture.advance(300);
   while (messages(timeline).length < count)
     await Promise.all([timeline.more('older'), fixture.advance(50)]);
-  assert.equal(bare(timeline), count);
+  assert.equal(countUnloadedQuotes(timeline), count);
   fixture.server.isUp = true;
   ana.host.emitSignal('online');
-  return { world: fixture, ana, timeline };
+  return { fixture, ana, timeline };
 }
 
-function bare(timeline: Timeline): number {
+function countUnloadedQuotes(timeline: Timeline): number {
   return messages(timeline).filter(({ quote }) => quote !== undefined && quote.text === undefined)
     .length;
 }
@@ -52,39 +53,44 @@ function recordRequests(
 describe('quotes', () => {
   it('provide a store for a message that no row quotes, which loads on demand and follows changes', async () => {
     const fixture = new ClientFixture();
-    const talk = fixture.server.direct(ANA, BO);
+    const conversation = fixture.server.direct(ANA, BO);
     const entities = [{ type: 'bold', length: 3 }];
-    fixture.server.append(talk, BO, { message: { text: { body: 'the rules', entities } } });
-    for (let i = 1; i <= 120; i++) fixture.server.postMessage(talk, BO, `m${i}`);
+    fixture.server.append(conversation, BO, { message: { text: { body: 'the rules', entities } } });
+    for (let i = 1; i <= 120; i++) fixture.server.postMessage(conversation, BO, `m${i}`);
     const ana = await fixture.startDevice(ANA);
     const quote = ana.client.direct(BO).quote(1);
     assert.deepEqual(quote.get(), { sequence: 1 });
-    let heard = 0;
-    quote.subscribe(() => heard++);
+    let notifications = 0;
+    quote.subscribe(() => notifications++);
     await fixture.advance(300);
     assert.equal(quote.get().text, 'the rules');
     assert.deepEqual(quote.get().entities, entities);
-    fixture.server.append(talk, BO, { delete: { target: { sequence: 1 } } });
+    fixture.server.append(conversation, BO, { delete: { target: { sequence: 1 } } });
     await fixture.advance(300);
     assert.equal(quote.get().deleted, true);
-    assert.equal(heard, 2);
+    assert.equal(notifications, 2);
   });
 
   it('stay deleted if requested before the message was deleted and returned afterwards (S7)', async () => {
     const fixture = new ClientFixture();
-    const talk = fixture.server.direct(ANA, BO);
-    for (let i = 1; i <= 120; i++) fixture.server.postMessage(talk, BO, `m${i}`);
+    const conversation = fixture.server.direct(ANA, BO);
+    for (let i = 1; i <= 120; i++) fixture.server.postMessage(conversation, BO, `m${i}`);
     const ana = await fixture.startDevice(ANA);
-    fixture.server.postMessage(talk, BO, 'as I said', { replyTo: 3 });
+    fixture.server.postMessage(conversation, BO, 'as I said', { replyTo: 3 });
     let isOvertaken = false;
     fixture.server.onRequest = (frame) => {
       const request = frame.call?.request as { sequence?: number } | undefined;
       if (frame.call?.method !== 'Messages.List' || request?.sequence !== 3) return undefined;
       // The server has already read the page, but pushes the delete before it sends the response.
-      const result = { messages: talk.getPage(3, 3), asOf: talk.head, first: 1, head: talk.head };
+      const result = {
+        messages: conversation.getPage(3, 3),
+        asOf: conversation.head,
+        first: 1,
+        head: conversation.head,
+      };
       const answer = { result: structuredClone(result) };
       isOvertaken = true;
-      fixture.server.append(talk, BO, { delete: { target: { sequence: 3 } } });
+      fixture.server.append(conversation, BO, { delete: { target: { sequence: 3 } } });
       return answer;
     };
     const timeline = ana.client.direct(BO).timeline();
@@ -96,11 +102,11 @@ describe('quotes', () => {
   });
 
   it('load a few at a time when a whole screen is unresolved, leaving room for other calls (S14)', async () => {
-    const { world, ana, timeline } = await opened(150);
-    const sequences = recordRequests(world, () => undefined);
+    const { fixture, ana, timeline } = await setUpReplies(150);
+    const sequences = recordRequests(fixture, () => undefined);
     const held: (() => void)[] = [];
     let most = 0;
-    world.server.onFrame = (frame, connection) => {
+    fixture.server.onFrame = (frame, connection) => {
       const isPage = (frame.result as { asOf?: number } | undefined)?.asOf !== undefined;
       if (!isPage) return [frame];
       const copy = structuredClone(frame);
@@ -109,8 +115,8 @@ describe('quotes', () => {
       ana.host.after(20, () => held.shift()?.());
       return [];
     };
-    await world.advance(5_000);
-    assert.equal(bare(timeline), 0);
+    await fixture.advance(5_000);
+    assert.equal(countUnloadedQuotes(timeline), 0);
     assert.deepEqual(
       messages(timeline).map(({ quote }) => quote?.text),
       Array.from({ length: 150 }, (_, i) => `m${i + 1}`),
@@ -121,57 +127,57 @@ describe('quotes', () => {
   });
 
   it('load later on the same connection, once each, if the server was too busy', async () => {
-    const { world, ana, timeline } = await opened(20);
+    const { fixture, ana, timeline } = await setUpReplies(20);
     const atMs: number[] = [];
-    const sequences = recordRequests(world, () => {
+    const sequences = recordRequests(fixture, () => {
       atMs.push(ana.host.monotonicMs());
       if (atMs.length > 4) return undefined;
       return { error: { reason: 'RATE_LIMITED', retryAfterMs: 6_000 } };
     });
-    const attempts = (): number => world.server.attempts;
-    await world.advance(3_000);
+    const attempts = (): number => fixture.server.attempts;
+    await fixture.advance(3_000);
     const before = attempts();
     assert.equal(atMs.length, 4);
-    await world.advance(5_000);
-    assert.equal(bare(timeline), 0);
+    await fixture.advance(5_000);
+    assert.equal(countUnloadedQuotes(timeline), 0);
     assert.equal(sequences.length, 24);
     assert.ok((atMs[4] ?? 0) - (atMs[0] ?? 0) >= 6_000);
     assert.equal(attempts(), before);
   });
 
   it('back off when one keeps failing, without delaying the others', async () => {
-    const { world, timeline } = await opened(30);
-    const sequences = recordRequests(world, (sequence) =>
+    const { fixture, timeline } = await setUpReplies(30);
+    const sequences = recordRequests(fixture, (sequence) =>
       sequence === 1 ? { error: { reason: 'INVARIANT' } } : undefined,
     );
-    await world.advance(5_000);
-    assert.equal(bare(timeline), 1);
-    await world.advance(600_000);
+    await fixture.advance(5_000);
+    assert.equal(countUnloadedQuotes(timeline), 1);
+    await fixture.advance(600_000);
     const tries = sequences.filter((each) => each === 1).length;
     assert.ok(tries > 10 && tries < 40, `${tries} tries`);
     assert.equal(sequences.length, 29 + tries);
     timeline.close();
-    await world.advance(600_000);
+    await fixture.advance(600_000);
     const after = sequences.filter((each) => each === 1).length;
     assert.ok(after <= tries + 1, 'nobody looks at it any more');
   });
 
   it('stay unresolved and are not requested again after a permanent rejection', async () => {
-    const { world, ana, timeline } = await opened(5);
-    const sequences = recordRequests(world, (sequence) =>
+    const { fixture, ana, timeline } = await setUpReplies(5);
+    const sequences = recordRequests(fixture, (sequence) =>
       sequence === 2 ? { error: { reason: 'MESSAGE_UNKNOWN' } } : undefined,
     );
-    await world.advance(60_000);
-    assert.equal(bare(timeline), 1);
+    await fixture.advance(60_000);
+    assert.equal(countUnloadedQuotes(timeline), 1);
     assert.deepEqual(sequences, [1, 2, 3, 4, 5]);
     await ana.client.stop();
     assert.equal(ana.host.timerCount, 0);
   });
 
   it('leave no retry timer behind when the client stops', async () => {
-    const { world, ana } = await opened(5);
-    recordRequests(world, () => ({ error: { reason: 'OVERLOADED', retryAfterMs: 60_000 } }));
-    await world.advance(5_000);
+    const { fixture, ana } = await setUpReplies(5);
+    recordRequests(fixture, () => ({ error: { reason: 'OVERLOADED', retryAfterMs: 60_000 } }));
+    await fixture.advance(5_000);
     await ana.client.stop();
     assert.equal(ana.host.timerCount, 0);
   });

@@ -48,15 +48,15 @@ describe('people', () => {
 
   it("shows a group's new name immediately", async () => {
     const fixture = new ClientFixture();
-    const crew = fixture.server.group(ANA, 'crew', { name: 'Crew', members: [BO] });
+    const group = fixture.server.group(ANA, 'crew', { name: 'Crew', members: [BO] });
     const ana = await fixture.startDevice(ANA);
     const list = ana.client.conversations({ filter: 'all' });
     assert.equal(list.get().rows[0]?.name, 'Crew');
-    crew.name = 'Night Crew';
-    fixture.server.append(crew, BO, { update: { fields: ['name'], name: 'Night Crew' } });
+    group.name = 'Night Crew';
+    fixture.server.append(group, BO, { update: { fields: ['name'], name: 'Night Crew' } });
     await fixture.advance(1_000);
     assert.equal(list.get().rows[0]?.name, 'Night Crew');
-    assert.equal(ana.client.conversation(crew.id).info.get().name, 'Night Crew');
+    assert.equal(ana.client.conversation(group.id).info.get().name, 'Night Crew');
   });
 
   it('refreshes no users when none are on screen or the page is hidden', async () => {
@@ -83,21 +83,21 @@ describe('people', () => {
   it('refreshes all users in turn when they do not fit in one request', async () => {
     const host = new FakeHost();
     const shown = Array.from({ length: 450 }, (_, i) => `usr_${i}`);
-    const asked: string[][] = [];
+    const requests: string[][] = [];
     const call = (_method: string, { ids }: { ids: string[] }): Promise<object> => {
-      asked.push(ids);
+      requests.push(ids);
       return Promise.resolve({});
     };
-    const people = new UserStore({
+    const users = new UserStore({
       store: { writeCache: () => Promise.resolve() } as unknown as ResilientStore,
       host,
       server: { isReady: () => true, call, callWhenReady: call } as unknown as ServerCalls,
       onScreen: () => shown,
       changed: () => undefined,
     });
-    people.onOnline();
+    users.onOnline();
     await host.advance(3 * REFRESH_MS + 500);
-    people.stop();
-    assert.deepEqual([asked.length, new Set(asked.flat()).size], [3, shown.length]);
+    users.stop();
+    assert.deepEqual([requests.length, new Set(requests.flat()).size], [3, shown.length]);
   });
 });

@@ -159,17 +159,17 @@ export class Views {
 
   /** Returns the users whose names appear in lists and open conversations, plus `others`. */
   people(others: readonly UserId[]): Set<UserId> {
-    const people = new Set(others);
+    const users = new Set(others);
     for (const conversation of this.#timelines.values()) {
       const { peer } = conversation.info.get();
-      if (peer !== undefined) people.add(peer);
+      if (peer !== undefined) users.add(peer);
     }
     for (const list of this.#windows)
       for (const { peer, last } of list.get().rows) {
         const id = peer ?? last?.sender;
-        if (id !== undefined) people.add(id);
+        if (id !== undefined) users.add(id);
       }
-    return people;
+    return users;
   }
 
   /** Conversations with an open timeline. */

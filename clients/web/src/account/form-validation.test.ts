@@ -58,8 +58,8 @@ describe('signing up by invitation', () => {
   });
 
   it('explains the fix instead of "Try again" when a proxy hides the server\'s name', () => {
-    const mend = 'set PARLEY_PUBLIC_URL=https://chat.example';
-    const rejection = new ClientError('ORIGIN_DENIED', '', { metadata: { mend } });
+    const fix = 'set PARLEY_PUBLIC_URL=https://chat.example';
+    const rejection = new ClientError('ORIGIN_DENIED', '', { metadata: { mend: fix } });
     assert.match(
       toFormError(rejection, ENTRY).text,
       /For your admin: .*=https:\/\/chat\.example\.$/,

@@ -20,7 +20,7 @@ export interface InvitePageProps {
 }
 
 export function InvitePage(props: InvitePageProps): ReactNode {
-  const { preview, trouble: error } = useInvitation(props.auth, props.code);
+  const { preview, error } = useInvitation(props.auth, props.code);
   if (preview === undefined && error === undefined) return <Splash />;
   return (
     <main className="gate">

@@ -120,7 +120,7 @@ function PasswordSignIn(props: SignInProps): ReactNode {
             isNew={isNew}
             isAwaited={isAwaited}
             username={props.username}
-            trouble={formError}
+            error={formError}
             invite={isNew && needsCode ? (invite ?? '') : undefined}
           />
           {formError !== undefined && formError.field === undefined && (
@@ -186,12 +186,12 @@ interface FieldsProps {
   /** The value of the invitation code field, or undefined if the field is not shown. */
   readonly invite: string | undefined;
   readonly username: string | undefined;
-  readonly trouble: FormError | undefined;
+  readonly error: FormError | undefined;
 }
 
 function Fields(props: FieldsProps): ReactNode {
-  const { domains, isNew, isAwaited, invite, username, trouble: formError } = props;
-  const errorOf = (field: FormError['field']): string | undefined =>
+  const { domains, isNew, isAwaited, invite, username, error: formError } = props;
+  const getError = (field: FormError['field']): string | undefined =>
     formError?.field === field ? formError?.text : undefined;
   return (
     <>
@@ -201,7 +201,7 @@ function Fields(props: FieldsProps): ReactNode {
           name="inviteCode"
           autoComplete="off"
           defaultValue={invite}
-          error={errorOf('inviteCode')}
+          error={getError('inviteCode')}
           note={strings.invitationNote}
           isFirst={invite === ''}
         />
@@ -221,7 +221,7 @@ function Fields(props: FieldsProps): ReactNode {
           type="email"
           autoComplete="email"
           note={strings.emailOf(domains)}
-          error={errorOf('email')}
+          error={getError('email')}
         />
       )}
       <Field
@@ -229,7 +229,7 @@ function Fields(props: FieldsProps): ReactNode {
         name="username"
         autoComplete="username"
         defaultValue={username}
-        error={errorOf('username')}
+        error={getError('username')}
         note={isNew ? strings.usernameNote : undefined}
         isFirst={!isNew}
       />
@@ -238,7 +238,7 @@ function Fields(props: FieldsProps): ReactNode {
         name="password"
         type="password"
         autoComplete={isNew ? 'new-password' : 'current-password'}
-        error={errorOf('password')}
+        error={getError('password')}
         note={isNew ? strings.passwordNote : undefined}
         isFirst={isAwaited}
       />

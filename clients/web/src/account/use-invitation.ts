@@ -8,7 +8,7 @@ const TYPED_MS = 600;
 
 export interface InvitationState {
   readonly preview?: InvitePreview;
-  readonly trouble?: string;
+  readonly error?: string;
 }
 
 /**
@@ -24,7 +24,7 @@ export function useInvitation(auth: Auth, invitation: string, typed = false): In
     const load = (): void => {
       auth.invitation(invitation).then(
         (preview) => !isGone && setFound({ preview }),
-        (error: unknown) => !isGone && setFound({ trouble: describeReason(getReason(error)) }),
+        (error: unknown) => !isGone && setFound({ error: describeReason(getReason(error)) }),
       );
     };
     const timer = setTimeout(load, typed ? TYPED_MS : 0);

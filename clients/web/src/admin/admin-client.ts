@@ -95,7 +95,7 @@ export function getErrorText(error: unknown): string {
 
 export interface QueryResult<T> {
   readonly answer: T | undefined;
-  readonly trouble: string | undefined;
+  readonly error: string | undefined;
   readonly refetch: () => void;
 }
 
@@ -113,21 +113,21 @@ export function useQuery<T>(
 ): QueryResult<T> {
   const operator = useAdmin();
   const requestKey = request === undefined ? undefined : JSON.stringify(request);
-  const [body, setResult] = useState<{ asked?: string; answer?: T; trouble?: string }>({});
+  const [body, setResult] = useState<{ requestKey?: string; answer?: T; error?: string }>({});
   const [turn, setTurn] = useState(0);
   useEffect(() => {
     if (requestKey === undefined) return undefined;
     let isGone = false;
     operator.call<T>(method, JSON.parse(requestKey) as object).then(
-      (answer) => !isGone && setResult({ asked: requestKey, answer }),
-      (error: unknown) => !isGone && setResult({ asked: requestKey, trouble: getErrorText(error) }),
+      (answer) => !isGone && setResult({ requestKey, answer }),
+      (error: unknown) => !isGone && setResult({ requestKey, error: getErrorText(error) }),
     );
     return () => {
       isGone = true;
     };
   }, [operator, method, requestKey, turn]);
   const refetch = useCallback(() => setTurn((now) => now + 1), []);
-  const isOfThis = body.asked === requestKey && requestKey !== undefined;
+  const isOfThis = body.requestKey === requestKey && requestKey !== undefined;
   const isWatched =
     isOfThis && mayChange !== undefined && (body.answer === undefined || mayChange(body.answer));
   // The timer starts when a response arrives, so that requests do not pile up on a slow server.
@@ -137,7 +137,7 @@ export function useQuery<T>(
   );
   return {
     answer: isOfThis ? body.answer : undefined,
-    trouble: isOfThis ? body.trouble : undefined,
+    error: isOfThis ? body.error : undefined,
     refetch,
   };
 }
@@ -161,7 +161,7 @@ function scheduleWhenVisible(act: () => void): () => void {
 export interface ListResult<T> {
   /** Undefined until the first page has loaded. */
   readonly items: readonly T[] | undefined;
-  readonly trouble: string | undefined;
+  readonly error: string | undefined;
   /** Undefined if there are no more pages. */
   readonly loadMore: (() => void) | undefined;
   readonly refetch: () => void;
@@ -178,10 +178,10 @@ interface ListRequest<T> {
 }
 
 interface ListState<T> {
-  readonly asked: string;
+  readonly requestKey: string;
   readonly items: readonly T[];
   readonly hasMore: boolean;
-  readonly trouble?: string;
+  readonly error?: string;
 }
 
 /** Fetches a paginated list. */
@@ -200,15 +200,15 @@ export function useList<T>(
     const page = { ...request, limit: PAGE, ...after };
     const next = await operator.call<Readonly<Record<string, unknown>>>(method, page).then(
       (answer): ListState<T> => ({
-        asked: requestKey,
+        requestKey,
         items: [...items, ...((answer[field] ?? []) as readonly T[])],
         hasMore: answer['hasMore'] === true,
       }),
       (error: unknown): ListState<T> => ({
-        asked: requestKey,
+        requestKey,
         items,
         hasMore: false,
-        trouble: getErrorText(error),
+        error: getErrorText(error),
       }),
     );
     // A different query may have been sent in the meantime.
@@ -217,10 +217,10 @@ export function useList<T>(
   const loadFirst = useRef(load);
   loadFirst.current = load;
   useEffect(() => void loadFirst.current([]), [operator, method, requestKey]);
-  const shown = known?.asked === requestKey ? known : undefined;
+  const shown = known?.requestKey === requestKey ? known : undefined;
   return {
     items: shown?.items,
-    trouble: shown?.trouble,
+    error: shown?.error,
     loadMore: shown?.hasMore === true ? () => void load(shown.items) : undefined,
     refetch: () => void load([]),
   };

@@ -9,15 +9,15 @@ import { adminStrings } from './admin-strings.ts';
 export function Backups(): ReactNode {
   const operator = useAdmin();
   const times = useTimes();
-  const {
-    answer,
-    trouble: error,
-    refetch,
-  } = useQuery<Kept>('ListBackups', {}, ({ making }) => making === true);
+  const { answer, error, refetch } = useQuery<Kept>(
+    'ListBackups',
+    {},
+    ({ making }) => making === true,
+  );
   if (answer === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   const { place = '', making = false, fault = '', backups = [] } = answer;
   if (place === '') return <p className="muted">{adminStrings.noBackupPlace}</p>;
-  const testOf = (test: NonNullable<Kept['backups']>[number]['test']): string => {
+  const formatTest = (test: NonNullable<Kept['backups']>[number]['test']): string => {
     if (test === undefined) return adminStrings.untested;
     if (test.fault !== undefined) return adminStrings.testFailed(test.fault);
     return adminStrings.testedAt(times.formatShort(test.timeMs ?? 0));
@@ -50,7 +50,7 @@ export function Backups(): ReactNode {
               <span className="name">{times.formatDateTime(timeMs)}</span>
               <span className="under">
                 {adminStrings.backupFacts(formatBytes(bytes), formatBytes(newBytes))} ·{' '}
-                {testOf(test)}
+                {formatTest(test)}
               </span>
             </span>
           </li>

@@ -55,7 +55,7 @@ interface RowsProps<T> {
 
 /** A list's items and the button that loads more. */
 export function Rows<T>({ list, empty, children }: RowsProps<T>): ReactNode {
-  const { items, trouble: error, loadMore, refetch } = list;
+  const { items, error, loadMore, refetch } = list;
   return (
     <>
       <ErrorMessage text={error} onRetry={refetch} />
@@ -92,9 +92,9 @@ interface ActionButtonProps {
   /** The accessible name, for users who cannot see the surrounding context. */
   readonly name?: string | undefined;
   /** The confirmation question and a description of the consequences. */
-  readonly ask?: readonly [question: string, follows: string];
+  readonly confirm?: readonly [question: string, follows: string];
   readonly act: () => Promise<unknown>;
-  readonly isGrave?: boolean;
+  readonly isDestructive?: boolean;
   readonly isMain?: boolean;
 }
 
@@ -102,9 +102,9 @@ interface ActionButtonProps {
 export function ActionButton({
   label,
   name,
-  ask: confirmation,
+  confirm: confirmation,
   act,
-  isGrave = false,
+  isDestructive = false,
   isMain = false,
 }: ActionButtonProps): ReactNode {
   const [state, setState] = useState<'idle' | 'asking' | 'busy'>('idle');
@@ -131,7 +131,11 @@ export function ActionButton({
         onConfirm={run}
       />
     );
-  const className = isMain ? 'button primary' : isGrave ? 'button small danger' : 'button small';
+  const className = isMain
+    ? 'button primary'
+    : isDestructive
+      ? 'button small danger'
+      : 'button small';
   return (
     <span className="admin-act">
       <button

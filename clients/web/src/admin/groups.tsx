@@ -26,7 +26,7 @@ interface GroupResults {
   readonly groups: ReadonlyMap<string, Group>;
   /** Empty on the last page. */
   readonly next: string;
-  readonly trouble?: string;
+  readonly error?: string;
 }
 
 /** The server scans conversations for half a second per request, so a page is filled incrementally as responses arrive. */
@@ -42,7 +42,7 @@ function useGroups(search: string): {
   useEffect(() => setFound(undefined), [search]);
   const after = found?.next;
   const isEnough = found !== undefined && (found.next === '' || found.groups.size >= wanted);
-  const isBroken = found?.trouble !== undefined;
+  const isBroken = found?.error !== undefined;
   useEffect(() => {
     if (isEnough || isBroken) return undefined;
     let isGone = false;
@@ -54,7 +54,7 @@ function useGroups(search: string): {
         return {
           groups,
           next: page.next ?? '',
-          ...(error === undefined ? {} : { trouble: error }),
+          ...(error === undefined ? {} : { error }),
         };
       });
     };
@@ -78,7 +78,7 @@ function GroupList(): ReactNode {
   return (
     <>
       <SearchField page="groups" name="search" label={adminStrings.findGroup} />
-      <ErrorMessage text={found?.trouble} />
+      <ErrorMessage text={found?.error} />
       {found?.next === '' && groups.length === 0 && (
         <p className="muted">{adminStrings.noGroups}</p>
       )}
@@ -99,7 +99,7 @@ function GroupList(): ReactNode {
           </li>
         ))}
       </ul>
-      {found !== undefined && found.next !== '' && found.trouble === undefined && (
+      {found !== undefined && found.next !== '' && found.error === undefined && (
         <button type="button" className="button" onClick={loadMore}>
           {adminStrings.more}
         </button>
@@ -126,11 +126,7 @@ interface GroupResponse {
 
 function GroupDetails({ conversationId }: { conversationId: string }): ReactNode {
   const times = useTimes();
-  const {
-    answer,
-    trouble: error,
-    refetch,
-  } = useQuery<GroupResponse>('GetGroup', { conversationId });
+  const { answer, error, refetch } = useQuery<GroupResponse>('GetGroup', { conversationId });
   const { group, members = [] } = answer ?? {};
   if (group === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   return (

@@ -63,8 +63,11 @@ function Bots(): ReactNode {
             />
             <ActionButton
               label={adminStrings.removeBot}
-              isGrave
-              ask={[adminStrings.askRemoveBot(getDisplayName(user)), adminStrings.askRemoveBotMore]}
+              isDestructive
+              confirm={[
+                adminStrings.askRemoveBot(getDisplayName(user)),
+                adminStrings.askRemoveBotMore,
+              ]}
               act={() => after('RemoveBot', { bot: user.userId })}
             />
           </li>
@@ -100,7 +103,7 @@ function Webhooks(): ReactNode {
   const [url, setUrl] = useState('');
   const [topic, setTopic] = useState(TOPICS[0] ?? '');
   const [secret, setSecret] = useState('');
-  const { answer, trouble: error, refetch } = useQuery<{ webhooks?: Webhook[] }>('ListWebhooks');
+  const { answer, error, refetch } = useQuery<{ webhooks?: Webhook[] }>('ListWebhooks');
   const { webhooks = [] } = answer ?? {};
   return (
     <Section title={adminStrings.webhooks}>
@@ -200,8 +203,8 @@ function WebhookRow({ webhook, onChange }: { webhook: Webhook; onChange: () => v
       )}
       <ActionButton
         label={adminStrings.remove}
-        isGrave
-        ask={[adminStrings.askRemoveWebhook, adminStrings.askRemoveWebhookMore]}
+        isDestructive
+        confirm={[adminStrings.askRemoveWebhook, adminStrings.askRemoveWebhookMore]}
         act={() => after('RemoveWebhook')}
       />
     </li>
@@ -233,7 +236,7 @@ function Tokens(): ReactNode {
             ) : (
               <ActionButton
                 label={adminStrings.revoke}
-                isGrave
+                isDestructive
                 act={async () => {
                   await operator.call('RevokeToken', { tokenId });
                   list.refetch();

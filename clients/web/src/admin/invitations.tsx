@@ -40,7 +40,7 @@ export function Invitations(): ReactNode {
             {revokeTimeMs === undefined && usesLeft > 0 && (
               <ActionButton
                 label={adminStrings.revoke}
-                isGrave
+                isDestructive
                 act={async () => {
                   await operator.call('RevokeInvite', { invite: inviteId });
                   list.refetch();

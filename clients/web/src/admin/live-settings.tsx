@@ -12,7 +12,7 @@ import { SearchField } from './search-field.tsx';
 import { adminStrings } from './admin-strings.ts';
 
 export function LiveSettings(): ReactNode {
-  const { answer, trouble: error, refetch } = useQuery<{ settings?: Setting[] }>('ListSettings');
+  const { answer, error, refetch } = useQuery<{ settings?: Setting[] }>('ListSettings');
   const { search = '' } = useAdminRoute().query;
   const wanted = search.toLowerCase();
   const fitting = (answer?.settings ?? []).filter(({ name, doc = '' }) =>

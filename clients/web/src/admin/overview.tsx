@@ -23,18 +23,13 @@ export function Overview(): ReactNode {
   const times = useTimes();
   // This call measures the size of the data directory, so it is only repeated if it fails.
   const { answer: status, ...query } = useQuery<ServerStatus>('GetStatus', {}, () => false);
-  const { answer: cluster, trouble: error, refetch } = useQuery<Cluster>('GetCluster', {}, ALWAYS);
+  const { answer: cluster, error, refetch } = useQuery<Cluster>('GetCluster', {}, ALWAYS);
   const found = useQuery<ProblemsResponse>('ListTroubles', {}, ALWAYS);
   const backups = useQuery<BackupStatus>('ListBackups').answer;
   const reports = useQuery<OpenReports>('ListReports', { limit: REPORTS_SHOWN }).answer;
   if (error !== undefined) return <ErrorMessage text={error} onRetry={refetch} />;
-  if (query.trouble !== undefined)
-    return <ErrorMessage text={query.trouble} onRetry={query.refetch} />;
-  if (
-    status === undefined ||
-    cluster === undefined ||
-    (found.answer ?? found.trouble) === undefined
-  )
+  if (query.error !== undefined) return <ErrorMessage text={query.error} onRetry={query.refetch} />;
+  if (status === undefined || cluster === undefined || (found.answer ?? found.error) === undefined)
     return <p className="muted">{adminStrings.loading}</p>;
   const { users = {} } = status;
   const { nodes = [] } = cluster;
@@ -46,7 +41,7 @@ export function Overview(): ReactNode {
       <HealthSummary
         cluster={cluster}
         more={[
-          ...(found.trouble === undefined ? [] : [found.trouble]),
+          ...(found.error === undefined ? [] : [found.error]),
           ...(found.answer?.troubles ?? []).map(
             ({ node, what, advice }) => `${adminStrings.node(node)} ${what} (${advice})`,
           ),
@@ -136,10 +131,10 @@ function HealthSummary({
   const standstill = getOutageScope(cluster);
   const stopped = new Set(shards.flatMap(({ stoppedNodes = [] }) => stoppedNodes));
   const ofNodes = nodes.flatMap((node) => {
-    const standing = getNodeStatus(node);
-    const why = standing === 'notReady' ? ` (${node.state?.notReady?.join('; ')})` : '';
+    const status = getNodeStatus(node);
+    const why = status === 'notReady' ? ` (${node.state?.notReady?.join('; ')})` : '';
     return [
-      ...(standing === 'serves' ? [] : [adminStrings.standings[standing] + why]),
+      ...(status === 'serves' ? [] : [adminStrings.standings[status] + why]),
       ...(isNearlyFull(node) ? [adminStrings.nearlyFull] : []),
       ...(stopped.has(node.node) ? [adminStrings.shardStopped] : []),
     ].map((what) => `${adminStrings.node(node.node)}: ${what}`);

@@ -8,7 +8,7 @@ import { adminStrings } from './admin-strings.ts';
 export function UserQuota({ user: { userId: user } }: { user: ManagedUser }): ReactNode {
   const operator = useAdmin();
   const [typed, setTyped] = useState('');
-  const { answer, trouble: error, refetch } = useQuery<Quota>('GetQuota', { user });
+  const { answer, error, refetch } = useQuery<Quota>('GetQuota', { user });
   const set = async (size: string): Promise<void> => {
     await operator.call('SetQuota', { user, size });
     setTyped('');

@@ -67,11 +67,7 @@ function ReportDetails({ reportId }: { reportId: string }): ReactNode {
   const times = useTimes();
   const operator = useAdmin();
   const [note, setNote] = useState('');
-  const {
-    answer: report,
-    trouble: error,
-    refetch,
-  } = useQuery<UserReport>('GetReport', { reportId });
+  const { answer: report, error, refetch } = useQuery<UserReport>('GetReport', { reportId });
   if (report === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   const { messages = [], acts = [], closeTimeMs } = report;
   return (

@@ -7,11 +7,7 @@ import { ActionButton, DetailList, Section, formatBytes, ErrorMessage } from './
 import { adminStrings } from './admin-strings.ts';
 
 export function Server(): ReactNode {
-  const {
-    answer: cluster = {},
-    trouble: error,
-    refetch,
-  } = useQuery<Cluster>('GetCluster', {}, ALWAYS);
+  const { answer: cluster = {}, error, refetch } = useQuery<Cluster>('GetCluster', {}, ALWAYS);
   const { nodes = [] } = cluster;
   const isAlone = nodes.length === 1;
   const standstill = getOutageScope(cluster);
@@ -49,11 +45,11 @@ interface NodeRowProps {
 function NodeRow({ node: info, cluster, onChange }: NodeRowProps): ReactNode {
   const operator = useAdmin();
   const { node, address = '', unreachable = '', state, shardsLed = 0, entriesBehind = 0 } = info;
-  const standing = getNodeStatus(info);
+  const status = getNodeStatus(info);
   const facts = [
     unreachable,
-    ...(standing === 'notReady' ? (state?.notReady ?? []) : []),
-    standing !== 'away' && shardsLed > 0 ? adminStrings.leads(shardsLed) : '',
+    ...(status === 'notReady' ? (state?.notReady ?? []) : []),
+    status !== 'away' && shardsLed > 0 ? adminStrings.leads(shardsLed) : '',
     entriesBehind > 0 ? adminStrings.behind(entriesBehind) : '',
     state?.version ?? '',
   ].filter((fact) => fact !== '');
@@ -62,25 +58,25 @@ function NodeRow({ node: info, cluster, onChange }: NodeRowProps): ReactNode {
     onChange();
   };
   return (
-    <li className={standing === 'away' ? 'admin-row away' : 'admin-row'}>
+    <li className={status === 'away' ? 'admin-row away' : 'admin-row'}>
       <span className="stack grow">
         <span className="name clip">
           {adminStrings.node(node)} <span className="muted">{address}</span>
         </span>
         <span className="under">
-          <span className={standing === 'serves' ? undefined : 'bad'}>
-            {adminStrings.standings[standing]}
+          <span className={status === 'serves' ? undefined : 'bad'}>
+            {adminStrings.standings[status]}
           </span>
           {facts.map((fact) => ` · ${fact}`).join('')}
         </span>
       </span>
-      {standing === 'drained' && (
+      {status === 'drained' && (
         <ActionButton label={adminStrings.undrain} act={() => call('UndrainNode')} />
       )}
       {canDrain(info, cluster) && (
         <ActionButton
           label={adminStrings.drain}
-          ask={[adminStrings.askDrain(node), adminStrings.askDrainMore]}
+          confirm={[adminStrings.askDrain(node), adminStrings.askDrainMore]}
           act={() => call('DrainNode')}
         />
       )}
@@ -90,11 +86,11 @@ function NodeRow({ node: info, cluster, onChange }: NodeRowProps): ReactNode {
 
 function SearchIndexStatus(): ReactNode {
   const operator = useAdmin();
-  const {
-    answer,
-    trouble: error,
-    refetch,
-  } = useQuery<SearchIndex>('GetSearch', {}, ({ shardsWhole, shards }) => shardsWhole !== shards);
+  const { answer, error, refetch } = useQuery<SearchIndex>(
+    'GetSearch',
+    {},
+    ({ shardsWhole, shards }) => shardsWhole !== shards,
+  );
   return (
     <Section title={adminStrings.searchIndex}>
       <ErrorMessage text={error} onRetry={refetch} />
@@ -110,7 +106,7 @@ function SearchIndexStatus(): ReactNode {
               <ActionButton
                 key="rebuild"
                 label={adminStrings.rebuild}
-                ask={[adminStrings.askRebuild, adminStrings.askRebuildMore]}
+                confirm={[adminStrings.askRebuild, adminStrings.askRebuildMore]}
                 act={async () => {
                   await operator.call('RebuildSearch');
                   refetch();

@@ -45,7 +45,7 @@ export function Trace(): ReactNode {
 }
 
 function TraceDetails({ message }: { message: string }): ReactNode {
-  const { answer, trouble: error, refetch } = useQuery<MessageTrace>('TraceMessage', { message });
+  const { answer, error, refetch } = useQuery<MessageTrace>('TraceMessage', { message });
   const pushed = useQuery<{ deliveries?: PushDelivery[] }>('TracePush', { message }).answer;
   if (answer === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   const { senderId = '', senderName, hops = [], to = [], slow = [], unknown = [] } = answer;

@@ -54,11 +54,7 @@ function UserList(): ReactNode {
 
 function UserDetails({ named }: { named: string }): ReactNode {
   const times = useTimes();
-  const {
-    answer: user,
-    trouble: error,
-    refetch,
-  } = useQuery<ManagedUser>('GetUser', { user: named });
+  const { answer: user, error, refetch } = useQuery<ManagedUser>('GetUser', { user: named });
   if (user === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
   const seen = user.lastSeenTimeMs;
   return (
@@ -114,7 +110,7 @@ function UserActions({ user, onChange }: { user: ManagedUser; onChange: () => vo
       <div className="admin-acts">
         <ActionButton
           label={adminStrings.resetPassword}
-          ask={[adminStrings.askResetPassword, adminStrings.askResetPasswordMore]}
+          confirm={[adminStrings.askResetPassword, adminStrings.askResetPasswordMore]}
           act={async () => {
             const answer = await operator.call<{ password?: string }>('ResetPassword', named);
             setPassword(answer.password ?? '');
@@ -128,7 +124,7 @@ function UserActions({ user, onChange }: { user: ManagedUser; onChange: () => vo
         ) : (
           <ActionButton
             label={adminStrings.makeAdmin}
-            ask={[adminStrings.askMakeAdmin, adminStrings.askMakeAdminMore]}
+            confirm={[adminStrings.askMakeAdmin, adminStrings.askMakeAdminMore]}
             act={() => after('SetUserRole', { ...named, role: 'admin' })}
           />
         )}
@@ -137,8 +133,8 @@ function UserActions({ user, onChange }: { user: ManagedUser; onChange: () => vo
         ) : (
           <ActionButton
             label={adminStrings.disable}
-            isGrave
-            ask={[adminStrings.askDisable, adminStrings.askDisableMore]}
+            isDestructive
+            confirm={[adminStrings.askDisable, adminStrings.askDisableMore]}
             act={() => after('DisableUser', named)}
           />
         )}
@@ -189,7 +185,7 @@ function Sessions({ user }: { user: ManagedUser }): ReactNode {
         <div className="admin-acts">
           <ActionButton
             label={adminStrings.endSessions}
-            isGrave
+            isDestructive
             act={() => end({ user: user.userId })}
           />
         </div>

@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { deriveFlag, getInvitedGroupId, HUES, PATTERNS } from './flag-pattern.ts';
 
 /** Returns the last four base32 characters of an ID that ends in these two bytes. */
-function idEndingIn(second: number, last: number): string {
+function encodeIdSuffix(second: number, last: number): string {
   const alphabet = '0123456789abcdefghjkmnpqrstvwxyz';
   const bits = (second << 8) | last;
   const tail = [15, 10, 5, 0].map((shift) => alphabet[(bits >>> shift) & 31]).join('');
@@ -13,8 +13,8 @@ function idEndingIn(second: number, last: number): string {
 describe('signal flags', () => {
   it('take the pattern from the second-to-last byte and the hue from the last', () => {
     for (let byte = 0; byte < 256; byte++) {
-      assert.equal(deriveFlag(idEndingIn(byte, 5)).pattern, PATTERNS[byte % 12]);
-      assert.equal(deriveFlag(idEndingIn(7, byte)).hue, byte % HUES);
+      assert.equal(deriveFlag(encodeIdSuffix(byte, 5)).pattern, PATTERNS[byte % 12]);
+      assert.equal(deriveFlag(encodeIdSuffix(7, byte)).hue, byte % HUES);
     }
   });
 

@@ -19,8 +19,8 @@ interface FlagProps {
 
 /** Shows the user's or group's picture, if there is one. */
 export function FlagAvatar({ picture, ...flag }: FlagProps): ReactNode {
-  const { people } = useClient();
-  const user = useStore(flag.id.startsWith('usr_') ? people.get(flag.id) : undefined);
+  const { people: users } = useClient();
+  const user = useStore(flag.id.startsWith('usr_') ? users.get(flag.id) : undefined);
   const shown = picture ?? user?.pictureMediaId;
   return <Flag {...flag} src={shown ? `/v1/pictures/${shown}` : undefined} />;
 }

@@ -117,8 +117,8 @@ function Header(props: ConversationPaneProps & { readonly title: string }): Reac
   const info = useStore(props.conversation.info);
   const menu = useRef<ConversationMenuHandle>(null);
   const isGroup = info.kind === 'group';
-  const { people } = useClient();
-  const peer = useStore(info.peer === undefined ? undefined : people.get(info.peer));
+  const { people: users } = useClient();
+  const peer = useStore(info.peer === undefined ? undefined : users.get(info.peer));
   const presence = useUserPresence(isGroup ? undefined : info.peer);
   return (
     <header className="head">

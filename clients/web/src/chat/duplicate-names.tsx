@@ -35,11 +35,11 @@ export function DuplicateNamesProvider(props: {
 }
 
 function useDuplicateNames(ids: readonly string[]): ReadonlySet<string> {
-  const { people } = useClient();
+  const { people: users } = useClient();
   const list = ids.join();
   const stores = useMemo(
-    () => (list === '' ? [] : list.split(',').map((id) => people.get(id))),
-    [people, list],
+    () => (list === '' ? [] : list.split(',').map((id) => users.get(id))),
+    [users, list],
   );
   const subscribe = useCallback(
     (fn: () => void) => {

@@ -165,10 +165,10 @@ function SendButton({ isEditing, isSendable, onSubmit }: SendButtonProps): React
 }
 
 function Unblock({ userId }: { userId: string }): ReactNode {
-  const { people } = useClient();
+  const { people: users } = useClient();
   const notify = useToast();
   const free = (): void => {
-    people
+    users
       .setContact(userId, 'none')
       .catch((error: unknown) => notify(describeReason(getReason(error))));
   };

@@ -95,7 +95,7 @@ export function Unlock(): ReactNode {
             icon="trash"
             label={strings.beginAnew}
             onClick={() => setWay('reset')}
-            isGrave
+            isDestructive
           />
         </div>
       )}

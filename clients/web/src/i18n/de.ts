@@ -112,8 +112,8 @@ export const de: Strings = {
   forOperator: (fix) => `Für deinen Admin: ${fix}.`,
 
   quietHarbour: 'Noch keine Chats',
-  quietHarbourMore: (hasPeople) =>
-    hasPeople
+  quietHarbourMore: (hasUsers) =>
+    hasUsers
       ? 'Lade andere ein oder schreib jemandem, der schon hier ist.'
       : 'Lade andere ein, um zu chatten.',
   nothingOpen: 'Wähle einen Chat aus',

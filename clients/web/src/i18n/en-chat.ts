@@ -94,8 +94,8 @@ export const enChat = {
 
   // Onboarding
   quietHarbour: 'No chats yet',
-  quietHarbourMore: (hasPeople: boolean): string =>
-    hasPeople
+  quietHarbourMore: (hasUsers: boolean): string =>
+    hasUsers
       ? 'Invite people, or say hello to someone who’s already here.'
       : 'Invite people to start chatting.',
   nothingOpen: 'Select a conversation',

@@ -8,7 +8,7 @@ interface ActionRowProps {
   readonly onClick: () => void;
   readonly disabled?: boolean;
   /** True for a destructive action. */
-  readonly isGrave?: boolean;
+  readonly isDestructive?: boolean;
 }
 
 export function ActionRow({
@@ -16,12 +16,12 @@ export function ActionRow({
   label,
   onClick,
   disabled = false,
-  isGrave,
+  isDestructive,
 }: ActionRowProps): ReactNode {
   return (
     <button
       type="button"
-      className={isGrave === true ? 'act-row danger' : 'act-row'}
+      className={isDestructive === true ? 'act-row danger' : 'act-row'}
       disabled={disabled}
       onClick={onClick}
     >

@@ -59,7 +59,7 @@ export function ClearHistory({ conversation }: GroupProps): ReactNode {
         icon="trash"
         label={strings.clearHistory}
         disabled={isReadOnly}
-        isGrave
+        isDestructive
         onClick={() => setConfirming(true)}
       />
     );

@@ -20,13 +20,13 @@ const DESCRIPTION_MAX = 500;
 
 export function GroupSettings({ conversation, onClose }: GroupSettingsProps): ReactNode {
   const { description, settings, role, encrypted } = useInfo(conversation);
-  const [note, setNote] = useState<{ text: string; isTrouble: boolean } | undefined>(undefined);
+  const [note, setNote] = useState<{ text: string; isError: boolean } | undefined>(undefined);
   const act = async (run: () => Promise<void>, successText = ''): Promise<void> => {
     try {
       await run();
-      setNote({ text: successText, isTrouble: false });
+      setNote({ text: successText, isError: false });
     } catch (error) {
-      setNote({ text: describeReason(getReason(error)), isTrouble: true });
+      setNote({ text: describeReason(getReason(error)), isError: true });
     }
   };
   // Show the user's choice optimistically, and revert it if the server rejects it.
@@ -69,8 +69,8 @@ export function GroupSettings({ conversation, onClose }: GroupSettingsProps): Re
           </button>
         </form>
         <p
-          className={note?.isTrouble === true ? 'error' : 'note'}
-          role={note?.isTrouble === true ? 'alert' : 'status'}
+          className={note?.isError === true ? 'error' : 'note'}
+          role={note?.isError === true ? 'alert' : 'status'}
         >
           {note?.text}
         </p>

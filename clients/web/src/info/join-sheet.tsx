@@ -23,7 +23,7 @@ export function JoinSheet({ auth, code, onOpen, close }: JoinSheetProps): ReactN
   const [invitation, setInvitation] = useState(code);
   const [rejection, setRejection] = useState<string | undefined>(undefined);
   const { preview, ...found } = useInvitation(auth, invitation, code === '');
-  const problem = rejection ?? found.trouble;
+  const problem = rejection ?? found.error;
   useOpenIfMember(code, (group) => {
     close();
     onOpen(group);

@@ -13,14 +13,14 @@ import { ActionRow } from './action-row.tsx';
 import { ReportSheet } from './report-sheet.tsx';
 
 export function UserActions({ userId, name }: { userId: string; name: string }): ReactNode {
-  const { people } = useClient();
-  const state = useStore(people.contacts).get(userId) ?? 'none';
+  const { people: users } = useClient();
+  const state = useStore(users.contacts).get(userId) ?? 'none';
   const notify = useToast();
   const isReadOnly = useIsReadOnly();
   const [dialog, setDialog] = useState<'block' | 'report' | undefined>(undefined);
   const set = (next: 'friend' | 'blocked' | 'none'): void => {
     setDialog(undefined);
-    people
+    users
       .setContact(userId, next)
       .catch((error: unknown) => notify(describeReason(getReason(error))));
   };
@@ -52,12 +52,12 @@ export function UserActions({ userId, name }: { userId: string; name: string }):
         icon="block"
         label={isBlocked ? strings.unblock : strings.block}
         disabled={isReadOnly}
-        isGrave={!isBlocked}
+        isDestructive={!isBlocked}
         onClick={() => (isBlocked ? set('none') : setDialog('block'))}
       />
       {dialog === 'report' && (
         <ReportSheet
-          report={(text) => people.report(userId, text)}
+          report={(text) => users.report(userId, text)}
           onClose={() => setDialog(undefined)}
         />
       )}

@@ -169,7 +169,7 @@ interface SelectedUsersProps {
 
 function SelectedUsers({ users, onRemove }: SelectedUsersProps): ReactNode {
   const namesakes = findNamesakes(users);
-  const labelOf = (user: User): string =>
+  const getLabel = (user: User): string =>
     namesakes.has(user.userId)
       ? `${getDisplayName(user)} ${getHandle(user)}`
       : getDisplayName(user);
@@ -179,10 +179,10 @@ function SelectedUsers({ users, onRemove }: SelectedUsersProps): ReactNode {
         <button
           type="button"
           key={user.userId}
-          aria-label={strings.leaveOut(labelOf(user))}
+          aria-label={strings.leaveOut(getLabel(user))}
           onClick={() => onRemove(user)}
         >
-          <bdi className="clip">{labelOf(user)}</bdi>
+          <bdi className="clip">{getLabel(user)}</bdi>
           <Icon name="close" size={14} />
         </button>
       ))}

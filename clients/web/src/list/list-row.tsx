@@ -131,11 +131,11 @@ function Preview({ row, isSelected }: Pick<ListRowProps, 'row' | 'isSelected'>):
   const typist = useName(row.typing[0]);
   return (
     <span className="preview clip" dir="auto">
-      {previewOf()}
+      {renderPreview()}
     </span>
   );
 
-  function previewOf(): ReactNode {
+  function renderPreview(): ReactNode {
     if (row.typing.length > 0) {
       const text = isGroup ? strings.isTyping(getFirstName(typist)) : strings.typing(1);
       return <span className="live">{text}</span>;

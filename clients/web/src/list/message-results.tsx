@@ -90,7 +90,7 @@ function ResultRow({
   const sender = useName(hit.senderUserId);
   const isMine = hit.senderUserId === client.me.get().userId;
   const isGroup = info.kind === 'group';
-  const speaker = isMine ? strings.youName : getFirstName(sender);
+  const senderName = isMine ? strings.youName : getFirstName(sender);
   return (
     <button
       type="button"
@@ -106,7 +106,7 @@ function ResultRow({
       </span>
       <span className="when">{useTimes().formatShort(hit.timeMs)}</span>
       <span className="preview clip" dir="auto">
-        {(isGroup || isMine) && `${speaker}: `}
+        {(isGroup || isMine) && `${senderName}: `}
         <HighlightedSnippet hit={hit} />
       </span>
     </button>

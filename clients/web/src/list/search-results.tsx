@@ -18,13 +18,13 @@ export interface SearchResultsProps {
 
 export function SearchResults(props: SearchResultsProps): ReactNode {
   const rows = useConversationSearch(props.text);
-  const people = useUserSearch(props.text);
+  const users = useUserSearch(props.text);
   const messages = useMessageSearch(props.text);
   const messageCount = messages?.found.hits.length ?? 0;
   const hasEncryptedChats = useHasEncryptedChats();
   const doubtful = findDuplicateTitles(rows);
   const known = new Set(rows.map((row) => row.peer));
-  const strangers = people.users.filter((user) => !known.has(user.userId));
+  const strangers = users.users.filter((user) => !known.has(user.userId));
   return (
     <div className="list-box" onKeyDown={moveFocus}>
       {rows.length > 0 && <h2 className="list-title">{strings.conversations}</h2>}
@@ -61,7 +61,7 @@ export function SearchResults(props: SearchResultsProps): ReactNode {
         <MessageResults {...messages} onOpen={props.onOpen} />
       )}
       <p className="list-note" role="status">
-        {getStatusText(rows.length + strangers.length + messageCount, people.state)}
+        {getStatusText(rows.length + strangers.length + messageCount, users.state)}
       </p>
       {hasEncryptedChats && <p className="list-note">{strings.searchReachesServer}</p>}
     </div>

@@ -44,12 +44,12 @@ function captureTopRows(box: HTMLElement, client: Client): readonly SerializedNo
   const region = box.parentElement;
   const isAtTop = box.querySelector<HTMLElement>('.list-rows > li')?.dataset['index'] === '0';
   if (region === null || !isAtTop || region.querySelector('.find') !== null) return undefined;
-  const shareOf = (element: Element): CaptureMode => {
+  const getCaptureMode = (element: Element): CaptureMode => {
     if (element.matches(FLEETING) || isBelowFold(element)) return 'none';
     return element.matches(TEXT_SELECTOR) && isEncrypted(element, client) ? 'empty' : 'whole';
   };
   return [...region.children].flatMap((part) => {
-    const drawn = serializeElement(part, shareOf);
+    const drawn = serializeElement(part, getCaptureMode);
     return part === box ? drawn : drawn.map(makeInert);
   });
 }

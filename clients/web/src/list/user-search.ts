@@ -63,12 +63,12 @@ export function useSuggestedUsers(everyMs?: number): readonly User[] {
   const client = useClient();
   const rows = useConversationSearch('');
   const contacts = useStore(client.people.contacts);
-  const [everybody, setEverybody] = useState<readonly User[]>([]);
+  const [allUsers, setAllUsers] = useState<readonly User[]>([]);
   useEffect(() => {
     let isGone = false;
     const fetchUsers = (): void => {
       client.people.search('').then(
-        (users) => !isGone && setEverybody(users),
+        (users) => !isGone && setAllUsers(users),
         // While offline, only users from existing conversations are suggested.
         () => undefined,
       );
@@ -90,7 +90,7 @@ export function useSuggestedUsers(everyMs?: number): readonly User[] {
       const user = id === undefined ? undefined : client.people.get(id).get();
       if (user !== undefined) users.set(user.userId, user);
     }
-    for (const user of everybody) if (!users.has(user.userId)) users.set(user.userId, user);
+    for (const user of allUsers) if (!users.has(user.userId)) users.set(user.userId, user);
     return [...users.values()].filter(({ userId }) => contacts.get(userId) !== 'blocked');
-  }, [client, contacts, rows, everybody]);
+  }, [client, contacts, rows, allUsers]);
 }

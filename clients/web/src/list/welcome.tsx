@@ -18,7 +18,7 @@ interface WelcomeProps {
   readonly onMessage: (userId: string) => void;
 }
 
-const PEOPLE_MAX = 5;
+const USERS_MAX = 5;
 /** How often to poll for newly registered users while the current user is new. */
 const POLL_INTERVAL_MS = 5_000;
 /** IDs that produce flags with different patterns and colors. */
@@ -30,7 +30,7 @@ export function Welcome({ onNewChat, onMessage }: WelcomeProps): ReactNode {
   const isNew = rows.length === 0;
   // Exclude users who already have a conversation, because they already appear in the list.
   const known = new Set([me.userId, ...rows.map((row) => row.peer)]);
-  const people = useSuggestedUsers(isNew ? POLL_INTERVAL_MS : undefined).filter(
+  const users = useSuggestedUsers(isNew ? POLL_INTERVAL_MS : undefined).filter(
     (user) => !known.has(user.userId),
   );
   return (
@@ -42,7 +42,7 @@ export function Welcome({ onNewChat, onMessage }: WelcomeProps): ReactNode {
         ))}
       </div>
       <h2>{isNew ? strings.quietHarbour : strings.nothingOpen}</h2>
-      <p>{isNew ? strings.quietHarbourMore(people.length > 0) : strings.nothingOpenMore}</p>
+      <p>{isNew ? strings.quietHarbourMore(users.length > 0) : strings.nothingOpenMore}</p>
       {isNew && (
         <div className="welcome-acts">
           <Invite />
@@ -51,11 +51,11 @@ export function Welcome({ onNewChat, onMessage }: WelcomeProps): ReactNode {
           </button>
         </div>
       )}
-      {people.length > 0 && (
+      {users.length > 0 && (
         <section aria-label={strings.hereAlready}>
           <h3>{strings.hereAlready}</h3>
           <ul>
-            {people.slice(0, PEOPLE_MAX).map((user) => (
+            {users.slice(0, USERS_MAX).map((user) => (
               <SuggestedUser key={user.userId} user={user} onMessage={onMessage} />
             ))}
           </ul>

@@ -9,7 +9,7 @@ import { LINE_MARKERS } from './parser.ts';
 export interface Segment {
   readonly text: string;
   /** The entity types that apply to this piece: bold, italic, strike or code. */
-  readonly looks: readonly string[];
+  readonly styles: readonly string[];
   readonly href?: string;
   /** The mentioned user, or 'all' for everyone. */
   readonly mentions?: string;
@@ -61,7 +61,7 @@ function entityToBlocks(text: FormattedText, entity: Entity): Block[] {
   const span = toSpan(entity);
   const is = entity.type as 'pre' | 'quote' | 'bullet' | 'number';
   if (is === 'pre')
-    return [{ is, pieces: [{ text: text.body.slice(span.from, span.to), looks: [] }] }];
+    return [{ is, pieces: [{ text: text.body.slice(span.from, span.to), styles: [] }] }];
   const lines = splitLines(text.body, span).map((line) => {
     const [mark = ''] = LINE_MARKERS[is].exec(text.body.slice(line.from, line.to)) ?? [];
     const pieces = splitSegments(text, { from: line.from + mark.length, to: line.to });
@@ -69,7 +69,7 @@ function entityToBlocks(text: FormattedText, entity: Entity): Block[] {
   });
   if (is !== 'quote') return lines;
   const pieces = lines.flatMap((line, i) =>
-    i === 0 ? line.pieces : [{ text: '\n', looks: [] }, ...line.pieces],
+    i === 0 ? line.pieces : [{ text: '\n', styles: [] }, ...line.pieces],
   );
   return [{ is, pieces }];
 }
@@ -112,7 +112,7 @@ function splitSegments({ body, entities = [] }: FormattedText, { from, to }: Spa
     const href = sanitizeUrl(link?.url) ?? links.find(covers)?.href;
     return {
       text: body.slice(start, end),
-      looks: over.map(({ type }) => type).filter((type) => STYLES.has(type)),
+      styles: over.map(({ type }) => type).filter((type) => STYLES.has(type)),
       ...(href === undefined ? {} : { href }),
       ...(mention === undefined ? {} : { mentions: mention.userId ?? 'all' }),
     };

@@ -6,7 +6,7 @@ import { parseMarkup } from './markup.ts';
 describe('a one-line message preview', () => {
   const find = (name: string): { type: string; userId: string } | undefined =>
     ['ana', 'cy'].includes(name) ? { type: 'mention', userId: `usr_${name}` } : undefined;
-  const nameOf = (id: string): string => (id === 'usr_ana' ? 'Ana Ruiz' : '');
+  const getName = (id: string): string => (id === 'usr_ana' ? 'Ana Ruiz' : '');
 
   it('uses current names and omits line prefix markers', () => {
     const text = parseMarkup(
@@ -14,13 +14,13 @@ describe('a one-line message preview', () => {
       find,
     );
     assert.equal(
-      toPlainLine(text, nameOf),
+      toPlainLine(text, getName),
       'who comes?\nand when? @Ana Ruiz and @cy: at eight • rope • map',
     );
-    assert.equal(toPlainLine(parseMarkup('1. rope\n2. map'), nameOf), '1. rope 2. map');
+    assert.equal(toPlainLine(parseMarkup('1. rope\n2. map'), getName), '1. rope 2. map');
   });
 
   it('equals the original text if there is no formatting', () => {
-    assert.equal(toPlainLine(parseMarkup('2 > 1, @home'), nameOf), '2 > 1, @home');
+    assert.equal(toPlainLine(parseMarkup('2 > 1, @home'), getName), '2 > 1, @home');
   });
 });

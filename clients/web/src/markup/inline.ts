@@ -17,11 +17,11 @@ export function toInlineSegments(text: FormattedText): readonly InlineSegment[] 
 
 /** `nameOf` returns a user's current name, or '' if it is not known locally. */
 export function toPlainLine(text: FormattedText, nameOf: (userId: string) => string): string {
-  const wordsOf = ({ text: written, mentions = 'all' }: InlineSegment): string => {
+  const formatSegment = ({ text: written, mentions = 'all' }: InlineSegment): string => {
     const name = mentions === 'all' ? '' : nameOf(mentions);
     return name === '' ? written : `@${name}`;
   };
-  return toInlineSegments(text).map(wordsOf).join('');
+  return toInlineSegments(text).map(formatSegment).join('');
 }
 
 function getListPrefix({ is, mark = '' }: Block): string {

@@ -6,12 +6,12 @@ import { toBlocks } from './blocks.ts';
 import { findLinks } from './links.ts';
 import { type MentionResolver, parseMarkup, toMarkup } from './markup.ts';
 
-const crew: MentionResolver = (name) =>
+const mentionResolver: MentionResolver = (name) =>
   name === 'bo.l' ? { type: 'mention', userId: 'usr_bo', name: 'Bo.L Lind' } : undefined;
 
 /** Returns the body, followed by each entity as `type:covered text`. */
-function read(source: string): string[] {
-  const { body, entities } = parseMarkup(source, crew);
+function parseAndSummarize(source: string): string[] {
+  const { body, entities } = parseMarkup(source, mentionResolver);
   return [
     body,
     ...entities.map(({ type, offset = 0, length = 0 }) => {
@@ -22,16 +22,20 @@ function read(source: string): string[] {
 
 describe('typed formatting', () => {
   it('follows Markdown', () => {
-    assert.deepEqual(read('**bold** and *soft*'), ['bold and soft', 'bold:bold', 'italic:soft']);
-    assert.deepEqual(read('__bold__ _soft_ ~~gone~~'), [
+    assert.deepEqual(parseAndSummarize('**bold** and *soft*'), [
+      'bold and soft',
+      'bold:bold',
+      'italic:soft',
+    ]);
+    assert.deepEqual(parseAndSummarize('__bold__ _soft_ ~~gone~~'), [
       'bold soft gone',
       'bold:bold',
       'italic:soft',
       'strike:gone',
     ]);
-    assert.deepEqual(read('run `a * b * c`'), ['run a * b * c', 'code:a * b * c']);
-    assert.deepEqual(read('***both***'), ['both', 'italic:both', 'bold:both']);
-    assert.deepEqual(read('[the **rules**](https://a.example/x_(y))'), [
+    assert.deepEqual(parseAndSummarize('run `a * b * c`'), ['run a * b * c', 'code:a * b * c']);
+    assert.deepEqual(parseAndSummarize('***both***'), ['both', 'italic:both', 'bold:both']);
+    assert.deepEqual(parseAndSummarize('[the **rules**](https://a.example/x_(y))'), [
       'the rules',
       'link:the rules',
       'bold:rules',
@@ -39,16 +43,16 @@ describe('typed formatting', () => {
   });
 
   it('preserves line breaks in blocks and leaves code unchanged', () => {
-    assert.deepEqual(read('so:\n```js\nlet a = **b**;\n\nc\n```\nthere'), [
+    assert.deepEqual(parseAndSummarize('so:\n```js\nlet a = **b**;\n\nc\n```\nthere'), [
       'so:\nlet a = **b**;\n\nc\nthere',
       'pre:let a = **b**;\n\nc',
     ]);
-    assert.deepEqual(read('> one\n> *two*\nthree'), [
+    assert.deepEqual(parseAndSummarize('> one\n> *two*\nthree'), [
       '> one\n> two\nthree',
       'quote:> one\n> two',
       'italic:two',
     ]);
-    assert.deepEqual(read('- a\n- b\n3. c'), [
+    assert.deepEqual(parseAndSummarize('- a\n- b\n3. c'), [
       '- a\n- b\n3. c',
       'bullet:- a',
       'bullet:- b',
@@ -70,25 +74,25 @@ describe('typed formatting', () => {
       '[no link](javascript:x)',
       ' spaces   stay \n\n\n and lines',
     ])
-      assert.deepEqual(read(text), [text], text);
+      assert.deepEqual(parseAndSummarize(text), [text], text);
   });
 
   it('treats a character after a backslash literally', () => {
-    assert.deepEqual(read('\\*\\*not bold\\*\\* C:\\dir'), ['**not bold** C:\\dir']);
+    assert.deepEqual(parseAndSummarize('\\*\\*not bold\\*\\* C:\\dir'), ['**not bold** C:\\dir']);
   });
 
   it('matches a known name as a mention, without the surrounding sentence', () => {
-    assert.deepEqual(read('(@bo.l) or @Bo.L.'), [
+    assert.deepEqual(parseAndSummarize('(@bo.l) or @Bo.L.'), [
       '(@bo.l) or @Bo.L.',
       'mention:@bo.l',
       'mention:@Bo.L',
     ]);
-    assert.deepEqual(read('@bo.l lind, @bo.l lindt'), [
+    assert.deepEqual(parseAndSummarize('@bo.l lind, @bo.l lindt'), [
       '@bo.l lind, @bo.l lindt',
       'mention:@bo.l lind',
       'mention:@bo.l',
     ]);
-    assert.deepEqual(read('mail bo@bo.l @nobody'), ['mail bo@bo.l @nobody']);
+    assert.deepEqual(parseAndSummarize('mail bo@bo.l @nobody'), ['mail bo@bo.l @nobody']);
   });
 
   it('shows the typed text in an edit and saves it unchanged', () => {
@@ -166,7 +170,7 @@ describe('typed text', () => {
       'f(*args, **kwargs)',
       'C:\\_old_ D:\\*.*',
     ])
-      assert.deepEqual(read(text), [text]);
+      assert.deepEqual(parseAndSummarize(text), [text]);
   });
 
   it('is the input without its formatting marks', () => {
@@ -178,7 +182,7 @@ describe('typed text', () => {
         const source = parts.map(([[mark], text]) => `${mark}a ${text} z${mark}`).join('\n');
         const body = parts.map(([, text]) => `a ${text} z`).join('\n');
         const entities = parts.flatMap(([[, type], text]) => (type ? [`${type}:a ${text} z`] : []));
-        assert.deepEqual(read(source), [body, ...entities]);
+        assert.deepEqual(parseAndSummarize(source), [body, ...entities]);
         assert.deepEqual(parseMarkup(toMarkup(parseMarkup(source))), parseMarkup(source));
       }),
       { seed: 31 },
@@ -191,7 +195,7 @@ describe('typed text', () => {
       fc.property(fc.array(piece, { maxLength: 20 }), (pieces) => {
         const text = `x ${pieces.join('')}.`;
         const fence = '`'.repeat(21);
-        assert.deepEqual(read(`${fence}\n${text}\n${fence}`), [text, `pre:${text}`]);
+        assert.deepEqual(parseAndSummarize(`${fence}\n${text}\n${fence}`), [text, `pre:${text}`]);
         assert.equal(parseMarkup(toMarkup({ body: text })).body, text);
       }),
       { seed: 31, numRuns: 200 },
@@ -199,21 +203,21 @@ describe('typed text', () => {
   });
 
   it('removes a backslash only where it prevents a format', () => {
-    assert.deepEqual(read('\\`a\\` \\_b\\_ \\[c](https://a.example) \\d'), [
+    assert.deepEqual(parseAndSummarize('\\`a\\` \\_b\\_ \\[c](https://a.example) \\d'), [
       '`a` _b_ [c](https://a.example) \\d',
     ]);
-    assert.deepEqual(read('\\- a\n1\\. b'), ['- a\n1. b']);
+    assert.deepEqual(parseAndSummarize('\\- a\n1\\. b'), ['- a\n1. b']);
   });
 
   it('is formatted next to CJK text, emoji and URLs', () => {
-    assert.deepEqual(read('请**注意：**内容'), ['请注意：内容', 'bold:注意：']);
-    assert.deepEqual(read('⚠️*slow* **a *b***'), [
+    assert.deepEqual(parseAndSummarize('请**注意：**内容'), ['请注意：内容', 'bold:注意：']);
+    assert.deepEqual(parseAndSummarize('⚠️*slow* **a *b***'), [
       '⚠️slow a b',
       'italic:slow',
       'bold:a b',
       'italic:b',
     ]);
-    assert.deepEqual(read('**https://a.example/x_y**.'), [
+    assert.deepEqual(parseAndSummarize('**https://a.example/x_y**.'), [
       'https://a.example/x_y.',
       'bold:https://a.example/x_y',
     ]);
@@ -221,7 +225,7 @@ describe('typed text', () => {
 
   // https://github.com/chatboxai/chatbox/issues/2333
   it('keeps blanks made of underscores inside bold text', () => {
-    assert.deepEqual(read('**____是首都，____、____。**'), [
+    assert.deepEqual(parseAndSummarize('**____是首都，____、____。**'), [
       '____是首都，____、____。',
       'bold:____是首都，____、____。',
     ]);
@@ -244,16 +248,27 @@ describe('a code block', () => {
       ['~~~js\n', '\n~~~'],
       ['```js\n', ''],
     ])
-      assert.deepEqual(read(`${open}${code}${close}`), [code, `pre:${code}`], `${open} ${close}`);
+      assert.deepEqual(
+        parseAndSummarize(`${open}${code}${close}`),
+        [code, `pre:${code}`],
+        `${open} ${close}`,
+      );
   });
 
   it('can share its lines with other text', () => {
-    assert.deepEqual(read('run ```make *all*``` now'), ['run make *all* now', 'pre:make *all*']);
-    assert.deepEqual(read('see:```\nx\n``` *ok*'), ['see:\nx\n ok', 'pre:x', 'italic:ok']);
+    assert.deepEqual(parseAndSummarize('run ```make *all*``` now'), [
+      'run make *all* now',
+      'pre:make *all*',
+    ]);
+    assert.deepEqual(parseAndSummarize('see:```\nx\n``` *ok*'), [
+      'see:\nx\n ok',
+      'pre:x',
+      'italic:ok',
+    ]);
   });
 
   it('keeps a first word that is not a language name', () => {
-    assert.deepEqual(read('```Traceback\nline 2```'), [
+    assert.deepEqual(parseAndSummarize('```Traceback\nline 2```'), [
       'Traceback\nline 2',
       'pre:Traceback\nline 2',
     ]);
@@ -264,8 +279,8 @@ describe('a code block', () => {
       ['```', 'x = "```";'],
       ['````', '```js\nx\n```'],
     ])
-      assert.deepEqual(read(`${fence}\n${inner}\n${fence}`), [inner, `pre:${inner}`]);
-    assert.deepEqual(read('`a ``` b` `c ``` d`'), [
+      assert.deepEqual(parseAndSummarize(`${fence}\n${inner}\n${fence}`), [inner, `pre:${inner}`]);
+    assert.deepEqual(parseAndSummarize('`a ``` b` `c ``` d`'), [
       'a ``` b c ``` d',
       'code:a ``` b',
       'code:c ``` d',
@@ -336,7 +351,7 @@ describe('formatted text', () => {
       toBlocks(text).map(({ is, mark, pieces }) => [
         is,
         mark ?? '',
-        pieces.map((piece) => [piece.text, ...piece.looks].join(' ')).join('|'),
+        pieces.map((piece) => [piece.text, ...piece.styles].join(' ')).join('|'),
       ]),
       [
         ['text', '', 'see |a  bold|b bold code'],
@@ -377,14 +392,14 @@ describe('formatted text', () => {
   });
 });
 
-function addressesIn(text: string): string[] {
+function findUrls(text: string): string[] {
   return findLinks(text).map(({ from, to }) => text.slice(from, to));
 }
 
 describe('links in text', () => {
   it('cover the URLs in the text', () => {
     const text = 'see https://a.example/x?y=1, and (http://b.example). Bye';
-    assert.deepEqual(addressesIn(text), ['https://a.example/x?y=1', 'http://b.example']);
+    assert.deepEqual(findUrls(text), ['https://a.example/x?y=1', 'http://b.example']);
   });
 
   it('are not cut off at brackets or an apostrophe', () => {
@@ -397,9 +412,9 @@ describe('links in text', () => {
       'https://straße.example/wiki/東京',
     ];
     for (const address of whole) {
-      assert.deepEqual(addressesIn(address), [address]);
-      assert.deepEqual(addressesIn(`(see ${address})`), [address]);
-      assert.deepEqual(addressesIn(`“${address}”.`), [address]);
+      assert.deepEqual(findUrls(address), [address]);
+      assert.deepEqual(findUrls(`(see ${address})`), [address]);
+      assert.deepEqual(findUrls(`“${address}”.`), [address]);
     }
   });
 
@@ -414,13 +429,13 @@ describe('links in text', () => {
       `(${address})and`,
       `${address}؟`,
     ];
-    for (const text of sentences) assert.deepEqual(addressesIn(text), [address], text);
+    for (const text of sentences) assert.deepEqual(findUrls(text), [address], text);
     for (const text of [
       'https://example.com。谢谢',
       'https://example.com的网站',
       'https://example.com）',
     ])
-      assert.deepEqual(addressesIn(text), ['https://example.com'], text);
+      assert.deepEqual(findUrls(text), ['https://example.com'], text);
   });
 
   it('need no https:// when the text is clearly an address', () => {
@@ -429,7 +444,7 @@ describe('links in text', () => {
       findLinks(text).map(({ href }) => href),
       ['https://www.example.org/x', 'https://harbour.example.org', 'mailto:mira@example.org'],
     );
-    assert.deepEqual(addressesIn('node.js 1.2.3 e.g. this'), []);
+    assert.deepEqual(findUrls('node.js 1.2.3 e.g. this'), []);
   });
 
   it('point only to web pages and email addresses', () => {

@@ -26,14 +26,14 @@ export function ConversationScopeProvider(
   props: ConversationScope & { readonly children: ReactNode },
 ): ReactNode {
   const { conversationId, timeline, children } = props;
-  const talk = useMemo(() => ({ conversationId, timeline }), [conversationId, timeline]);
-  return <ScopeContext value={talk}>{children}</ScopeContext>;
+  const scope = useMemo(() => ({ conversationId, timeline }), [conversationId, timeline]);
+  return <ScopeContext value={scope}>{children}</ScopeContext>;
 }
 
 export function useConversationScope(): ConversationScope {
-  const talk = useContext(ScopeContext);
-  if (talk === undefined) throw new TypeError('missing ConversationScopeProvider');
-  return talk;
+  const scope = useContext(ScopeContext);
+  if (scope === undefined) throw new TypeError('missing ConversationScopeProvider');
+  return scope;
 }
 
 export interface FileRef {

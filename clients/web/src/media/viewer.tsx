@@ -32,7 +32,7 @@ const ZOOM_MAX = 8;
 export function Viewer({ row, index, close }: ViewerProps): ReactNode {
   const dialog = useRef<HTMLDialogElement>(null);
   const [shown, setShown] = useState<FileRef>({ row, index });
-  const { look: view, zoom, reset, toggle, drag } = usePanZoom(dialog);
+  const { transform: view, zoom, reset, toggle, drag } = usePanZoom(dialog);
   const pictures = findImages(useStore(useConversationScope().timeline).rows);
   const { url } = useOpenedFile(shown, true);
   const name = shown.row.content?.attachments?.[shown.index]?.name || strings.photo;
@@ -126,7 +126,7 @@ function createKeyHandler(
 }
 
 interface PanZoom {
-  readonly look: ViewTransform;
+  readonly transform: ViewTransform;
   readonly zoom: (factor: number) => void;
   readonly reset: () => void;
   readonly toggle: () => void;
@@ -141,7 +141,7 @@ function usePanZoom(dialog: RefObject<HTMLElement | null>): PanZoom {
     return image ? image.naturalWidth / Math.max(1, image.clientWidth) : 1;
   };
   return {
-    look: view,
+    transform: view,
     zoom: (factor) =>
       setView((was) => {
         const next = Math.min(Math.max(ZOOM_MAX, naturalZoom()), Math.max(1, was.zoom * factor));

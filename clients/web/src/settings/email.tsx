@@ -40,7 +40,7 @@ export function EmailPage({ auth, own, onChange }: EmailProps): ReactNode {
       setFieldError(toFieldError(error));
     }
   };
-  const errorOf = (field: FieldError['field']): string | undefined =>
+  const getError = (field: FieldError['field']): string | undefined =>
     fieldError?.field === field ? fieldError.text : undefined;
   return (
     <form className="section" noValidate onSubmit={(e) => void submit(e)}>
@@ -53,7 +53,7 @@ export function EmailPage({ auth, own, onChange }: EmailProps): ReactNode {
             autoComplete="email"
             defaultValue={own.email}
             note={strings.emailNote}
-            error={errorOf('email')}
+            error={getError('email')}
             isFirst
           />
           {own.hasPassword === true && (
@@ -62,7 +62,7 @@ export function EmailPage({ auth, own, onChange }: EmailProps): ReactNode {
               name="password"
               type="password"
               autoComplete="current-password"
-              error={errorOf('password')}
+              error={getError('password')}
             />
           )}
         </>
@@ -73,7 +73,7 @@ export function EmailPage({ auth, own, onChange }: EmailProps): ReactNode {
           name="code"
           autoComplete="one-time-code"
           note={strings.codeSent(sent.email)}
-          error={errorOf('code')}
+          error={getError('code')}
           isCode
           isFirst
         />

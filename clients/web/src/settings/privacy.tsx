@@ -111,11 +111,11 @@ function BlockedUsers(): ReactNode {
 }
 
 function BlockedUser({ userId }: { userId: string }): ReactNode {
-  const { people } = useClient();
+  const { people: users } = useClient();
   const name = useName(userId) || strings.someone;
   const [errorText, setErrorText] = useState('');
   const free = (): void => {
-    people.setContact(userId, 'none').catch((error: unknown) => {
+    users.setContact(userId, 'none').catch((error: unknown) => {
       setErrorText(describeReason(getReason(error)));
     });
   };

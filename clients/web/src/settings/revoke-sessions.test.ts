@@ -16,7 +16,10 @@ const SESSIONS = [
   session('s5', 'lost'),
 ];
 
-function noting(missing?: string): { readonly notes: string[]; readonly devices: Devices } {
+function createRecordingDevices(missing?: string): {
+  readonly notes: string[];
+  readonly devices: Devices;
+} {
   const notes: string[] = [];
   const devices = {
     revoke: async (id: string) => void notes.push(`signed out ${id}`),
@@ -30,7 +33,7 @@ function noting(missing?: string): { readonly notes: string[]; readonly devices:
 
 describe('signing devices out permanently', () => {
   it('removes each device once, and never the current device', async () => {
-    const { notes, devices } = noting();
+    const { notes, devices } = createRecordingDevices();
     const ended = SESSIONS.slice(1);
     assert.deepEqual(await removeDevices({ devices, sessions: SESSIONS, ended }), [
       'phone',
@@ -40,7 +43,7 @@ describe('signing devices out permanently', () => {
   });
 
   it('requires a key change as soon as one device is removed', async () => {
-    const { devices } = noting('phone');
+    const { devices } = createRecordingDevices('phone');
     const sessions = SESSIONS;
     assert.deepEqual(await removeDevices({ devices, sessions, ended: SESSIONS.slice(2) }), [
       'lost',
@@ -58,9 +61,9 @@ describe('signing devices out permanently', () => {
       ended.map(({ deviceName }) => deviceName),
       ['Old tablet', ''],
     );
-    assert.deepEqual(await removeDevices({ devices: noting().devices, sessions, ended }), [
-      'tablet',
-      'hidden',
-    ]);
+    assert.deepEqual(
+      await removeDevices({ devices: createRecordingDevices().devices, sessions, ended }),
+      ['tablet', 'hidden'],
+    );
   });
 });

@@ -13,7 +13,7 @@ export function SignOut(props: { isGuest: boolean; signOut: () => void }): React
   const usesKeys = useHasEncryptedChats() && phase === 'ready';
   const needsOtherDevice = usesKeys && !hasRecovery;
   const hasOtherDevice = useHasOtherLinkedDevice(needsOtherDevice);
-  const stay = (): void => setConfirming(false);
+  const cancel = (): void => setConfirming(false);
   if (!isConfirming) {
     return (
       <button type="button" className="button danger" onClick={() => setConfirming(true)}>
@@ -28,7 +28,7 @@ export function SignOut(props: { isGuest: boolean; signOut: () => void }): React
         question={strings.askSignOutLosesKeys}
         follows={strings.askSignOutLosesKeysMore}
         yes={strings.signOutAnyway}
-        onCancel={stay}
+        onCancel={cancel}
         onConfirm={props.signOut}
       >
         <button type="button" className="button primary" onClick={() => show('recovery')}>
@@ -46,7 +46,7 @@ export function SignOut(props: { isGuest: boolean; signOut: () => void }): React
       follows={props.isGuest ? strings.askSignOutGuest : follows}
       yes={strings.signOut}
       no={strings.stay}
-      onCancel={stay}
+      onCancel={cancel}
       onConfirm={props.signOut}
     />
   );

@@ -20,7 +20,7 @@ interface TwoFactorProps {
 export function TwoFactorPage({ auth, own, onChange }: TwoFactorProps): ReactNode {
   const form = useRef<HTMLFormElement>(null);
   const acts = useFactorActions(auth, form, onChange);
-  const { app, codes, trouble: errorText } = acts;
+  const { app, codes, error: errorText } = acts;
   if (codes.length > 0) return <RecoveryCodes codes={codes} />;
   return (
     <form
@@ -76,7 +76,7 @@ interface FactorActions {
   readonly app: NewFactor | undefined;
   /** The recovery codes, which are only shown once. */
   readonly codes: readonly string[];
-  readonly trouble: string | undefined;
+  readonly error: string | undefined;
   readonly addApp: () => Promise<void>;
   readonly confirmApp: () => Promise<void>;
   readonly addPasskey: () => Promise<void>;
@@ -109,7 +109,7 @@ function useFactorActions(
   return {
     app,
     codes,
-    trouble: errorText,
+    error: errorText,
     addApp: () =>
       act(async (password) => {
         setApp(await ways.beginFactor({ kind: 'totp', password }));

@@ -20,7 +20,7 @@ const LIVE = {
 };
 
 const OPEN: NetworkState = { isBlocked: false };
-const seen = (waiting: number, isLate: boolean, line = OPEN): StatusInputs => ({
+const createInputs = (waiting: number, isLate: boolean, line = OPEN): StatusInputs => ({
   waiting,
   isLate,
   line,
@@ -30,13 +30,16 @@ describe('status', () => {
   before(loadChatStrings);
 
   it('shows nothing for a short disconnect', () => {
-    assert.equal(computeStatus({ ...LIVE, phase: 'offline' }, seen(2, false)), undefined);
-    assert.equal(computeStatus({ ...LIVE, phase: 'catching-up' }, seen(0, false)), undefined);
-    assert.equal(computeStatus(LIVE, seen(0, true)), undefined);
+    assert.equal(computeStatus({ ...LIVE, phase: 'offline' }, createInputs(2, false)), undefined);
+    assert.equal(
+      computeStatus({ ...LIVE, phase: 'catching-up' }, createInputs(0, false)),
+      undefined,
+    );
+    assert.equal(computeStatus(LIVE, createInputs(0, true)), undefined);
   });
 
   it('shows the number of waiting messages while offline', () => {
-    const status = computeStatus({ ...LIVE, phase: 'offline' }, seen(2, true));
+    const status = computeStatus({ ...LIVE, phase: 'offline' }, createInputs(2, true));
     assert.deepEqual(status, { is: 'offline', waiting: 2 });
     assert.equal(status && statusText(status), 'Offline. 2 messages will send when you reconnect.');
     assert.equal(statusText({ is: 'offline', waiting: 0 }), 'Offline');
@@ -45,36 +48,39 @@ describe('status', () => {
   it('explains the cause and the fix instead of staying "Offline" behind a proxy that drops WebSockets', () => {
     const offline = { ...LIVE, phase: 'offline' } as const;
     const blocked = { isBlocked: true, suggestedFix: 'pass on Upgrade' };
-    assert.equal(computeStatus(offline, seen(0, false, blocked)), undefined);
-    assert.equal(computeStatus(LIVE, seen(0, true, blocked)), undefined);
-    const textOf = (line: NetworkState): string => {
-      const status = computeStatus(offline, seen(2, true, line));
+    assert.equal(computeStatus(offline, createInputs(0, false, blocked)), undefined);
+    assert.equal(computeStatus(LIVE, createInputs(0, true, blocked)), undefined);
+    const getText = (line: NetworkState): string => {
+      const status = computeStatus(offline, createInputs(2, true, line));
       return status === undefined ? '' : `${statusText(status)} ${getStatusAdvice(status)}`;
     };
-    assert.match(textOf(blocked), /is blocked. For your admin: pass on Upgrade\.$/);
-    assert.match(textOf({ isBlocked: true }), /A proxy or firewall may be blocking WebSockets\.$/);
+    assert.match(getText(blocked), /is blocked. For your admin: pass on Upgrade\.$/);
+    assert.match(getText({ isBlocked: true }), /A proxy or firewall may be blocking WebSockets\.$/);
   });
 
   it("reports a server that rejects this page's origin", () => {
     const refused = { ...LIVE, phase: 'stopped', reason: 'ORIGIN_DENIED' } as const;
-    const status = computeStatus(refused, seen(0, true));
+    const status = computeStatus(refused, createInputs(0, true));
     assert.match((status && statusText(status)) ?? '', /^Not connected\. .*PARLEY_PUBLIC_URL/);
   });
 
   it('reports another active tab and broken storage immediately', () => {
     const passive = { ...LIVE, phase: 'stopped', readOnly: true, passive: true } as const;
-    assert.equal(computeStatus(passive, seen(0, false))?.is, 'passive');
-    assert.equal(computeStatus({ ...LIVE, saved: false }, seen(0, false))?.is, 'not-saved');
-    assert.equal(computeStatus({ ...LIVE, readOnly: true }, seen(0, false))?.is, 'read-only');
+    assert.equal(computeStatus(passive, createInputs(0, false))?.is, 'passive');
+    assert.equal(computeStatus({ ...LIVE, saved: false }, createInputs(0, false))?.is, 'not-saved');
+    assert.equal(
+      computeStatus({ ...LIVE, readOnly: true }, createInputs(0, false))?.is,
+      'read-only',
+    );
   });
 });
 
 describe('announcements', () => {
   it('announce the first message immediately and batch the following ones', () => {
-    const said: string[] = [];
-    const announcer = new Announcer((text) => said.push(text));
+    const texts: string[] = [];
+    const announcer = new Announcer((text) => texts.push(text));
     for (const text of ['a', 'b', 'c']) announcer.enqueue(text);
     announcer.stop();
-    assert.deepEqual(said, ['a']);
+    assert.deepEqual(texts, ['a']);
   });
 });

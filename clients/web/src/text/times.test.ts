@@ -49,13 +49,13 @@ describe('times', () => {
     let now = at(2026, 4, 12, 23, 59);
     const calendar = new Calendar(() => now);
     const before = calendar.get();
-    let told = 0;
-    const off = calendar.subscribe(() => told++);
+    let notifications = 0;
+    const off = calendar.subscribe(() => notifications++);
     calendar.refresh();
-    assert.deepEqual([told, calendar.get() === before], [0, true]);
+    assert.deepEqual([notifications, calendar.get() === before], [0, true]);
     now += 60_000;
     calendar.refresh();
-    assert.equal(told, 1);
+    assert.equal(notifications, 1);
     assert.notEqual(calendar.get().formatShort(now - 60_000), before.formatShort(now - 60_000));
     off();
   });

@@ -16,21 +16,21 @@ export interface TimeFormatter {
 }
 
 export function createTimeFormatter(nowMs: number, locale?: string): TimeFormatter {
-  const formatOf = (options: Intl.DateTimeFormatOptions): ((timeMs: number) => string) => {
+  const createFormatter = (options: Intl.DateTimeFormatOptions): ((timeMs: number) => string) => {
     const format = new Intl.DateTimeFormat(locale, options);
     return (timeMs) => format.format(timeMs);
   };
   // Use each locale's own short format: 09:27, 9:27 PM, 오후 9:27.
-  const formatTime = formatOf({ timeStyle: 'short' });
-  const day = formatOf({ weekday: 'short', day: 'numeric', month: 'short' });
-  const dayAndYear = formatOf({
+  const formatTime = createFormatter({ timeStyle: 'short' });
+  const day = createFormatter({ weekday: 'short', day: 'numeric', month: 'short' });
+  const dayAndYear = createFormatter({
     weekday: 'short',
     day: 'numeric',
     month: 'short',
     year: 'numeric',
   });
-  const date = formatOf({ day: 'numeric', month: 'short' });
-  const dateAndYear = formatOf({ dateStyle: 'medium' });
+  const date = createFormatter({ day: 'numeric', month: 'short' });
+  const dateAndYear = createFormatter({ dateStyle: 'medium' });
   const now = new Date(nowMs);
   const isThisYear = (timeMs: number): boolean =>
     new Date(timeMs).getFullYear() === now.getFullYear();
@@ -51,7 +51,7 @@ export function createTimeFormatter(nowMs: number, locale?: string): TimeFormatt
       if (getDayKey(timeMs) === today) return formatTime(timeMs);
       return (isThisYear(timeMs) ? date : dateAndYear)(timeMs);
     },
-    formatDateTime: formatOf({ dateStyle: 'full', timeStyle: 'short' }),
+    formatDateTime: createFormatter({ dateStyle: 'full', timeStyle: 'short' }),
     width: Math.max(
       ...LONG_TIMES.map((at) => getTextWidth(formatTime(new Date(2026, 0, 1, ...at).getTime()))),
     ),

@@ -22,13 +22,17 @@ describe('row failures', () => {
   it('are not reported for a message that is still in flight', () => {
     assert.equal(getFailure(ROW), undefined);
     assert.equal(
-      getFailure({ ...ROW, change: refIn({ is: 'SENDING', step: 'queued' }) }),
+      getFailure({ ...ROW, change: createMessageRef({ is: 'SENDING', step: 'queued' }) }),
       undefined,
     );
   });
 
   it('report a rejected change and whether it can be retried', () => {
-    const change = refIn({ is: 'FAILED', reason: 'EDIT_WINDOW_PASSED', retryable: false });
+    const change = createMessageRef({
+      is: 'FAILED',
+      reason: 'EDIT_WINDOW_PASSED',
+      retryable: false,
+    });
     const text = 'Change not saved. This message can no longer be edited.';
     assert.deepEqual(getFailure({ ...ROW, change }), {
       ref: change,
@@ -39,33 +43,36 @@ describe('row failures', () => {
   });
 
   it('do not label a message that the server lost or may have received as “not sent”', () => {
-    const textOf = (reason: Reason): string | undefined =>
-      getFailure({ ...ROW, pending: refIn({ is: 'FAILED', reason, retryable: true }) })?.text;
-    assert.equal(textOf('CURSOR_TRUNCATED'), 'The server lost this message.');
-    assert.equal(textOf('COMMIT_UNKNOWN'), 'Couldn’t confirm whether this was sent.');
+    const getText = (reason: Reason): string | undefined =>
+      getFailure({ ...ROW, pending: createMessageRef({ is: 'FAILED', reason, retryable: true }) })
+        ?.text;
+    assert.equal(getText('CURSOR_TRUNCATED'), 'The server lost this message.');
+    assert.equal(getText('COMMIT_UNKNOWN'), 'Couldn’t confirm whether this was sent.');
   });
 
   it('report an unsent message before a failed change to it', () => {
-    const pending = refIn({ is: 'FAILED', reason: 'DEADLINE', retryable: true });
-    const change = refIn({ is: 'FAILED', reason: 'CANCELED', retryable: false });
+    const pending = createMessageRef({ is: 'FAILED', reason: 'DEADLINE', retryable: true });
+    const change = createMessageRef({ is: 'FAILED', reason: 'CANCELED', retryable: false });
     assert.equal(getFailure({ ...ROW, pending, change })?.ref, pending);
   });
 
   it('offer editing only when different text could fix the rejection', () => {
     const own: MessageRow = { ...ROW, content: { text: { body: 'ahoy' } } };
     const refused = (reason: Reason): MessageRef =>
-      refIn({ is: 'FAILED', reason, retryable: false });
+      createMessageRef({ is: 'FAILED', reason, retryable: false });
     assert.ok(isEditable(own));
     assert.ok(isEditable({ ...own, pending: refused('BAD_TEXT') }));
     assert.ok(isEditable({ ...own, change: refused('BAD_TEXT') }));
     assert.ok(!isEditable({ ...own, pending: refused('NOT_A_MEMBER') }));
-    assert.ok(!isEditable({ ...own, pending: refIn({ is: 'SENDING', step: 'queued' }) }));
+    assert.ok(
+      !isEditable({ ...own, pending: createMessageRef({ is: 'SENDING', step: 'queued' }) }),
+    );
     assert.ok(!isEditable({ ...own, change: refused('EDIT_WINDOW_PASSED') }));
     assert.ok(!isEditable({ ...own, mine: false }));
   });
 });
 
-function refIn(state: SendState): MessageRef {
+function createMessageRef(state: SendState): MessageRef {
   return {
     key: 'r',
     state: { get: () => state, subscribe: () => () => undefined },

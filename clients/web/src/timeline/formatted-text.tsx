@@ -96,7 +96,7 @@ function StyledPiece({ piece }: { piece: Segment }): ReactNode {
         <MentionName userId={piece.mentions} written={piece.text} />
       </span>
     );
-  for (const style of piece.looks) {
+  for (const style of piece.styles) {
     const Tag = TAGS[style as keyof typeof TAGS];
     shown = <Tag>{shown}</Tag>;
   }

@@ -66,7 +66,7 @@ export function ReceiptSheet({ conversation, row, close }: SheetProps): ReactNod
   const times = useTimes();
   const sequence = row.sequence ?? 0;
   const writtenMs = getQueuedTime(row);
-  const momentOf = (timeMs: number): string =>
+  const formatDateTime = (timeMs: number): string =>
     `${times.formatDay(timeMs)}, ${times.formatTime(timeMs)}`;
   const [receipts, setReceipts] = useState<readonly Receipt[] | undefined>(undefined);
   const [errorText, setErrorText] = useState<string | undefined>(undefined);
@@ -91,8 +91,8 @@ export function ReceiptSheet({ conversation, row, close }: SheetProps): ReactNod
       <div className="sheet-body" aria-busy={receipts === undefined}>
         <p className="muted">
           {writtenMs === undefined
-            ? strings.sentAt(momentOf(row.timeMs))
-            : strings.waitedUntil(momentOf(writtenMs), momentOf(row.timeMs))}
+            ? strings.sentAt(formatDateTime(row.timeMs))
+            : strings.waitedUntil(formatDateTime(writtenMs), formatDateTime(row.timeMs))}
         </p>
         {errorText !== undefined && (
           <p className="error" role="alert">

@@ -41,19 +41,19 @@ export class SenderHues {
    * If there are more senders than colors, some have to share. When two adjacent senders have the same color, this run
    * of messages uses the next color instead.
    */
-  #pickDistinct(speaker: string, neighbour: number | undefined): number {
-    const hue = this.#getHue(speaker);
+  #pickDistinct(sender: string, neighbour: number | undefined): number {
+    const hue = this.#getHue(sender);
     return hue === neighbour ? (hue + 1) % HUES : hue;
   }
 
-  #getHue(speaker: string): number {
-    const kept = this.#bySender.get(speaker);
+  #getHue(sender: string): number {
+    const kept = this.#bySender.get(sender);
     if (kept !== undefined) return kept;
     const taken = new Set(this.#bySender.values());
-    const own = deriveFlag(speaker).hue;
+    const own = deriveFlag(sender).hue;
     let hue = own;
     for (let i = 0; i < HUES && taken.has(hue); i++) hue = (own + i) % HUES;
-    this.#bySender.set(speaker, hue);
+    this.#bySender.set(sender, hue);
     return hue;
   }
 }

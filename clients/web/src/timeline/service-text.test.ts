@@ -4,7 +4,7 @@ import { before, describe, it } from 'mocha';
 import { formatServiceRow, getNamedUsers } from './service-text.ts';
 import { loadChatStrings } from '../i18n/strings.ts';
 
-const name = (id: string): string => id.toUpperCase();
+const getName = (id: string): string => id.toUpperCase();
 const row = (more: Partial<ServiceRow>): ServiceRow => ({
   is: 'service',
   key: 'k',
@@ -18,7 +18,7 @@ describe('service rows', () => {
 
   it('show who created a group and its name', () => {
     const made = row({ created: { name: 'Crew', by: 'a', users: ['a', 'b'] } });
-    assert.equal(formatServiceRow(made, name), 'A created the group “Crew”');
+    assert.equal(formatServiceRow(made, getName), 'A created the group “Crew”');
     assert.match(
       formatServiceRow(made, () => 'you'),
       /^You created/,
@@ -27,7 +27,7 @@ describe('service rows', () => {
 
   it('describe additions, removals, departures and role changes', () => {
     const text = (member: ServiceRow['member']): string =>
-      formatServiceRow(row(member === undefined ? {} : { member }), name);
+      formatServiceRow(row(member === undefined ? {} : { member }), getName);
     assert.equal(text({ change: 'added', userIds: ['b', 'c'], by: 'a' }), 'A added B and C');
     assert.equal(text({ userIds: ['b'], by: 'a' }), 'A added B');
     assert.equal(text({ change: 'removed', userIds: ['b'], by: 'a' }), 'A removed B');
@@ -47,7 +47,7 @@ describe('service rows', () => {
 
   it('name the members that a commit added, alongside its other notices', () => {
     const text = (secured: NonNullable<ServiceRow['secured']>): string =>
-      formatServiceRow(row({ secured }), name);
+      formatServiceRow(row({ secured }), getName);
     assert.equal(text({ added: ['c'] }), 'C can read new messages');
     assert.equal(
       text({ began: true, added: ['b', 'c'] }),
@@ -62,15 +62,15 @@ describe('service rows', () => {
 
   it('truncate a long list of users', () => {
     const member = { change: 'added' as const, userIds: ['b', 'c', 'd', 'e', 'f', 'g'], by: 'a' };
-    assert.equal(formatServiceRow(row({ member }), name), 'A added B, C, D, E and 2 more');
+    assert.equal(formatServiceRow(row({ member }), getName), 'A added B, C, D, E and 2 more');
     assert.equal(getNamedUsers(row({ member })).length, 7);
   });
 
   it('show the new name for a rename, and what changed for other updates', () => {
     const renamed = row({ update: { fields: ['name'], name: 'Crew 48' } });
-    assert.match(formatServiceRow(renamed, name), /Crew 48/);
+    assert.match(formatServiceRow(renamed, getName), /Crew 48/);
     const changed = (...fields: string[]): string =>
-      formatServiceRow(row({ update: { fields } }), name);
+      formatServiceRow(row({ update: { fields } }), getName);
     assert.equal(changed('closed'), 'This chat was closed');
     assert.equal(changed('description'), 'The group description was updated');
     assert.equal(changed('pictureMediaId'), 'The group photo was updated');
@@ -79,8 +79,8 @@ describe('service rows', () => {
   });
 
   it('show where encryption starts and whose safety number changed', () => {
-    const secured = (told: ServiceRow['secured'], nameOf = name): string =>
-      formatServiceRow(row(told === undefined ? {} : { secured: told }), nameOf);
+    const secured = (notice: ServiceRow['secured'], nameOf = getName): string =>
+      formatServiceRow(row(notice === undefined ? {} : { secured: notice }), nameOf);
     assert.match(secured({ began: true }), /^Messages from here on are end-to-end encrypted$/);
     assert.equal(secured({ changed: ['a'] }), 'A’s safety number changed');
     assert.equal(secured({ changed: ['a', 'b'] }), 'A and B’s safety numbers changed');

@@ -50,7 +50,7 @@ export function useViewport(
     shown,
     isPlaced: false,
     wantsEnd: false,
-    asked: undefined,
+    jumpTo: undefined,
   });
   now.current.state = state;
   now.current.shown = shown;
@@ -82,7 +82,7 @@ export function useViewport(
     // While the initial position is still loading, the rendered rows belong to a different part of the timeline.
     if (!now.current.isPlaced && state.loading === 'jump') return;
     if (!now.current.isPlaced) return setInitialPosition(pane, now.current, setShown);
-    if (now.current.asked !== undefined) return showJumpTarget(pane, now.current, setShown);
+    if (now.current.jumpTo !== undefined) return showJumpTarget(pane, now.current, setShown);
     if (now.current.wantsEnd) {
       now.current.wantsEnd = to < state.rows.length || !state.atEnd;
       pane.scrollToEnd();
@@ -138,7 +138,7 @@ function useJumpToSequence(
 ): (sequence: number) => void {
   return useCallback(
     (sequence) => {
-      now.current.asked = sequence;
+      now.current.jumpTo = sequence;
       const { rows } = now.current.state;
       if (findRow(rows, sequence) === undefined) void timeline.moveTo({ sequence });
       // Force a re-render, because the positioning effect looks for the target after each render.
@@ -154,7 +154,7 @@ interface ViewportState {
   isPlaced: boolean;
   wantsEnd: boolean;
   /** The sequence number of the message to jump to. */
-  asked: number | undefined;
+  jumpTo: number | undefined;
 }
 
 function findRow(rows: readonly Row[], sequence: number): Row | undefined {
@@ -169,10 +169,10 @@ function showJumpTarget(
 ): void {
   const { rows, loading } = now.state;
   if (loading === 'jump') return;
-  const row = findRow(rows, now.asked ?? 0);
+  const row = findRow(rows, now.jumpTo ?? 0);
   const node = row === undefined ? undefined : pane.findRow(row.key);
   if (row !== undefined && node === undefined) return setShown(centerOn(rows, row.key));
-  now.asked = undefined;
+  now.jumpTo = undefined;
   if (row === undefined || node === undefined) return;
   pane.scrollToRow(row.key, JUMP_TARGET_AT);
   if (!pane.isFollowing) setShown(pinEnd(rows, now.shown));
