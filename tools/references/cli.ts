@@ -47,7 +47,7 @@ function renderCommand(command: Command, level: string): string[] {
   return [
     `${level} ${fullName(command)}`,
     `${toSentence(command.description())}${aliases.join('')}`,
-    `\`\`\`text\n${usage.join(' ')}\n\`\`\``,
+    `Usage: ${code(usage.join(' '))}`,
     renderTable([args.length > 0 ? 'Argument or option' : 'Option', 'Description'], rows),
     ...command.commands.flatMap((child) => renderCommand(child, `${level}#`)),
   ];

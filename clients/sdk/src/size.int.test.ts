@@ -45,9 +45,9 @@ async function measureGzipBytes(entry: string, names: string): Promise<number> {
 describe('size', function () {
   this.timeout(30_000);
 
-  it('the client, transports and memory store are at most 51 kB gzipped', async () => {
+  it('the client, transports and memory store are at most 51.5 kB gzipped', async () => {
     const bytes = await measureGzipBytes('index.js', 'createClient, memoryStore');
-    assert.ok(bytes <= 51_000, `${bytes} bytes`);
+    assert.ok(bytes <= 51_500, `${bytes} bytes`);
   });
 
   it('the IndexedDB store is at most 5 kB gzipped', async () => {

@@ -17,7 +17,7 @@ export function listRoutes(sources: readonly string[]): string[] {
     ...new PlainApi(unused, unused, unused).all(),
   ].map(({ verb, path }) => `${verb} ${path.replaceAll(/\{\w+\}/g, '{}')}`);
   // The other HTTP services do not have a route table. Instead, they match the path against a string or a pattern.
-  const services = sources.filter((text) => text.includes('methods(path: string)'));
+  const services = sources.filter((text) => text.includes('getMethods(path: string)'));
   return [
     ...tabled,
     ...findMatches(services, /'(\/[a-z][\w/.:-]*)'/g),

@@ -31,13 +31,13 @@ export interface SearchableMessage {
 export const SEARCH_KINDS = ['file', 'link'] as const;
 export type SearchKind = (typeof SEARCH_KINDS)[number];
 
-/** A range within a string, in UTF-16 code units. */
+/** A range of a text, in UTF-16 units. */
 export interface Place {
   readonly offset: number;
   readonly length: number;
 }
 
-/** An excerpt from a text, with the matches it contains. */
+/** An excerpt of a text, and the matches in it. */
 export interface Snippet {
   readonly snippet: string;
   readonly highlights: Place[];
@@ -77,10 +77,7 @@ const LETTER_AT = new RegExp(LETTER, 'uy');
 const ONLY_GAP = new RegExp(`^${GAP}*$`, 'u');
 /** Arabic and Hebrew attach articles, conjunctions and prepositions to the next word. */
 const PROCLITICS = /^(?:[وف]?(?:[بكل]?(?:ال)?|لل)|ו?(?:[כמ]?ש)?[בכלמ]?ה?)$/;
-/**
- * The maximum number of code units to examine before a match. This is longer than any proclitic and than the number of
- * letters that a match may require before it.
- */
+/** The maximum number of units to examine before a match. This is longer than any proclitic and any required lead. */
 const LEAD_UNITS_MAX = 6;
 const NOT_ASCII = /[^\0-\x7f]/;
 /** Characters that are folded together: decomposed Hangul, a letter with its marks, or one non-ASCII character. */
@@ -92,13 +89,13 @@ const DIGRAPHS: Readonly<Record<string, string>> = { ä: 'ae', ö: 'oe', ü: 'ue
 const DIGRAPH_LETTERS = /[äöüøå]/g;
 const LINK = /https?:\/\/|\bwww\./i;
 const SNIPPET_UNITS = 160;
-/** How much context a snippet shows before the first match. */
+/** The context that a snippet shows before the first match. */
 const LEAD_UNITS = 40;
 const CLUSTERS_CACHED_MAX = 20_000;
 
 /** A cache of folded clusters. Folding is slow, and each language has only a few distinct clusters. */
 const foldedClusters = new Map<string, Folds>();
-/** How each UTF-16 code unit is affected by folding, or 0 if the code unit has not been seen yet. */
+/** How folding treats each UTF-16 unit, or 0 until the unit is first seen. */
 const unitKinds = new Uint8Array(0x10000);
 const [UNCHANGED, FOLDED, COMBINING] = [1, 2, 3];
 
@@ -120,10 +117,7 @@ export function isOfKind(message: SearchableMessage, kind: SearchKind): boolean 
     : getLinkTargets(message).length > 0 || LINK.test(getSearchText(message));
 }
 
-/**
- * The index stores a message's kinds and sender as labels. Labels start with a space so that they cannot collide with
- * text tokens.
- */
+/** The index stores a message's kinds and sender as labels. Labels start with a space, which text tokens never do. */
 export function kindLabel(kind: SearchKind): string {
   return ` ${kind}`;
 }
@@ -137,8 +131,8 @@ export function expandDigraphs(written: string): string {
 }
 
 /**
- * Returns the text with case, accents, character width and digits normalized. If the text contains letters such as `ü`,
- * also returns a second spelling in which each of them is written as two letters.
+ * Returns the text with case, accents, width and digit script normalized. If the text contains letters such as `ü`,
+ * also returns a second spelling in which each is written as two letters.
  */
 export function getSpellings(text: string): readonly string[] {
   if (!NOT_ASCII.test(text)) return [text.toLowerCase().replace(JOINING, JOINER)];
@@ -256,20 +250,14 @@ export function getLead(spelling: string, at: number): string {
   return spelling.slice(start, at);
 }
 
-/**
- * Returns true if the offset is at a symbol, at the first letter of a word, after a proclitic, or at a number that
- * follows letters.
- */
+/** True at a symbol, at the first letter of a word, after a proclitic, and at a number that follows letters. */
 export function isWordStart(spelling: string, at: number): boolean {
   if (!isLetterAt(spelling, at) || !isLetterAt(spelling, at - 1)) return true;
   if (isDigitAt(spelling, at)) return !isDigitAt(spelling, at - 1);
   return spelling.charCodeAt(at) >= 0x5d0 && PROCLITICS.test(getLead(spelling, at));
 }
 
-/**
- * Returns the text around the first match. The text is cut at a nearby word boundary if possible, and never in the
- * middle of a character.
- */
+/** Returns the text around the first match, cut between letters and, if possible, at a nearby word boundary. */
 export function buildSnippet(text: string, places: readonly Place[]): Snippet {
   const found = places[0]?.offset ?? 0;
   let start = 0;

@@ -28,15 +28,15 @@ describe('languages', () => {
 
   it('have no unused strings', () => {
     const code = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' })
-      .filter((file) => /\.tsx?$/.test(file) && !file.startsWith('words'))
+      .filter((file) => /\.tsx?$/.test(file) && !file.startsWith('i18n'))
       .map((file) => readFileSync(join(SOURCES, file), 'utf8'))
       .join('\n');
-    const unused = Object.keys(en).filter((name) => !new RegExp(`words\\.${name}\\b`).test(code));
+    const unused = Object.keys(en).filter((name) => !new RegExp(`strings\\.${name}\\b`).test(code));
     assert.deepEqual(unused, []);
-    const unsaid = Object.keys(enAdmin).filter(
-      (name) => !new RegExp(`say\\.${name}\\b`).test(code),
+    const unusedAdmin = Object.keys(enAdmin).filter(
+      (name) => !new RegExp(`adminStrings\\.${name}\\b`).test(code),
     );
-    assert.deepEqual(unsaid, []);
+    assert.deepEqual(unusedAdmin, []);
   });
 
   it('address the current user with correct grammar in German', () => {
