@@ -1,11 +1,11 @@
-# An image of this folder's Parley; compose.yaml runs it. Debian 13 has the C library that uWebSockets.js needs, if you add it.
+# Builds a Parley image from this directory, for compose.yaml. Debian 13 has the C library that the optional uWebSockets.js needs.
 FROM node:24-trixie-slim AS package
 WORKDIR /src
 COPY . .
 RUN npm pack
 
 FROM node:24-trixie-slim
-# PostgreSQL does not run as root. Data and key lie apart, so that a copy of the data alone can be read by nobody.
+# PostgreSQL cannot run as root. The data and the key are stored separately, so that a copy of the data alone cannot be decrypted.
 RUN mkdir /opt/parley /data /key && chown node /opt/parley /data /key
 USER node
 WORKDIR /opt/parley

@@ -7,7 +7,7 @@ lint:
     - RPC_REQUEST_STANDARD_NAME
     - RPC_RESPONSE_STANDARD_NAME
     - RPC_REQUEST_RESPONSE_UNIQUE
-  # Google's own package, whose name is on the wire.
+  # This is Google's package. Its name is part of the wire format.
   ignore: [proto/google]
 breaking:
   use: [WIRE_JSON]

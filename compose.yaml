@@ -3,7 +3,7 @@ services:
   parley:
     build: .
     image: parley
-    # A process that is the first of a container cannot end itself by a signal.
+    # The server must not be PID 1, because PID 1 in a container cannot terminate itself with a signal.
     init: true
     restart: unless-stopped
     stop_grace_period: 20s
@@ -16,5 +16,5 @@ services:
       - key:/key
 volumes:
   data:
-  # Save a copy of what is in here: without the key file nobody can read the data.
+  # Back up this volume: the data cannot be decrypted without the key file.
   key:

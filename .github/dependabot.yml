@@ -7,7 +7,7 @@ updates:
       interval: weekly
     cooldown:
       default-days: 7
-    # Major updates get a pull request each.
+    # Each major update gets its own pull request.
     groups:
       npm-production:
         dependency-type: production

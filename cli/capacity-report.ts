@@ -68,7 +68,7 @@ export function formatPlan(
     ['PostgreSQL', `${formatApproximate(plan.databaseCores)} cores, on one server shared by all nodes`],
     ['peak load', `${formatApproximate(plan.messagesPerSecond)} messages per second, ${formatApproximate(plan.connections)} connections`],
     ['capacity', `${formatApproximate(plan.usersMax)} users; the limit is ${LIMITS[plan.limit]}`],
-  ] as const; // biome-ignore format: a row a line
+  ] as const; // biome-ignore format: one row per line
   return [
     ...formatVerdict(plan, users, nodes === undefined),
     '',

@@ -170,7 +170,7 @@ describe('gateway', () => {
     let rounds = 0;
     for (; rounds < 50 && !String(socket.batches.at(-1)).includes('caughtUp'); rounds++) {
       for (let turns = 0; turns < 20; turns++) await nextTick();
-      assert.equal(socket.code, 0, 'closed with 4002, the client would begin anew for ever');
+      assert.equal(socket.code, 0, 'closing with 4002 would make the client restart forever');
       socket.bufferedBytes = 0;
       socket.events.onDrain();
     }

@@ -9,7 +9,7 @@ on:
 permissions:
   contents: read
 
-# A new push cancels the run of its pull request. A run on main that has started always finishes.
+# A new push cancels the pull request's current run. Runs on main are never canceled once they have started.
 concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}

@@ -1,4 +1,4 @@
-/** What k6 gives to scripts and @types/k6 does not name, and what the scripts are asked for. */
+/** Declares the k6 globals that are missing from @types/k6, and reads the scripts' settings. */
 
 interface RandomIds {
   randomUUID(): string;

@@ -1,4 +1,4 @@
-// Signs in, sends and follows: go run . <host:port> <username> <password> [<to> <text>]
+// Signs in, sends a message and streams updates: go run . <host:port> <username> <password> [<to> <text>]
 package main
 
 import (
@@ -31,7 +31,7 @@ func main() {
 		fmt.Println("sent with sequence", must(client.NewMessagesServiceClient(channel).Send(signed, send)).Sequence)
 	}
 	syncToken, read := "", map[string]*client.ConversationCursor{}
-	for { // Each turn is one connection. It goes on where the last one ended.
+	for { // Each iteration opens a connection and resumes where the previous one ended.
 		resume := &client.Resume{SyncToken: syncToken, Cursors: slices.Collect(maps.Values(read))}
 		connection := must(live.Connect(ctx))
 		connection.Send(&client.ClientFrame{Id: 1, Hello: &client.Hello{Token: tokens.AccessToken, Resume: resume}})

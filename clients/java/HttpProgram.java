@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Signs up, sends and reads with the HTTP client of the JDK, without generated code. Argument: the URL. */
+/** Signs up, sends and reads messages with the JDK's HTTP client and no generated code. Argument: the server URL. */
 class HttpProgram {
   static final HttpClient CLIENT = HttpClient.newHttpClient();
 
@@ -27,7 +27,7 @@ class HttpProgram {
     socket.abort();
   }
 
-  /** A GET if there is no body. */
+  /** Sends a GET request if there is no body. */
   static String ask(String url, String token, String body) throws Exception {
     HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url));
     if (!token.isEmpty()) request.header("authorization", "Bearer " + token);

@@ -1,4 +1,4 @@
-"""Signs in, sends and follows: python chat.py <host:port> <username> <password> [<to> <text>]"""
+"""Signs in, sends a message and streams updates: python chat.py <host:port> <username> <password> [<to> <text>]"""
 import queue, sys, time
 import grpc
 from parley.client.v1 import messages_pb2_grpc, session_pb2_grpc, users_pb2_grpc
@@ -18,7 +18,7 @@ if message:
     sent = messages_pb2_grpc.MessagesServiceStub(channel).Send(send, metadata=signed)
     print("sent with sequence", sent.sequence, flush=True)
 sync_token, read = "", {}
-while True:  # Each turn is one connection. It goes on where the last one ended.
+while True:  # Each iteration opens a connection and resumes where the previous one ended.
     frames = queue.SimpleQueue()
     resume = {"sync_token": sync_token, "cursors": list(read.values())}
     frames.put(ClientFrame(id=1, hello={"token": tokens.access_token, "resume": resume}))

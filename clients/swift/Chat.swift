@@ -1,4 +1,4 @@
-// Signs in, sends and follows: swift Chat.swift <url> <username> <password> [<to> <text>]
+// Signs in, sends a message and streams updates: swift Chat.swift <url> <username> <password> [<to> <text>]
 import Foundation
 
 typealias Json = [String: Any]
@@ -22,7 +22,7 @@ if arguments.count > 5 {
     print("sent with sequence", sent["sequence"]!)
 }
 var (syncToken, read) = ("", [String: Json]())
-while true {  // Each turn is one connection. It goes on where the last one ended.
+while true {  // Each iteration opens a connection and resumes where the previous one ended.
     let live = URLSession.shared.webSocketTask(with: url.appending(path: "v1/ws"), protocols: ["parley.v1.json"])
     func tell(_ frame: Json) async throws {
         try await live.send(.string(String(decoding: JSONSerialization.data(withJSONObject: frame), as: UTF8.self)))

@@ -72,7 +72,7 @@ export const AUTH_WARNING_MS = 60_000;
 /** How long a connection can stay open after its token expires if new tokens cannot be verified. */
 export const AUTH_GRACE_MS: number = 60 * 60_000;
 /**
- * How often connection deadlines are checked. Clients that are told to reconnect elsewhere at the same time add their
+ * How often connection deadlines are checked. Clients that are asked to reconnect elsewhere at the same time add their
  * own jitter.
  */
 export const DRAIN_STEP_MS = 100;

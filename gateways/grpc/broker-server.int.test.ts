@@ -38,7 +38,7 @@ describe('broker.v1', () => {
         new VirtualTime(),
       ),
       getScopes: () => Promise.reject(new ParleyError('TOKEN_INVALID', `lookup ${++lookups}`)),
-      // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- no call gets past its token
+      // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- no call gets past authentication
     } as unknown as BrokerServerOptions);
     const url = `http://127.0.0.1:${await server.start()}`;
     const reasons: unknown[] = [];

@@ -111,7 +111,7 @@ describe('presence (R050, R053, R054, R055)', () => {
     await cluster.time.advance(1_900);
     assert.equal(bob.last, 'offline');
     assert.ok((bob.received.at(-1)?.lastSeenTimeMs ?? 0) > SEEN_MS);
-    assert.equal(bob.frames, 4, 'nothing is told twice');
+    assert.equal(bob.frames, 4, 'no update is sent twice');
   });
 
   it('counts a lost connection for 60 s after its last frame, and keeps a user online with heartbeats', async () => {

@@ -50,7 +50,7 @@ describe('whether a message is pushed to a device', () => {
     assert.equal(
       describeDecision({ live }, T + IN_USE_MS),
       'push',
-      'who left without reading is told then',
+      'a user who left without reading is then notified',
     );
   });
 

@@ -297,7 +297,7 @@ function parseMessageRef(message: string): {
 }
 
 function toUserId(uuid: string): UserId {
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- ids of the accounts' own tables
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the IDs come from the account tables
   return encodeId('usr', toRawId(uuid)) as UserId;
 }
 

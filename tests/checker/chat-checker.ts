@@ -227,7 +227,7 @@ class Checker {
       if (refused && this.#isInLog(rows, invoked))
         this.#broken(
           'refused-but-there',
-          `${invoked.op} was refused for good and stands in the log`,
+          `${invoked.op} was permanently rejected but appears in the log`,
         );
       return;
     }

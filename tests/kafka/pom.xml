@@ -1,4 +1,4 @@
-<!-- Apache Kafka as Maven Central has it: kafka-under-test.ts runs it. -->
+<!-- Fetches Apache Kafka from Maven Central for kafka-under-test.ts to run. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>parley</groupId>

@@ -1,4 +1,4 @@
-# The commands that an example of the manual can use. shell-examples.full.test.ts loads this file before
+# The commands available to examples in the manual. shell-examples.full.test.ts loads this file before
 # each block, and sets ROOT, NODE and SERVER_HOST. Any other program is "command not found".
 shopt -s inherit_errexit
 SYSTEM_PATH=$PATH
@@ -6,7 +6,7 @@ PATH=/nonexistent
 
 system() { PATH=$SYSTEM_PATH command "$@"; }
 
-# Ends the block even from a subshell whose exit code bash ignores, such as $(…) in an argument.
+# Aborts the block even from a subshell whose exit code bash ignores, such as $(…) in an argument.
 fail() {
   echo "$*" >&2
   kill $$
@@ -27,7 +27,7 @@ parley() {
     system "$NODE" "$ROOT/tools/parley.ts" "$@"
     return
   fi
-  # A loaded test machine can have real findings, such as a slow disk. The command has worked if it reports them.
+  # A busy test machine can have real problems, such as a slow disk. Reporting them counts as success.
   local findings
   findings=$(system "$NODE" "$ROOT/tools/parley.ts" "$@") || [[ $findings == *'What to do:'* ]]
 }
@@ -43,7 +43,7 @@ npm() {
   parley "${@:2}"
 }
 
-# The example programs run until Ctrl-C. Each prints its first line once it works, and is then stopped.
+# The example programs run until Ctrl-C. Each is stopped after its first line of output, which shows that it works.
 node() {
   local output line
   exec {output}< <(exec "$NODE" "$@")

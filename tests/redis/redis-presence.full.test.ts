@@ -59,6 +59,6 @@ describe('presence in Redis (R054, R057)', () => {
     await waitFor(() => events.length === 3);
     listener.destroy();
     const statuses = events.map((event) => (JSON.parse(event) as { status: string }).status);
-    assert.deepEqual(statuses, ['busy', 'away', 'offline'], 'changes alone are told');
+    assert.deepEqual(statuses, ['busy', 'away', 'offline'], 'only changes are published');
   });
 });

@@ -156,7 +156,7 @@ export class ScriptedDevice<S extends DeviceSocket = DeviceSocket> {
     this.#lost();
     if (code >= 4500 && reason !== 'REPLACED')
       this.#environment.reportViolation(
-        `${this.name} was told never to come back: ${code} ${reason}`,
+        `${this.name} was disconnected permanently: ${code} ${reason}`,
       );
     this.#connectLater();
   }

@@ -206,8 +206,8 @@ describe('single-node scenarios', () => {
     const getCursor = (): number =>
       Math.max(0, ...[...reader.conversations.values()].map((c) => c.cursor));
     assert.ok(getCursor() < 81);
-    // This wait is much shorter than the five-minute check interval, so the reader can only catch up if it was told
-    // that pushes were dropped.
+    // This wait is much shorter than the five-minute check interval, so the reader can only catch up if it was
+    // notified that pushes were dropped.
     await advanceTime(sim, 20_000);
     assert.equal(getCursor(), 81);
     await assertCleanFinish(sim, 81);

@@ -1,9 +1,9 @@
-// Interposer for power cuts (LD_PRELOAD). It journals every write to regular files below
-// POWER_CUT_ROOT with the bytes that stood there before, and every successful fsync or fdatasync.
-// After the processes are killed, power-cut.ts undoes what no sync had covered. kill -9 alone cannot
-// show a missing fsync: the page cache survives it. While a file POWER_CUT_HOLD exists, syncs do not
-// return, so that a cut meets a disk that is busy.
-// Limitation: truncation, renaming and creation count as durable at once; only contents are lost.
+// An LD_PRELOAD library that simulates power loss. It journals every write to regular files under
+// POWER_CUT_ROOT along with the overwritten bytes, and every successful fsync or fdatasync.
+// After the processes are killed, power-cut.ts rolls back all unsynced writes. kill -9 alone cannot
+// reveal a missing fsync, because the page cache survives it. While the file POWER_CUT_HOLD exists,
+// syncs block, so that the power loss happens while the disk is busy.
+// Limitation: truncation, renaming and creation are treated as immediately durable. Only contents are lost.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -40,7 +40,7 @@ static int journal = -1;
 static pid_t journal_pid;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
-// What is known of a descriptor: its inode and whether it is below the root. Checked anew when the inode differs.
+// Caches each descriptor's inode and whether it is under the root. Refreshed when the inode changes.
 static struct { uint64_t ino; char watched; char known; } fds[FDS];
 
 static uint64_t now_ns(void) {
@@ -109,7 +109,7 @@ static void before(int fd, uint64_t offset, size_t length, const struct stat *st
   r->old_length = n > 0 ? (uint32_t)n : 0;
 }
 
-// One write under the lock, so that the journal and the file never disagree about the order.
+// Writes while holding the lock, so that the journal and the file always have the same write order.
 static ssize_t write_parts(int fd, const struct iovec *parts, int count, int64_t offset) {
   struct stat st;
   int is_watched = watched(fd, &st);

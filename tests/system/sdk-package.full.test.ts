@@ -30,7 +30,7 @@ export const client: Client = createClient({
   ...(locks === undefined ? {} : { locks }),
 });
 export const rows: readonly Row[] = client.direct('usr_x').timeline().get().rows;
-// @ts-expect-error The types say what there is.
+// @ts-expect-error The types reject unknown methods.
 client.sendEverything();
 `;
 

@@ -1,8 +1,8 @@
-/** The search of the site, in the browser. The passages come when somebody first turns to the field. */
+/** Client-side search for the docs site. The passages are loaded when the user first focuses the search field. */
 const RESULTS_MAX = 12;
 const BEFORE_CHARS = 40;
 const EXCERPT_CHARS = 160;
-/** Words of a question that say nothing of its subject. */
+/** Stop words, which are ignored in queries. */
 const FILLERS = new Set('a an the how do does i to my is of why what can'.split(' '));
 
 const site = new URL('..', document.currentScript.src);
@@ -71,7 +71,7 @@ function show() {
   else summary.textContent = results.length === 1 ? '1 result' : `${results.length} results`;
 }
 
-/** Places with all words; failing that with typing errors, and then with some of the words. */
+/** Finds passages that contain all the words. Falls back to fuzzy matching, and then to matching any of the words. */
 function resultsOf(query) {
   const words = window.MiniSearch.getDefault('tokenize')(query.toLowerCase()).filter(Boolean);
   const telling = words.filter((word) => !FILLERS.has(word));
@@ -81,7 +81,7 @@ function resultsOf(query) {
     boost: { heading: 4, page: 1.5 },
     boostDocument: (id) => {
       const { weight, text } = window.passages[id];
-      // Whoever pastes a line of the log wants the place that quotes it.
+      // Boost exact matches, because a user who pastes a log line wants the passage that quotes it.
       return words.length > 2 && text.toLowerCase().includes(query.toLowerCase())
         ? weight * 10
         : weight;

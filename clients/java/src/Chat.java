@@ -6,7 +6,7 @@ import parley.client.v1.Messages.SendRequest;
 import parley.client.v1.Session.*;
 import parley.client.v1.Users.*;
 
-/** Signs in, sends and follows. Arguments: host:port, username, password, and if you like: to, text. */
+/** Signs in, sends a message and streams updates. Arguments: <host:port> <username> <password> [<to> <text>] */
 public class Chat {
   public static void main(String[] args) throws Exception {
     var channel = Grpc.newChannelBuilder(args[0], InsecureChannelCredentials.create()).build();
@@ -23,7 +23,7 @@ public class Chat {
     }
     var resume = Resume.newBuilder();
     var read = new HashMap<String, ConversationCursor>();
-    for (;; Thread.sleep(1000)) { // Each turn is one connection. It goes on where the last one ended.
+    for (;; Thread.sleep(1000)) { // Each iteration opens a connection and resumes where the previous one ended.
       var live = SessionServiceGrpc.newBlockingV2Stub(channel).withWaitForReady().connect();
       var hello = Hello.newBuilder().setToken(tokens.getAccessToken()).setResume(resume.clearCursors().addAllCursors(read.values()));
       live.write(ClientFrame.newBuilder().setId(1).setHello(hello).build());

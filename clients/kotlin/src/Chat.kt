@@ -7,7 +7,7 @@ import parley.client.v1.Messages.SendRequest
 import parley.client.v1.Session.*
 import parley.client.v1.Users.*
 
-/** Signs in, sends and follows. Arguments: host:port, username, password, and if you like: to, text. */
+/** Signs in, sends a message and streams updates. Arguments: <host:port> <username> <password> [<to> <text>] */
 suspend fun main(args: Array<String>) {
     val channel = Grpc.newChannelBuilder(args[0], InsecureChannelCredentials.create()).build()
     val auth = AuthServiceGrpcKt.AuthServiceCoroutineStub(channel).withWaitForReady()
@@ -20,7 +20,7 @@ suspend fun main(args: Array<String>) {
         println("sent with sequence ${MessagesServiceGrpcKt.MessagesServiceCoroutineStub(channel).send(send.build(), signed).sequence}")
     }
     val (resume, read) = Pair(Resume.newBuilder(), mutableMapOf<String, ConversationCursor>())
-    while (true) { // Each turn is one connection. It goes on where the last one ended.
+    while (true) { // Each iteration opens a connection and resumes where the previous one ended.
         val frames = Channel<ClientFrame>(Channel.UNLIMITED)
         val hello = Hello.newBuilder().setToken(tokens.accessToken).setResume(resume.clearCursors().addAllCursors(read.values))
         frames.send(ClientFrame.newBuilder().setId(1).setHello(hello).build())

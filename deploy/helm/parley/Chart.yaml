@@ -1,8 +1,8 @@
 apiVersion: v2
 name: parley
-description: A chat server that you run yourself, as one node or a cluster
+description: A self-hosted chat server that runs as a single node or a cluster
 type: application
 version: 0.2.0
 appVersion: 0.2.0
-# Pods are numbered from 1 and know their number, which is that of their node.
+# Required for pod ordinals that start at 1 and for the pod index label, which each pod uses as its node ID.
 kubeVersion: ">=1.28.0-0"

@@ -1,34 +1,34 @@
-# docs/install/kubernetes.md leads through an installation.
+# See docs/install/kubernetes.md for installation instructions.
 
-# 1, or 3 and more for a cluster.
+# Use 1 for a single node, or 3 or more for a cluster.
 nodes: 1
 
 image:
-  # Where you pushed the image that the Dockerfile builds. Required.
+  # The repository to which you pushed the image built from the Dockerfile. Required.
   repository: ""
-  # Empty: the version of the chart.
+  # Defaults to the chart's version.
   tag: ""
   pullPolicy: IfNotPresent
-  # Names of Secrets.
+  # A list of Secret names.
   pullSecrets: []
 
-# The Secret with the key file, which `parley key create` makes. Required. The chart never makes or deletes it.
+# The Secret that holds the key file from `parley key create`. Required. The chart never creates or deletes it.
 keyFile:
   secret: ""
   key: parley.key
 
-# The Secret with the URL of the accounts' PostgreSQL. Required for a cluster; without it one node runs its own.
+# The Secret that holds the PostgreSQL URL for accounts. Required for a cluster. Without it, a single node runs an embedded PostgreSQL.
 postgres:
   secret: ""
   key: url
 
-# What people open. Empty: the host of the ingress, or without one http://127.0.0.1:8080, for kubectl port-forward.
+# The URL that users open. Defaults to the ingress host or, without an ingress, to http://127.0.0.1:8080 for kubectl port-forward.
 publicUrl: ""
 
-# Addresses of the ingress controller's pods. Without them everybody shares the rate limits of one address.
+# The addresses of the ingress controller's pods. If unset, all users share the rate limits of one IP address.
 trustedProxies: []
 
-# Any other setting of docs/reference/configuration.md, as in `PARLEY_SIGNUP: invite`.
+# Any other setting from docs/reference/configuration.md, for example `PARLEY_SIGNUP: invite`.
 settings: {}
 
 # Secrets whose keys are settings, such as PARLEY_OIDC_CLIENT_SECRET, PARLEY_BACKUP_TO or PARLEY_MEDIA_S3_URL.
@@ -36,7 +36,7 @@ secretSettings: []
 
 storage:
   size: 20Gi
-  # Empty: the default class. Every message waits for a sync of this disk.
+  # Defaults to the cluster's default storage class. Every message waits for an fsync on this disk.
   className: ""
 
 service:
@@ -44,7 +44,7 @@ service:
   port: 80
   annotations: {}
 
-# broker.v1 for your other services, in cleartext, as the Service <name>-grpc.
+# Exposes broker.v1 to your other services, without TLS, as the Service <name>-grpc.
 grpc:
   enabled: false
 
@@ -52,20 +52,20 @@ ingress:
   enabled: false
   className: ""
   host: ""
-  # The Secret with the certificate. Empty: the controller's own.
+  # The Secret that holds the TLS certificate. Defaults to the ingress controller's certificate.
   tlsSecret: ""
   annotations: {}
 
 stop:
-  # A node of a cluster gives up its shards and has this long to move its clients, 500 a second, before SIGTERM.
+  # Before SIGTERM, a cluster node hands off its shards and has this long to move its clients, at 500 per second.
   drainSeconds: 10
-  # After SIGTERM: PARLEY_DRAIN_DEADLINE_MS.
+  # The time allowed for shutdown after SIGTERM. Sets PARLEY_DRAIN_DEADLINE_MS.
   deadlineSeconds: 20
 
-# In an upgrade, how long a node serves and catches up before the next one is stopped.
+# During an upgrade, how long a restarted node serves traffic and catches up before the next node is stopped.
 settleSeconds: 30
 
-# `required`: never two nodes on one machine. `preferred`: where there are enough machines.
+# `required` never schedules two nodes on one machine. `preferred` separates them if there are enough machines.
 spread: required
 
 resources:
@@ -78,9 +78,9 @@ resources:
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []
-# For files that settings name: certificates, a shared drive for PARLEY_MEDIA_DIR.
+# Use these to mount files that settings refer to, such as certificates or a shared volume for PARLEY_MEDIA_DIR.
 extraVolumes: []
 extraVolumeMounts: []
 
-# The pods keep their volumes and settings and start no server, for `parley restore` and `parley recover`.
+# Runs the pods with their volumes and settings but without the server, for `parley restore` and `parley recover`.
 maintenance: false

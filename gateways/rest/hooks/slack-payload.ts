@@ -6,7 +6,7 @@ import { decodeUtf8OrWindows1252 } from '../../../core/lenient-utf8.ts';
 export type Payload = Readonly<Record<string, unknown>>;
 
 /** Matches terminal color codes, which appear in logs, and the control characters that are not allowed in a message. */
-// oxlint-disable-next-line no-control-regex -- the pattern exists to find them
+// oxlint-disable-next-line no-control-regex -- the pattern matches these characters on purpose
 const CONTROLS = /\u001b\[[\d;]*[A-Za-z]|[\u0000-\u0008\u000e-\u001f]/g;
 const STRING_OR_TRAILING_COMMA = /"[^"\\]*(?:\\[^][^"\\]*)*"?|,(?=\s*[}\]])/g;
 

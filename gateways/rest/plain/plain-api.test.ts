@@ -463,7 +463,7 @@ describe('plain API (case 55)', () => {
 
   it('R156, R157: returns groups and their members as rows, to members only', async () => {
     const [ann, bob, cid] = (await fixture.createUsers(3)) as [TestUser, TestUser, TestUser];
-    await send(ann, bob, 'a direct is no group');
+    await send(ann, bob, 'a DM is not a group');
     const body = { group_name: 'Crew', member_ids: [bob.userId] };
     const made = (await fixture.request('POST /create-group', { token: ann.token, body })).json;
     const group = String(made['group_id']);

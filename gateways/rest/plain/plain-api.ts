@@ -48,7 +48,7 @@ export interface PlainRoute {
   readonly fields: readonly string[];
   /** If true, a retry with the same Idempotency-Key has no further effect. */
   readonly takesKey: boolean;
-  /** Who may call the endpoint: anyone, signed-in users, or services. */
+  /** The allowed callers: anyone, signed-in users, or services. */
   readonly admits: 'all' | 'signed-in' | 'services';
   handle(fields: Fields, context: PlainContext): Promise<PlainResponse>;
   /** Handles a non-JSON body. Absent if the endpoint only accepts JSON. */
@@ -81,7 +81,7 @@ export class PlainApi {
   readonly #routes = new Map<string, PlainRoute>();
   readonly #verbs = new Map<string, string[]>();
 
-  // oxlint-disable-next-line max-params -- what the edge has anyway
+  // oxlint-disable-next-line max-params -- the caller already has these as separate values
   constructor(
     calls: JsonCalls,
     identity: IdentityPort,
@@ -165,7 +165,7 @@ export class PlainApi {
     this.#addRoute('GET', '/media', ['limit'], (...args) => media.list(...args));
   }
 
-  // oxlint-disable-next-line max-params -- a line of a table
+  // oxlint-disable-next-line max-params -- each call is one row of the route table
   #addRoute(
     verb: string,
     path: string,

@@ -108,7 +108,7 @@ export class PlainMedia {
     });
     const answered = new Promise<PlainResponse>((done, fail) => {
       let stored: Promise<PlainResponse> | undefined;
-      // oxlint-disable-next-line max-params -- the library's event
+      // oxlint-disable-next-line max-params -- the library defines this signature
       form.on('file', (_field, body, name, _encoding, mimeType) => {
         const about = { name: decodeFileName(name), mimeType, sizeBytes };
         stored = this.#uploadFormFile(body, about, context);

@@ -127,7 +127,7 @@ export class OpenIdProvider implements Provider {
   async #discover(): Promise<client.Configuration> {
     const { issuer, clientId, deadlineMs = REQUEST_MS, fetch } = this.#settings;
     // The operator opted in to unencrypted HTTP by configuring an http: issuer URL.
-    // oxlint-disable-next-line typescript/no-deprecated -- marked so to make it stand out
+    // oxlint-disable-next-line typescript/no-deprecated -- the library marks it deprecated only to make it stand out
     const execute = issuer.startsWith('http:') ? [client.allowInsecureRequests] : [];
     this.#cachedConfig = await client.discovery(
       new URL(issuer),

@@ -17,7 +17,7 @@ describe('a password reset by link', () => {
   const request = { ticket: 'ticket', newPassword: 'correct horse battery' };
   const origin = { address: '203.0.113.7' };
   let noted: AuditEvent[];
-  /** Of the account by now. The link went to ann@example.org. */
+  /** The account's current email address. The link was sent to ann@example.org. */
   let email: string;
   let forgotten: PasswordResetService;
 

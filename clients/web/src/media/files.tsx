@@ -78,7 +78,7 @@ export function useOpenedFile({ row, index }: FileRef, isWanted: boolean): Opene
       stop();
       if (made !== '') URL.revokeObjectURL(made);
     };
-    // oxlint-disable-next-line react-hooks/exhaustive-deps -- of a file that is there nothing else changes
+    // oxlint-disable-next-line react-hooks/exhaustive-deps -- the other fields of an existing file never change
   }, [files, connection, conversationId, key, mediaId, index, isWanted, sequence === 0]);
   return opened;
 }

@@ -24,7 +24,7 @@ function copyByCommand(text: string): boolean {
   // While a dialog is open, nothing outside it can be selected.
   (document.querySelector('dialog[open]') ?? document.body).append(field);
   field.select();
-  // oxlint-disable-next-line typescript/no-deprecated -- nothing newer copies on plain http
+  // oxlint-disable-next-line typescript/no-deprecated -- the Clipboard API is unavailable over plain HTTP
   const isCopied = document.execCommand('copy');
   field.remove();
   if (focused instanceof HTMLElement) focused.focus({ preventScroll: true });

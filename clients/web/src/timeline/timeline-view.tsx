@@ -198,7 +198,7 @@ function useItems(shown: readonly Row[], state: TimelineState, sends: number): I
         getDayKey,
         decided: decided.current,
       }),
-    // oxlint-disable-next-line react-hooks/exhaustive-deps -- getDayKey reads the zone that times stand for
+    // oxlint-disable-next-line react-hooks/exhaustive-deps -- getDayKey depends on the time zone, which `times` tracks
     [shown, newFrom, unsent, times],
   );
 }

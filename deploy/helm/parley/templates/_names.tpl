@@ -1,4 +1,4 @@
-{{/* Short enough for the labels that Kubernetes derives from the name of a StatefulSet. */}}
+{{/* Truncated to fit the labels that Kubernetes derives from the StatefulSet's name. */}}
 {{- define "parley.name" -}}
 {{- ternary .Release.Name (printf "%s-parley" .Release.Name) (contains "parley" .Release.Name) | trunc 52 | trimSuffix "-" -}}
 {{- end -}}
@@ -24,7 +24,7 @@ http://127.0.0.1:8080
 {{- end -}}
 {{- end -}}
 
-{{/* Without the cluster's domain, which differs between clusters: the resolver of a pod adds it. */}}
+{{/* Omits the cluster domain, which varies between clusters. The pod's DNS resolver appends it. */}}
 {{- define "parley.clusterNodes" -}}
 {{- $name := include "parley.name" . -}}
 {{- range $node := untilStep 1 (int (add1 .Values.nodes)) 1 -}}

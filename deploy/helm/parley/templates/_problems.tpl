@@ -1,4 +1,4 @@
-{{/* What values.schema.json cannot say in words, all at once. */}}
+{{/* Checks that need clearer error messages than values.schema.json can give. All problems are reported together. */}}
 {{- define "parley.refuseProblems" -}}
 {{- $problems := list -}}
 {{- $nodes := int .Values.nodes -}}
@@ -37,7 +37,7 @@
 {{- end -}}
 {{- end -}}
 
-{{/* YAML reads `on` as true and Helm writes 3600000 as 3.6e+06: settings get what was typed. */}}
+{{/* Restores a setting's original text, because YAML parses `on` as true and Helm renders 3600000 as 3.6e+06. */}}
 {{- define "parley.settingText" -}}
 {{- if kindIs "bool" . }}{{ ternary "on" "off" . }}{{ else if kindIs "float64" . }}{{ int64 . }}{{ else }}{{ . }}{{ end -}}
 {{- end -}}

@@ -1,4 +1,4 @@
-{{- /* A budget for one node alone would keep its machine from ever being drained. */ -}}
+{{- /* With a single replica, a disruption budget would prevent its machine from ever being drained. */ -}}
 {{- if gt (int .Values.nodes) 1 -}}
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -20,14 +20,14 @@ metadata:
   labels: {{- include "parley.labels" . | nindent 4 }}
 spec:
   clusterIP: None
-  # Nodes have to find each other in order to become ready.
+  # Nodes must discover each other before they can become ready.
   publishNotReadyAddresses: true
   selector: {{- include "parley.selector" . | nindent 4 }}
   ports:
     - { name: nodes, port: 8082 }
 {{- if .Values.grpc.enabled }}
 ---
-# Apart from the first, which may be open to the world.
+# Separate from the main Service, which may be exposed to the internet.
 apiVersion: v1
 kind: Service
 metadata:

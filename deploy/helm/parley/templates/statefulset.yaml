@@ -11,7 +11,7 @@ spec:
   replicas: {{ .Values.nodes }}
   ordinals:
     start: 1
-  # No node of a new cluster is ready before all run. Upgrades go one pod at a time all the same.
+  # In a new cluster, no node becomes ready until all are running. Upgrades still replace one pod at a time.
   podManagementPolicy: Parallel
   minReadySeconds: {{ .Values.settleSeconds }}
   selector:
@@ -26,7 +26,7 @@ spec:
       automountServiceAccountToken: false
       # A Service called parley-grpc would set PARLEY_GRPC_PORT to a URL.
       enableServiceLinks: false
-      # The first process of a container cannot end itself by a signal, so the server must not be that one.
+      # The server must not be PID 1, because PID 1 in a container cannot terminate itself with a signal.
       shareProcessNamespace: true
       terminationGracePeriodSeconds: {{ add .Values.stop.drainSeconds .Values.stop.deadlineSeconds 15 }}
       securityContext:
@@ -34,7 +34,7 @@ spec:
         runAsUser: 1000
         runAsGroup: 1000
         fsGroup: 1000
-        # Otherwise each start makes all files writable for the group, and PostgreSQL refuses its own.
+        # Otherwise every start makes all files group-writable, and PostgreSQL then rejects its data directory.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
@@ -75,7 +75,7 @@ spec:
           command: [sleep, infinity]
           {{- else }}
           command: [parley, start]
-          # The port opens once the log is read again and, in a new cluster, all nodes have met.
+          # The port opens after the log has been replayed and, in a new cluster, all nodes have connected.
           startupProbe:
             httpGet: { path: /livez, port: http }
             periodSeconds: 2
@@ -93,7 +93,7 @@ spec:
           lifecycle:
             preStop:
               exec:
-                # The last node that serves refuses to be drained, and has nobody to wait for.
+                # The last serving node rejects the drain. It has nowhere to move clients to, so it skips the wait.
                 command:
                   - sh
                   - -c
@@ -110,7 +110,7 @@ spec:
             {{- end }}
           env:
             - { name: PARLEY_HOST, value: 0.0.0.0 }
-            # WebSockets come by the HTTP port, and the image's number for them is that of the nodes here.
+            # WebSockets use the HTTP port. The image's default WebSocket port would clash with the inter-node port.
             - { name: PARLEY_WS_PORT, value: '0' }
             - { name: PARLEY_GRPC_HOST, value: {{ ternary "0.0.0.0" "127.0.0.1" .Values.grpc.enabled }} }
             - { name: PARLEY_DATA_DIR, value: /data/parley }
