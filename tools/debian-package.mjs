@@ -18,7 +18,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { prepareBinaries } from '../server/postgres/postgres-binaries.ts';
-import { NODE_BROUGHT } from './node-version.mjs';
+import { BUNDLED_NODE_VERSION } from './node-version.mjs';
 import { NPM, npmEnvironment } from './npm.mjs';
 import { ROOT } from './setup.mjs';
 
@@ -37,7 +37,7 @@ const PLACES = {
 };
 
 if (ARCHITECTURES[PLATFORM] === undefined || spawnSync('dpkg-deb', ['--version']).status !== 0) {
-  say('A Debian package is built on Linux for x64 or arm64, with dpkg-deb on the PATH.');
+  log('A Debian package is built on Linux for x64 or arm64, with dpkg-deb on the PATH.');
   process.exit(1);
 }
 const manifest = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
@@ -52,24 +52,24 @@ try {
   addProgram();
   addPackages();
   addNode();
-  addOwnFiles();
+  addDebianFiles();
   process.stdout.write(`${build()}\n`);
 } catch (error) {
-  say(`No package was built: ${error.message}`);
+  log(`No package was built: ${error.message}`);
   process.exitCode = 1;
 } finally {
   rmSync(work, { recursive: true, force: true });
 }
 
 function addProgram() {
-  say('Packing Parley ...');
+  log('Packing Parley ...');
   run(NPM, ['pack', '--loglevel=error', '--pack-destination', work], ROOT);
   unpack(join(work, `parley-${manifest.version}.tgz`), program);
 }
 
 /** Installs the tested versions rather than the latest versions allowed by the ranges. */
 function addPackages() {
-  say('Adding dependencies ...');
+  log('Adding dependencies ...');
   const { name, version, license, type, dependencies, optionalDependencies } = manifest;
   const needs = { name, version, license, type, dependencies, optionalDependencies };
   writeFileSync(join(program, 'package.json'), `${JSON.stringify(needs, undefined, 2)}\n`);
@@ -85,29 +85,33 @@ function addPackages() {
 }
 
 function addNode() {
-  say(`Adding Node ${NODE_BROUGHT} ...`);
+  log(`Adding Node ${BUNDLED_NODE_VERSION} ...`);
   const name = `node-${PLATFORM}`;
-  run(NPM, ['pack', '--loglevel=error', '--prefer-offline', `${name}@${NODE_BROUGHT}`], work);
-  unpack(join(work, `${name}-${NODE_BROUGHT}.tgz`), join(work, 'node'));
-  renameSync(join(work, 'node/bin/node'), placeFor('usr/lib/parley/bin/node'));
-  renameSync(join(work, 'node/LICENSE'), placeFor('usr/share/doc/parley/copyright.node'));
+  run(
+    NPM,
+    ['pack', '--loglevel=error', '--prefer-offline', `${name}@${BUNDLED_NODE_VERSION}`],
+    work,
+  );
+  unpack(join(work, `${name}-${BUNDLED_NODE_VERSION}.tgz`), join(work, 'node'));
+  renameSync(join(work, 'node/bin/node'), prepareDestination('usr/lib/parley/bin/node'));
+  renameSync(join(work, 'node/LICENSE'), prepareDestination('usr/share/doc/parley/copyright.node'));
 }
 
-function addOwnFiles() {
+function addDebianFiles() {
   for (const [name, place] of Object.entries(PLACES)) {
     const text = readFileSync(join(SOURCES, name), 'utf8');
-    writeFileSync(placeFor(place), text);
+    writeFileSync(prepareDestination(place), text);
     chmodSync(join(tree, place), text.startsWith('#!') ? 0o755 : 0o644);
   }
-  symlinkSync('../lib/parley/bin/parley.cjs', placeFor('usr/bin/parley'));
-  cpSync(join(ROOT, 'LICENSE'), placeFor('usr/share/doc/parley/copyright'));
+  symlinkSync('../lib/parley/bin/parley.cjs', prepareDestination('usr/bin/parley'));
+  cpSync(join(ROOT, 'LICENSE'), prepareDestination('usr/share/doc/parley/copyright'));
   for (const name of ['docs', 'CHANGELOG.md'])
-    symlinkSync(`../../../lib/parley/${name}`, placeFor(`usr/share/doc/parley/${name}`));
-  writeFileSync(placeFor('DEBIAN/conffiles'), `/${SETTINGS}\n`);
+    symlinkSync(`../../../lib/parley/${name}`, prepareDestination(`usr/share/doc/parley/${name}`));
+  writeFileSync(prepareDestination('DEBIAN/conffiles'), `/${SETTINGS}\n`);
 }
 
 function build() {
-  say('Compressing ...');
+  log('Compressing ...');
   const fields = {
     VERSION: manifest.version,
     ARCHITECTURE: ARCHITECTURES[PLATFORM],
@@ -115,7 +119,7 @@ function build() {
   };
   const control = readFileSync(join(SOURCES, 'control'), 'utf8');
   writeFileSync(
-    placeFor('DEBIAN/control'),
+    prepareDestination('DEBIAN/control'),
     control.replaceAll(/@([A-Z]+)@/g, (_, name) => fields[name]),
   );
   // Set the permissions explicitly, regardless of the builder's umask.
@@ -131,7 +135,7 @@ function unpack(file, to) {
   run('tar', ['-xzf', file, '--strip-components=1', '--no-same-owner'], to);
 }
 
-function placeFor(path) {
+function prepareDestination(path) {
   mkdirSync(dirname(join(tree, path)), { recursive: true });
   return join(tree, path);
 }
@@ -147,6 +151,6 @@ function run(command, args, cwd) {
   throw new Error(`${command} ${args[0]} failed\n${error?.message ?? stdout}`);
 }
 
-function say(text) {
+function log(text) {
   process.stderr.write(`${text}\n`);
 }

@@ -15,8 +15,12 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { canRunParley, NODE_BROUGHT as VERSION, NODE_NEEDED } from './node-version.mjs';
-import { NPM, npmEnvironment, warnOfLostRegistry } from './npm.mjs';
+import {
+  canRunParley,
+  BUNDLED_NODE_VERSION as VERSION,
+  REQUIRED_NODE_VERSIONS,
+} from './node-version.mjs';
+import { NPM, npmEnvironment, warnIfRegistryUnreachable } from './npm.mjs';
 
 /** Keyed by platform and architecture. These packages do not run any install scripts. */
 const PACKAGES = {
@@ -29,14 +33,14 @@ const CACHE = fileURLToPath(new URL('../.parley/', import.meta.url));
 const name = PACKAGES[`${process.platform}-${process.arch}`];
 if (canRunParley(process.versions.node)) print(process.execPath);
 else if (name === undefined) fail('npm has no Node build for this platform');
-else print(keptNode());
+else print(ensureCachedNode());
 
-function keptNode() {
+function ensureCachedNode() {
   const home = join(CACHE, `node-${VERSION}`);
   const binary = join(home, 'node_modules', name, 'bin/node');
   if (existsSync(binary)) return binary;
-  say(
-    `This machine has Node ${process.versions.node}, but Parley needs ${NODE_NEEDED}: installing Node ${VERSION} from npm, for this folder only ...`,
+  log(
+    `This machine has Node ${process.versions.node}, but Parley needs ${REQUIRED_NODE_VERSIONS}: installing Node ${VERSION} from npm, for this folder only ...`,
   );
   let fresh;
   try {
@@ -53,7 +57,7 @@ function keptNode() {
       '--loglevel=error',
     ];
     const env = npmEnvironment();
-    warnOfLostRegistry(env, fresh);
+    warnIfRegistryUnreachable(env, fresh);
     execFileSync(NPM, ['install', ...options, `${name}@${VERSION}`], {
       cwd: fresh,
       env,
@@ -80,13 +84,13 @@ function print(path) {
   process.stdout.write(`${path}\n`);
 }
 
-function say(text) {
+function log(text) {
   process.stderr.write(`${text}\n`);
 }
 
 function fail(why) {
-  say(
-    `Parley needs Node ${NODE_NEEDED}; this is ${process.versions.node}, and ${why}. Install a current Node (nodejs.org), then start again.`,
+  log(
+    `Parley needs Node ${REQUIRED_NODE_VERSIONS}; this is ${process.versions.node}, and ${why}. Install a current Node (nodejs.org), then start again.`,
   );
   process.exit(1);
 }

@@ -43,7 +43,7 @@ describe('npm during setup', () => {
       const npm = `#!/bin/sh\necho "npm error code ${code}\nnpm error https://registry.example/-/ping" >&2; exit 1\n`;
       writeFileSync(join(folder, 'npm'), npm, { mode: 0o755 });
       const env = { PATH: `${folder}:${process.env['PATH'] ?? ''}` };
-      return run(`warnOfLostRegistry(process.env, '.')`, env).stderr;
+      return run(`warnIfRegistryUnreachable(process.env, '.')`, env).stderr;
     };
     assert.match(warned('ENOTFOUND'), /^https:\/\/registry.example is not responding .*\n.*proxy/);
     assert.match(warned('SELF_SIGNED_CERT_IN_CHAIN'), /certificate .*SELF_SIGNED.*\n.*cafile/);
@@ -59,7 +59,7 @@ describe('npm during setup', () => {
     program: string,
     env: Record<string, string>,
   ): { readonly stdout: string; readonly stderr: string } {
-    const imports = `import { npmEnvironment, warnOfLostRegistry } from './tools/npm.mjs';`;
+    const imports = `import { npmEnvironment, warnIfRegistryUnreachable } from './tools/npm.mjs';`;
     const args = ['--input-type=module', '--eval', `${imports} ${program}`];
     return spawnSync(process.execPath, args, { cwd: ROOT, env, encoding: 'utf8' });
   }

@@ -51,7 +51,7 @@ function isUsable(folder) {
 }
 
 /** Warns if the registry is unreachable, because npm would silently retry each package for minutes. */
-export function warnOfLostRegistry(env, cwd) {
+export function warnIfRegistryUnreachable(env, cwd) {
   try {
     const once = ['--fetch-retries=0', `--fetch-timeout=${REGISTRY_ANSWER_MS}`];
     execFileSync(NPM, ['ping', ...once], { cwd, env, stdio: ['ignore', 'ignore', 'pipe'] });

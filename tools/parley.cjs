@@ -10,11 +10,11 @@ const path = require('node:path');
 const PROGRAM = '../dist/package/tools/parley.js';
 const [major, minor] = process.versions.node.split('.').map(Number);
 if (major < 22 || (major === 22 && minor < 18) || major === 23)
-  refuse(
+  exitWithError(
     `parley needs Node 22.18, or 24 or newer; this is ${process.versions.node}. Install a current version (nodejs.org), then install parley again.`,
   );
 else if (!fs.existsSync(path.join(__dirname, PROGRAM)))
-  refuse(
+  exitWithError(
     'parley was installed without being built, because npm scripts are disabled (ignore-scripts). Install a built package, created with npm pack in a clone, or install from git with --ignore-scripts=false.',
   );
 else {
@@ -22,7 +22,7 @@ else {
   import(PROGRAM);
 }
 
-function refuse(text) {
+function exitWithError(text) {
   process.stderr.write(`${text}\n`);
   process.exitCode = 1;
 }

@@ -17,8 +17,8 @@ import {
 import module from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { canRunParley, NODE_NEEDED } from './node-version.mjs';
-import { NPM, npmEnvironment, warnOfLostRegistry } from './npm.mjs';
+import { canRunParley, REQUIRED_NODE_VERSIONS } from './node-version.mjs';
+import { NPM, npmEnvironment, warnIfRegistryUnreachable } from './npm.mjs';
 
 export const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const SKIPPED = new Set(['node_modules', 'dist', 'dist-test', 'data']);
@@ -36,7 +36,7 @@ const DEV_MARKER = 'node_modules/mocha';
  * false` skips the SDK and the web client, for tools that need to work even when those fail to compile.
  */
 export function setup({ dev = false, build = true, quiet = false } = {}) {
-  const say = (text) => quiet || process.stderr.write(`${text}\n`);
+  const log = (text) => quiet || process.stderr.write(`${text}\n`);
   checkNode();
   try {
     mkdirSync(join(ROOT, '.parley'), { recursive: true });
@@ -45,16 +45,16 @@ export function setup({ dev = false, build = true, quiet = false } = {}) {
       `${ROOT} is not writable (${error.code}): the first start installs packages and compiles there.`,
     );
   }
-  installPackages(dev, say);
-  if (build) buildClients(say);
-  keepCompiled();
+  installPackages(dev, log);
+  if (build) buildClients(log);
+  setUpCompileCache();
 }
 
-function installPackages(dev, say) {
+function installPackages(dev, log) {
   // Development tools are kept once installed, regardless of which command installed them.
   const includeDev = dev || existsSync(join(ROOT, DEV_MARKER));
   step('packages', hashFiles(MANIFESTS), includeDev ? DEV_MARKER : 'node_modules', () => {
-    say(includeDev ? 'Installing packages and development tools ...' : 'Installing packages ...');
+    log(includeDev ? 'Installing packages and development tools ...' : 'Installing packages ...');
     // Do not use `npm ci`, which rejects a lock file that omits other platforms' binaries. The lock file's versions and
     // checksums still apply, and the file is not modified. Install scripts are skipped, because none of the packages
     // need them and some machines do not run them.
@@ -64,16 +64,16 @@ function installPackages(dev, say) {
 }
 
 /** The build tools are `dependencies` of clients/web, a private workspace that is never published. */
-function buildClients(say) {
+function buildClients(log) {
   step('sdk', hashTree(['clients/sdk']), 'clients/sdk/dist', () => {
-    say('Compiling the SDK ...');
+    log('Compiling the SDK ...');
     // Clean the output directory first, so that stale files from an earlier source layout do not end up in the package.
     rmSync(join(ROOT, 'clients/sdk/dist'), { recursive: true, force: true });
     node('node_modules/typescript/bin/tsc', ['-b', 'clients/sdk']);
   });
   step('web', hashTree(['clients/web', 'clients/sdk']), 'clients/web/dist/index.html', () => {
     if (!existsSync(join(ROOT, 'clients/web/vite.config.ts'))) return;
-    say('Building the web client ...');
+    log('Building the web client ...');
     node(
       '../../node_modules/vite/bin/vite.js',
       ['build', '--logLevel', 'error'],
@@ -85,12 +85,12 @@ function buildClients(say) {
 function checkNode() {
   if (canRunParley(process.versions.node)) return;
   fail(
-    `Parley needs Node ${NODE_NEEDED}; this is ${process.versions.node}. The npm commands (npm start, npm test) install a suitable version.`,
+    `Parley needs Node ${REQUIRED_NODE_VERSIONS}; this is ${process.versions.node}. The npm commands (npm start, npm test) install a suitable version.`,
   );
 }
 
 /** Enables the compile cache, so that types are stripped from each source file only once, including in later threads and processes. */
-function keepCompiled() {
+function setUpCompileCache() {
   process.env.NODE_COMPILE_CACHE ??= join(ROOT, '.parley', 'compiled');
   module.enableCompileCache(process.env.NODE_COMPILE_CACHE);
 }
@@ -134,7 +134,7 @@ function hashTree(roots) {
 
 function npm(args) {
   const env = { ...npmEnvironment(), npm_config_loglevel: 'error' };
-  warnOfLostRegistry(env, ROOT);
+  warnIfRegistryUnreachable(env, ROOT);
   run(NPM, args, ROOT, env);
 }
 

@@ -3,8 +3,22 @@
  * The text of each message starts with the time it was sent.
  */
 import { clearInterval, setInterval } from 'k6/timers';
-import { ackMs, deliveries, disorder, duplicates, endToEndMs, refused, sends } from './metrics.ts';
-import { HELLO_ID, type Line, type OpenLine, type Row, type ServerFrame } from './transport.ts';
+import {
+  ackMs,
+  deliveries,
+  disorder,
+  duplicates,
+  endToEndMs,
+  abortOnRejection,
+  sends,
+} from './metrics.ts';
+import {
+  HELLO_ID,
+  type Connection,
+  type Connector,
+  type Row,
+  type ServerFrame,
+} from './transport.ts';
 import { FILLING } from './environment.ts';
 
 const MARKS_PERIOD_MS = 100;
@@ -16,7 +30,7 @@ export interface DeviceEvents {
 }
 
 export class Device {
-  readonly #transport: Line;
+  readonly #transport: Connection;
   readonly #events: DeviceEvents;
   readonly #outboxId = crypto.randomUUID();
   readonly #sentAt = new Map<number, number>();
@@ -27,7 +41,7 @@ export class Device {
   #nextId = HELLO_ID + 1;
   #epoch = 0;
 
-  constructor(open: OpenLine, token: string, events: DeviceEvents) {
+  constructor(open: Connector, token: string, events: DeviceEvents) {
     this.#events = events;
     this.#transport = open(token, (frame) => this.#onFrame(frame));
     this.#markersTimer = setInterval(() => this.#reportMarkers(), MARKS_PERIOD_MS);
@@ -80,7 +94,7 @@ export class Device {
       ackMs.add(Date.now() - sentAt);
       sends.add(1);
       this.#events.onCommit();
-    } else refused(frame.error?.reason ?? '');
+    } else abortOnRejection(frame.error?.reason ?? '');
   }
 
   #onRow(conversation: string, row: Row): void {

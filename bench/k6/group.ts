@@ -11,7 +11,7 @@ import { createGroup, createUsers, webSocketUrl, type Account } from './accounts
 import { Device } from './device.ts';
 import { formatSummary, TREND_STATS, type Summary } from './metrics.ts';
 import { count, SECONDS } from './environment.ts';
-import { webSocketLine } from './websocket-transport.ts';
+import { createWebSocketConnector } from './websocket-transport.ts';
 
 const MEMBERS = count('MEMBERS', 100);
 const RATE = count('RATE', 50);
@@ -49,14 +49,14 @@ export default function members({ url, users, conversation }: Prepared): void {
   const devices = users
     .filter((_, i) => i % HOLDERS === holder)
     .map((user) => {
-      const device: Device = new Device(webSocketLine(url), user.accessToken, {
+      const device: Device = new Device(createWebSocketConnector(url), user.accessToken, {
         onReady: () => device.focus(conversation),
         onCommit: () => undefined,
       });
       return device;
     });
   const [writer] = devices;
-  if (holder === 0 && writer !== undefined) writeFor(writer, conversation);
+  if (holder === 0 && writer !== undefined) startSending(writer, conversation);
   setTimeout(
     () => {
       for (const device of devices) device.close();
@@ -65,7 +65,7 @@ export default function members({ url, users, conversation }: Prepared): void {
   );
 }
 
-function writeFor(writer: Device, conversation: string): void {
+function startSending(writer: Device, conversation: string): void {
   setTimeout(() => {
     const timer = setInterval(() => writer.send(conversation), 1000 / RATE);
     setTimeout(() => clearInterval(timer), SECONDS * 1000);

@@ -1,7 +1,7 @@
 /** A bidirectional gRPC stream on the HTTP port. */
 import { Client, Stream, type GrpcError } from 'k6/net/grpc';
-import { refused } from './metrics.ts';
-import { HELLO_ID, type OpenLine, type ServerFrame } from './transport.ts';
+import { abortOnRejection } from './metrics.ts';
+import { HELLO_ID, type Connector, type ServerFrame } from './transport.ts';
 import { URL_BASE } from './environment.ts';
 
 const client = new Client();
@@ -9,7 +9,7 @@ client.load(['../../proto'], 'parley/client/v1/session.proto');
 
 let isConnected = false;
 
-export const grpcLine: OpenLine = (token, onFrame) => {
+export const connectGrpc: Connector = (token, onFrame) => {
   // Each virtual user has one client, and each of its connections is a stream on that client.
   if (!isConnected) {
     client.connect(URL_BASE.replace(/^https?:\/\//, ''), {
@@ -25,7 +25,7 @@ export const grpcLine: OpenLine = (token, onFrame) => {
     onFrame(Object.fromEntries(there) as ServerFrame);
   });
   stream.on('error', (error) => {
-    if (!isOver) refused((error as GrpcError).message);
+    if (!isOver) abortOnRejection((error as GrpcError).message);
   });
   stream.write({ id: HELLO_ID, hello: { token, push: 'full' } });
   return {

@@ -15,7 +15,7 @@ const refusals = new Counter('parley_refusals');
  * Aborts the run, because a rejected send breaks the rest of the pipeline and invalidates the results. The
  * per-connection limits are sized for human users, so raise them on any server that you load test (README.md).
  */
-export function refused(reason: string): void {
+export function abortOnRejection(reason: string): void {
   refusals.add(1, { reason });
   exec.test.abort(`a send was rejected: ${reason}`);
 }

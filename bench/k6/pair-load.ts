@@ -8,7 +8,7 @@ import { setTimeout } from 'k6/timers';
 import { createUsers, webSocketUrl, type Account } from './accounts.ts';
 import { Device } from './device.ts';
 import { TREND_STATS } from './metrics.ts';
-import type { OpenLine } from './transport.ts';
+import type { Connector } from './transport.ts';
 import { count, SECONDS } from './environment.ts';
 
 const PAIRS = count('PAIRS', 20);
@@ -37,7 +37,7 @@ export function preparePairs(): Prepared {
   return { url: webSocketUrl(), users: createUsers(PAIRS * 2) };
 }
 
-export function runPairLoad(open: OpenLine, { users }: Prepared): void {
+export function runPairLoad(open: Connector, { users }: Prepared): void {
   const first = (exec.vu.idInTest - 1) * 2;
   const [from, to] = [users[first], users[first + 1]];
   if (from === undefined || to === undefined) throw new TypeError('more virtual users than pairs');

@@ -3,8 +3,8 @@
  * batches, one request at a time.
  */
 import http from 'k6/http';
-import { refused } from './metrics.ts';
-import { HELLO_ID, type OpenLine, type ServerFrame } from './transport.ts';
+import { abortOnRejection } from './metrics.ts';
+import { HELLO_ID, type Connector, type ServerFrame } from './transport.ts';
 import { URL_BASE } from './environment.ts';
 
 const WAIT_MS = 5000;
@@ -15,7 +15,7 @@ interface Answer extends ServerFrame {
   readonly reason?: string;
 }
 
-export const pollLine: OpenLine = (token, onFrame) => {
+export const connectLongPolling: Connector = (token, onFrame) => {
   let connectionId = '';
   let queued: object[] = [];
   let isSubmitting = false;
@@ -26,7 +26,7 @@ export const pollLine: OpenLine = (token, onFrame) => {
     const response = await http.asyncRequest('POST', url, JSON.stringify(body), { headers });
     const answer = response.json() as unknown as Answer;
     // After we close the session, any pending poll fails with an unknown-session error.
-    if (response.status !== 200 && !isOver) refused(answer.reason ?? response.status_text);
+    if (response.status !== 200 && !isOver) abortOnRejection(answer.reason ?? response.status_text);
     for (const frame of answer.frames ?? []) onFrame(frame);
     return answer;
   };

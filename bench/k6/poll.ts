@@ -6,7 +6,7 @@
 import type { Options } from 'k6/options';
 import { formatSummary, type Summary } from './metrics.ts';
 import { PAIR_OPTIONS, preparePairs, runPairLoad, type Prepared } from './pair-load.ts';
-import { pollLine } from './poll-transport.ts';
+import { connectLongPolling } from './poll-transport.ts';
 
 export const options: Options = PAIR_OPTIONS;
 
@@ -15,7 +15,7 @@ export function setup(): Prepared {
 }
 
 export default function pair(prepared: Prepared): void {
-  runPairLoad(pollLine, prepared);
+  runPairLoad(connectLongPolling, prepared);
 }
 
 export function handleSummary(summary: Summary): { stdout: string } {

@@ -17,7 +17,7 @@ import {
   duplicates,
   endToEndMs,
   formatSummary,
-  refused,
+  abortOnRejection,
   sends,
   TREND_STATS,
   type Summary,
@@ -100,13 +100,13 @@ export default function publish({ users }: Prepared): void {
   let isOver = false;
   // Closing the client at the end cancels its streams, which is reported as an error.
   const failed = (error: object | undefined): void => {
-    if (!isOver) refused((error as GrpcError).message);
+    if (!isOver) abortOnRejection((error as GrpcError).message);
   };
   let subscription: Stream | undefined;
   stream.on('data', (answer) => {
     const { commit, error } = answer as PublishAnswer;
     const began = sentAt.shift() ?? Date.now();
-    if (commit === undefined) return refused(error?.info?.reason ?? '');
+    if (commit === undefined) return abortOnRejection(error?.info?.reason ?? '');
     ackMs.add(Date.now() - began);
     sends.add(1);
     subscription ??= subscribe(commit.conversationId, metadata, failed);

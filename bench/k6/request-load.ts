@@ -6,7 +6,7 @@ import exec from 'k6/execution';
 import http from 'k6/http';
 import type { Options } from 'k6/options';
 import { createUsers, type Account } from './accounts.ts';
-import { ackMs, deliveries, duplicates, refused, sends, TREND_STATS } from './metrics.ts';
+import { ackMs, deliveries, duplicates, abortOnRejection, sends, TREND_STATS } from './metrics.ts';
 import { count, FILLING, SECONDS, URL_BASE } from './environment.ts';
 
 const STREAMS = count('STREAMS', 10);
@@ -45,21 +45,21 @@ export function runRequestLoad(requestOf: SendRequest, { users }: Prepared): voi
     const now = Date.now();
     const body = { message: { text: { body: `${now} ${FILLING}` } } };
     const [path, request] = requestOf(`direct:${to.userId}`, body);
-    const response = http.post(`${URL_BASE}${path}`, JSON.stringify(request), signed(from));
+    const response = http.post(`${URL_BASE}${path}`, JSON.stringify(request), getAuthParams(from));
     const { sequence, reason } = response.json() as { sequence?: number; reason?: string };
     // The generated code encodes 64-bit integers as JSON strings.
-    if (Number(sequence) !== sent + 1) return refused(reason ?? response.status_text);
+    if (Number(sequence) !== sent + 1) return abortOnRejection(reason ?? response.status_text);
     sent++;
     ackMs.add(Date.now() - now);
     sends.add(1);
   }
   const path = `${URL_BASE}/v1/conversations/direct:${from.userId}`;
-  const { messageCount } = http.get(path, signed(to)).json() as { messageCount: number };
+  const { messageCount } = http.get(path, getAuthParams(to)).json() as { messageCount: number };
   deliveries.add(messageCount);
   duplicates.add(messageCount - sent);
 }
 
-function signed({ accessToken }: Account): { headers: Record<string, string> } {
+function getAuthParams({ accessToken }: Account): { headers: Record<string, string> } {
   return {
     headers: { 'content-type': 'application/json', authorization: `Bearer ${accessToken}` },
   };

@@ -17,12 +17,12 @@ export interface ServerFrame {
   readonly ping?: object;
 }
 
-export interface Line {
+export interface Connection {
   send(frame: object): void;
   close(): void;
 }
 
 /** Connects with the given access token and sends the hello frame. */
-export type OpenLine = (token: string, onFrame: (frame: ServerFrame) => void) => Line;
+export type Connector = (token: string, onFrame: (frame: ServerFrame) => void) => Connection;
 
 export const HELLO_ID = 1;

@@ -1,12 +1,12 @@
 /** A WebSocket connection that uses the `parley.v1.json` subprotocol. */
 import { WebSocket } from 'k6/websockets';
-import { HELLO_ID, type OpenLine, type ServerFrame } from './transport.ts';
+import { HELLO_ID, type Connector, type ServerFrame } from './transport.ts';
 
 const PROTOCOL = 'parley.v1.json';
 // k6 does not define WebSocket.OPEN, although its type declarations do.
 const OPEN = 1;
 
-export function webSocketLine(url: string): OpenLine {
+export function createWebSocketConnector(url: string): Connector {
   return (token, onFrame) => {
     // k6 accepts a list of subprotocols, but its type declarations do not allow it.
     const socket = new WebSocket(url, [PROTOCOL] as unknown as null);

@@ -14,16 +14,16 @@ const PROGRAM = '/usr/lib/parley/tools/parley.cjs';
 const EXIT_BAD_CONFIG = 78;
 
 const given = process.argv.slice(2);
-const isQuestion =
+const isHelpOrVersion =
   given.length === 0 ||
   given[0] === 'help' ||
   given.some((word) => ['--help', '-h', '--version'].includes(word));
-const env = isQuestion ? process.env : asService();
+const env = isHelpOrVersion ? process.env : switchToServiceAccount();
 // Re-exec, because Node reads some variables (NODE_EXTRA_CA_CERTS) before any program code runs.
 process.execve(process.execPath, [process.execPath, PROGRAM, ...given], env);
 
 /** Switches to the service account and returns its environment. */
-function asService() {
+function switchToServiceAccount() {
   const uid = Number(execFileSync('/usr/bin/id', ['-u', ACCOUNT]));
   if (process.getuid() === 0) {
     // The audit log uses this to identify the actor.
@@ -32,7 +32,10 @@ function asService() {
     process.setgid(ACCOUNT);
     process.setuid(uid);
   } else if (process.getuid() !== uid)
-    refuse(`the server's data is owned by the user ${ACCOUNT}: use sudo parley ${given[0]} …`, 1);
+    exitWithError(
+      `the server's data is owned by the user ${ACCOUNT}: use sudo parley ${given[0]} …`,
+      1,
+    );
   return { PARLEY_DATA_DIR: `${HOME}/data`, ...settings(), ...process.env, HOME };
 }
 
@@ -41,14 +44,14 @@ function settings() {
     return parseEnv(readFileSync(SETTINGS, 'utf8'));
   } catch (error) {
     if (error.code === 'ENOENT') return {};
-    return refuse(
+    return exitWithError(
       `${SETTINGS} cannot be read by the user ${ACCOUNT} (${error.code}): run chown root:${ACCOUNT} and chmod 640 on it`,
       EXIT_BAD_CONFIG,
     );
   }
 }
 
-function refuse(text, code) {
+function exitWithError(text, code) {
   process.stderr.write(`parley: ${text}\n`);
   process.exit(code);
 }

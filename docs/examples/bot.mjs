@@ -10,7 +10,7 @@ async function call(line, body) {
 }
 const sides = ['heads', 'tails'];
 const buttons = [{ buttons: sides.map((side) => ({ id: side, label: side })) }];
-async function heard(conversationId, { senderUserId, body }) {
+async function handleMessage(conversationId, { senderUserId, body }) {
   const { text, event } = body?.message ?? {};
   if (event?.kind === 'press') {
     const side = sides[Math.floor(Math.random() * 2)];
@@ -33,6 +33,6 @@ socket.onmessage = ({ data }) => {
     if (frame.ready) console.log(me.username, 'is connected');
     if (frame.ping) socket.send('{"pong":{}}');
     for (const { conversationId, rows = [] } of frame.rows?.items ?? [])
-      for (const row of rows) heard(conversationId, row).catch(console.error);
+      for (const row of rows) handleMessage(conversationId, row).catch(console.error);
   }
 };

@@ -63,8 +63,8 @@ function show() {
   const query = field.value.trim();
   found.hidden = query === '';
   if (index === undefined) return load();
-  const results = resultsOf(query);
-  list.replaceChildren(...results.slice(0, RESULTS_MAX).map(itemOf));
+  const results = findResults(query);
+  list.replaceChildren(...results.slice(0, RESULTS_MAX).map(renderResult));
   if (results.length === 0) summary.textContent = `No results for “${query}”. Try fewer words.`;
   else if (results.length > RESULTS_MAX)
     summary.textContent = `Top ${RESULTS_MAX} of ${results.length} results`;
@@ -72,7 +72,7 @@ function show() {
 }
 
 /** Finds passages that contain all the words. Falls back to fuzzy matching, and then to matching any of the words. */
-function resultsOf(query) {
+function findResults(query) {
   const words = window.MiniSearch.getDefault('tokenize')(query.toLowerCase()).filter(Boolean);
   const telling = words.filter((word) => !FILLERS.has(word));
   const asked = (telling.length > 0 ? telling : words).join(' ');
@@ -95,7 +95,7 @@ function resultsOf(query) {
   return [];
 }
 
-function itemOf({ id, terms }) {
+function renderResult({ id, terms }) {
   const { url, page, heading, text } = window.passages[id];
   const words = terms.map((term) => term.replaceAll(/[^\p{L}\p{N}]/gu, '.')).join('|');
   const pattern = new RegExp(`(?<![\\p{L}\\p{N}])(${words})(?![\\p{L}\\p{N}])`, 'iu');
