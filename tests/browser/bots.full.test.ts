@@ -145,13 +145,13 @@ describe('bots in a browser', () => {
     const hook = page.locator('[data-hook]');
     await open.click();
     const hookId = await hook.getAttribute('data-hook');
-    assert.doesNotMatch(await hook.innerText(), /Stopped/);
+    assert.doesNotMatch(await hook.innerText(), /Create a new one/);
     await page.keyboard.press('Escape');
     const { url, token: anas } = await logIn(fixture.server.url, ana.username);
     const [group] = /cnv_\w+/.exec(page.url()) ?? assert.fail(page.url());
     await call(`DELETE ${url}/v1/conversations/${group}/members/${hookId}`, {}, anas);
     await open.click();
-    await hook.getByText('Stopped: it was removed from the group.').waitFor();
+    await hook.getByText('This webhook was removed from the group.').waitFor();
     await checkAccessibility(page, 'a stopped webhook');
   });
 

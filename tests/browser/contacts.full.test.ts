@@ -60,7 +60,7 @@ describe('profiles, blocking and reporting', () => {
     await checkAccessibility(ana.page, 'asked before a block');
     const sure = ana.page.getByRole('group', { name: 'Block Bo Lind?' });
     await sure.getByRole('button', { name: 'Block' }).click();
-    await ana.page.getByText('You have blocked this person.').waitFor();
+    await ana.page.getByText('You blocked this person.').waitFor();
     await send(bo.page, 'are you cross?');
     await bo.page.getByText('Messages between you and this person are blocked.').waitFor();
     await ana.page.locator('.composer').getByRole('button', { name: 'Unblock' }).click();

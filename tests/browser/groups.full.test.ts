@@ -57,7 +57,7 @@ describe('groups in a browser', () => {
     const page = await (await fixture.newDevice()).context.newPage();
     await page.goto(link.replace(/^[^/]+/, ''));
     await page.getByRole('heading', { name: 'Harbour crew' }).waitFor();
-    await page.getByText('You’ve been invited to this group. It has 1 member.').waitFor();
+    await page.getByText('You’ve been invited to join a group with 1 member.').waitFor();
     assert.deepEqual(await flagOn(page), await flagOn(ana.page), 'one flag at both places');
     await checkAccessibility(page, 'page of a link');
     await page.getByLabel('Your name').fill('Gus Guest');

@@ -328,7 +328,7 @@ describe('chatting in a browser', () => {
     await tab.waitFor();
     assert.equal(
       (await tab.textContent())?.trim(),
-      'Offline. 1 message will send when you reconnect.',
+      'Offline. 1 message will be sent when you reconnect.',
     );
     await goOnline(ana.device);
     await tab.waitFor({ state: 'detached' });

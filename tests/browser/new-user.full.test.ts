@@ -71,7 +71,7 @@ describe('a new user’s first day in a browser', () => {
     const { context } = await fixture.newDevice();
     const page = await context.newPage();
     await page.goto('/?invite=aaaaaaaaaaaaaaaa&username=ana.maria');
-    await page.getByText('Your messages are already here. Choose a password.').waitFor();
+    await page.getByText('Choose a password to access your messages.').waitFor();
     assert.equal(await page.getByLabel('Username').inputValue(), 'ana.maria');
     assert.equal(await page.getByLabel('Your name').count(), 0);
     await page.getByRole('button', { name: 'Set password' }).waitFor();

@@ -3,7 +3,7 @@
 export const enAccount = {
   checkMail: 'Check your email',
   codeSent: (email: string) => `We sent a code to ${email}.`,
-  linkSent: 'If that account exists and has an email address, we’ve sent it a reset link.',
+  linkSent: 'If that account exists and has an email address, we’ve sent a reset link.',
   code: 'Code',
   goOn: 'Continue',
   confirm: 'Confirm',
@@ -18,7 +18,7 @@ export const enAccount = {
   secondFactor: 'Verify it’s you',
   secondFactorMore: 'Your account uses two-factor authentication.',
   setUpFactor: 'Set up two-factor authentication',
-  setUpFactorMore: 'It’s required on this server. Scan this QR code with an authenticator app.',
+  setUpFactorMore: 'This server requires it. Scan this QR code with an authenticator app.',
   appCode: 'Authentication code',
   orRecoveryCode: 'You can also use a recovery code.',
   recoveryCodeField: 'Recovery code',

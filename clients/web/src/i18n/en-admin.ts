@@ -29,7 +29,7 @@ export const enAdmin = {
 
   // Reauthentication
   confirmTitle: 'Confirm it’s you',
-  confirmWhy: 'This action grants access or can’t be undone. Enter your password to continue.',
+  confirmWhy: 'This is a sensitive action. Enter your password to continue.',
   confirm: 'Continue',
   confirmElse: 'Your account has no password. To continue, sign out and sign in again.',
 
@@ -78,11 +78,11 @@ export const enAdmin = {
   disable: 'Disable account',
   askDisable: 'Disable this account?',
   askDisableMore:
-    'They’ll be signed out on all devices and can’t sign in. Their messages are kept. You can re-enable the account later.',
+    'They’ll be signed out on all devices and won’t be able to sign in. Their messages will be kept. You can re-enable the account later.',
   enable: 'Enable account',
   makeAdmin: 'Make admin',
   askMakeAdmin: 'Make this person a server admin?',
-  askMakeAdminMore: 'They’ll have full admin access, including to your account.',
+  askMakeAdminMore: 'They’ll be able to manage the server and all accounts, including yours.',
   dropAdmin: 'Remove admin role',
   newAccount: 'New account',
   newUsername: 'Username',
@@ -118,9 +118,9 @@ export const enAdmin = {
   reportedMessages: 'Reported messages',
   /** The signature status of encrypted messages that were submitted with a report. */
   reportProofs: {
-    holds: 'Encrypted. Verified: the sender signed this text.',
-    fails: 'Encrypted. Not verified: the sender didn’t sign this text.',
-    unknown: 'Encrypted. Can’t be verified: the sender’s keys have changed.',
+    holds: 'This encrypted message was signed by the sender.',
+    fails: 'This encrypted message wasn’t signed by the sender.',
+    unknown: 'This encrypted message can’t be verified because the sender’s keys have changed.',
   } as Readonly<Record<string, string>>,
   reportActs: 'History',
   reportActNames: { read: 'viewed', closed: 'closed' } as Readonly<Record<string, string>>,
@@ -149,7 +149,7 @@ export const enAdmin = {
   tokenOnce: 'Token (shown only once)',
   removeBot: 'Remove',
   askRemoveBot: (name: string) => `Remove ${name}?`,
-  askRemoveBotMore: 'Its tokens will be revoked. Its messages are kept.',
+  askRemoveBotMore: 'The bot’s tokens will be revoked, but its messages will be kept.',
   webhooks: 'Webhooks',
   noWebhooks: 'No webhooks.',
   webhookUrl: 'Endpoint URL',
@@ -171,7 +171,7 @@ export const enAdmin = {
 
   // Message tracing
   traceWhy:
-    'See who sent a message, where it was delayed, who received it and why someone wasn’t notified. Its content isn’t shown.',
+    'See who sent a message, where it was delayed, who received it and why someone wasn’t notified. Message content isn’t shown.',
   messageId: 'Message ID',
   messageIdHint: 'ID or cnv_…/12',
   trace: 'Trace',
@@ -181,7 +181,7 @@ export const enAdmin = {
     `Delivered to ${delivered} of ${of}, read by ${read}`,
   notifications: 'Notifications',
   noNotifications: 'No notifications were needed.',
-  wasSlow: 'Slowdowns at the time',
+  wasSlow: 'Server delays',
   notKnown: 'Missing information',
   onNode: (node: number) => `node ${node}`,
   hops: {
@@ -208,7 +208,7 @@ export const enAdmin = {
   behind: (count: number) => `${count.toLocaleString()} entries behind`,
   standings: { serves: 'online', away: 'unreachable', drained: 'drained', notReady: 'not ready' },
   standstillMore:
-    'A chat needs a majority of its nodes to be online. Start the unreachable nodes and it will recover automatically.',
+    'Chats are only available while a majority of their nodes are online. Start the unreachable nodes to restore service.',
   drain: 'Drain',
   askDrain: (node: number) => `Drain node ${node}?`,
   askDrainMore:
@@ -220,7 +220,7 @@ export const enAdmin = {
   rebuild: 'Rebuild index',
   askRebuild: 'Rebuild the search index?',
   askRebuildMore:
-    'Search stays available, but results will be incomplete until the rebuild finishes.',
+    'Search will still work, but results will be incomplete until the rebuild finishes.',
 
   // Settings
   settingsWhy:

@@ -20,7 +20,7 @@ const formatPossessive = (names: readonly string[]): string => {
 export const enChat = {
   leaveOut: (name: string) => `Remove ${name}`,
   unblock: 'Unblock',
-  youBlock: 'You have blocked this person.',
+  youBlock: 'You blocked this person.',
   encrypted: 'End-to-end encrypted',
   waitingForMessage: 'Waiting for this message',
   securedFromHere: 'Messages from here on are end-to-end encrypted',
@@ -30,12 +30,12 @@ export const enChat = {
     `${formatPossessive(who)} safety number${who.length > 1 ? 's' : ''} changed`,
   whySafetyChanged:
     'This happens when someone resets encryption, for example after losing all their devices. If you didn’t expect it, compare safety numbers.',
-  ownSafetyChanged: 'Your contacts are notified.',
+  ownSafetyChanged: 'Your contacts will be notified.',
   compareSafety: 'Compare',
   turnedOnEncryption: (who: string) =>
     `${who} turned on end-to-end encryption. Earlier messages are not encrypted.`,
   browserCannotEncrypt:
-    'This browser can’t use encryption. Open Parley over HTTPS in an up-to-date browser.',
+    'Encryption isn’t available in this browser. Open Parley over HTTPS in an up-to-date browser.',
   alreadyLinked: 'This device is already linked.',
   deviceWantsLink: (name: string) =>
     `${name || 'A new device'} wants access to your encrypted chats.`,
@@ -66,7 +66,7 @@ export const enChat = {
 
   /** Messages for chat-specific error reasons. */
   chatReasons: {
-    BAD_TEXT: 'This text is empty, too long or contains invalid characters.',
+    BAD_TEXT: 'This text is empty, is too long or contains invalid characters.',
     PAYLOAD_TOO_LARGE: 'This is too large to send.',
     QUOTA_EXCEEDED: 'Not enough storage space on the server.',
     MEDIA_TYPE: 'This file type isn’t allowed.',
@@ -84,12 +84,12 @@ export const enChat = {
     MESSAGE_UNKNOWN: 'This message isn’t loaded yet. Scroll up to it and try again.',
     TARGET_DELETED: 'The message has been deleted.',
     EDIT_WINDOW_PASSED: 'This message can no longer be edited.',
-    DEADLINE: 'Couldn’t be delivered within 24 hours.',
+    DEADLINE: 'Couldn’t send within 24 hours.',
     CANCELED: 'Canceled.',
     COMMIT_UNKNOWN: 'Couldn’t confirm whether this was sent.',
     MESSAGE_REFUSED: 'This message isn’t allowed on this server.',
     KEYS_EXHAUSTED: 'Someone in this chat needs to open Parley before they can read this.',
-    ENCRYPTION_MISMATCH: 'This chat is encrypted, but not everyone can use encryption.',
+    ENCRYPTION_MISMATCH: 'This chat is encrypted, but some members can’t use encryption.',
   } as Readonly<Record<string, string>>,
 
   // Onboarding
@@ -175,7 +175,7 @@ export const enChat = {
     '2419200000': '4 weeks',
   },
   vanishingNote:
-    'New messages you send from this device disappear for everyone. A placeholder remains in the chat.',
+    'New messages you send from this device will disappear for everyone, leaving a placeholder.',
   vanishingMessage: 'Disappearing message',
   plaintextMessage: 'not end-to-end encrypted',
   vanishes: 'set to disappear',
@@ -250,8 +250,8 @@ export const enChat = {
   askDelete: 'Delete this message?',
   deleteFor: { all: 'Delete for everyone', me: 'Delete for me' },
   deleteForMore: {
-    all: 'The content is deleted. A placeholder remains in the chat.',
-    me: 'It’s removed from all your devices. Others can still see it.',
+    all: 'Everyone will see a placeholder instead of this message.',
+    me: 'It will be removed from all your devices, but others will still see it.',
   },
   keep: 'Cancel',
   remove: 'Remove',
@@ -284,7 +284,7 @@ export const enChat = {
   ifLate: 'Message ID for troubleshooting:',
   sentAt: (time: string) => `Sent: ${time}`,
   waitedUntil: (written: string, sent: string) =>
-    `Written: ${written}. Queued on the device, then sent: ${sent}.`,
+    `Written ${written} and queued on the device until ${sent}.`,
   readTitle: 'Read',
   deliveredTitle: 'Delivered',
   waitingTitle: 'Not delivered yet',
@@ -351,8 +351,8 @@ export const enChat = {
   offline: (waiting: number) =>
     waiting === 0
       ? 'Offline'
-      : `Offline. ${pluralize(waiting, 'message', 'messages')} will send when you reconnect.`,
-  blocked: 'Offline: the live connection is blocked.',
+      : `Offline. ${pluralize(waiting, 'message', 'messages')} will be sent when you reconnect.`,
+  blocked: 'Offline. Your connection is blocked.',
   webSocketsStopped: 'A proxy or firewall may be blocking WebSockets.',
   notConnected: 'Not connected.',
   catchingUp: 'Syncing…',

@@ -14,17 +14,17 @@ export const enEncryption = {
   turnOnEncryption: 'Turn on encryption',
   askEncrypt: 'Turn on end-to-end encryption?',
   askEncryptMore:
-    'New messages will be readable only on members’ linked devices, and won’t have link previews. Earlier messages stay as they are. You can’t turn this off.',
+    'New messages will only be readable on members’ linked devices and won’t have link previews. Earlier messages won’t be encrypted. This can’t be undone.',
   askEncryptGroup: 'Guests and webhooks aren’t supported.',
   adminsCanEncrypt: 'Group admins can turn on encryption.',
   memberHasNoKeys: (name: string) =>
-    `${name} has no encryption keys yet. Ask them to open Parley, then try again.`,
+    `${name} doesn’t have encryption keys yet. Ask them to open Parley, then try again.`,
   removeGuestFirst: (name: string) =>
     `${name} is a guest, and guests can’t use encryption. Remove all guests first.`,
   removeBotFirst: (name: string) =>
     `${name} is a bot that can’t read encrypted messages. Remove it first.`,
   tooLargeToEncrypt: (max: string) =>
-    `This group is too large. An encrypted group can have up to ${max} members.`,
+    `This group is too large. Encrypted groups can have up to ${max} members.`,
   encryptedFromStart:
     'This chat will be encrypted from the first message if everyone’s devices support it.',
   serverReads: 'Your server admin can read messages in this chat.',
@@ -50,7 +50,7 @@ export const enEncryption = {
   askForwardOut: 'Forward to an unencrypted chat?',
   askForwardOutMore: 'Your server admin will be able to read it.',
   reportSealedNote:
-    'Your server admin will receive your report and only this message, with proof of who sent it.',
+    'Your server admin will receive your report, this message and proof of who sent it. No other messages will be shared.',
   encryptedDataNote:
     'The export doesn’t include encrypted chats because the server can’t read them. You can save them from this device, without attachments.',
   exportEncrypted: 'Save encrypted chats',
@@ -60,7 +60,7 @@ export const enEncryption = {
   safetyNumber: 'Safety number',
   safetyNumberOf: (name: string) => `Safety number with ${name}`,
   howToCompare: (name: string) =>
-    `Compare this number with the one ${name} sees, in person or on a call. If they match, your chat is secure.`,
+    `Compare this number with the one ${name} sees, in person or on a call. If the numbers match, your chat is secure.`,
   markCompared: 'Mark as verified',
   youCompared: 'Marked as verified.',
   undo: 'Undo',
@@ -88,7 +88,7 @@ export const enEncryption = {
 
   // Settings
   aboutEncryption:
-    'You can turn on end-to-end encryption in the details of a chat. Encryption is in beta and has not been independently audited.',
+    'To turn on end-to-end encryption, open a chat’s details. Encryption is in beta and has not been independently audited.',
   recoveryMissing:
     'If you lose all your devices, you need a recovery code to restore your encrypted messages.',
   recoveryThere:
@@ -104,9 +104,10 @@ export const enEncryption = {
   letIn: 'Link a device',
   linkQrCode: 'QR code for linking a device',
   scanWithExisting: 'Scan this QR code with a device where you already use Parley.',
-  scanWithNew: 'Scan this QR code with the new device’s camera, and sign in there.',
+  scanWithNew: 'Scan this QR code with your new device, then sign in on it.',
   askScanned: 'Did you scan this code from your own device?',
-  askScannedMore: 'If someone sent you this link, cancel. They could read your encrypted messages.',
+  askScannedMore:
+    'Don’t continue if someone sent you this link. They could gain access to your encrypted messages.',
   continueLinking: 'Continue',
   approveOnOtherDevice: 'Approve this request on the device showing the QR code.',
   askApprove: (name: string) => `Link “${name}”?`,

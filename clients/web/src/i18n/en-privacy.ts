@@ -2,8 +2,8 @@
 export const enPrivacy = {
   deleteAccountFollows: [
     'You’ll be signed out everywhere. Your name, photo, contacts and devices will be deleted.',
-    'You’ll leave all groups. Groups where you’re the only owner will get a new one.',
-    'Your username will later become available to others.',
+    'You’ll leave all groups. If you’re a group’s only owner, a new owner will be assigned.',
+    'Someone else may be able to claim your username later.',
     'This can’t be undone.',
   ],
   whatOfMessages: 'Messages you’ve sent',

@@ -15,12 +15,12 @@ export const enSettings = {
   nameOthersSee: 'Display name',
   aboutYou: 'About you',
   aboutYouHint: 'On vacation until Monday',
-  newUsernameNote: 'You use it to sign in, and others can use it to find you.',
+  newUsernameNote: 'You’ll use this to sign in. Others can use it to find you.',
   saved: 'Saved.',
   whoSeesYou: 'Who can see my last seen and online status',
   audiences: { all: 'Everyone', contacts: 'Contacts', none: 'Nobody' },
   readReceipts: 'Read receipts',
-  readReceiptsNote: 'If you turn these off, you won’t see other people’s.',
+  readReceiptsNote: 'If you turn this off, you won’t see read receipts from others.',
   linkCards: 'Link previews',
   linkCardsNote:
     'The server fetches previews for links you send, so websites can’t tell who you are.',
@@ -59,7 +59,7 @@ export const enSettings = {
   signOutHere: 'Sign out of this device',
   askSignOut: 'Sign out?',
   askSignOutMore:
-    'Your messages stay in your account but are removed from this device. Drafts and unsent messages will be lost.',
+    'Your messages will be removed from this device but stay in your account. Drafts and unsent messages will be lost.',
   askSignOutGuest: 'Guests can’t sign back in, so you’ll leave the group permanently.',
 
   keyboard: 'Keyboard shortcuts',

@@ -56,7 +56,7 @@ export const enUsers = {
   joinTitle: 'Join a group',
   join: 'Join',
   invitedTo: (count: number) =>
-    `You’ve been invited to this group. It has ${count} ${count === 1 ? 'member' : 'members'}.`,
+    `You’ve been invited to join a group with ${count} ${count === 1 ? 'member' : 'members'}.`,
   joinWithAccount: 'Join with an account',
   joinAsGuest: 'Join as a guest',
   guestNote: 'As a guest, you can only chat in this group, and only on this device.',
@@ -86,11 +86,12 @@ export const enUsers = {
   webhookName: 'Webhook name',
   makeWebhook: 'Create webhook',
   webhookOnce: 'Copy this URL now. It won’t be shown again.',
-  webhookCreatorGone: 'Stopped: its creator is no longer a group admin. Create a new webhook.',
-  webhookRemoved: 'Stopped: it was removed from the group. Create a new webhook.',
+  webhookCreatorGone:
+    'This webhook’s creator is no longer a group admin. Create a new one to resume posting.',
+  webhookRemoved: 'This webhook was removed from the group. Create a new one to resume posting.',
   endWebhook: 'Revoke webhook',
   askEndWebhook: (name: string) => `Revoke the webhook “${name}”?`,
-  askEndWebhookMore: 'Its URL will stop working. Existing messages are kept.',
+  askEndWebhookMore: 'Its URL will stop working, but its messages will be kept.',
 
   // Group settings
   groupSettings: 'Group settings',
@@ -107,9 +108,9 @@ export const enUsers = {
   askHandOverMore: 'They’ll become the owner and you’ll become an admin. Only they can undo this.',
   closeGroup: 'Close group',
   askCloseGroup: 'Close this group permanently?',
-  askCloseGroupMore: 'Members can still read past messages, but no one can send new ones.',
+  askCloseGroupMore: 'Members will still see past messages, but won’t be able to send new ones.',
   clearHistory: 'Clear chat history',
-  askClearHistory: 'Delete all messages for you?',
+  askClearHistory: 'Clear your chat history?',
   askClearHistoryMore:
-    'They’ll be permanently deleted from all your devices. Others can still see them.',
+    'They’ll be permanently deleted from all your devices, but others will still see them.',
 };

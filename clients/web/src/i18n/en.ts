@@ -15,7 +15,7 @@ export const en = {
   signInTitle: 'Sign in to Parley',
   youAreFirst: 'You’re the first person here.',
   makeAccount: 'Create your account to start chatting.',
-  awaited: 'Your messages are already here. Choose a password.',
+  awaited: 'Choose a password to access your messages.',
   setPassword: 'Set password',
   havePassword: 'Already have a password?',
   signIn: 'Sign in',
@@ -28,11 +28,11 @@ export const en = {
   signInElsewhere: 'Sign in with your company account',
   providerAway: 'Can’t reach your company’s sign-in page. Try again in a moment.',
   linkNeeded:
-    'You need an invitation to join. Open your invite link, then sign in. If it’s been used or revoked, ask for a new one.',
+    'You need an invitation to join. Open your invite link, then sign in. If the link no longer works, ask for a new one.',
   forgotten: 'Forgot your password?',
   usePasskey: 'Use a passkey',
   passkeyNeedsPassword:
-    'Your password has changed. Sign in with it once before using your passkey.',
+    'Your password has changed. Sign in with the new one before using your passkey.',
   unknownPasskey: 'No account found for this passkey.',
   emailAddress: 'Email address',
   emailOf: (domains: readonly string[]) => `Use your ${domains.join(' or ')} address.`,

@@ -41,7 +41,10 @@ describe('status', () => {
   it('shows the number of waiting messages while offline', () => {
     const status = computeStatus({ ...LIVE, phase: 'offline' }, createInputs(2, true));
     assert.deepEqual(status, { is: 'offline', waiting: 2 });
-    assert.equal(status && statusText(status), 'Offline. 2 messages will send when you reconnect.');
+    assert.equal(
+      status && statusText(status),
+      'Offline. 2 messages will be sent when you reconnect.',
+    );
     assert.equal(statusText({ is: 'offline', waiting: 0 }), 'Offline');
   });
 
