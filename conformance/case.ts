@@ -3,7 +3,7 @@ import type { CaseFixture } from './case-fixture.ts';
 
 export interface Case {
   readonly number: number;
-  /** In the form "given, when -> then", as in docs/design/conformance.md. */
+  /** In the form "given, when -> then", as in conformance/cases.md. */
   readonly title: string;
   /** Throws if the test fails. */
   readonly run: (fixture: CaseFixture) => Promise<void>;

@@ -85,7 +85,7 @@ function main(): void {
     },
     {
       heading: 'Conformance',
-      rows: parseConformanceCases(readSource('docs/design/conformance.md')),
+      rows: parseConformanceCases(readSource('conformance/cases.md')),
     },
     { heading: 'SDK invariants', rows: parseSdkInvariants(readSource('clients/sdk/design.md')) },
     { heading: 'Web client', rows: parseAcceptanceCases(readSource('clients/web/design.md')) },

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
 import { ALL_CASES } from './all.ts';
 
-const DOCUMENT = new URL('../../docs/design/conformance.md', import.meta.url);
+const DOCUMENT = new URL('../cases.md', import.meta.url);
 
 describe('the conformance cases', () => {
   it('match their document exactly, with each case appearing once', () => {

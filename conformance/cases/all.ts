@@ -1,4 +1,4 @@
-/** Every case in docs/design/conformance.md, in document order. */
+/** Every case in conformance/cases.md, in document order. */
 import type { AnyCase, FutureCase, ExternalCase } from '../case.ts';
 import { CONTENT } from './content.ts';
 import { ENCRYPTED } from './encrypted.ts';

@@ -15,7 +15,7 @@ import { IS_SOAK } from '../../core/testing/soak.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../conformance/main.ts', import.meta.url));
-const CASES = new URL('../../docs/design/conformance.md', import.meta.url);
+const CASES = new URL('../../conformance/cases.md', import.meta.url);
 const TRANSPORTS = 7;
 /** Cases that a client cannot trigger on its own. */
 const OUTSIDE = [5, 19, 25, 30, 31, 62];
