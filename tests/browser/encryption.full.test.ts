@@ -169,20 +169,20 @@ describe('encrypted conversations in browsers', () => {
       await waitForRows(page, (rows) => rows.at(-1)?.text === 'from my second device');
   });
 
-  it('prompt Alice to create a recovery code, and restore her access with only that code', async () => {
-    await alice.getByRole('button', { name: 'Create a code' }).click();
+  it('prompt Alice to create a recovery key, and restore her access with only that key', async () => {
+    await alice.getByRole('button', { name: 'Create a key' }).click();
     const sheet = alice.getByRole('dialog');
     recoveryCode = await readCode(alice);
     assert.equal(recoveryCode.replaceAll(' ', '').length, 24);
-    await checkAccessibility(alice, 'a recovery code');
+    await checkAccessibility(alice, 'a recovery key');
     const saved = alice.waitForEvent('download');
     await sheet.getByRole('button', { name: 'Save' }).click();
     const file = readFileSync(await (await saved).path(), 'utf8');
     assert.ok(file.includes(recoveryCode) && file.includes(names.alice));
     await sheet.getByRole('button', { name: 'Done' }).click();
     const found = await onNewDevice(names.alice);
-    await found.getByRole('button', { name: 'Use recovery code' }).click();
-    await found.getByLabel('Recovery code').fill(recoveryCode.toLowerCase());
+    await found.getByRole('button', { name: 'Use recovery key' }).click();
+    await found.getByLabel('Recovery key').fill(recoveryCode.toLowerCase());
     await found.keyboard.press('Enter');
     await found.getByText('You can now read your encrypted messages on this device.').waitFor();
     await openFromList(found, 'Bob Lind');
@@ -277,16 +277,16 @@ describe('encrypted conversations in browsers', () => {
     assert.match(shown, /verified: the sender signed this text\n {2}not a secret/);
   });
 
-  it('give a signed-out device no new keys, and invalidate the recovery code', async () => {
+  it('give a signed-out device no new keys, and invalidate the recovery key', async () => {
     await alice.getByRole('button', { name: 'Settings' }).click();
     await alice.getByRole('button', { name: 'Signed-in devices' }).click();
     await alice.getByRole('button', { name: 'Sign out all other devices' }).click();
     const warning = alice.getByRole('group', {
-      name: 'Sign out and invalidate your recovery code?',
+      name: 'Sign out and invalidate your recovery key?',
     });
     await warning.getByRole('button', { name: 'Sign out' }).click();
     await alice.getByText('Your encryption keys have changed').waitFor();
-    await alice.getByText('Your recovery code no longer works').waitFor();
+    await alice.getByText('Your recovery key no longer works').waitFor();
     await alice.keyboard.press('Escape');
     await openFromList(bob, 'Alice Ray');
     await send(alice, 'after that');
@@ -334,7 +334,7 @@ describe('encrypted conversations in browsers', () => {
 /** Waits until the account has keys and can receive messages. */
 async function waitForKeys(page: Page): Promise<void> {
   await openEncryption(page);
-  await page.getByRole('button', { name: 'Create a recovery code' }).waitFor();
+  await page.getByRole('button', { name: 'Create a recovery key' }).waitFor();
   await page.keyboard.press('Escape');
 }
 

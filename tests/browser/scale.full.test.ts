@@ -85,10 +85,10 @@ describe('large accounts in a browser', () => {
     const names = [uniqueUsername('ana'), uniqueUsername('bo')] as const;
     const [page, other] = [await join(names[0]), await join(names[1])];
     for (const one of [page, other]) {
-      // Once the option to create a recovery code appears, we know that the account has its keys.
+      // Once the option to create a recovery key appears, we know that the account has its keys.
       await one.getByRole('button', { name: 'Settings' }).click();
       await one.getByRole('button', { name: 'Encryption', exact: true }).click();
-      await one.getByRole('button', { name: 'Create a recovery code' }).waitFor();
+      await one.getByRole('button', { name: 'Create a recovery key' }).waitFor();
       await one.keyboard.press('Escape');
     }
     await openDirect(page, names[1]);

@@ -28,12 +28,12 @@ export type EncryptionPhase =
   | 'off'
   /** This device can read and write encrypted conversations. */
   | 'ready'
-  /** This device does not have the account's keys. Link the device, enter the recovery code, or reset the keys. */
+  /** This device does not have the account's keys. Link the device, enter the recovery key, or reset the keys. */
   | 'locked';
 
 export interface EncryptionState {
   readonly phase: EncryptionPhase;
-  /** True if a recovery code exists and is still valid. */
+  /** True if a recovery key exists and is still valid. */
   readonly hasRecovery: boolean;
 }
 
@@ -62,7 +62,7 @@ export interface EndToEnd extends E2eePort {
    */
   safetyNumber(user: UserId, conversation?: ConversationId): Promise<SafetyNumber | undefined>;
   setVerified(user: UserId, isVerified: boolean, conversation?: ConversationId): Promise<void>;
-  /** Generates a recovery code of 24 letters and digits in groups of four, and invalidates any previous code. */
+  /** Generates a recovery key of 24 letters and digits in groups of four, and invalidates any previous one. */
   newRecoveryCode(): Promise<string>;
   /** Restores the account's keys and history on a locked device. Rejects with BAD_FIELD if the code is wrong. */
   recover(code: string): Promise<void>;
@@ -94,7 +94,7 @@ export interface EndToEnd extends E2eePort {
   beginAnew(): Promise<void>;
   /**
    * Rotates the account's keys after devices are removed, so that those devices cannot read new messages. Pass their
-   * IDs to exclude them even if the server still lists them. The previous recovery code stops working.
+   * IDs to exclude them even if the server still lists them. The previous recovery key stops working.
    */
   changeKeys(removed?: readonly DeviceId[]): Promise<void>;
   /** The IDs of all devices that hold the account's keys, including devices that are signed out. */

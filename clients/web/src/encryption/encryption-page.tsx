@@ -1,5 +1,5 @@
 /**
- * The encryption settings page, where the user manages the recovery code and links other devices. On a locked device,
+ * The encryption settings page, where the user manages the recovery key and links other devices. On a locked device,
  * it shows the unlock options.
  */
 import { type ReactNode, useState } from 'react';

@@ -6,7 +6,7 @@ import type { EndToEnd } from '@parley/sdk';
 
 const KEY = 'parley.key-change';
 
-/** This is tracked per account, so that a different account that signs in here later does not lose its keys and recovery code. */
+/** This is tracked per account, so that a different account that signs in here later does not lose its keys and recovery key. */
 export function isRotationPending(userId: string): boolean {
   return localStorage.getItem(`${KEY}.${userId}`) === 'due';
 }

@@ -1,5 +1,5 @@
 /**
- * Creates a recovery code and shows it only once. The code lets the user restore their encrypted messages if they lose
+ * Creates a recovery key and shows it only once. The key lets the user restore their encrypted messages if they lose
  * all of their devices.
  */
 import { useMe } from '@parley/sdk/react';
@@ -80,7 +80,7 @@ function SaveActions({ code }: { code: string }): ReactNode {
   const text = splitIntoGroups(code, 4).join(' ');
   const toFile = (): void => {
     const lines = [whose, '', text, '', strings.recoveryUse, ''].join('\n');
-    saveBlob(new Blob([lines], { type: 'text/plain' }), 'parley-recovery-code.txt');
+    saveBlob(new Blob([lines], { type: 'text/plain' }), 'parley-recovery-key.txt');
   };
   return (
     <div className="picked-actions alike">

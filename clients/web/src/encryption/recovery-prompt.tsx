@@ -1,5 +1,5 @@
 /**
- * Suggests creating a recovery code once the user has encrypted messages that could be lost. Otherwise renders its
+ * Suggests creating a recovery key once the user has encrypted messages that could be lost. Otherwise renders its
  * children, which contain the other prompts.
  */
 import { useClient } from '@parley/sdk/react';

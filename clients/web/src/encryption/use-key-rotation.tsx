@@ -13,7 +13,7 @@ type RotationState =
   | { readonly is: 'failed'; readonly why: string };
 interface RotationDone {
   readonly is: 'done';
-  /** True if the rotation invalidated a recovery code. */
+  /** True if the rotation invalidated a recovery key. */
   readonly endedCode: boolean;
 }
 

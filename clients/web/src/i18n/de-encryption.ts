@@ -75,11 +75,11 @@ export const deEncryption: typeof enEncryption = {
   noLinkedDevice:
     'Du bist auf allen verknüpften Geräten abgemeldet. Wenn auf einem davon nur die Sitzung abgelaufen ist, melde dich dort wieder an, um dieses Gerät zu verknüpfen.',
   resetWithoutCode:
-    'Du hast keinen Wiederherstellungscode. Wenn du kein verknüpftes Gerät nutzen kannst, setze die Verschlüsselung zurück, um neue Nachrichten zu lesen. Frühere verschlüsselte Nachrichten lassen sich nicht wiederherstellen.',
-  useRecoveryCode: 'Wiederherstellungscode eingeben',
+    'Du hast keinen Wiederherstellungsschlüssel. Wenn du kein verknüpftes Gerät nutzen kannst, setze die Verschlüsselung zurück, um neue Nachrichten zu lesen. Frühere verschlüsselte Nachrichten lassen sich nicht wiederherstellen.',
+  useRecoveryCode: 'Wiederherstellungsschlüssel eingeben',
   recoveryCodeHint:
     '24 Buchstaben und Ziffern. Leerzeichen sowie Groß- und Kleinschreibung spielen keine Rolle.',
-  wrongRecoveryCode: 'Falscher Wiederherstellungscode. Prüfe ihn und versuche es erneut.',
+  wrongRecoveryCode: 'Falscher Wiederherstellungsschlüssel. Prüfe ihn und versuche es erneut.',
   beginAnew: 'Verschlüsselung zurücksetzen',
   askBeginAnew: 'Verschlüsselung zurücksetzen?',
   askBeginAnewMore:
@@ -90,15 +90,17 @@ export const deEncryption: typeof enEncryption = {
   aboutEncryption:
     'Du kannst die Ende-zu-Ende-Verschlüsselung in den Details eines Chats aktivieren. Sie ist in der Betaphase und wurde noch nicht unabhängig geprüft.',
   recoveryMissing:
-    'Wenn du alle Geräte verlierst, brauchst du einen Wiederherstellungscode, um deine verschlüsselten Nachrichten wiederherzustellen.',
+    'Wenn du alle Geräte verlierst, brauchst du einen Wiederherstellungsschlüssel, um deine verschlüsselten Nachrichten wiederherzustellen.',
   recoveryThere:
-    'Du hast einen Wiederherstellungscode. Wenn du einen neuen erstellst, wird der alte ungültig.',
-  makeRecoveryCode: 'Wiederherstellungscode erstellen',
-  makeNewCode: 'Neuen Wiederherstellungscode erstellen',
+    'Du hast einen Wiederherstellungsschlüssel. Wenn du einen neuen erstellst, wird der alte ungültig.',
+  makeRecoveryCode: 'Wiederherstellungsschlüssel erstellen',
+  makeNewCode: 'Neuen Wiederherstellungsschlüssel erstellen',
   recoveryOnce:
-    'Dieser Code wird nur einmal angezeigt. Bewahre ihn sicher auf: Mit ihm und deinem Passwort lassen sich deine verschlüsselten Nachrichten lesen.',
-  recoveryOf: (username, server) => `Parley-Wiederherstellungscode für ${username} auf ${server}`,
-  recoveryUse: 'Melde dich auf einem neuen Gerät an und wähle „Wiederherstellungscode eingeben“.',
+    'Dieser Schlüssel wird nur einmal angezeigt. Bewahre ihn sicher auf: Mit ihm und deinem Passwort lassen sich deine verschlüsselten Nachrichten lesen.',
+  recoveryOf: (username, server) =>
+    `Parley-Wiederherstellungsschlüssel für ${username} auf ${server}`,
+  recoveryUse:
+    'Melde dich auf einem neuen Gerät an und wähle „Wiederherstellungsschlüssel eingeben“.',
   print: 'Drucken',
   letIn: 'Gerät verknüpfen',
   linkQrCode: 'QR-Code zum Verknüpfen eines Geräts',
@@ -119,15 +121,15 @@ export const deEncryption: typeof enEncryption = {
   otherDevices: 'Weitere Geräte',
   otherDevicesNote:
     'Jedes Gerät muss einmal verknüpft werden, bevor es deine verschlüsselten Chats lesen kann.',
-  askSignOutEndsCode: 'Abmelden und Wiederherstellungscode ungültig machen?',
+  askSignOutEndsCode: 'Abmelden und Wiederherstellungsschlüssel ungültig machen?',
   askSignOutEndsCodeMore:
-    'Wenn du ein anderes Gerät abmeldest, ändern sich deine Schlüssel, und dein Wiederherstellungscode wird ungültig. Du kannst gleich danach einen neuen erstellen.',
+    'Wenn du ein anderes Gerät abmeldest, ändern sich deine Schlüssel, und dein Wiederherstellungsschlüssel wird ungültig. Du kannst gleich danach einen neuen erstellen.',
   askSignOutLosesKeys: 'Abmelden und verschlüsselte Nachrichten verlieren?',
   askSignOutLosesKeysMore:
-    'Beim Abmelden werden deine Schlüssel, Entwürfe und ungesendeten Nachrichten von diesem Gerät gelöscht. Ohne Wiederherstellungscode oder ein anderes verknüpftes Gerät kannst du deine verschlüsselten Nachrichten nie wieder lesen.',
+    'Beim Abmelden werden deine Schlüssel, Entwürfe und ungesendeten Nachrichten von diesem Gerät gelöscht. Ohne Wiederherstellungsschlüssel oder ein anderes verknüpftes Gerät kannst du deine verschlüsselten Nachrichten nie wieder lesen.',
   signOutAnyway: 'Trotzdem abmelden',
   linkAgain:
-    'Um hier wieder verschlüsselte Chats zu lesen, brauchst du ein anderes verknüpftes Gerät oder deinen Wiederherstellungscode.',
+    'Um hier wieder verschlüsselte Chats zu lesen, brauchst du ein anderes verknüpftes Gerät oder deinen Wiederherstellungsschlüssel.',
   codeOfNewDevice: 'Oder gib den Code des neuen Geräts ein',
   enterOrScanCode:
     'Wenn du das warst, gib den Code ein, den das Gerät anzeigt, oder scanne seinen QR-Code mit deiner Kamera. Wenn nicht, ändere dein Passwort.',
@@ -148,7 +150,7 @@ export const deEncryption: typeof enEncryption = {
   keysChanged:
     'Deine Schlüssel wurden erneuert. Entfernte Geräte können neue Nachrichten nicht lesen.',
   keysNotChanged: 'Deine Schlüssel wurden noch nicht erneuert.',
-  codeEnded: 'Dein Wiederherstellungscode gilt nicht mehr.',
+  codeEnded: 'Dein Wiederherstellungsschlüssel gilt nicht mehr.',
   passwordEndsCode:
-    'Mit dem Passwort ändern sich auch deine Schlüssel, und dein Wiederherstellungscode wird ungültig. Du kannst gleich danach einen neuen erstellen.',
+    'Mit dem Passwort ändern sich auch deine Schlüssel, und dein Wiederherstellungsschlüssel wird ungültig. Du kannst gleich danach einen neuen erstellen.',
 };

@@ -75,10 +75,10 @@ export const enEncryption = {
   noLinkedDevice:
     'You’re signed out on all your linked devices. If your session expired on one of them, sign in there again to link this one.',
   resetWithoutCode:
-    'You don’t have a recovery code. If you can’t use a linked device, reset encryption to read new messages. Earlier encrypted messages can’t be recovered.',
-  useRecoveryCode: 'Use recovery code',
+    'You don’t have a recovery key. If you can’t use a linked device, reset encryption to read new messages. Earlier encrypted messages can’t be recovered.',
+  useRecoveryCode: 'Use recovery key',
   recoveryCodeHint: '24 letters and digits. Spaces and capitalization don’t matter.',
-  wrongRecoveryCode: 'Incorrect recovery code. Check it and try again.',
+  wrongRecoveryCode: 'Incorrect recovery key. Check it and try again.',
   beginAnew: 'Reset encryption',
   askBeginAnew: 'Reset encryption?',
   askBeginAnewMore:
@@ -90,16 +90,15 @@ export const enEncryption = {
   aboutEncryption:
     'To turn on end-to-end encryption, open a chat’s details. Encryption is in beta and has not been independently audited.',
   recoveryMissing:
-    'If you lose all your devices, you need a recovery code to restore your encrypted messages.',
-  recoveryThere:
-    'You have a recovery code. If you create a new one, the old one will stop working.',
-  makeRecoveryCode: 'Create a recovery code',
-  makeNewCode: 'Create a new recovery code',
+    'If you lose all your devices, you need a recovery key to restore your encrypted messages.',
+  recoveryThere: 'You have a recovery key. If you create a new one, the old one will stop working.',
+  makeRecoveryCode: 'Create a recovery key',
+  makeNewCode: 'Create a new recovery key',
   recoveryOnce:
-    'This code is shown only once. Store it somewhere safe: anyone with this code and your password can read your encrypted messages.',
+    'This key is shown only once. Store it somewhere safe: anyone with this key and your password can read your encrypted messages.',
   recoveryOf: (username: string, server: string) =>
-    `Parley recovery code for ${username} on ${server}`,
-  recoveryUse: 'After signing in on a new device, choose “Use recovery code”.',
+    `Parley recovery key for ${username} on ${server}`,
+  recoveryUse: 'After signing in on a new device, choose “Use recovery key”.',
   print: 'Print',
   letIn: 'Link a device',
   linkQrCode: 'QR code for linking a device',
@@ -119,15 +118,15 @@ export const enEncryption = {
     'This browser isn’t linked, so it can’t approve another device. On a linked device, open Settings → Encryption → Link a device and enter this code:',
   otherDevices: 'Other devices',
   otherDevicesNote: 'Each device must be linked once before it can read your encrypted chats.',
-  askSignOutEndsCode: 'Sign out and invalidate your recovery code?',
+  askSignOutEndsCode: 'Sign out and invalidate your recovery key?',
   askSignOutEndsCodeMore:
-    'Signing out another device changes your encryption keys, so your recovery code stops working. You can create a new one right afterwards.',
+    'Signing out another device changes your encryption keys, so your recovery key stops working. You can create a new one right afterwards.',
   askSignOutLosesKeys: 'Sign out and lose your encrypted messages?',
   askSignOutLosesKeysMore:
-    'Signing out deletes your encryption keys, drafts and unsent messages from this device. Without a recovery code or another linked device, you can never read your encrypted messages again.',
+    'Signing out deletes your encryption keys, drafts and unsent messages from this device. Without a recovery key or another linked device, you can never read your encrypted messages again.',
   signOutAnyway: 'Sign out anyway',
   linkAgain:
-    'To read encrypted chats here again, you’ll need another linked device or your recovery code.',
+    'To read encrypted chats here again, you’ll need another linked device or your recovery key.',
   codeOfNewDevice: 'Or enter the code from the new device',
   enterOrScanCode:
     'If this was you, enter the code shown on that device, or scan its QR code with your camera. If it wasn’t you, change your password.',
@@ -147,7 +146,7 @@ export const enEncryption = {
   changingKeys: 'Changing your encryption keys…',
   keysChanged: 'Your encryption keys have changed. Removed devices can’t read new messages.',
   keysNotChanged: 'Your encryption keys haven’t changed yet.',
-  codeEnded: 'Your recovery code no longer works.',
+  codeEnded: 'Your recovery key no longer works.',
   passwordEndsCode:
-    'Changing your password also changes your encryption keys, so your recovery code stops working. You can create a new one right afterwards.',
+    'Changing your password also changes your encryption keys, so your recovery key stops working. You can create a new one right afterwards.',
 };

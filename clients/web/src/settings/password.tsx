@@ -93,7 +93,7 @@ function ErrorMessage({ text }: { text: string }): ReactNode {
 
 interface PasswordChangedProps {
   readonly keyStatus: ReactNode;
-  /** If true, the primary button is the one in `keyStatus`, which creates a new recovery code. */
+  /** If true, the primary button is the one in `keyStatus`, which creates a new recovery key. */
   readonly isCodeMissing: boolean;
   readonly onDone: () => void;
 }

@@ -42,7 +42,7 @@ export function Sessions(): ReactNode {
       setErrorText(describeReason(getReason(error)));
     }
   };
-  // Signing out a device rotates the account's keys, which invalidates the recovery code.
+  // Signing out a device rotates the account's keys, which invalidates the recovery key.
   const requestRevoke = (ended: readonly Session[]): void =>
     hasRecovery ? setConfirming(ended) : void end(ended);
   if (confirming !== undefined)
