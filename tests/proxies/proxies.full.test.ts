@@ -7,8 +7,10 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { request } from 'node:https';
+import type { IncomingMessage } from 'node:http';
+import { request, type RequestOptions } from 'node:https';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { connect, type ConnectionOptions } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { after, afterEach, before, describe, it } from 'mocha';
@@ -19,6 +21,8 @@ import { ServerUnderTest } from '../system/server-under-test.ts';
 
 const MANUAL = fileURLToPath(new URL('../../docs/install/tls-and-proxies.md', import.meta.url));
 const NAME = 'chat.example.org';
+/** The size of the parts that the SDK uploads. */
+const PART_BYTES = 8 * 1024 * 1024;
 
 describe('a proxy configured as in the manual', () => {
   const server = new ServerUnderTest({
@@ -35,7 +39,7 @@ describe('a proxy configured as in the manual', () => {
     await exited;
   });
 
-  it('nginx: a user signs in and gets a live connection', async () => {
+  it('nginx: users connect and upload files, and metrics stay private', async () => {
     const port = await findFreePort();
     const [certificate, key] = [join(server.root, 'tls.crt'), join(server.root, 'tls.key')];
     const subject = ['-subj', `/CN=${NAME}`, '-days', '2', '-keyout', key, '-out', certificate];
@@ -50,15 +54,16 @@ describe('a proxy configured as in the manual', () => {
       ].join(' '),
     );
     const file = join(server.root, 'nginx.conf');
+    // The large buffer keeps uploads out of the system's temporary folder, which nginx may be unable to write to.
     writeFileSync(
       file,
-      `daemon off; pid ${server.root}/nginx.pid; error_log stderr;\nevents {}\nhttp { access_log off; ${example} }`,
+      `daemon off; pid ${server.root}/nginx.pid; error_log stderr;\nevents {}\nhttp { access_log off; client_body_buffer_size 16m; ${example} }`,
     );
     proxy = spawn('nginx', ['-c', file], { stdio: 'ignore' });
-    await assertUsersConnect(port);
+    await assertProxyWorks(port);
   });
 
-  it('Caddy: a user signs in and gets a live connection', async () => {
+  it('Caddy: users connect and upload files, and metrics stay private', async () => {
     const port = await findFreePort();
     const own = `{\n admin off\n local_certs\n skip_install_trust\n auto_https disable_redirects\n https_port ${port}\n storage file_system ${server.root}/caddy\n}\n`;
     const file = join(server.root, 'Caddyfile');
@@ -66,7 +71,7 @@ describe('a proxy configured as in the manual', () => {
     proxy = spawn('caddy', ['run', '--adapter', 'caddyfile', '--config', file], {
       stdio: 'ignore',
     });
-    await assertUsersConnect(port);
+    await assertProxyWorks(port);
   });
 
   function behind(example: string): string {
@@ -81,18 +86,29 @@ function readExample(proxy: string): string {
   return example;
 }
 
-/** Acts like a browser using the public address: signs up from a web page, then opens a WebSocket and waits for a response. */
-async function assertUsersConnect(port: number): Promise<void> {
+/** Acts like a browser using the public address: signs up, uploads a file, requests the metrics and opens a WebSocket. */
+async function assertProxyWorks(port: number): Promise<void> {
   const page = { host: NAME, origin: `https://${NAME}`, 'content-type': 'application/json' };
   const target = { host: '127.0.0.1', port, servername: NAME, rejectUnauthorized: false };
   await waitForHandshake(target);
   const username = `p${port}`;
-  const status = await new Promise((done, fail) => {
-    const post = request({ ...target, path: '/signup', method: 'POST', headers: page });
-    post.once('response', (response) => done(response.resume().statusCode)).once('error', fail);
-    post.end(JSON.stringify({ username, password: 'correct horse' }));
-  });
-  assert.equal(status, 201);
+  const signUp = await send(
+    { ...target, path: '/signup', method: 'POST', headers: page },
+    JSON.stringify({ username, password: 'correct horse' }),
+  );
+  assert.equal(signUp.status, 201);
+  const { access_token: token } = JSON.parse(signUp.body) as { access_token: string };
+  const headers = {
+    ...page,
+    authorization: `Bearer ${token}`,
+    'content-type': 'multipart/form-data; boundary=part',
+  };
+  const upload = await send(
+    { ...target, path: '/upload', method: 'POST', headers },
+    `--part\r\nContent-Disposition: form-data; name="file"; filename="a.bin"\r\nContent-Type: application/octet-stream\r\n\r\n${'x'.repeat(PART_BYTES)}\r\n--part--\r\n`,
+  );
+  assert.match(upload.body, /"media_id"/);
+  assert.equal((await send({ ...target, path: '/metrics', headers: { host: NAME } })).status, 404);
   const socket = new WebSocket(`wss://127.0.0.1:${port}/v1/ws`, 'parley.v1.json', {
     ...{ servername: NAME, rejectUnauthorized: false },
     headers: { host: NAME, origin: `https://${NAME}` },
@@ -102,6 +118,16 @@ async function assertUsersConnect(port: number): Promise<void> {
   socket.send('?');
   const [code] = (await once(socket, 'close')) as readonly unknown[];
   assert.equal(code, 4500);
+}
+
+async function send(
+  options: RequestOptions,
+  body = '',
+): Promise<{ status: number | undefined; body: string }> {
+  const response = await new Promise<IncomingMessage>((done, fail) => {
+    request(options, done).on('error', fail).end(body);
+  });
+  return { status: response.statusCode, body: await text(response) };
 }
 
 /** An open port is not enough, because Caddy listens before it has generated its certificate. */
