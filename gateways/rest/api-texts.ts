@@ -5,62 +5,62 @@ Messages.Send: Sends a message. Over HTTP, set an \`Idempotency-Key\` header and
 Messages.List: Lists messages in their current state, oldest first. Edits and deletions are not listed separately, but a group's system messages are.
 Messages.ListRows: Returns the conversation's raw log, in which edits and deletions are separate rows. It starts after the cursor or, without a cursor, at the first row that you can read. Use it for exports and for bots that need every change in order.
 Messages.Report: Reports this device's delivery markers (\`delivered\`) and read markers (\`read\`). Markers from another epoch are ignored.
-Messages.ListReceipts: Lists the delivery and read receipts of a message. \`of\` is the number of recipients, and \`queued\` is the number of offline recipients who have not received the message.
+Messages.ListReceipts: Lists a message's delivery and read receipts. \`of\` is the number of recipients, and \`queued\` is the number of offline recipients who have not received the message.
 Messages.ListReactions: Lists the users who reacted to a message, in the order in which they joined the conversation. Pass \`emoji\` to filter by reaction.
-Messages.Search: Searches the messages that you can read. Every word of \`query\` must match a word or word prefix, ignoring case and accents. Filter with \`conversationId\`, \`senderUserId\`, \`kind\` (\`file\` or \`link\`), \`fromTimeMs\` and \`untilTimeMs\`, and set \`order\` to \`newest\` or \`best\`. Messages become searchable about a second after they are sent. \`highlights\` are ranges in \`snippet\`, in UTF-16 code units. A page may be short or empty, so continue until \`nextPageToken\` is absent.
+Messages.Search: Searches the messages that you can read. Every word in \`query\` must match a word or word prefix, ignoring case and accents. Filter with \`conversationId\`, \`senderUserId\`, \`kind\` (\`file\` or \`link\`), \`fromTimeMs\` and \`untilTimeMs\`, and set \`order\` to \`newest\` or \`best\`. Messages become searchable about a second after they are sent. \`highlights\` are ranges in \`snippet\`, in UTF-16 code units. A page may be short or even empty, so keep requesting pages until \`nextPageToken\` is absent.
 Bots.SetCommands: Replaces the calling bot's slash commands. A bot can have up to 50 commands.
-Bots.Press: Presses a button in a message. The bot receives an event immediately, or when it reconnects. Repeating a \`requestId\` does not create a second event.
+Bots.Press: Presses a button in a message. The bot receives an event immediately, or when it reconnects. Retrying with the same \`requestId\` does not create a second event.
 Bots.Run: Sends a hidden command to a bot, without showing it to other members. Send other commands as ordinary messages. In an encrypted group, the call fails with \`ENCRYPTION_MISMATCH\`.
 Bots.CreateHook: Creates an incoming webhook that posts to a group under its own name. You must be an owner or admin of the group. \`path\` is relative to the server's URL and is returned only once. A group can have up to 50 webhooks.
-Bots.ListHooks: Lists a group's incoming webhooks, newest first, without their paths. A webhook that rejects posts has a \`stopReason\`: \`creator_not_admin\` if its creator is no longer an active owner or admin of the group, or \`removed_from_group\` if the webhook's user was removed.
+Bots.ListHooks: Lists a group's incoming webhooks, newest first, without their paths. A stopped webhook has a \`stopReason\` of \`creator_not_admin\` if its creator is no longer an active owner or admin of the group, or \`removed_from_group\` if the webhook's user was removed.
 Bots.RevokeHook: Revokes an incoming webhook within two seconds and removes it from the group.
-Conversations.Create: Creates a group. \`requestId\` is a UUID that you generate; repeating it returns the same group. \`settings\` is optional.
+Conversations.Create: Creates a group. \`requestId\` is a UUID that you generate. Retrying with the same UUID returns the same group. \`settings\` is optional.
 Conversations.Get: Returns a conversation and your own state in it.
-Conversations.Update: Updates a group's \`name\`, \`description\` or \`settings\`. You must be an owner or admin. The settings are replaced together: \`history\` (\`from_join\` or \`all\`), \`send\` (\`all\` or \`admins\`), \`add\` (\`admins\` or \`all\`) and \`slowModeMs\`, the minimum interval between a member's messages. Owners can also set \`keepMs\`, the retention period after which messages are deleted for everyone; 0 uses the server's retention period. If \`keptByOperator\` is true, only the operator can change the retention period.
+Conversations.Update: Updates a group's \`name\`, \`description\` or \`settings\`. You must be an owner or admin. An update to \`settings\` replaces all of the following: \`history\` (\`from_join\` or \`all\`), \`send\` (\`all\` or \`admins\`), \`add\` (\`admins\` or \`all\`) and \`slowModeMs\`, the minimum interval between a member's messages. Owners can also set \`keepMs\`, the retention period after which messages are deleted for everyone. Set it to 0 to use the server's retention period. If \`keptByOperator\` is true, only the operator can change the retention period.
 Conversations.Close: Permanently closes a group. You must be an owner. The group's messages remain readable.
 Conversations.ListMembers: Lists the members of a conversation.
-Conversations.AddMembers: Adds users to a group. \`role\` is optional, and adding an existing member is not an error. One request can hold about 7,500 users.
+Conversations.AddMembers: Adds users to a group. \`role\` is optional. Adding an existing member is not an error. You can add up to about 7,500 users in one request.
 Conversations.UpdateMember: Sets a member's role to \`member\`, \`admin\` or \`owner\`. You must be an owner. To transfer ownership, make the other user an owner and then make yourself an admin. A guest's role cannot be changed.
 Conversations.RemoveMember: Removes a member from a group. To leave the group, pass \`me\` as the user ID.
 Conversations.SetMyState: Updates your own settings for a conversation on all your devices: \`notify\` (\`all\`, \`mentions\` or \`none\`), \`muteUntilMs\`, \`pinned\`, \`archived\` and \`markedUnread\`.
-Conversations.CreateInvite: Creates a group invitation. Its code also works as the web client link \`https://…/join/<code>\`. Anyone who can add members can create an invitation. You can limit it with \`usesMax\`, \`expireTimeMs\` and \`targetUserId\`, the only user who may accept it. \`requestId\` is a UUID that you generate; repeating it returns the same invitation.
+Conversations.CreateInvite: Creates a group invitation. The code can also be shared as a web client link: \`https://…/join/<code>\`. Anyone who can add members can create an invitation. You can limit it with \`usesMax\`, \`expireTimeMs\` and \`targetUserId\` (the only user who may accept it). \`requestId\` is a UUID that you generate. Retrying with the same UUID returns the same invitation.
 Conversations.ListInvites: Lists a group's invitations, newest first. Owners and admins see all invitations, and other members see only their own.
 Conversations.RevokeInvite: Revokes an invitation and removes the guests who joined with it.
 Conversations.GetInvite: Returns a preview of the group for an invitation code. The call requires no token and is limited to 20 requests per minute per IP address.
 Conversations.AcceptInvite: Joins the group with an invitation code. The call also succeeds if you are already a member.
 Keys.Put: Publishes the keys that other users need to encrypt messages for you, and marks this device as able to read encrypted messages. In the response, \`packages\` is the number of remaining key packages.
-Keys.Get: Returns the public keys of up to 200 users, or your own by default. Users without keys are omitted. \`ready\` is true if a new conversation can be encrypted: the user is not a bot and all of their devices that were active in the last 30 days can read encrypted messages.
+Keys.Get: Returns the public keys of up to 200 users, or your own by default. Users without keys are omitted. \`ready\` is true if a new conversation can be encrypted: the user is not a bot, and every device they have used in the last 30 days can read encrypted messages.
 Keys.Claim: Claims one key package for each of up to 200 users. Each package is issued only once, except for an account's last-resort package, which is reused when no others remain.
-Keys.PutVault: Writes an entry to your vault, which your devices share and encrypt themselves. Set \`version\` to the version that you are replacing, or omit it for a new entry. An empty \`sealed\` deletes the entry.
+Keys.PutVault: Writes an entry to your vault, which is shared by your devices and encrypted on the client. Set \`version\` to the version that you are replacing, or omit it for a new entry. To delete the entry, leave \`sealed\` empty.
 Keys.GetVault: Returns entries from your vault, sorted by name. Pass up to 50 \`names\`, or a \`prefix\` to get all entries whose names start with it.
-Media.Create: Starts a file upload. The response has an upload URL for each part whose hash you provide, up to 100. Repeating a \`requestId\` (a UUID) returns the same file.
-Media.OpenParts: Returns upload URLs for additional parts, or for parts whose URLs have expired. Parts that are already uploaded are listed in \`receivedParts\` and get no URL.
+Media.Create: Starts a file upload. The response contains an upload URL for each part whose hash you provide (up to 100 parts). Retrying with the same \`requestId\` (a UUID) returns the same file.
+Media.OpenParts: Returns upload URLs for additional parts, or for parts whose URLs have expired. Parts that have already been uploaded are listed in \`receivedParts\` instead.
 Media.Complete: Completes an upload. If you provide \`sha256\`, the server checks it against the uploaded parts.
 Media.Get: Returns a file that you uploaded, or that is attached to a message that you can read. Specifying the message speeds up the lookup.
-Media.Delete: Deletes a file that you uploaded. Messages that refer to it remain, without the file.
-Media.MakeLinkCard: Creates a link preview to send as a message's \`card\`. The server fetches only public addresses, times out after 3 seconds, and caches the result for all users for a day. The response is empty if the page is unavailable or has no title. The preview image is stored as one of your files and is deleted after a day unless a message refers to it. Never call this method for links in encrypted conversations.
+Media.Delete: Deletes a file that you uploaded. Messages that refer to it are kept, but the file is no longer available.
+Media.MakeLinkCard: Creates a link preview to send as a message's \`card\`. The server fetches only public addresses and times out after 3 seconds. Results are cached for a day and shared across users. The response is empty if the page is unavailable or has no title. The preview image is stored as one of your files and is deleted after a day unless a message refers to it. Never call this method for links in encrypted conversations.
 Notify.Send: Sends a push notification from a service. The call requires a service token with the \`notify\` scope. \`data\` is passed to the app.
 Session.Open: Starts a session whose frames are fetched with Poll.
 Session.Poll: Waits for frames. A new Poll ends any earlier one.
 Session.Submit: Submits frames, and returns once every frame that has an ID has received its reply.
 Session.Stream: Starts a session whose frames are delivered in this stream. The first frame is \`ready\`, which contains the connectionId that Submit requires.
 Session.Connect: Streams the same frames as a WebSocket, in both directions. The first frame is \`hello\`, and replies are sent in the stream.
-Presence.Get: Returns the presence of up to 200 users. To include members of a group, list the group in \`conversations\`. Users whose presence you cannot see are omitted. Your own status is returned as you set it.
+Presence.Get: Returns the presence of up to 200 users. To include a group's members, list the group in \`conversations\`. Users whose presence you cannot see are omitted. For your own account, the response contains the status that you set.
 Presence.Set: Sets the status that others see while you are connected: \`online\`, \`away\`, \`busy\` or \`invisible\`.
-Auth.SignUp: Creates an account and signs in. \`displayName\`, \`device\` and \`inviteCode\` are optional. Repeating the call with the same password signs in to the existing account.
-Auth.LogIn: Signs in. If you omit \`device.deviceId\`, the server creates a new device.
-Auth.CreateGuest: Joins a group as a guest, without an account, using the code of an invitation. A guest can read and write only in that group; other calls fail with \`SCOPE_REQUIRED\`. \`requestId\` must be a secret UUID, because repeating the call returns the same guest until that guest is signed out (\`SESSION_REVOKED\`). A guest's access ends when the guest is removed or the invitation is revoked.
+Auth.SignUp: Creates an account and signs the user in. \`displayName\`, \`device\` and \`inviteCode\` are optional. Repeating the call with the same password signs in to the existing account.
+Auth.LogIn: Signs in with a username and password. If you omit \`device.deviceId\`, the server creates a new device.
+Auth.CreateGuest: Joins a group as a guest, without an account, using an invitation code. A guest can read and send messages only in that group. Other calls fail with \`SCOPE_REQUIRED\`. \`requestId\` must be a secret UUID, because repeating the call returns the same guest until that guest is signed out (\`SESSION_REVOKED\`). A guest's access ends when the guest is removed or the invitation is revoked.
 Auth.Refresh: Exchanges a refresh token for new tokens.
 Auth.ChangePassword: Changes your password, revokes all your other sessions and returns new tokens. The call is safe to retry.
 Auth.ListSessions: Lists your active sessions.
 Auth.RevokeSession: Revokes one of your sessions. Pass a session ID or \`current\`.
 Users.Get: Returns a user by ID, or your own account for \`me\`. \`privacy\` is returned only for your own account, and \`lastSeenTimeMs\` only if the user allows it.
-Users.Search: Returns up to 50 matching users. A user matches if each word of \`query\` is a prefix of a word in their name, ignoring case and accents, or if the whole query is a prefix of their username. An empty query lists all users if the server has at most 50. To fetch up to 200 users by ID, pass \`ids\` instead: \`GET /v1/users?ids=usr_ana&ids=usr_bob\`.
+Users.Search: Returns up to 50 matching users. A user matches if each word in \`query\` is a prefix of a word in their name, ignoring case and accents, or if the whole query is a prefix of their username. An empty query lists all users if there are 50 or fewer. To fetch up to 200 users by ID, pass \`ids\` instead: \`GET /v1/users?ids=usr_ana&ids=usr_bob\`.
 Users.UpdateMe: Updates your \`username\`, \`displayName\`, \`statusText\`, \`pictureUrl\` or \`privacy\`. In \`privacy\`, \`reads\` is \`all\` or \`none\`, and \`lastSeen\` is \`all\`, \`contacts\` or \`none\`.
 Users.DeleteMe: Permanently erases your account. Other users then see \`Deleted user\`, with \`kind\` set to \`deleted\`. Set \`messages\` to \`keep\` to keep your messages, or to \`delete\` to delete them for everyone. If the account has no password, you must have signed in within the last 15 minutes.
-Users.SetContact: Sets a user's contact state to \`friend\`, \`blocked\` or \`none\`. No other user is notified. Friends can see your last-seen time if \`privacy.lastSeen\` is \`contacts\`. While either of two users blocks the other, they cannot message each other.
-Users.ListContacts: Lists your friends and blocked users, in pages. The last page has a \`syncToken\`. Pass it as \`since\` to get only later changes, in which removed contacts have the state \`none\`. If \`whole\` is true, the result is the full list and replaces your local copy.
-Reports.Create: Reports a user (\`userId\`), or up to 10 messages from one user (\`conversationId\`, \`sequences\`), to the server's admins. The report contains the current version of each message. No one else is notified. Repeating a \`requestId\` returns the same report.
+Users.SetContact: Sets a user's contact state to \`friend\`, \`blocked\` or \`none\`. No other user is notified. Friends can see your last-seen time if \`privacy.lastSeen\` is \`contacts\`. If one user blocks another, neither can message the other.
+Users.ListContacts: Returns a paginated list of your friends and blocked users. The last page has a \`syncToken\`. Pass it as \`since\` to get only later changes. Removed contacts are then listed with the state \`none\`. If \`whole\` is true, the result is the full list and replaces your local copy.
+Reports.Create: Reports a user (\`userId\`), or up to 10 messages from one user (\`conversationId\`, \`sequences\`), to the server's admins. The report contains the current version of each message. No one else is notified. Retrying with the same \`requestId\` returns the same report.
 Devices.List: Lists your devices.
 Devices.Update: Updates a device's \`name\`, \`platform\` or push registration (\`push\`). The push \`token\` is never returned.
 Devices.Remove: Signs a device out and removes it.
@@ -69,16 +69,16 @@ SignIn.BeginProvider: Starts single sign-on (SSO) with OpenID Connect. Save \`ti
 SignIn.BeginPasskey: Starts a passkey sign-in, which needs no username or password. Pass \`options\` (WebAuthn JSON) to the browser, and send the browser's response to \`SignIn.Continue\` as \`passkey\`.
 SignIn.Continue: Completes the next step of a sign-in. A \`ticket\` is single-use, expires after 15 minutes and allows five attempts.
 SignIn.ForgotPassword: Emails a password reset link, if the account has an email address. \`account\` is a username or an email address. The response is immediate and does not reveal whether the account exists.
-SignIn.ResetPassword: Sets a new password, revokes all of the account's sessions and signs in. \`ticket\` is the part of the reset link after the \`#\`.
+SignIn.ResetPassword: Sets a new password, revokes all of the account's sessions and signs the user in. \`ticket\` is the part of the reset link after the \`#\`.
 SignIn.GetOwn: Returns your account's sign-in methods.
-SignIn.SetEmail: Sends a verification code to an email address. Call \`SignIn.ConfirmEmail\` to add the address to your account. An empty \`email\` removes the current address. Pass your current \`password\`; if the account has none, you must have signed in within the last 15 minutes.
+SignIn.SetEmail: Sends a verification code to an email address. Call \`SignIn.ConfirmEmail\` to add the address to your account. To remove the current address, leave \`email\` empty. Pass your current \`password\`. If the account has no password, you must have signed in within the last 15 minutes.
 SignIn.ConfirmEmail: Confirms an email address with the verification code.
 SignIn.BeginFactor: Starts setting up a two-factor authentication (2FA) method. For \`totp\`, enter \`secret\` in an authenticator app or scan \`uri\` as a QR code. For \`passkey\`, pass \`options\` to the browser.
 SignIn.AddFactor: Finishes setting up a 2FA method. Send the authenticator app's first \`code\`, or the browser's response as \`passkey\`. Adding the first method returns ten single-use recovery codes.
 SignIn.RemoveFactor: Removes a 2FA method. Removing the last method also deletes the recovery codes.
 SignIn.RenewRecoveryCodes: Replaces all your recovery codes with new ones.
 Sync.ListConversations: Lists your conversations, most recently changed first. Request pages until \`nextPageToken\` is absent, and then save \`syncToken\`. With \`messages=5\`, each of the first five conversations includes its five newest messages in \`recent\`.
-Sync.SyncConversation: Returns the changes in a conversation after a cursor. Without a cursor, it starts at the first message that you can read. \`limit\` is the number of newest messages to return (default 50). Later pages contain only additional \`changed\` messages. For groups, the response also includes \`members\` and the receipt \`counts\` of your own messages.
+Sync.SyncConversation: Returns the changes in a conversation after a cursor. Without a cursor, it starts at the first message that you can read. \`limit\` sets how many of the newest messages are returned (default 50). Later pages contain only additional \`changed\` messages. For groups, the response also includes \`members\` and the receipt \`counts\` for your own messages.
 Topics.List: Lists the event topics. The call requires a service token with the \`events:read\` scope.
 Topics.Read: Returns the events after the last commit of \`group\`, a consumer group name that you choose.
 Topics.Subscribe: Streams events as they occur. An empty response is sent every 20 s as a keepalive.
@@ -99,13 +99,13 @@ GET /messages: The conversation's messages, or all unread messages if you specif
 GET /get-chat-history: The conversation's messages, or all unread messages if you specify no conversation
 GET /get-messages: Your undelivered messages
 GET /conversations: Conversations, newest \`last_message_at\` first
-GET /users: Matching users, or all users if you specify none and the server has at most 50
+GET /users: Matching users or, without a filter, all users if there are 50 or fewer
 GET /groups: Your groups
 GET /group-members: The group's members
 POST /create-group: The group
 POST /add-member: The member
 POST /remove-member: The member
-POST /update-status: The new status, with omitted fields unchanged
+POST /update-status: The new status (omitted fields are unchanged)
 GET /get-status: The status
 Content: Exactly one field is set.
 Content.created: Generated by the server. Rejected if a client sends it.
@@ -231,7 +231,7 @@ Rendition: A smaller version of the file, generated by the server.
 Rendition.name: \`thumbnail\`, \`poster\`, \`360p\`, \`720p\` or \`waveform\`.
 SendRequest.to: A conversation ID, or direct:usr_….
 SendRequest.outboxId: The random UUID of a local outbox database. Empty for callers that have no outbox.
-SendRequest.clientSeq: Increases per conversation and outbox. Gaps are allowed.
+SendRequest.clientSeq: A counter that increases with each send from this outbox to this conversation. Gaps are allowed.
 SendRequest.after: The preceding send in the pipeline, or 0 if this is the outbox's first send in this conversation.
 SendRequest.clientMessageId: A UUID that the sender assigns to the message. It is visible to everyone.
 Commit: The response to a send, returned once the message is durable on a quorum.
@@ -240,16 +240,16 @@ Commit.replayed: True if the send had already been accepted and this is the orig
 ListMessagesRequest: Set at most one of before, after, around, atTimeMs and sequence. If none is set, the newest messages are returned. An \`after\` of 0 starts at the first message, but is ignored if another position is set. A \`before\` of 0 is also ignored.
 ListMessagesRequest.limit: From 1 to 200. Defaults to 50.
 ListMessagesRequest.samples: The number of (sequence, time) pairs to sample across the whole readable range, from 0 to 64.
-ListMessagesRequest.sequence: Returns only the message with this sequence.
+ListMessagesRequest.sequence: Returns only the message with this sequence number.
 ListMessagesResponse.messages: Oldest first.
-ListMessagesResponse.asOf: The head sequence at the time of the read.
-ListMessagesResponse.first: The first readable sequence.
+ListMessagesResponse.asOf: The latest sequence number at the time of the read.
+ListMessagesResponse.first: The first sequence number that the caller can read.
 ListMessagesResponse.cut: True if fewer messages than requested were returned because of the size limit. The next page starts where this one ends.
 SearchMessagesRequest.query: Words, partial words and exact phrases in double quotes. A message must match all of them. May be empty if a sender or a kind is set.
 SearchMessagesRequest.conversationId: If empty, all conversations are searched.
 SearchMessagesRequest.kind: One of: file, link. If empty, all kinds match.
 SearchMessagesRequest.untilTimeMs: Defaults to the current time.
-SearchMessagesRequest.order: One of: newest, best. With best, there is only one page, which contains the best matches among the newest few thousand candidate messages.
+SearchMessagesRequest.order: One of: newest, best. If set to best, the response is a single page with the best matches among the newest few thousand candidate messages.
 SearchMessagesRequest.pageSize: From 1 to 100. Defaults to 20.
 SearchMessagesResponse.hits: Newest first within a page. A page may have fewer hits than requested, or none, even if more exist.
 SearchHit.snippet: The text around the first match.
@@ -259,7 +259,7 @@ ErrorInfo: Sent as a Connect/gRPC error detail, and as plain keys in every error
 ErrorInfo.retryAfterMs: How long to wait before retrying the same request. If 0, use backoff.
 ErrorInfo.metadata: Reason-specific details, such as \`field\`, \`lastAccepted\`, \`epoch\` and \`first\`.
 SetCommandsRequest.commands: At most 50 commands.
-PressRequest.requestId: A UUID chosen by the caller. If you retry with the same UUID, the bot is notified only once. An Idempotency-Key header sets this field.
+PressRequest.requestId: A UUID chosen by the caller. If you retry with the same UUID, the bot is notified only once. You can also set this field with an Idempotency-Key header.
 RunRequest.userId: The bot's user ID.
 RunRequest.text: The full command as typed, for example: /remind me at noon
 RunRequest.requestId: Same as in PressRequest.
@@ -267,7 +267,7 @@ CreateHookRequest.name: The sender name shown on the webhook's messages.
 Hook.hookId: The user that the webhook posts as.
 Hook.path: The path to append to the server's URL. Returned only once.
 Hook.creatorUserId: The user who created the webhook.
-Hook.stopReason: The reason why the webhook rejects posts. Empty if the webhook is working. creator_not_admin: its creator is no longer an active owner or admin of the group. removed_from_group: its user was removed from the group.
+Hook.stopReason: The reason the webhook rejects posts, or empty if it is working. The value is creator_not_admin if its creator is no longer an active owner or admin of the group, or removed_from_group if its user was removed from the group.
 ListHooksResponse.hooks: Newest first.
 CreateConversationRequest.requestId: A UUID chosen by the caller. Retrying with the same UUID returns the same group.
 UpdateConversationRequest.conversation: The fields that can be updated are name, description, pictureMediaId, settings, keepMs and encryption.
@@ -278,50 +278,50 @@ AddMembersRequest.role: One of: member, admin, owner. Defaults to member.
 AddMembersRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches.
 UpdateMemberRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches.
 RemoveMemberRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches.
-MembersChanged.sequence: The sequence of the row that made the change, or the head if nothing changed.
+MembersChanged.sequence: The sequence number of the row that made the change, or the head if nothing changed.
 SetMyStateRequest.me: The fields that can be updated are notify, muteUntilMs, archived, pinned, markedUnread and clearedThrough.
-SetMyStateRequest.hide: Messages to hide permanently for the caller only, on all their devices.
+SetMyStateRequest.hide: Messages to hide permanently on all of the caller's devices. Other members are not affected.
 CreateInviteRequest.requestId: A UUID chosen by the caller. Retrying with the same UUID returns the same invitation.
 CreateInviteRequest.usesMax: The maximum number of users who can join with this invitation, or 0 for no limit.
-CreateInviteRequest.expireTimeMs: 0 if the invitation never expires.
+CreateInviteRequest.expireTimeMs: The expiry time, or 0 if the invitation never expires.
 CreateInviteRequest.targetUserId: The only user who may accept the invitation. If empty, anyone with the code may accept it.
 ListInvitesResponse.invites: Newest first. Admins see all of the group's invitations, and other members see only their own.
 InvitePreview.name: Empty if the group is encrypted, because the server does not know the name.
 InvitePreview.pictureUrl: Empty if the group has no picture.
 InvitePreview.encrypted: Only users with an account can join an encrypted group.
 PutKeysRequest.accountKey: The account's 32-byte Ed25519 public key.
-PutKeysRequest.packages: Key packages to add. Each is valid for one conversation and is at most 4 KiB. The newest 100 are kept. With \`replace\`, they replace the existing packages.
+PutKeysRequest.packages: Key packages to add. Each is valid for one conversation and is at most 4 KiB. The newest 100 are kept. If \`replace\` is set, they overwrite the existing packages.
 PutKeysRequest.lastPackage: The last-resort package, which is returned as often as needed when no other packages are left. If empty, the existing one is kept.
 PutKeysRequest.replace: Resets or rotates the account's keys. A different accountKey is accepted, and the previous packages are deleted. Devices that have not uploaded keys since then are treated as unable to read encrypted conversations.
 PutKeysResponse.packages: The number of remaining packages, excluding the last-resort package.
 GetKeysRequest.userIds: At most 200 IDs. Defaults to the caller.
 GetKeysResponse.accounts: Accounts that have no keys are omitted.
-AccountKeys.ready: True if every device of the account that was active in the last 30 days can read encrypted conversations. Always false for bots.
+AccountKeys.ready: True if every device that has used the account in the last 30 days can read encrypted conversations. Always false for bots.
 AccountKeys.sinceTimeMs: When accountKey was first uploaded.
 AccountKeys.packages: The number of remaining packages. Set only for the caller's own account.
 ClaimKeysRequest.userIds: At most 200 IDs.
 ClaimKeysResponse.packages: In request order.
-VaultEntry.name: At most 100 characters from a-z, A-Z, 0-9 and \`._/-\`. If the name starts with \`device/\` or \`keys/\`, the prefix must be followed by the ID of one of the account's devices, and the entry is deleted with that device.
+VaultEntry.name: At most 100 characters from a-z, A-Z, 0-9 and \`._/-\`. If the name starts with \`device/\` or \`keys/\`, the prefix must be followed by the ID of one of the account's devices, and the entry is deleted when that device is removed.
 VaultEntry.version: Increases by one on each write.
 VaultEntry.sealed: At most 190 KiB, so that it fits in a frame even when encoded as JSON.
 PutVaultRequest.sealed: If empty, the entry is deleted.
 PutVaultRequest.version: The version of the entry being replaced, or 0 if there is none.
-PutVaultResponse.version: 0 if the entry was deleted.
+PutVaultResponse.version: The new version, or 0 if the entry was deleted.
 GetVaultRequest.names: At most 50 names.
 GetVaultRequest.prefix: An alternative to \`names\` that returns all entries with this prefix, sorted by name.
 GetVaultResponse.entries: The entries that exist, sorted by name.
-CreateMediaRequest.requestId: A UUID. Retrying with the same UUID returns the same media.
+CreateMediaRequest.requestId: A UUID. Retrying with the same UUID returns the same file.
 CreateMediaRequest.kind: One of: image, video, audio, file. If empty, it is inferred from the MIME type.
-CreateMediaRequest.parts: The parts to return upload URLs for immediately. At most 100.
-PartHash.number: Numbered from 1. Every part except the last has a size of \`partBytes\`.
-PartHash.sha256: The SHA-256 hash of the part's bytes, which the upload URL then enforces.
+CreateMediaRequest.parts: Up to 100 parts for which you want upload URLs immediately.
+PartHash.number: The part number, starting at 1. Every part except the last is \`partBytes\` long.
+PartHash.sha256: The SHA-256 hash of the part's bytes. The upload URL accepts only content with this hash.
 PartLink: \`PUT\` the part's bytes to the URL, with these headers.
 OpenPartsRequest.parts: At most 100 parts.
 CompleteMediaRequest.sha256: If set, it must match the hash of the uploaded parts.
 GetMediaRequest.conversationId: The message that references the file, if known. If set, no other messages are searched.
 MakeLinkCardResponse.card: Absent if the page cannot be fetched or has no preview metadata.
 SendNotificationRequest.data: Passed to the app unchanged. At most 20 entries and 2 KiB in total.
-SendNotificationRequest.requestId: A UUID. Repeating the same UUID within a day does not send another notification.
+SendNotificationRequest.requestId: A UUID. Reusing the same UUID within a day does not send another notification.
 SendNotificationResponse.devices: The number of the user's devices that the notification is sent to.
 OpenRequest: The field numbers match ClientFrame.
 OpenRequest.hello: If this has no token, the token in the request's Authorization header is used.
@@ -331,7 +331,7 @@ PollRequest.waitMs: How long to wait for a frame. At most 25000.
 PollResponse.frames: Numbered from \`after\` + 1.
 PollResponse.last: The number of the last frame, or \`after\` if there are no frames.
 SubmitResponse.frames: The replies, in the order in which they were produced.
-ClientFrame.id: A value greater than 0 requests exactly one reply.
+ClientFrame.id: If this is greater than 0, the server sends exactly one reply.
 ServerFrame.id: The ID of the request, or 0 for a push.
 Hello.push: One of: full, heads.
 Resume.cursors: At most 50 cursors.
@@ -341,13 +341,13 @@ Call: Calls a unary method by its short name, such as \`Messages.List\`. \`reque
 Receipts: Contains one of peer, counts or me.
 Typing.state: One of: typing, stopped.
 Typing.userId: Set by the server.
-UserPresence.status: One of: online, away, busy, offline. For the caller's own user, the status as set: online, away, busy, invisible.
-UserPresence.updateTimeMs: The update time of the User. A client with an older value should fetch the user again.
+UserPresence.status: One of: online, away, busy, offline. For the caller's own account, this is the status that they set: online, away, busy or invisible.
+UserPresence.updateTimeMs: When the User was last updated. A client with an older value should fetch the user again.
 Contacts: The caller's contacts that changed, on this device or another.
 Gap.scope: One of: conversation, all.
 Gap.reason: One of: BACKLOG, EXPIRED, RESYNC.
 Close.message: A human-readable message, as in errors. Absent if the reason needs no explanation.
-Outage: Reports how long the client was disconnected before this connection, while it was trying to connect and the device had a network. Servers track this value. Send it only to servers that set \`takesOutage\`.
+Outage: Reports how long the client was disconnected before this connection, while it was trying to connect and the device had network access. Servers track this value. Send it only to servers that set \`takesOutage\`.
 GetPresenceRequest.userIds: At most 200 IDs. A user is omitted from the response unless they have a direct conversation with the caller or are in one of \`conversations\`.
 GetPresenceRequest.conversations: At most 20 conversations whose members may be queried.
 SetPresenceRequest.status: One of: online, away, busy, invisible.
@@ -365,15 +365,15 @@ SetContactRequest.state: \`none\`, \`friend\` or \`blocked\`.
 ListContactsRequest.since: The syncToken from an earlier response, to return only later changes. If empty, all contacts are returned.
 ListContactsResponse.contacts: If \`since\` is set, this also includes former contacts, with the state \`none\`.
 ListContactsResponse.syncToken: Set on the last page.
-ListContactsResponse.whole: True if this is the full list even though only changes were requested. Any other contacts that you have stored are no longer contacts.
-CreateReportRequest.requestId: An ID chosen by the caller. Repeating it refers to the same report. An Idempotency-Key header also sets this field.
+ListContactsResponse.whole: True if this is the full list even though only changes were requested. Delete any stored contacts that are not in the list.
+CreateReportRequest.requestId: An ID chosen by the caller. Retrying with the same ID returns the same report. You can also set this field with an Idempotency-Key header.
 CreateReportRequest.userId: The reported user. When you report messages, this is their sender and may be omitted.
 CreateReportRequest.conversationId: The conversation that contains the messages.
 CreateReportRequest.sequences: At most 10 messages, all from the same sender.
 CreateReportRequest.text: The caller's description of the problem.
-CreateReportRequest.shown: The decrypted content of end-to-end encrypted messages, from the caller's device. Without it, the operator learns only that the messages were reported.
+CreateReportRequest.shown: The decrypted content of end-to-end encrypted messages, from the caller's device. Without it, the operator sees only that the messages were reported.
 ShownMessage: The content of an encrypted message, as signed by its sender.
-ShownMessage.sequence: One of the sequences in the report.
+ShownMessage.sequence: One of the sequence numbers in the report.
 ShownMessage.row: The row that contains this content: the message's latest edit, or 0 for the original message.
 ShownMessage.content: UTF-8 JSON, byte for byte as it was before encryption.
 TestPushResponse.taken: True if the provider accepted the notification.
@@ -389,7 +389,7 @@ ForgotPasswordRequest.account: A username or an email address.
 ForgotPasswordRequest.language: The language of the email, as a browser language tag such as en or de-AT. Defaults to English.
 OwnSignIn.email: Empty if the account has no email address.
 Factor.kind: One of: totp, passkey.
-Factor.useTimeMs: 0 if it has never been used.
+Factor.useTimeMs: When the method was last used, or 0 if it has never been used.
 BeginFactorRequest.kind: One of: totp, passkey.
 BeginFactorResponse.ticket: Pass this to AddFactor.
 BeginFactorResponse.secret: For an authenticator app, the secret for manual entry, and the same secret as a URI for a QR code.
@@ -405,12 +405,12 @@ ListConversationsResponse.conversations: Most recently changed first, without du
 ListConversationsResponse.syncToken: Set on the last page. Store it only after you have stored all the preceding data.
 RecentMessages: Forwarded from the broker without decoding, as parley.broker.v1.ViewMessages. The two messages have the same fields.
 SyncConversationRequest.cursor: If absent, starts at the first readable row.
-SyncConversationRequest.limit: The number of latest messages to return after the cursor. 0 means 50, and the maximum is 200.
+SyncConversationRequest.limit: The number of recent messages to return after the cursor. The default is 50, and the maximum is 200.
 SyncConversationResponse.changed: The current state of messages at or before the cursor that have changed since, without duplicates.
 SyncConversationResponse.messages: The latest messages after the cursor, oldest first.
 SyncConversationResponse.cursor: Store this cursor after the last page.
 SyncConversationResponse.counts: In groups, the receipt counts for the caller's own messages in \`messages\`.
-Hole: A gap that covers the sequences between \`after\` and \`before\`, exclusive.
+Hole: A gap that covers the sequence numbers between \`after\` and \`before\`, exclusive.
 ReadTopicRequest.group: The consumer group name: 1 to 50 characters from a-z 0-9 . _ -. A new group starts with the next new event.
 ReadTopicRequest.waitMs: How long to wait if no event is available, at most 25,000.
 ReadTopicRequest.after: Continues after this position from an earlier response, whether or not it was committed.

@@ -46,7 +46,10 @@ describe('/v1/openapi.json', () => {
     assert.deepEqual(plain?.examples, [{ receiver_id: '', content: '' }]);
     const bodies = (path: string, verb: string): string[] =>
       Object.keys(paths[path]?.[verb]?.requestBody?.content ?? {});
-    assert.equal(paths['/v1/auth/login']?.['post']?.description?.split('.')[0], 'Signs in');
+    assert.equal(
+      paths['/v1/auth/login']?.['post']?.description?.split('.')[0],
+      'Signs in with a username and password',
+    );
     const { Commit } = schemas as Record<
       string,
       { properties: Record<string, { description?: string }> }

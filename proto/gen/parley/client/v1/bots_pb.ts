@@ -56,8 +56,8 @@ export type PressRequest = Message<"parley.client.v1.PressRequest"> & {
   buttonId: string;
 
   /**
-   * A UUID chosen by the caller. If you retry with the same UUID, the bot is notified only once. An Idempotency-Key
-   * header sets this field.
+   * A UUID chosen by the caller. If you retry with the same UUID, the bot is notified only once. You can also set this
+   * field with an Idempotency-Key header.
    *
    * @generated from field: string request_id = 4;
    */
@@ -195,8 +195,8 @@ export type Hook = Message<"parley.client.v1.Hook"> & {
   createTimeMs: bigint;
 
   /**
-   * The reason why the webhook rejects posts. Empty if the webhook is working. creator_not_admin: its creator is no
-   * longer an active owner or admin of the group. removed_from_group: its user was removed from the group.
+   * The reason the webhook rejects posts, or empty if it is working. The value is creator_not_admin if its creator is
+   * no longer an active owner or admin of the group, or removed_from_group if its user was removed from the group.
    *
    * @generated from field: string stop_reason = 6;
    */
@@ -309,7 +309,7 @@ export const BotsService: GenService<{
   },
   /**
    * Presses a [button](docs/build/bots.md#buttons) in a message. The bot receives an event immediately, or when it
-   * reconnects. Repeating a `requestId` does not create a second event.
+   * reconnects. Retrying with the same `requestId` does not create a second event.
    *
    * ```http
    * POST /v1/conversations/cnv_talk/messages/7:press
@@ -370,9 +370,9 @@ export const BotsService: GenService<{
     output: typeof HookSchema;
   },
   /**
-   * Lists a group's incoming webhooks, newest first, without their paths. A webhook that rejects posts has a
-   * `stopReason`: `creator_not_admin` if its creator is no longer an active owner or admin of the group, or
-   * `removed_from_group` if the webhook's user was removed.
+   * Lists a group's incoming webhooks, newest first, without their paths. A stopped webhook has a `stopReason` of
+   * `creator_not_admin` if its creator is no longer an active owner or admin of the group, or `removed_from_group` if
+   * the webhook's user was removed.
    *
    * ```http
    * GET /v1/conversations/cnv_crew/hooks

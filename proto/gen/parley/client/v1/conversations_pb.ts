@@ -293,7 +293,7 @@ export type MembersChanged = Message<"parley.client.v1.MembersChanged"> & {
   members: Member[];
 
   /**
-   * The sequence of the row that made the change, or the head if nothing changed.
+   * The sequence number of the row that made the change, or the head if nothing changed.
    *
    * @generated from field: int64 sequence = 2;
    */
@@ -329,7 +329,7 @@ export type SetMyStateRequest = Message<"parley.client.v1.SetMyStateRequest"> & 
   updateMask: string[];
 
   /**
-   * Messages to hide permanently for the caller only, on all their devices.
+   * Messages to hide permanently on all of the caller's devices. Other members are not affected.
    *
    * @generated from field: repeated int64 hide = 4;
    */
@@ -367,7 +367,7 @@ export type CreateInviteRequest = Message<"parley.client.v1.CreateInviteRequest"
   usesMax: number;
 
   /**
-   * 0 if the invitation never expires.
+   * The expiry time, or 0 if the invitation never expires.
    *
    * @generated from field: int64 expire_time_ms = 4;
    */
@@ -538,8 +538,8 @@ export const AcceptInviteRequestSchema: GenMessage<AcceptInviteRequest> = /*@__P
  */
 export const ConversationsService: GenService<{
   /**
-   * Creates a group. `requestId` is a UUID that you generate; repeating it returns the same group. `settings` is
-   * optional.
+   * Creates a group. `requestId` is a UUID that you generate. Retrying with the same UUID returns the same group.
+   * `settings` is optional.
    *
    * ```http
    * POST /v1/conversations
@@ -596,7 +596,7 @@ export const ConversationsService: GenService<{
    *
    * | Field | Description |
    * | --- | --- |
-   * | `head` | The sequence of the newest row |
+   * | `head` | The sequence number of the newest row |
    * | `messageCount` | The total number of messages, including deleted ones |
    * | `peerUserId` | In a DM, the other user |
    * | `peerDeliveredThrough`, `peerReadThrough` | In a DM, the other user's delivery and read markers |
@@ -611,11 +611,11 @@ export const ConversationsService: GenService<{
     output: typeof ConversationSchema;
   },
   /**
-   * Updates a group's `name`, `description` or `settings`. You must be an owner or admin. The settings are replaced
-   * together: `history` (`from_join` or `all`), `send` (`all` or `admins`), `add` (`admins` or `all`) and `slowModeMs`,
-   * the minimum interval between a member's messages. Owners can also set `keepMs`, the retention period after which
-   * messages are deleted for everyone; 0 uses the server's retention period. If `keptByOperator` is true, only the
-   * operator can change the retention period.
+   * Updates a group's `name`, `description` or `settings`. You must be an owner or admin. An update to `settings`
+   * replaces all of the following: `history` (`from_join` or `all`), `send` (`all` or `admins`), `add` (`admins` or
+   * `all`) and `slowModeMs`, the minimum interval between a member's messages. Owners can also set `keepMs`, the
+   * retention period after which messages are deleted for everyone. Set it to 0 to use the server's retention period.
+   * If `keptByOperator` is true, only the operator can change the retention period.
    *
    * ```http
    * PATCH /v1/conversations/cnv_crew
@@ -679,8 +679,8 @@ export const ConversationsService: GenService<{
     output: typeof ListMembersResponseSchema;
   },
   /**
-   * Adds users to a group. `role` is optional, and adding an existing member is not an error. One request can hold
-   * about 7,500 users.
+   * Adds users to a group. `role` is optional. Adding an existing member is not an error. You can add up to about 7,500
+   * users in one request.
    *
    * ```http
    * POST /v1/conversations/cnv_crew/members
@@ -778,14 +778,15 @@ export const ConversationsService: GenService<{
     output: typeof ConversationSchema;
   },
   /**
-   * Creates a group invitation. Its code also works as the web client link `https://…/join/<code>`. Anyone who can add
-   * members can create an invitation. You can limit it with `usesMax`, `expireTimeMs` and `targetUserId`, the only user
-   * who may accept it. `requestId` is a UUID that you generate; repeating it returns the same invitation.
+   * Creates a group invitation. The code can also be shared as a web client link: `https://…/join/<code>`. Anyone who
+   * can add members can create an invitation. You can limit it with `usesMax`, `expireTimeMs` and `targetUserId` (the
+   * only user who may accept it). `requestId` is a UUID that you generate. Retrying with the same UUID returns the same
+   * invitation.
    *
    * An invitation stops working when its creator leaves the group, is removed, or loses permission to invite. An
-   * invitation with a `targetUserId` also stops working when that user leaves or is removed. Guests who already joined
-   * stay until you revoke the invitation. An invitation cannot be used while its creator is disabled, or while its
-   * creator or its target blocks the other.
+   * invitation with a `targetUserId` also stops working when that user leaves or is removed. Guests who have already
+   * joined remain in the group until you revoke the invitation. An invitation cannot be used while its creator's
+   * account is disabled, or if the creator or the invited user has blocked the other.
    *
    * ```http
    * POST /v1/conversations/cnv_crew/invites
@@ -852,7 +853,7 @@ export const ConversationsService: GenService<{
    * { "name": "Night crew", "memberCount": 4 }
    * ```
    *
-   * For an encrypted group, the response has `encrypted` and no name.
+   * For an encrypted group, the response sets `encrypted` and omits the name.
    *
    * Errors: `INVITE_UNKNOWN`, `INVITE_EXPIRED`, `CONVERSATION_CLOSED`, `RATE_LIMITED`.
    *
@@ -873,9 +874,9 @@ export const ConversationsService: GenService<{
    * { "conversationId": "cnv_crew", "kind": "group", "name": "Night crew", "head": 7, … }
    * ```
    *
-   * Errors: the same as for `Conversations.GetInvite`, `GROUP_FULL`, `KEYS_EXHAUSTED` (the group is encrypted and you
-   * have no keys yet), `NOT_A_MEMBER` (you were removed from the group). A removed user can rejoin only by being added,
-   * or with an invitation that has their `targetUserId`.
+   * Errors: the same as for `Conversations.GetInvite`, plus `GROUP_FULL`, `KEYS_EXHAUSTED` (the group is encrypted and
+   * you have no keys yet), `NOT_A_MEMBER` (you were removed from the group). A removed user can rejoin only if someone
+   * adds them or creates an invitation with their ID as `targetUserId`.
    *
    * @generated from rpc parley.client.v1.ConversationsService.AcceptInvite
    */

@@ -28,8 +28,8 @@ export type PutKeysRequest = Message<"parley.client.v1.PutKeysRequest"> & {
   accountKey: Uint8Array;
 
   /**
-   * Key packages to add. Each is valid for one conversation and is at most 4 KiB. The newest 100 are kept. With
-   * `replace`, they replace the existing packages.
+   * Key packages to add. Each is valid for one conversation and is at most 4 KiB. The newest 100 are kept. If `replace`
+   * is set, they overwrite the existing packages.
    *
    * @generated from field: repeated bytes packages = 2;
    */
@@ -131,7 +131,7 @@ export type AccountKeys = Message<"parley.client.v1.AccountKeys"> & {
   accountKey: Uint8Array;
 
   /**
-   * True if every device of the account that was active in the last 30 days can read encrypted conversations. Always
+   * True if every device that has used the account in the last 30 days can read encrypted conversations. Always
    * false for bots.
    *
    * @generated from field: bool ready = 3;
@@ -226,7 +226,7 @@ export const ClaimedPackageSchema: GenMessage<ClaimedPackage> = /*@__PURE__*/
 export type VaultEntry = Message<"parley.client.v1.VaultEntry"> & {
   /**
    * At most 100 characters from a-z, A-Z, 0-9 and `._/-`. If the name starts with `device/` or `keys/`, the prefix must
-   * be followed by the ID of one of the account's devices, and the entry is deleted with that device.
+   * be followed by the ID of one of the account's devices, and the entry is deleted when that device is removed.
    *
    * @generated from field: string name = 1;
    */
@@ -290,7 +290,7 @@ export const PutVaultRequestSchema: GenMessage<PutVaultRequest> = /*@__PURE__*/
  */
 export type PutVaultResponse = Message<"parley.client.v1.PutVaultResponse"> & {
   /**
-   * 0 if the entry was deleted.
+   * The new version, or 0 if the entry was deleted.
    *
    * @generated from field: int64 version = 1;
    */
@@ -390,8 +390,8 @@ export const KeysService: GenService<{
   },
   /**
    * Returns the public keys of up to 200 users, or your own by default. Users without keys are omitted. `ready` is true
-   * if a new conversation can be encrypted: the user is not a bot and all of their devices that were active in the last
-   * 30 days can read encrypted messages.
+   * if a new conversation can be encrypted: the user is not a bot, and every device they have used in the last 30 days
+   * can read encrypted messages.
    *
    * ```http
    * GET /v1/keys?userIds=usr_bob&userIds=usr_cyd
@@ -419,8 +419,8 @@ export const KeysService: GenService<{
    * { "packages": [{ "userId": "usr_bob", "package": "AAEAAQAC" }] }
    * ```
    *
-   * Errors: `KEYS_EXHAUSTED` (the user in `userId` has no packages, and none are claimed for any user), `RATE_LIMITED`
-   * (after 100 packages in a minute).
+   * Errors: `KEYS_EXHAUSTED` (the user identified by `userId` has no packages, so the call claims nothing for any
+   * user), `RATE_LIMITED` (after 100 packages in a minute).
    *
    * @generated from rpc parley.client.v1.KeysService.Claim
    */
@@ -430,8 +430,8 @@ export const KeysService: GenService<{
     output: typeof ClaimKeysResponseSchema;
   },
   /**
-   * Writes an entry to your vault, which your devices share and encrypt themselves. Set `version` to the version that
-   * you are replacing, or omit it for a new entry. An empty `sealed` deletes the entry.
+   * Writes an entry to your vault, which is shared by your devices and encrypted on the client. Set `version` to the
+   * version that you are replacing, or omit it for a new entry. To delete the entry, leave `sealed` empty.
    *
    * ```http
    * PUT /v1/keys/vault
@@ -443,7 +443,7 @@ export const KeysService: GenService<{
    *
    * Errors: `VERSION_CONFLICT` (includes the current `version`), `PAYLOAD_TOO_LARGE` (more than 190 KiB),
    * `QUOTA_EXCEEDED` (the vault is full), `DEVICE_UNKNOWN` (a `device/…` or `keys/…` entry refers to a device that is
-   * not yours). Entries with these prefixes are deleted with their device.
+   * not yours). Entries with these prefixes are deleted when their device is removed.
    *
    * @generated from rpc parley.client.v1.KeysService.PutVault
    */

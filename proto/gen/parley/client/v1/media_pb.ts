@@ -24,7 +24,7 @@ export const file_parley_client_v1_media: GenFile = /*@__PURE__*/
  */
 export type CreateMediaRequest = Message<"parley.client.v1.CreateMediaRequest"> & {
   /**
-   * A UUID. Retrying with the same UUID returns the same media.
+   * A UUID. Retrying with the same UUID returns the same file.
    *
    * @generated from field: string request_id = 1;
    */
@@ -63,7 +63,7 @@ export type CreateMediaRequest = Message<"parley.client.v1.CreateMediaRequest"> 
   name: string;
 
   /**
-   * The parts to return upload URLs for immediately. At most 100.
+   * Up to 100 parts for which you want upload URLs immediately.
    *
    * @generated from field: repeated parley.client.v1.PartHash parts = 8;
    */
@@ -82,14 +82,14 @@ export const CreateMediaRequestSchema: GenMessage<CreateMediaRequest> = /*@__PUR
  */
 export type PartHash = Message<"parley.client.v1.PartHash"> & {
   /**
-   * Numbered from 1. Every part except the last has a size of `part_bytes`.
+   * The part number, starting at 1. Every part except the last is `part_bytes` long.
    *
    * @generated from field: int32 number = 1;
    */
   number: number;
 
   /**
-   * The SHA-256 hash of the part's bytes, which the upload URL then enforces.
+   * The SHA-256 hash of the part's bytes. The upload URL accepts only content with this hash.
    *
    * @generated from field: bytes sha256 = 2;
    */
@@ -331,8 +331,8 @@ export const MakeLinkCardResponseSchema: GenMessage<MakeLinkCardResponse> = /*@_
  */
 export const MediaService: GenService<{
   /**
-   * Starts a [file upload](docs/build/protocol-messages.md#files). The response has an upload URL for each part whose
-   * hash you provide, up to 100. Repeating a `requestId` (a UUID) returns the same file.
+   * Starts a [file upload](docs/build/protocol-messages.md#files). The response contains an upload URL for each part
+   * whose hash you provide (up to 100 parts). Retrying with the same `requestId` (a UUID) returns the same file.
    *
    * ```http
    * POST /v1/media
@@ -362,8 +362,8 @@ export const MediaService: GenService<{
     output: typeof UploadSchema;
   },
   /**
-   * Returns upload URLs for additional parts, or for parts whose URLs have expired. Parts that are already uploaded are
-   * listed in `receivedParts` and get no URL.
+   * Returns upload URLs for additional parts, or for parts whose URLs have expired. Parts that have already been
+   * uploaded are listed in `receivedParts` instead.
    *
    * ```http
    * POST /v1/media/med_sails/parts
@@ -428,7 +428,7 @@ export const MediaService: GenService<{
     output: typeof MediaSchema;
   },
   /**
-   * Deletes a file that you uploaded. Messages that refer to it remain, without the file.
+   * Deletes a file that you uploaded. Messages that refer to it are kept, but the file is no longer available.
    *
    * ```http
    * DELETE /v1/media/med_sails
@@ -445,9 +445,10 @@ export const MediaService: GenService<{
   },
   /**
    * Creates a [link preview](docs/build/protocol-messages.md#link-previews) to send as a message's `card`. The server
-   * fetches only public addresses, times out after 3 seconds, and caches the result for all users for a day. The
-   * response is empty if the page is unavailable or has no title. The preview image is stored as one of your files and
-   * is deleted after a day unless a message refers to it. Never call this method for links in encrypted conversations.
+   * fetches only public addresses and times out after 3 seconds. Results are cached for a day and shared across users.
+   * The response is empty if the page is unavailable or has no title. The preview image is stored as one of your files
+   * and is deleted after a day unless a message refers to it. Never call this method for links in encrypted
+   * conversations.
    *
    * ```http
    * POST /v1/link-cards

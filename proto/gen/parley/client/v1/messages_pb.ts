@@ -39,7 +39,7 @@ export type SendRequest = Message<"parley.client.v1.SendRequest"> & {
   outboxId: string;
 
   /**
-   * Increases per conversation and outbox. Gaps are allowed.
+   * A counter that increases with each send from this outbox to this conversation. Gaps are allowed.
    *
    * @generated from field: int64 client_seq = 3;
    */
@@ -168,7 +168,7 @@ export type ListMessagesRequest = Message<"parley.client.v1.ListMessagesRequest"
   samples: number;
 
   /**
-   * Returns only the message with this sequence.
+   * Returns only the message with this sequence number.
    *
    * @generated from field: optional int64 sequence = 8;
    */
@@ -194,14 +194,14 @@ export type ListMessagesResponse = Message<"parley.client.v1.ListMessagesRespons
   messages: Message$1[];
 
   /**
-   * The head sequence at the time of the read.
+   * The latest sequence number at the time of the read.
    *
    * @generated from field: int64 as_of = 2;
    */
   asOf: bigint;
 
   /**
-   * The first readable sequence.
+   * The first sequence number that the caller can read.
    *
    * @generated from field: int64 first = 3;
    */
@@ -299,7 +299,7 @@ export type SearchMessagesRequest = Message<"parley.client.v1.SearchMessagesRequ
   untilTimeMs: bigint;
 
   /**
-   * One of: newest, best. With best, there is only one page, which contains the best matches among the newest few
+   * One of: newest, best. If set to best, the response is a single page with the best matches among the newest few
    * thousand candidate messages.
    *
    * @generated from field: string order = 7;
@@ -704,7 +704,8 @@ export const MessagesService: GenService<{
    * }
    * ```
    *
-   * To edit a message, use PATCH. To delete it, use DELETE. Each appends a new row and returns that row's sequence:
+   * To edit a message, use PATCH. To delete it, use DELETE. Both requests append a new row and return its sequence
+   * number:
    *
    * ```http
    * PATCH /v1/conversations/cnv_talk/messages/1
@@ -767,14 +768,14 @@ export const MessagesService: GenService<{
    * | Parameter | Page |
    * | --- | --- |
    * | none | The newest messages |
-   * | `before=100` | The messages just before that sequence |
-   * | `after=100` | The messages just after that sequence; `after=0` starts at the first message |
-   * | `around=100` | Half the page up to that sequence and half after it |
+   * | `before=100` | The messages just before that sequence number |
+   * | `after=100` | The messages just after that sequence number (use `after=0` to start at the first message) |
+   * | `around=100` | Half a page up to that sequence number and half a page after it |
    * | `atTimeMs=…` | The messages around that time |
    *
-   * `limit` defaults to 50 and can be at most 200. `samples` (up to 64) adds sequence and time pairs from across the
-   * conversation, for drawing a scroll bar. `cut` is true if the page was shortened because of its size. To get a
-   * single message, use `GET …/messages/{sequence}`.
+   * `limit` defaults to 50 and can be at most 200. To draw a scroll bar, use `samples` to request up to 64 pairs of
+   * sequence numbers and timestamps from across the conversation. `cut` is true if the page was truncated to fit the
+   * size limit. To get a single message, use `GET …/messages/{sequence}`.
    *
    * ```http
    * GET /v1/conversations/cnv_talk/messages?before=2&limit=1
@@ -859,7 +860,7 @@ export const MessagesService: GenService<{
     output: typeof ReportResponseSchema;
   },
   /**
-   * Lists the delivery and read receipts of a message. `of` is the number of recipients, and `queued` is the number of
+   * Lists a message's delivery and read receipts. `of` is the number of recipients, and `queued` is the number of
    * offline recipients who have not received the message.
    *
    * ```http
@@ -903,11 +904,11 @@ export const MessagesService: GenService<{
     output: typeof ListReactionsResponseSchema;
   },
   /**
-   * Searches the messages that you can read. Every word of `query` must match a word or word prefix, ignoring case and
+   * Searches the messages that you can read. Every word in `query` must match a word or word prefix, ignoring case and
    * accents. Filter with `conversationId`, `senderUserId`, `kind` (`file` or `link`), `fromTimeMs` and `untilTimeMs`,
    * and set `order` to `newest` or `best`. Messages become searchable about a second after they are sent. `highlights`
-   * are ranges in `snippet`, in UTF-16 code units. A page may be short or empty, so continue until `nextPageToken` is
-   * absent.
+   * are ranges in `snippet`, in UTF-16 code units. A page may be short or even empty, so keep requesting pages until
+   * `nextPageToken` is absent.
    *
    * ```http
    * GET /v1/search/messages?query=tide

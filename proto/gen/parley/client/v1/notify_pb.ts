@@ -42,7 +42,7 @@ export type SendNotificationRequest = Message<"parley.client.v1.SendNotification
   data: { [key: string]: string };
 
   /**
-   * A UUID. Repeating the same UUID within a day does not send another notification.
+   * A UUID. Reusing the same UUID within a day does not send another notification.
    *
    * @generated from field: string request_id = 5;
    */

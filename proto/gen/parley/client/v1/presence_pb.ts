@@ -87,9 +87,9 @@ export const SetPresenceRequestSchema: GenMessage<SetPresenceRequest> = /*@__PUR
  */
 export const PresenceService: GenService<{
   /**
-   * Returns the [presence](docs/build/protocol-sync.md#presence) of up to 200 users. To include members of a group,
-   * list the group in `conversations`. Users whose presence you cannot see are omitted. Your own status is returned as
-   * you set it.
+   * Returns the [presence](docs/build/protocol-sync.md#presence) of up to 200 users. To include a group's members, list
+   * the group in `conversations`. Users whose presence you cannot see are omitted. For your own account, the response
+   * contains the status that you set.
    *
    * ```http
    * GET /v1/presence?userIds=usr_bob&userIds=usr_cyd&conversations=cnv_talk

@@ -173,7 +173,7 @@ export const SubmitResponseSchema: GenMessage<SubmitResponse> = /*@__PURE__*/
  */
 export type ClientFrame = Message<"parley.client.v1.ClientFrame"> & {
   /**
-   * A value greater than 0 requests exactly one reply.
+   * If this is greater than 0, the server sends exactly one reply.
    *
    * @generated from field: int64 id = 1;
    */
@@ -1078,7 +1078,8 @@ export type UserPresence = Message<"parley.client.v1.UserPresence"> & {
   userId: string;
 
   /**
-   * One of: online, away, busy, offline. For the caller's own user, the status as set: online, away, busy, invisible.
+   * One of: online, away, busy, offline. For the caller's own account, this is the status that they set: online, away,
+   * busy or invisible.
    *
    * @generated from field: string status = 2;
    */
@@ -1090,7 +1091,7 @@ export type UserPresence = Message<"parley.client.v1.UserPresence"> & {
   lastSeenTimeMs: bigint;
 
   /**
-   * The update time of the User. A client with an older value should fetch the user again.
+   * When the User was last updated. A client with an older value should fetch the user again.
    *
    * @generated from field: int64 update_time_ms = 4;
    */
@@ -1300,7 +1301,7 @@ export const ByeSchema: GenMessage<Bye> = /*@__PURE__*/
 
 /**
  * Reports how long the client was disconnected before this connection, while it was trying to connect and the device
- * had a network. Servers track this value. Send it only to servers that set `takes_outage`.
+ * had network access. Servers track this value. Send it only to servers that set `takes_outage`.
  *
  * @generated from message parley.client.v1.Outage
  */

@@ -289,7 +289,7 @@ export type Factor = Message<"parley.client.v1.Factor"> & {
   createTimeMs: bigint;
 
   /**
-   * 0 if it has never been used.
+   * When the method was last used, or 0 if it has never been used.
    *
    * @generated from field: int64 use_time_ms = 5;
    */
@@ -557,7 +557,7 @@ export const ConfirmEmailResponseSchema: GenMessage<ConfirmEmailResponse> = /*@_
 
 /**
  * Sign-in methods beyond a username and password. A sign-in may take several steps. Each step returns a `ticket` to
- * pass to the next, on any node.
+ * pass to the next step, which any node can handle.
  *
  * @generated from service parley.client.v1.SignInService
  */
@@ -605,13 +605,13 @@ export const SignInService: GenService<{
   },
   /**
    * Completes the next step of a sign-in. A `ticket` is single-use, expires after 15 minutes and allows five attempts.
-   * The other fields depend on the source of the ticket:
+   * The other fields depend on where the ticket came from:
    *
    * | Ticket source | Field to send |
    * | --- | --- |
    * | `SignIn.BeginProvider` | `returnedUrl`: the full URL to which the provider redirected the user |
    * | `SignIn.BeginPasskey` | `passkey`: the browser's response |
-   * | A `SECOND_FACTOR_REQUIRED` error | `code`: an authenticator or recovery code; or `passkey`: the browser's response to `metadata.passkey`. If `metadata.factors` is empty, the user must set up 2FA: add `metadata.secret` or `uri` to an authenticator app and send its first `code`. The response then includes `recoveryCodes`. |
+   * | A `SECOND_FACTOR_REQUIRED` error | Either `code` (an authenticator or recovery code) or `passkey` (the browser's response to `metadata.passkey`). If `metadata.factors` is empty, the user must set up 2FA: add `metadata.secret` or `uri` to an authenticator app and send its first `code`. The response then includes `recoveryCodes`. |
    * | An `EMAIL_CODE_REQUIRED` error | `code`: the code from the email |
    *
    * ```http
@@ -652,8 +652,8 @@ export const SignInService: GenService<{
     output: typeof ForgotPasswordResponseSchema;
   },
   /**
-   * Sets a new password, revokes all of the account's sessions and signs in. `ticket` is the part of the reset link
-   * after the `#`.
+   * Sets a new password, revokes all of the account's sessions and signs the user in. `ticket` is the part of the reset
+   * link after the `#`.
    *
    * ```http
    * POST /v1/auth/reset
@@ -695,9 +695,9 @@ export const SignInService: GenService<{
     output: typeof OwnSignInSchema;
   },
   /**
-   * Sends a verification code to an email address. Call `SignIn.ConfirmEmail` to add the address to your account. An
-   * empty `email` removes the current address. Pass your current `password`; if the account has none, you must have
-   * signed in within the last 15 minutes.
+   * Sends a verification code to an email address. Call `SignIn.ConfirmEmail` to add the address to your account. To
+   * remove the current address, leave `email` empty. Pass your current `password`. If the account has no password, you
+   * must have signed in within the last 15 minutes.
    *
    * ```http
    * PUT /v1/auth/email

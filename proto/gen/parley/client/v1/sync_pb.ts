@@ -140,7 +140,7 @@ export type SyncConversationRequest = Message<"parley.client.v1.SyncConversation
   cursor?: Cursor | undefined;
 
   /**
-   * The number of latest messages to return after the cursor. 0 means 50, and the maximum is 200.
+   * The number of recent messages to return after the cursor. The default is 50, and the maximum is 200.
    *
    * @generated from field: int32 limit = 3;
    */
@@ -225,7 +225,7 @@ export const SyncConversationResponseSchema: GenMessage<SyncConversationResponse
   messageDesc(file_parley_client_v1_sync, 4);
 
 /**
- * A gap that covers the sequences between `after` and `before`, exclusive.
+ * A gap that covers the sequence numbers between `after` and `before`, exclusive.
  *
  * @generated from message parley.client.v1.Hole
  */
@@ -292,8 +292,9 @@ export const SyncService: GenService<{
   },
   /**
    * Returns the changes in a conversation after a cursor. Without a cursor, it starts at the first message that you can
-   * read. `limit` is the number of newest messages to return (default 50). Later pages contain only additional
-   * `changed` messages. For groups, the response also includes `members` and the receipt `counts` of your own messages.
+   * read. `limit` sets how many of the newest messages are returned (default 50). Later pages contain only additional
+   * `changed` messages. For groups, the response also includes `members` and the receipt `counts` for your own
+   * messages.
    *
    * ```http
    * POST /v1/conversations/cnv_talk:sync
@@ -330,8 +331,8 @@ export const SyncService: GenService<{
    * }
    * ```
    *
-   * The call fails if the cursor is older than the retained history or belongs to another epoch. Call again without a
-   * cursor. The response then starts at the row given in `metadata.first`.
+   * The call fails if the cursor is older than the retained history or belongs to another epoch. In that case, call
+   * again without a cursor. The response then starts at the row given in `metadata.first`.
    *
    * ```http
    * POST /v1/conversations/cnv_talk:sync

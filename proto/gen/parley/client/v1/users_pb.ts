@@ -497,8 +497,8 @@ export type ListContactsResponse = Message<"parley.client.v1.ListContactsRespons
   syncToken: string;
 
   /**
-   * True if this is the full list even though only changes were requested. Any other contacts that you have stored are
-   * no longer contacts.
+   * True if this is the full list even though only changes were requested. Delete any stored contacts that are not in
+   * the list.
    *
    * @generated from field: bool whole = 4;
    */
@@ -517,7 +517,8 @@ export const ListContactsResponseSchema: GenMessage<ListContactsResponse> = /*@_
  */
 export type CreateReportRequest = Message<"parley.client.v1.CreateReportRequest"> & {
   /**
-   * An ID chosen by the caller. Repeating it refers to the same report. An Idempotency-Key header also sets this field.
+   * An ID chosen by the caller. Retrying with the same ID returns the same report. You can also set this field with an
+   * Idempotency-Key header.
    *
    * @generated from field: string request_id = 1;
    */
@@ -552,7 +553,7 @@ export type CreateReportRequest = Message<"parley.client.v1.CreateReportRequest"
   text: string;
 
   /**
-   * The decrypted content of end-to-end encrypted messages, from the caller's device. Without it, the operator learns
+   * The decrypted content of end-to-end encrypted messages, from the caller's device. Without it, the operator sees
    * only that the messages were reported.
    *
    * @generated from field: repeated parley.client.v1.ShownMessage shown = 6;
@@ -574,7 +575,7 @@ export const CreateReportRequestSchema: GenMessage<CreateReportRequest> = /*@__P
  */
 export type ShownMessage = Message<"parley.client.v1.ShownMessage"> & {
   /**
-   * One of the sequences in the report.
+   * One of the sequence numbers in the report.
    *
    * @generated from field: int64 sequence = 1;
    */
@@ -771,8 +772,8 @@ export const TestPushResponseSchema: GenMessage<TestPushResponse> = /*@__PURE__*
  */
 export const AuthService: GenService<{
   /**
-   * Creates an account and signs in. `displayName`, `device` and `inviteCode` are optional. Repeating the call with the
-   * same password signs in to the existing account.
+   * Creates an account and signs the user in. `displayName`, `device` and `inviteCode` are optional. Repeating the call
+   * with the same password signs in to the existing account.
    *
    * ```http
    * POST /v1/auth/signup
@@ -807,7 +808,7 @@ export const AuthService: GenService<{
     output: typeof AuthResponseSchema;
   },
   /**
-   * Signs in. If you omit `device.deviceId`, the server creates a new device.
+   * Signs in with a username and password. If you omit `device.deviceId`, the server creates a new device.
    *
    * ```http
    * POST /v1/auth/login
@@ -834,11 +835,11 @@ export const AuthService: GenService<{
     output: typeof AuthResponseSchema;
   },
   /**
-   * Joins a group as a guest, without an account, using the code of an
-   * [invitation](docs/reference/api.md#conversationscreateinvite). A guest can read and write only in that group; other
-   * calls fail with `SCOPE_REQUIRED`. `requestId` must be a secret UUID, because repeating the call returns the same
-   * guest until that guest is signed out (`SESSION_REVOKED`). A guest's access ends when the guest is removed or the
-   * invitation is revoked.
+   * Joins a group as a guest, without an account, using an
+   * [invitation](docs/reference/api.md#conversationscreateinvite) code. A guest can read and send messages only in that
+   * group. Other calls fail with `SCOPE_REQUIRED`. `requestId` must be a secret UUID, because repeating the call
+   * returns the same guest until that guest is signed out (`SESSION_REVOKED`). A guest's access ends when the guest is
+   * removed or the invitation is revoked.
    *
    * ```http
    * POST /v1/auth/guest
@@ -990,10 +991,9 @@ export const UsersService: GenService<{
     output: typeof UserSchema;
   },
   /**
-   * Returns up to 50 matching users. A user matches if each word of `query` is a prefix of a word in their name,
+   * Returns up to 50 matching users. A user matches if each word in `query` is a prefix of a word in their name,
    * ignoring case and accents, or if the whole query is a prefix of their username. An empty query lists all users if
-   * the server has at most 50. To fetch up to 200 users by ID, pass `ids` instead:
-   * `GET /v1/users?ids=usr_ana&ids=usr_bob`.
+   * there are 50 or fewer. To fetch up to 200 users by ID, pass `ids` instead: `GET /v1/users?ids=usr_ana&ids=usr_bob`.
    *
    * ```http
    * GET /v1/users?query=bob
@@ -1055,8 +1055,8 @@ export const UsersService: GenService<{
   },
   /**
    * Sets a user's contact state to `friend`, `blocked` or `none`. No other user is notified. Friends can see your
-   * last-seen time if `privacy.lastSeen` is `contacts`. While either of two users
-   * [blocks](docs/build/protocol-sync.md#contacts-and-blocking) the other, they cannot message each other.
+   * last-seen time if `privacy.lastSeen` is `contacts`. If one user
+   * [blocks](docs/build/protocol-sync.md#contacts-and-blocking) another, neither can message the other.
    *
    * ```http
    * PUT /v1/contacts/usr_bob
@@ -1076,9 +1076,9 @@ export const UsersService: GenService<{
     output: typeof ContactSchema;
   },
   /**
-   * Lists your friends and blocked users, in pages. The last page has a `syncToken`. Pass it as `since` to get only
-   * later changes, in which removed contacts have the state `none`. If `whole` is true, the result is the full list and
-   * replaces your local copy.
+   * Returns a paginated list of your friends and blocked users. The last page has a `syncToken`. Pass it as `since` to
+   * get only later changes. Removed contacts are then listed with the state `none`. If `whole` is true, the result is
+   * the full list and replaces your local copy.
    *
    * ```http
    * GET /v1/contacts
@@ -1101,15 +1101,15 @@ export const UsersService: GenService<{
   serviceDesc(file_parley_client_v1_users, 1);
 
 /**
- * User reports to the server's operators.
+ * Abuse reports that users send to the server's operators.
  *
  * @generated from service parley.client.v1.ReportsService
  */
 export const ReportsService: GenService<{
   /**
    * Reports a user (`userId`), or up to 10 messages from one user (`conversationId`, `sequences`), to the server's
-   * admins. The report contains the current version of each message. No one else is notified. Repeating a `requestId`
-   * returns the same report.
+   * admins. The report contains the current version of each message. No one else is notified. Retrying with the same
+   * `requestId` returns the same report.
    *
    * ```http
    * POST /v1/reports
