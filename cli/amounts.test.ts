@@ -33,7 +33,7 @@ describe('parsing amounts', () => {
   it('accepts units for shares, sizes and times, and reports a missing unit', () => {
     assert.deepEqual(['20%', '20 %', '0.2', '.2'].map(shareParser(0)), [0.2, 0.2, 0.2, 0.2]);
     assert.throws(() => shareParser(0)('20'), /Use 20% or 0\.2/);
-    assert.throws(() => shareParser(0)('120%'), /at most 100 %/);
+    assert.throws(() => shareParser(0)('120%'), /at most 100%/);
     const memory = bytesParser({ min: 2e9, max: 1e14 });
     assert.deepEqual(['16GB', '16 g', '16GiB'].map(memory), [16e9, 16e9, 2 ** 34]);
     assert.throws(() => memory('16'), /such as 16GB/);

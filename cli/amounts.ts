@@ -113,7 +113,7 @@ export function formatApproximate(value: number): string {
 }
 
 export function formatPercent(value: number): string {
-  return `${formatApproximate(value * 100)} %`;
+  return `${formatApproximate(value * 100)}%`;
 }
 
 export function formatSize(value: number): string {

@@ -36,10 +36,10 @@ export function auditCommand(): Command {
 
 function withFilters(command: Command): Command {
   return command
-    .option('--by <who>', 'filter by actor: a user, service token or operating system user')
-    .option('--about <whom>', 'filter by target: a user or the ID of another object')
+    .option('--by <actor>', 'filter by actor: a user, service token or operating system user')
+    .option('--about <target>', 'filter by target: a user or the ID of another object')
     .option(
-      '--act <act>',
+      '--act <action>',
       'filter by action, such as sign-in.failed or admin.disable-user, or by prefix, such as sign-in',
     )
     .option(
@@ -99,7 +99,7 @@ function exportCommand(): Command {
       'write all matching entries to standard output, newest first',
     ),
   ).addOption(
-    new Option('--format <format>', 'output format: csv or jsonl (one JSON object per line)')
+    new Option('--format <format>', 'output format; jsonl writes one JSON object per line')
       .choices(['csv', 'jsonl'])
       .default('csv'),
   );

@@ -38,7 +38,7 @@ const PLACE =
 
 export function backupCommand(): Command {
   const backup = new Command('backup').description(
-    'back up a running server, and test or restore backups',
+    'back up a running server, and list or test backups',
   );
   backup.addCommand(backupToCommand());
   backup.addCommand(listCommand());
@@ -49,7 +49,7 @@ export function backupCommand(): Command {
 function backupToCommand(): Command {
   const command = new Command('to')
     .description('create an incremental backup')
-    .argument('[place]', PLACE, '');
+    .argument('[location]', PLACE, '');
   return withJson(command).action(async (given: string, options: JsonOption) => {
     const { backup, place } = await runOperation(command, given, 'make');
     printResult(options, backup, () => {
@@ -65,7 +65,7 @@ function backupToCommand(): Command {
 function testCommand(): Command {
   const command = new Command('test')
     .description('restore the latest backup temporarily and compare it with the running server')
-    .argument('[place]', PLACE, '');
+    .argument('[location]', PLACE, '');
   return withJson(command).action(async (given: string, options: JsonOption) => {
     const { backup } = await runOperation(command, given, 'test');
     if (backup.test?.fault !== '') process.exitCode = EXIT_FAILED;
@@ -151,7 +151,7 @@ function resolveLocation(given: string): string {
 function listCommand(): Command {
   const command = new Command('list')
     .description('list backups and their test results')
-    .argument('[place]', PLACE, '');
+    .argument('[location]', PLACE, '');
   return withJson(command).action(async (given: string, options: JsonOption) => {
     const { place, backups } = await fetchBackups(command, given);
     printResult(options, backups, () => {
@@ -204,7 +204,7 @@ interface RestoreOptions extends JsonOption {
 export function restoreCommand(): Command {
   const command = new Command('restore')
     .description('restore the latest backup, or a point in time, into an empty data directory')
-    .argument('[place]', PLACE, '')
+    .argument('[location]', PLACE, '')
     .option(
       '--at <time>',
       'point in time, such as 2026-12-23T14:05, or 14:05 for today; append Z for UTC',

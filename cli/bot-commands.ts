@@ -19,7 +19,7 @@ export function botCommand(): Command {
 function addCommand(): Command {
   const command = new Command('add')
     .description('create a bot, or restore a removed bot')
-    .argument('<user-name>', 'username of the bot')
+    .argument('<username>', 'username of the bot')
     .option('--name <name>', 'display name (default: the username)');
   return withJson(command).action(
     async (userName: string, options: JsonOption & { name?: string }) => {

@@ -118,10 +118,10 @@ function workloadOptions(): readonly Option[] {
     new Option('--peak <n>', 'ratio of peak load to the daily average')
       .argParser(quantityParser({ min: 1, max: 1000 }, 'x'))
       .default(usual.peak),
-    new Option('--online <share>', 'fraction of users online at peak')
+    new Option('--online <percent>', 'percentage of users online at peak')
       .argParser(shareParser(0.0001))
       .default(usual.onlineShare, formatPercent(usual.onlineShare)),
-    new Option('--group-share <share>', 'fraction of messages sent to groups')
+    new Option('--group-share <percent>', 'percentage of messages sent to groups')
       .argParser(shareParser(0))
       .default(usual.groupShare, formatPercent(usual.groupShare)),
     new Option('--group-members <count>', 'members per group')

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { listAll, type ListRequest } from './command-support.ts';
+import { listAll, printResult, type ListRequest } from './command-support.ts';
 
 /** A fake server that returns at most three items per page. */
 function createFakeLister(requests: ListRequest[]) {
@@ -33,5 +33,19 @@ describe('lists in operator commands', () => {
       { after: 'b', limit: 4 },
       { after: 'e', limit: 1 },
     ]);
+  });
+
+  it('show the next cursor after the list', async () => {
+    const written: string[] = [];
+    const write = process.stderr.write.bind(process.stderr);
+    process.stderr.write = (text: unknown): boolean => written.push(String(text)) > 0;
+    try {
+      const options = { limit: 2, json: false };
+      const found = await listAll(options, createFakeLister([]), (letter) => letter);
+      printResult(options, found, () => void written.push(found.join('')));
+    } finally {
+      process.stderr.write = write;
+    }
+    assert.deepEqual(written, ['ab', 'More results are available. Continue with --after b\n']);
   });
 });

@@ -25,6 +25,9 @@ export interface ListRequest {
 const LIMIT = 100;
 const LIMIT_MAX = 1_000_000;
 
+/** The cursor of the next page for each list that was cut off, keyed by the command's options. */
+const nextCursors = new WeakMap<JsonOption, string>();
+
 /** Calls the server that is running on the data directory. If there is no such server, does the work in this process. */
 export function callServer<T>(
   command: Command,
@@ -47,13 +50,12 @@ export function loadSettings(command: Command): Config {
 }
 
 /** Prints the result as JSON for scripts, or as human-readable text. */
-export function printResult(
-  { json: isJson }: JsonOption,
-  answer: unknown,
-  inWords: () => void,
-): void {
-  if (isJson === true) printOutput(formatJson(answer));
+export function printResult(options: JsonOption, answer: unknown, inWords: () => void): void {
+  if (options.json === true) printOutput(formatJson(answer));
   else inWords();
+  const cursor = nextCursors.get(options);
+  if (cursor !== undefined)
+    printMessage(`More results are available. Continue with --after ${cursor}`);
 }
 
 export function withJson(command: Command): Command {
@@ -68,14 +70,18 @@ export function withPagination(command: Command, key: string): Command {
     .option('--json', 'print the result as a JSON array');
 }
 
-/** Fetches pages until the limit is reached, and prints a note if there are more items. */
+/**
+ * Fetches pages until the limit is reached. If there are more items, `printResult` adds a note after the list when it is
+ * called with the same `options` object.
+ */
 export async function listAll<T>(
-  { limit = Infinity, after = '' }: ListOptions,
+  options: ListOptions,
   page: (
     request: ListRequest,
   ) => Promise<{ readonly items: readonly T[]; readonly hasMore: boolean }>,
   keyOf: (item: T) => string,
 ): Promise<readonly T[]> {
+  const { limit = Infinity, after = '' } = options;
   const found: T[] = [];
   let last = after;
   for (;;) {
@@ -89,7 +95,7 @@ export async function listAll<T>(
     if (newest === undefined || !hasMore) return found;
     last = keyOf(newest);
     if (found.length < limit) continue;
-    printMessage(`More results are available. Continue with --after ${last}`);
+    nextCursors.set(options, last);
     return found;
   }
 }

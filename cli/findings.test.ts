@@ -104,7 +104,7 @@ describe('`parley doctor` findings', () => {
       /^2: .*different accounts database > .*_URL/,
     ],
     ['a clock that is behind', { clockAheadMs: -501 }, /^2: has a clock that is 501 ms behind > /],
-    ['a disk nearly full', withState({ diskFreeBytes: 9 }), /^2: .* \(9\.0 %\) free > free up/],
+    ['a disk nearly full', withState({ diskFreeBytes: 9 }), /^2: .* \(9\.0%\) free > free up/],
     [
       'a node that gets no state',
       withState({ shardsLacking: 3, lackingSilentMs: 90_000 }),

@@ -93,13 +93,18 @@ export function diagnoseBackups(
   return found;
 }
 
+/** Returns "is not running", followed by the reasons that add information. */
+export function describeNotRunning(reasons: readonly string[]): string {
+  const details = reasons.filter((reason) => !reason.startsWith('no server is running'));
+  return details.length === 0 ? 'is not running' : `is not running: ${details.join('; ')}`;
+}
+
 /** Returns the finding to report when the server is not running on this machine. */
 export function diagnoseNotRunning({ notReady }: Plain<ServerStatus>): Finding {
   return {
     node: 0,
-    what: `the local server is not running: ${notReady.join('; ')}`,
-    advice:
-      'start it, or check its log to see what it is waiting for; to check other nodes, run this command on their machines',
+    what: `the local server ${describeNotRunning(notReady)}`,
+    advice: 'start it, or check its log; to check another node, run this command there',
   };
 }
 
@@ -140,8 +145,8 @@ function diagnoseNode({ node, clockAheadMs, state }: ReachableNode): Finding[] {
   const freePercent = (100 * state.diskFreeBytes) / Math.max(1, state.diskTotalBytes);
   if (freePercent < 2 * state.diskFreePercentMin)
     add(
-      `has a nearly full disk: ${formatSize(state.diskFreeBytes)} (${freePercent.toFixed(1)} %) free`,
-      `free up disk space; messages are rejected below ${state.diskFreePercentMin} %`,
+      `has a nearly full disk: ${formatSize(state.diskFreeBytes)} (${freePercent.toFixed(1)}%) free`,
+      `free up disk space; messages are rejected below ${state.diskFreePercentMin}%`,
     );
   if (state.shardsLacking > 0 && state.lackingSilentMs > STATE_MS)
     add(

@@ -52,13 +52,13 @@ export function importCommand(): Command {
     .description('import messages from Slack, Mattermost or another Parley server')
     .argument('<file>', 'export to import: a zip archive, a directory or a .jsonl file')
     .addOption(
-      new Option('--from <program>', 'source format, if it is not detected automatically').choices(
+      new Option('--from <format>', 'source format, if it is not detected automatically').choices(
         HISTORY_KINDS,
       ),
     )
     .addOption(
       new Option(
-        '--existing <who>',
+        '--existing <mode>',
         'treat usernames that already exist as the same users or as new users',
       ).choices(['same', 'new']),
     )

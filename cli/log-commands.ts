@@ -40,7 +40,9 @@ function statusCommand(): Command {
         `${one.ledOnEngine.length}`,
         describeEngine(one),
       ]);
-      printOutput(formatTable(['NODE', 'LED ON LOCAL LOGS', 'LED ON ENGINE', 'ENGINE'], rows));
+      printOutput(
+        formatTable(['NODE', 'SHARDS LED (LOCAL)', 'SHARDS LED (ENGINE)', 'ENGINE'], rows),
+      );
       printDurability(logs);
     });
   });

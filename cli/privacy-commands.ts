@@ -33,7 +33,7 @@ export function userEraseCommand(): Command {
       if (options.yes !== true)
         throw new ParleyError(
           'BAD_FIELD',
-          `erasure cannot be undone, and nothing has been changed yet: add --yes to erase ${escapeControls(user)}${messages ? ' with all messages' : '; messages are kept and attributed to “Deleted user”'}`,
+          `erasing ${escapeControls(user)} cannot be undone; add --yes to confirm. Their messages will be ${messages ? 'deleted' : 'kept and attributed to “Deleted user”'}`,
         );
       const answer = await callServer(command, (admin) => admin.eraseUser({ user, messages }));
       const { userId = '', endTimeMs = 0 } = answer.erasure ?? {};
@@ -175,7 +175,7 @@ export function holdCommand(): Command {
 function holdAddCommand(): Command {
   const command = new Command('add')
     .description('place a hold that prevents permanent erasure; users are not notified')
-    .argument('<of>', HELD)
+    .argument('<target>', HELD)
     .option('--reason <text>', 'reason for the hold, such as a case number', '');
   return withJson(command).action(async (of: string, options: JsonOption & { reason: string }) => {
     const request = { of, reason: options.reason };
@@ -213,7 +213,7 @@ function holdListCommand(): Command {
 function holdRemoveCommand(): Command {
   const command = new Command('remove')
     .description('release a hold; content deleted during the hold is erased within a day')
-    .argument('<of>', HELD);
+    .argument('<target>', HELD);
   return withJson(command).action(async (of: string, options: JsonOption) => {
     const answer = await callServer(command, (admin) => admin.removeHold({ of }));
     printResult(options, answer, () =>

@@ -38,6 +38,6 @@ function rebuildCommand(): Command {
 function formatStatus({ shardsWhole, shards, bytes }: Plain<SearchIndex>): string {
   const size = `${Math.ceil(bytes / MIB)} MiB`;
   return shards > 0 && shardsWhole === shards
-    ? `complete, ${size}`
-    : `indexing: ${shardsWhole} of ${shards} shards, ${size}`;
+    ? `Search index: up to date, ${size}`
+    : `Search index: ${shardsWhole} of ${shards} shards indexed, ${size}`;
 }

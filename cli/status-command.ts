@@ -2,6 +2,7 @@
 import { Command } from 'commander';
 import { callServer, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
+import { describeNotRunning } from './findings.ts';
 import { formatNodeTable } from './node-commands.ts';
 import { formatUtcTime, printOutput, formatSize } from './output.ts';
 
@@ -21,7 +22,7 @@ export function statusCommand(): Command {
     printResult(options, status, () => {
       const { users, notReady } = status;
       const why = notReady.join('; ');
-      if (!status.running) printOutput(`Parley ${status.version} is not running: ${why}`);
+      if (!status.running) printOutput(`Parley ${status.version} ${describeNotRunning(notReady)}.`);
       else {
         printOutput(
           `Parley ${status.version} running since ${formatUtcTime(status.startTimeMs)}, process ${status.processId}`,

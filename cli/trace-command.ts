@@ -54,13 +54,13 @@ export function formatTrace(trace: Plain<TraceMessageResponse>): readonly string
   const day = new Date(stampedMs).toISOString().slice(0, 10);
   const rest = trace.recipients - to.length;
   return [
-    `message ${messageId}, ${sequence} of ${conversationId}`,
+    `message ${messageId} (sequence ${sequence} in ${conversationId})`,
     `from ${senderName || senderId} (${senderDeviceId}), ${day} UTC`,
     ...formatHops(hops, undefined),
     `delivered to ${trace.delivered} of ${trace.recipients}, read by ${trace.read}`,
     ...to.flatMap((one) => [formatRecipient(one), ...formatHops(one.hops, stampedMs)]),
     ...(rest > 0 && to.length > 1 ? [`and ${rest} more: use --user to show one recipient`] : []),
-    ...(slow.length > 0 ? ['concurrent slowdowns', ...formatHops(slow, undefined, true)] : []),
+    ...(slow.length > 0 ? ['slowdowns at the time', ...formatHops(slow, undefined, true)] : []),
   ];
 }
 

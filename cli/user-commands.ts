@@ -117,7 +117,7 @@ function formatSignInMethods({
 function createCommand(): Command {
   const command = new Command('create')
     .description('create an account, even if sign-up is closed')
-    .argument('<username>', '3 to 50 characters from a-z 0-9 . _ -')
+    .argument('<username>', '3 to 50 lowercase letters, digits, dots, dashes or underscores')
     .option('--name <name>', 'display name', '');
   return withJson(command).action(
     async (username: string, options: JsonOption & { name: string }) => {
@@ -262,8 +262,9 @@ function roleCommand(): Command {
     );
     const name = answer.user?.username ?? named;
     printResult(options, answer, () => {
-      const now = wanted === 'admin' ? 'is an admin' : 'is not an admin';
-      printMessage(answer.changed ? `${name} ${now} from now on.` : `${name} ${now} (unchanged).`);
+      const changed = wanted === 'admin' ? 'is now an admin' : 'is no longer an admin';
+      const unchanged = wanted === 'admin' ? 'is already an admin' : 'is not an admin';
+      printMessage(`${name} ${answer.changed ? changed : unchanged}.`);
     });
   });
 }

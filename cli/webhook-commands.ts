@@ -43,9 +43,12 @@ function addCommand(): Command {
     .argument('<url>', 'URL that receives the events')
     .requiredOption(
       '--topic <topic...>',
-      'topics to subscribe to: message-events, notification-events, …',
+      'topics to subscribe to: message-events, group-events, group-member-events, conversation-events, notification-events, user-status-updates, media-events',
     )
-    .option('--from <earliest>', 'start with the oldest retained events instead of new events');
+    .option(
+      '--from <position>',
+      'use "earliest" to start with the oldest retained events instead of new events',
+    );
   return withJson(command).action(
     async (url: string, { topic, from = '', ...options }: JsonOption & AddOptions) => {
       const topics = topic.flatMap((each) => each.split(','));

@@ -59,10 +59,7 @@ describe('ids', () => {
     for (const slot of [0, 1, 0xfff]) {
       raw[14] = slot >>> 8;
       raw[15] = slot & 255;
-      assert.throws(
-        () => parseId('cnv', encodeId('cnv', raw), 'to'),
-        /to is not a server-generated cnv_ ID/,
-      );
+      assert.throws(() => parseId('cnv', encodeId('cnv', raw), 'to'), /to is not a valid cnv_ ID/);
     }
   });
   it('are rejected if the version does not match the kind: 8 for conversations, 7 for all others', () => {

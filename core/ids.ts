@@ -100,8 +100,8 @@ export function parseId(prefix: IdPrefix, text: string, field: string): Uint8Arr
   if (raw !== undefined && isUuid(raw, prefix === 'cnv' ? 8 : 7)) return raw;
   const why =
     raw === undefined
-      ? `is not a valid ${prefix}_ ID of 26 base32 characters`
-      : `is not a server-generated ${prefix}_ ID`;
+      ? `must be an ID: ${prefix}_ followed by 26 base32 characters`
+      : `is not a valid ${prefix}_ ID; use an ID that the server returned`;
   throw new ParleyError('BAD_ID', `${field} ${why}`, { field });
 }
 

@@ -112,7 +112,7 @@ export function toDecodeError(error: unknown): ParleyError {
     case 'unknown-field':
       return new ParleyError(
         'UNKNOWN_FIELD',
-        `${path} ${wanted || 'is not supported by this version'}`,
+        wanted ? `${path} ${wanted}` : `unknown field "${path}"`,
         { path },
       );
     case 'bad-text':

@@ -419,7 +419,7 @@ function mapField(name: string, number: number): Field {
         const [part] = inner.tag();
         if (part === 1) entry.key = readText(inner, path);
         else if (part === 2) entry.value = readText(inner, path);
-        else throw new DecodeError('unknown-field', path);
+        else throw new DecodeError('unknown-field', path, 'has an entry with an unknown field');
       }
       return { ...(before as object), [entry.key]: entry.value };
     },

@@ -224,7 +224,7 @@ function toDedupResponse(context: ApplyContext, earlier: DedupResult): ApplyResu
         context,
         createRejection(
           'IDEMPOTENCY_CONFLICT',
-          'this clientSeq or key was already used for different content',
+          'this idempotency key or clientSeq was already used for a different message',
         ),
       );
     case 'too-old':

@@ -18,7 +18,7 @@ import {
   oneOf,
   tooLarge,
   unknownConstant,
-  unknownField,
+  uneditableField,
 } from './field-errors.ts';
 import type { ContentFacts } from './content-facts.ts';
 import type { Content } from './contract.ts';
@@ -95,8 +95,8 @@ function getEditFacts(edit: NonNullable<Content['edit']>): ContentFacts {
   if (edit.message === undefined) throw badField('body.edit.message', 'is required');
   checkMessage(edit.message, 'body.edit.message');
   // An edit cannot change the message's expiry.
-  if (edit.message.expireAfterMs !== 0) throw unknownField('body.edit.message.expireAfterMs');
-  if (edit.message.origin !== undefined) throw unknownField('body.edit.message.origin');
+  if (edit.message.expireAfterMs !== 0) throw uneditableField('body.edit.message.expireAfterMs');
+  if (edit.message.origin !== undefined) throw uneditableField('body.edit.message.origin');
   const facts = getTargetFacts(BODY_KIND.edit, edit.target, 'body.edit.target');
   const media = getMediaFacts(edit.message);
   // A message that references files is later looked up by its sequence number.

@@ -5,9 +5,14 @@ export function badField(field: string, why: string): ParleyError {
   return new ParleyError('BAD_FIELD', `${field} ${why}`, { field });
 }
 
-/** Returns the error for a field that this version does not recognize or does not support yet. */
+/** Returns the error for a field that this version does not recognize. */
 export function unknownField(path: string): ParleyError {
-  return new ParleyError('UNKNOWN_FIELD', `${path} is not supported by this version`, { path });
+  return new ParleyError('UNKNOWN_FIELD', `unknown field "${path}"`, { path });
+}
+
+/** Returns the error for a message field that an edit cannot change. */
+export function uneditableField(path: string): ParleyError {
+  return new ParleyError('UNKNOWN_FIELD', `${path} cannot be set in an edit`, { path });
 }
 
 /** Returns the error for a constant that is not one of the field's allowed values. */

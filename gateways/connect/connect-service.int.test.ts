@@ -112,10 +112,7 @@ describe('Connect', () => {
       });
       return [json['reason'], json['message']];
     };
-    assert.deepEqual(await post({ to: 'x', bodi: {} }), [
-      'UNKNOWN_FIELD',
-      'bodi is not supported by this version',
-    ]);
+    assert.deepEqual(await post({ to: 'x', bodi: {} }), ['UNKNOWN_FIELD', 'unknown field "bodi"']);
     assert.deepEqual(await post('{"to":}'), [
       'MALFORMED',
       'the body is not valid JSON: line 1, column 7: unexpected token',

@@ -296,7 +296,7 @@ describe('REST', () => {
     assert.deepEqual(unknown.json['metadata'], { path: 'body.message.text.colour' });
     for (const [body, message] of [
       [{ displayName: 5 }, 'displayName must be a string'],
-      [{ nickname: 'Ann' }, 'nickname is not supported by this version'],
+      [{ nickname: 'Ann' }, 'unknown field "nickname"'],
       [{ display_name: 'Ann' }, 'display_name must be spelled displayName'],
       [{ user: { displayName: 5 } }, 'user.displayName must be a string'],
     ] as const) {

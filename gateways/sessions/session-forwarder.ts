@@ -135,7 +135,7 @@ export class SessionForwarder {
       ),
       counter(
         'parley_gateway_passed_on_total',
-        'Client requests for sessions on other gateways',
+        'Client requests forwarded to another gateway',
         this.#forwarded,
       ),
     ];

@@ -109,10 +109,10 @@ describe('the admin command socket', () => {
       withAdmin(defaultConfig({ dataDir: place }), (admin) =>
         admin.setBotUrl({ bot: 'coin', url }),
       );
-    await assert.rejects(set('http://bots.example'), /: it must use https/);
+    await assert.rejects(set('http://bots.example'), /: it must use HTTPS/);
     await assert.rejects(
       set('https://127.0.0.1'),
-      /private network .set PARLEY_WEBHOOK_PRIVATE=on/,
+      /private network; to allow private addresses, set PARLEY_WEBHOOK_PRIVATE=on/,
     );
     await assert.rejects(set('bots.example/coin'), /absolute URL, such as https:/);
     await assert.rejects(set('https://bots.example'), /nobody: look/, 'goes on to the accounts');

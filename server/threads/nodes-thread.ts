@@ -162,7 +162,7 @@ class NodesThread implements NodesCalls {
     return Promise.resolve([
       counter(
         'parley_node_links_refused_total',
-        'Rejected Links from nodes that are not members of this cluster',
+        'Rejected connections from nodes that are not members of this cluster',
         refused,
       ),
       counter(

@@ -82,7 +82,7 @@ describe('user-supplied hosts', () => {
     assert.equal(validateUrl('http://push.lan/x', { allowsPrivate: true }), undefined);
     assert.equal(
       validateUrl('http://push.example/x', { allowsPrivate: false }),
-      'it must use https',
+      'it must use HTTPS',
     );
     assert.equal(
       validateUrl('https://a:b@push.example/x', { allowsPrivate: true }),

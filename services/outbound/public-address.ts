@@ -84,18 +84,20 @@ export function validateUrl(
   if (username !== '' || password !== '') return 'it must not contain a username';
   const isClearAllowed = rules.allowsPrivate || rules.allowsCleartext === true;
   if (protocol !== 'https:' && (protocol !== 'http:' || !isClearAllowed))
-    return isClearAllowed ? 'it must use http or https' : `it must use https${formatHint(rules)}`;
+    return isClearAllowed
+      ? 'it must use HTTP or HTTPS'
+      : `it must use HTTPS${formatHint(rules, 'HTTP')}`;
   const host = stripBrackets(hostname);
   const isAllowed = rules.allowsPrivate || isIP(host) === 0 || isPublic(host);
   return isAllowed ? undefined : describePrivateHost(host, rules);
 }
 
 function describePrivateHost(host: string, rules: Pick<AddressRules, 'setting'>): string {
-  return `${host} is in a private network${formatHint(rules)}`;
+  return `${host} is in a private network${formatHint(rules, 'private addresses')}`;
 }
 
-function formatHint({ setting }: Pick<AddressRules, 'setting'>): string {
-  return setting === undefined ? '' : ` (set ${setting}=on to allow this)`;
+function formatHint({ setting }: Pick<AddressRules, 'setting'>, allowed: string): string {
+  return setting === undefined ? '' : `; to allow ${allowed}, set ${setting}=on`;
 }
 
 /** Strips the brackets that surround an IPv6 address in a URL. */

@@ -97,7 +97,7 @@ describe('requests to user-supplied hosts', () => {
     for (const [location, why] of [
       ['http://inner.example/', /private network/],
       ['http://127.0.0.1/', /private network/],
-      ['file:///etc/hosts', /must use http or https/],
+      ['file:///etc/hosts', /must use HTTP or HTTPS/],
     ] as const)
       await assert.rejects(
         sendRequest(

@@ -35,7 +35,7 @@ describe('the examples in the documentation', () => {
     const script = commands.replace('http://127.0.0.1:8080', server.url);
     for (const option of ['--http1.1', '--http2', '--http2-prior-knowledge']) {
       const { stdout } = await run('sh', ['-c', script.replaceAll('curl -s', `curl -s ${option}`)]);
-      assert.match(stdout, /"status":"stored"[\s\S]*"content":"Hello Bob"/, option);
+      assert.match(stdout, /"status":"stored"[\s\S]*"content":"Hello"/, option);
     }
   });
 

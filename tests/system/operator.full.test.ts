@@ -277,7 +277,7 @@ describe('operator commands', () => {
     await server.kill();
     const { status, out } = await parley(['status']);
     assert.equal(status, 3);
-    assert.match(out, /is not running: no server is running on this data directory/);
+    assert.match(out, /^Parley \S+ is not running\.$/m);
     assert.match((await parley(['user', 'disable', 'ana'])).output, /^ana is disabled/);
     assert.match((await parley(['user', 'list', '--disabled'])).out, /\nana +disabled /);
     const unknown = await parley(['user', 'show', 'nobody']);

@@ -148,10 +148,10 @@ describe('searching messages', () => {
     await server.start();
     await call('POST /messages', ann, { receiver_id: bob?.user_id, content: 'after the kill' });
     await isFound('kill', 1);
-    assert.match(parley('search', 'status'), /^complete, \d+ MiB/);
+    assert.match(parley('search', 'status'), /^Search index: up to date, \d+ MiB/);
     parley('search', 'rebuild');
     await isFound('strassenfest', 89);
-    await waitFor(() => parley('search', 'status').startsWith('complete'), 'complete');
+    await waitFor(() => parley('search', 'status').includes('up to date'), 'the rebuild');
   });
 });
 
