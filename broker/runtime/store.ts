@@ -169,7 +169,7 @@ export class Store implements Metered {
       ...this.options,
       places: this.#placements,
     });
-    log.info('the log was recovered', {
+    log.info('opened the write-ahead log', {
       verdict: recovery.verdict,
       tornBytes: recovery.tornBytes,
       entries: [...recovery.shards.values()].reduce((sum, { log: left }) => sum + left.length, 0),

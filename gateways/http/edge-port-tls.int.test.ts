@@ -139,7 +139,7 @@ describe('TLS on the edge port (R114)', () => {
     const gone = { ...files(), keyFile: join(dir, 'gone.pem') };
     assert.throws(
       () => new TlsCertificate(gone, NOOP_LOGGER),
-      /PARLEY_TLS_KEY_FILE: .*gone.pem.*ENOENT/,
+      /PARLEY_TLS_KEY_FILE: cannot read .*gone.pem: file not found; check the path/,
     );
     const swapped = { ...files(), certFile: files().keyFile, keyFile: files().certFile };
     assert.throws(

@@ -148,7 +148,11 @@ function readPemFile(file: string, setting: string): string {
     return readFileSync(file, 'utf8');
   } catch (cause) {
     const code = getErrorCode(cause) ?? 'error';
-    throw certificateError(`${setting}: ${file} cannot be read (${code})`, cause);
+    const problem =
+      code === 'ENOENT'
+        ? 'file not found; check the path'
+        : `${code}; check the path and permissions`;
+    throw certificateError(`${setting}: cannot read ${file}: ${problem}`, cause);
   }
 }
 

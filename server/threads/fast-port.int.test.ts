@@ -55,10 +55,10 @@ describe('the WebSocket port when uWebSockets.js does not load', () => {
   it('is still served if it was configured, so that its address keeps working', async () => {
     const free = await open(0);
     assert.equal(free.port, 0, 'else there is none');
-    assert.match(logged.join(), /info: WebSockets are served by ws, on the HTTP port only/);
+    assert.match(logged.join(), /info: serving WebSockets with the ws library on the HTTP port/);
     const port = await findFreePort();
     assert.equal((await open(port)).port, port);
-    assert.match(logged.join(), /info: WebSockets are served by ws, on PARLEY_WS_PORT/);
+    assert.match(logged.join(), /info: serving WebSockets with the ws library on PARLEY_WS_PORT/);
     const client = new TestClient({ url: `ws://127.0.0.1:${port}/v1/ws`, format: 'json' });
     const ready = await client.hello(running.identity.person('ann').token);
     assert.notEqual(ready.ready, undefined);
@@ -69,7 +69,7 @@ describe('the WebSocket port when uWebSockets.js does not load', () => {
 
   it('logs a warning when the library is installed but cannot be loaded', async () => {
     await open(0, { library: undefined, isInstalled: true, whyNot: 'no binary for this machine' });
-    assert.match(logged.at(-1) ?? '', /^warn: WebSockets are served by ws/);
+    assert.match(logged.at(-1) ?? '', /^warn: serving WebSockets with the ws library/);
   });
 });
 

@@ -48,7 +48,7 @@ export async function openFastPort(options: FastPortOptions): Promise<FastPort> 
       });
     });
     const bound = await transport.start();
-    log.info('WebSockets are served by uWebSockets.js, and by ws on the HTTP port', {
+    log.info('serving WebSockets with uWebSockets.js, and with the ws library on the HTTP port', {
       port: bound,
     });
     return { port: bound, stop: () => transport.stop() };
@@ -61,14 +61,14 @@ export async function openFastPort(options: FastPortOptions): Promise<FastPort> 
   // to be used.
   const level = uws.library === undefined && !uws.isInstalled ? 'info' : 'warn';
   if (port === 0) {
-    const words = 'WebSockets are served by ws, on the HTTP port only';
+    const words = 'serving WebSockets with the ws library on the HTTP port';
     if (options.webSocketUrl === '') log[level](words, { whyNot });
     else log.warn(`${words}: PARLEY_WEB_SOCKET_URL must point to that port`, { whyNot });
     return { port: 0, stop: () => undefined };
   }
   const edge = new EdgePort({ handle: notFound, webSockets, idleTimeoutMs, tls });
   const bound = await edge.listen({ ...WEBSOCKET_LISTENER, host, port });
-  log[level]('WebSockets are served by ws, on PARLEY_WS_PORT and the HTTP port', {
+  log[level]('serving WebSockets with the ws library on PARLEY_WS_PORT and the HTTP port', {
     port: bound,
     whyNot,
   });

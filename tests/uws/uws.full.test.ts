@@ -42,7 +42,7 @@ describe('uWebSockets.js', () => {
 
   it('serves the port that /v1/meta announces, and the server stops cleanly', async () => {
     server = new ServerUnderTest({ within: loader, env });
-    const url = await startAndChat(server, 'served by uWebSockets.js');
+    const url = await startAndChat(server, 'serving WebSockets with uWebSockets.js');
     assert.notEqual(url.port, new URL(server.url).port);
     assert.equal(await server.stop(), 0, server.log);
   });
@@ -50,7 +50,7 @@ describe('uWebSockets.js', () => {
   it('is optional: without it, ws serves PARLEY_WS_PORT', async () => {
     const port = String(await findFreePort());
     server = new ServerUnderTest({ env: { PARLEY_WS_PORT: port, NODE_PATH: '' } });
-    const url = await startAndChat(server, 'served by ws, on PARLEY_WS_PORT');
+    const url = await startAndChat(server, 'with the ws library on PARLEY_WS_PORT');
     assert.equal(url.port, port);
   });
 });

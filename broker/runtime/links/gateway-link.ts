@@ -272,7 +272,9 @@ export class GatewayLink implements Outlet, Responder {
     this.#isClosed = true;
     this.#options.routes.drop(this);
     this.#options.routes.unfollowAll(this);
-    this.#options.log.info('a gateway link closed', { reason: reason?.reason });
+    // A clean close is routine: it happens at every shutdown.
+    const level = reason === undefined ? 'debug' : 'info';
+    this.#options.log[level]('gateway disconnected', { reason: reason?.reason });
     this.#options.onClose(this);
   }
 }
