@@ -1,5 +1,6 @@
 /** `parley settings …`: shows the current settings and changes them without a restart. */
 import { Command } from 'commander';
+import { formatLargerUnit } from '../server/config/config-text.ts';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
 import { callServer, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
@@ -84,21 +85,6 @@ function toRow({ name, type, unit, value, origin, setTimeMs }: Setting): readonl
   return [name, from, type === 'integer' ? value + formatQuantity(Number(value), unit) : value];
 }
 
-const LARGER: Readonly<Record<string, readonly (readonly [size: number, name: string])[]>> = {
-  ms: [
-    [86_400_000, 'days'],
-    [3_600_000, 'hours'],
-    [60_000, 'minutes'],
-  ],
-  bytes: [
-    [2 ** 30, 'GiB'],
-    [2 ** 20, 'MiB'],
-  ],
-};
-
-/** Uses a larger unit where possible, because 172800000 ms is hard to read as two days. */
 function formatQuantity(value: number, unit: string): string {
-  const [size = 1, name = unit] =
-    (LARGER[unit] ?? []).find(([one]) => value >= one && value % one === 0) ?? [];
-  return size === 1 ? ` ${unit}`.trimEnd() : ` ${unit} (${value / size} ${name})`;
+  return ` ${unit}`.trimEnd() + formatLargerUnit(value, unit);
 }

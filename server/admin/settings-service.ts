@@ -4,6 +4,7 @@ import type { Fields } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/admin/v1/settings_pb.ts';
 import type { PgSettings } from '../../services/identity/adapters/pg-settings.ts';
 import { CONFIG_TABLE, type Config } from '../config/config-table.ts';
+import { toPlainText } from '../config/config-text.ts';
 import { listConfigNames, toEnvName, formatValue } from '../config/config.ts';
 import type { ConfigEntry } from '../config/config-entry.ts';
 import { isLive, type LiveSettings } from '../live/live-settings.ts';
@@ -63,6 +64,6 @@ function toSetting(live: LiveSettings, setting: keyof Config): Fields<pb.Setting
     unit: entry.unit,
     ...(entry.type === 'integer' ? { min: entry.min, max: entry.max } : {}),
     choices: entry.type === 'choice' ? entry.choices : [],
-    doc: entry.doc,
+    doc: toPlainText(entry.doc),
   };
 }

@@ -1,17 +1,22 @@
 /** Pure functions that generate docs/reference/configuration.md from the configuration table for `npm run generate`. */
 import type { ConfigEntry } from './config-entry.ts';
 import { CONFIG_TABLE, type Config } from './config-table.ts';
+import { formatLargerUnit } from './config-text.ts';
 import { listConfigNames, toEnvName, toFlagName } from './config.ts';
 
 /** The section headings, each paired with the first setting in that section. */
 export const CONFIG_SECTIONS: readonly (readonly [keyof Config, string])[] = [
   ['host', 'Network'],
+  ['roles', 'Cluster'],
   ['dataDir', 'Process and data'],
   ['shards', 'Log and state'],
   ['groupMembersMax', 'Conversations'],
   ['mediaDir', 'Files'],
   ['signup', 'Accounts and tokens'],
+  ['webhookPrivate', 'Webhooks and events'],
+  ['pushContact', 'Push notifications'],
   ['helloTimeoutMs', 'Connections'],
+  ['rateLimits', 'Rate limits'],
 ];
 
 const HEADER = `<!-- Generated from server/config/config-table.ts by \`npm run generate\`; do not edit. -->
@@ -43,9 +48,13 @@ export function renderConfigDocument(): string {
 }
 
 function formatEntryDetails(entry: ConfigEntry): string {
-  const shown = [`${entry.type}${entry.unit === '' ? '' : ` (${entry.unit})`}`];
+  const type = entry.type === 'text' ? 'string' : entry.type;
+  // Omit the part of the unit that only repeats the type.
+  const unit = entry.unit.replace(/^(path|number|secret)$|^secret of /, '');
+  const shown = [unit === '' ? type : `${type} (${unit})`];
+  const larger = entry.type === 'integer' ? formatLargerUnit(entry.default, entry.unit) : '';
   const value = entry.type === 'list' ? entry.default.join(', ') : String(entry.default);
-  shown.push(value === '' ? 'default empty' : `default \`${value}\``);
+  shown.push(value === '' ? 'default empty' : `default \`${value}\`${larger}`);
   if (entry.type === 'integer') shown.push(`from ${entry.min} to ${entry.max}`);
   if (entry.type === 'choice') shown.push(`one of ${entry.choices.join(', ')}`);
   if (entry.reloadable) shown.push('*live*');

@@ -34,6 +34,8 @@ export interface ListEntry extends EntryBase {
   readonly default: readonly string[];
   /** Every item must match this pattern. */
   readonly pattern: Pick<RegExp, 'test'>;
+  /** Completes the error message `"item" is not …`. */
+  readonly expected: string;
 }
 /**
  * A secret can also be read from the file named by `<NAME>_FILE`. Secrets do not have command-line flags, because flags
@@ -43,6 +45,8 @@ export interface SecretEntry extends EntryBase {
   readonly type: 'secret';
   readonly default: '';
   readonly pattern: Pick<RegExp, 'test'>;
+  /** Completes the error message `must be …`. */
+  readonly expected: string;
 }
 export type ConfigEntry = IntegerEntry | ChoiceEntry<string> | TextEntry | ListEntry | SecretEntry;
 

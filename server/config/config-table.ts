@@ -213,11 +213,39 @@ export const CONFIG_TABLE: ConfigTable = {
     'address',
     'Listen address for the gRPC port. The port is unencrypted and intended for internal services. Do not expose it to public networks.',
   ),
+  publicUrl: siteUrl(
+    'Public URL of a server behind a proxy or load balancer, such as https://chat.example.org. If empty, the listen address and port are used.',
+  ),
+  webSocketUrl: text(
+    '',
+    /^$|^wss?:\/\/[^\s]+$/,
+    'URL',
+    'WebSocket URL that `GET /v1/meta` advertises when PARLEY_WS_PORT is behind a proxy. If empty, it is `/v1/ws` under PARLEY_PUBLIC_URL, or the port itself if that is also empty.',
+  ),
+  allowedOrigins: {
+    type: 'list',
+    default: [],
+    unit: 'origins',
+    pattern: /^https?:\/\/[^\s/]+$/,
+    expected: 'an origin; use the form https://example.org',
+    reloadable: false,
+    doc: 'Comma-separated web origins that browsers may connect from, in addition to the server’s own. Other origins are rejected with ORIGIN_DENIED.',
+  },
+  trustedProxies: {
+    type: 'list',
+    default: [],
+    unit: 'addresses or CIDR ranges',
+    pattern: { test: isAddressRange },
+    expected: 'an IP address or CIDR range; use the form 10.0.0.1 or 10.0.0.0/8',
+    reloadable: false,
+    doc: 'Addresses of trusted reverse proxies, such as 10.0.0.0/8,fd00::1. Rate limits for unauthenticated clients (PARLEY_REQUEST_RATE, PARLEY_LOGIN_FAILURES_MAX) apply per address. For a peer in this list, the client address is the right-most `X-Forwarded-For` address that is not in the list. For other peers, the header is ignored. The proxy must append to or replace that header. If a proxy is not listed, all clients behind it share one limit.',
+  },
   roles: {
     type: 'list',
     default: ['broker', 'gateway'],
     unit: 'roles',
     pattern: /^(broker|gateway|worker)$/,
+    expected: 'a role; use broker, gateway or worker',
     reloadable: false,
     doc: 'Roles of this node. `broker` stores conversations. `gateway` serves clients and services. `worker` sends push notifications and can be combined with other roles; if no node has this role, the gateways send them. On a `broker`-only node, the HTTP port serves only health checks and `/metrics`. A `gateway`-only node stores only what it needs to reach the other nodes, and must be listed in PARLEY_CLUSTER_GATEWAYS.',
   },
@@ -232,6 +260,7 @@ export const CONFIG_TABLE: ConfigTable = {
     default: [],
     unit: 'number=host:port',
     pattern: CLUSTER_NODE,
+    expected: 'a node address; use the form 1=10.0.0.1:8082',
     reloadable: false,
     doc: 'IDs and peer addresses of all cluster nodes that store conversations: `1=10.0.0.1:8082,2=10.0.0.2:8082,3=10.0.0.3:8082`. This list, the key file and `PARLEY_POSTGRES_URL` must be the same on every node. If empty, the node runs standalone.',
   },
@@ -240,6 +269,7 @@ export const CONFIG_TABLE: ConfigTable = {
     default: [],
     unit: 'number=host:port',
     pattern: CLUSTER_NODE,
+    expected: 'a node address; use the form 1=10.0.0.1:8082',
     reloadable: false,
     doc: 'Additional nodes that serve clients but store no conversations: `4=10.0.0.4:8082,5=10.0.0.5:8082`. Each needs its own node ID and PARLEY_ROLES=gateway. Must be the same on every node.',
   },
@@ -264,15 +294,6 @@ export const CONFIG_TABLE: ConfigTable = {
     '',
     'PEM file with the CAs that sign node certificates. No other CAs are trusted.',
   ),
-  publicUrl: siteUrl(
-    'Public URL of a server behind a proxy or load balancer, such as https://chat.example.org. If empty, the listen address and port are used.',
-  ),
-  webSocketUrl: text(
-    '',
-    /^$|^wss?:\/\/[^\s]+$/,
-    'URL',
-    'WebSocket URL that `GET /v1/meta` advertises when PARLEY_WS_PORT is behind a proxy. If empty, it is `/v1/ws` under PARLEY_PUBLIC_URL, or the port itself if that is also empty.',
-  ),
   gatewayUrl: siteUrl(
     'URL of this specific node in a cluster with several gateways, such as https://gw4.example.org. Every node lists it in `GET /v1/gateways` so that clients can fail over. If empty, `PARLEY_PUBLIC_URL` is used; if that is also empty, other nodes do not list this node.',
   ),
@@ -282,22 +303,6 @@ export const CONFIG_TABLE: ConfigTable = {
     'name',
     'Free-form region label for this node, such as `eu-west`. `GET /v1/gateways?region=eu-west` lists the gateways in that region first.',
   ),
-  allowedOrigins: {
-    type: 'list',
-    default: [],
-    unit: 'origins',
-    pattern: /^https?:\/\/[^\s/]+$/,
-    reloadable: false,
-    doc: 'Comma-separated web origins that browsers may connect from, in addition to the server’s own. Other origins are rejected with ORIGIN_DENIED.',
-  },
-  trustedProxies: {
-    type: 'list',
-    default: [],
-    unit: 'addresses or CIDR ranges',
-    pattern: { test: isAddressRange },
-    reloadable: false,
-    doc: 'Addresses of trusted reverse proxies, such as 10.0.0.0/8,fd00::1. Rate limits for unauthenticated clients (PARLEY_REQUEST_RATE, PARLEY_LOGIN_FAILURES_MAX) apply per address. For a peer in this list, the client address is the right-most `X-Forwarded-For` address that is not in the list. For other peers, the header is ignored. The proxy must append to or replace that header. If a proxy is not listed, all clients behind it share one limit.',
-  },
   dataDir: path(
     'data',
     'Directory for all server data. It is created if missing. Only one server can use it at a time.',
@@ -311,6 +316,7 @@ export const CONFIG_TABLE: ConfigTable = {
     default: '',
     unit: 'postgresql:// URL',
     pattern: /^$|^postgres(ql)?:\/\/.+$/s,
+    expected: 'a postgresql:// URL',
     reloadable: false,
     doc: 'URL of the PostgreSQL-compatible database for accounts, such as postgresql://parley:secret@db.example/parley?sslmode=verify-full&sslrootcert=/etc/parley/db-ca.pem. Without `sslrootcert`, public CAs are trusted. Without `sslmode`, the connection is unencrypted. The modes are those of psql, except that `prefer` never falls back to cleartext; `require` alone does not verify the server’s identity. A pooler in transaction mode must support prepared statements (PgBouncer 1.21 and later: `max_prepared_statements`). If empty, Parley runs an embedded PostgreSQL in the data directory.',
   },
@@ -329,8 +335,9 @@ export const CONFIG_TABLE: ConfigTable = {
     default: '',
     unit: 'absolute path or URL',
     pattern: /^$|^\/|^(s3|https?):\/\/\S+$/,
+    expected: 'an absolute path, or an s3://, http:// or https:// URL',
     reloadable: false,
-    doc: 'Destination for scheduled backups ([Backup and restore](../operate/backup-and-restore.md)): a directory on another disk, or a bucket such as `https://KEY:SECRET@s3.example.org/bucket/folder?region=eu-central-1`. Each server needs its own folder; cluster nodes each create one. If empty, scheduled backups are disabled.',
+    doc: 'Destination for scheduled backups (see [Backup and restore](../operate/backup-and-restore.md)): a directory on another disk, or a bucket such as `https://KEY:SECRET@s3.example.org/bucket/folder?region=eu-central-1`. Each server needs its own folder; cluster nodes each create one. If empty, scheduled backups are disabled.',
   },
   backupMs: integer(
     60 * MINUTE,
@@ -340,7 +347,7 @@ export const CONFIG_TABLE: ConfigTable = {
   ),
   upgrade: choice(
     ['finish', 'hold'],
-    'How a new version treats data from an older version. `hold` allows rollback: nothing is written in a newer format, and features that need one are rejected. After one start with `finish`, older versions cannot open the data ([Upgrades](../operate/upgrades.md)).',
+    'How a new version treats data from an older version. `hold` allows rollback: nothing is written in a newer format, and features that need one are rejected. After one start with `finish`, older versions cannot open the data (see [Upgrades](../operate/upgrades.md)).',
   ),
   logLevel: choice(
     ['info', 'trace', 'debug', 'warn', 'error', 'fatal', 'silent'],
@@ -424,6 +431,27 @@ export const CONFIG_TABLE: ConfigTable = {
     { min: MINUTE, max: 365 * DAY },
     'Maximum age of a sync token from which a device can resume. An older token requires a full resync.',
   ),
+  logUrl: {
+    type: 'secret',
+    default: '',
+    unit: 'postgres:// or kafka:// URL',
+    pattern: { test: (text) => text === '' || isLogUrl(text) },
+    expected: 'a valid postgres:// or kafka:// URL',
+    reloadable: false,
+    doc: 'URL of the [log engine](../operate/log-engines.md) for a new cluster. Must be the same on every node. To migrate existing logs, use `parley log move`, which saves the address; this setting then overrides the saved address. If empty, nodes use the saved address or store the logs locally.',
+  },
+  snapshotBytesMin: integer(
+    SNAPSHOT_LIMITS.bytesMin,
+    'bytes',
+    { min: KIB, max: 1024 * GIB },
+    'Log growth that triggers a new shard [snapshot](../operate/log-engines.md#snapshots) when a log engine is used. The growth must also be at least half the size of the previous snapshot. A snapshot is taken after 12 hours regardless.',
+  ),
+  snapshotKeptMs: integer(
+    SNAPSHOT_LIMITS.keptMs,
+    'ms',
+    { min: 0, max: 360 * MINUTE },
+    'How long superseded records and snapshots are retained for nodes that are still reading them.',
+  ),
   groupMembersMax: reloadable(
     integer(
       500,
@@ -436,7 +464,7 @@ export const CONFIG_TABLE: ConfigTable = {
     100,
     'members',
     { min: 2, max: 10_000 },
-    'Group size from which members who are not viewing the group receive only its head instead of every message.',
+    'Group size from which members who are not viewing the group receive only a notice of the latest message instead of every message.',
   ),
   editWindowMs: reloadable(
     integer(
@@ -451,8 +479,9 @@ export const CONFIG_TABLE: ConfigTable = {
     default: [],
     unit: 'features',
     pattern: new RegExp(`^(${FEATURES.join('|')})$`),
+    expected: `a feature; use one of ${FEATURES.join(', ')}`,
     reloadable: true,
-    doc: `Features to disable, such as \`edit,reactions\`: ${FEATURES.map((name) => `\`${name}\``).join(', ')}. Requests for a disabled feature fail with FEATURE_DISABLED, and \`GET /v1/meta\` omits it so that clients hide it. \`profiles\`: users cannot change their name, photo or status text. \`receipts\`: read receipts are not shown. \`guests\`: joining by link requires an account.`,
+    doc: `Features to disable, such as \`edit,reactions\`: ${FEATURES.map((name) => `\`${name}\``).join(', ')}. Requests for a disabled feature fail with FEATURE_DISABLED, and \`GET /v1/meta\` omits it so that clients hide it. \`profiles\`: users cannot change their name, photo or status text. \`receipts\`: read receipts are not shown. \`guests\`: joining by link requires an account. \`cards\`: links get no previews. \`hide\`: users cannot delete a message only for themselves. \`keeping\`: users cannot set a conversation’s retention period. \`expiry\`: users cannot send disappearing messages. \`erasure\`: users cannot delete their own account. \`eraseMessages\`: users cannot delete their messages along with their account.`,
   },
   presence: choice(
     ['on', 'off'],
@@ -475,7 +504,7 @@ export const CONFIG_TABLE: ConfigTable = {
       0,
       'ms',
       { min: 0, max: 36500 * DAY },
-      'Message retention period. Older messages are deleted for everyone within a day. 0 keeps all messages. Must be the same on every node.',
+      'Message retention period. Older messages are deleted for everyone within a day. 0 keeps all messages. If set at startup, use the same value on every node.',
     ),
   ),
   erasedMs: integer(
@@ -489,7 +518,7 @@ export const CONFIG_TABLE: ConfigTable = {
       0,
       'ms',
       { min: 0, max: 36500 * DAY },
-      'Retention period for messages that no recipient has received (2592000000 is 30 days). They are deleted within a day. 0 keeps them. Must be the same on every node.',
+      'Retention period for messages that no recipient has received (2592000000 is 30 days). They are deleted within a day. 0 keeps them. If set at startup, use the same value on every node.',
     ),
   ),
   mediaDir: path(
@@ -501,6 +530,7 @@ export const CONFIG_TABLE: ConfigTable = {
     default: '',
     unit: 'URL',
     pattern: /^$|^https?:\/\/[^\s:/@]+:[^\s@]+@[^\s/@]+\/[^\s/?]+\/?(\?region=[\w-]+)?$/,
+    expected: 'a URL of the form https://KEY:SECRET@s3.example.org/bucket',
     reloadable: false,
     doc: 'URL of an S3-compatible bucket for uploaded files: `https://KEY:SECRET@s3.example.org/bucket?region=eu-central-1`. Clients access the bucket directly, so it must be reachable from them. Its CORS rules must allow `GET` and `PUT` with the `x-amz-checksum-sha256` header from the web client’s origin. If empty, files are stored in a directory.',
   },
@@ -523,6 +553,7 @@ export const CONFIG_TABLE: ConfigTable = {
     default: ['*'],
     unit: 'types',
     pattern: /^(\*|[a-z]+\/\*|[a-z]+\/[a-z0-9.+-]+)$/,
+    expected: 'a media type; use the form image/png, image/* or *',
     reloadable: true,
     doc: 'Allowed media types for uploads, as declared by the sender, such as `image/*,application/pdf`. `*` allows all types. If empty, uploads are disabled.',
   },
@@ -548,26 +579,6 @@ export const CONFIG_TABLE: ConfigTable = {
     ['off', 'on'],
     'Whether to generate link previews for loopback and private network addresses. With `on`, any user can see the titles and images of internal pages that this server can reach. `PARLEY_FEATURES_OFF=cards` disables all link previews.',
   ),
-  logUrl: {
-    type: 'secret',
-    default: '',
-    unit: 'postgres:// or kafka:// URL',
-    pattern: { test: (text) => text === '' || isLogUrl(text) },
-    reloadable: false,
-    doc: 'URL of the [log engine](../operate/log-engines.md) for a new cluster. Must be the same on every node. To migrate existing logs, use `parley log move`, which saves the address; this setting then overrides the saved address. If empty, nodes use the saved address or store the logs locally.',
-  },
-  snapshotBytesMin: integer(
-    SNAPSHOT_LIMITS.bytesMin,
-    'bytes',
-    { min: KIB, max: 1024 * GIB },
-    'Log growth that triggers a new shard [snapshot](../operate/log-engines.md#snapshots) when a log engine is used. The growth must also be at least half the size of the previous snapshot. A snapshot is taken after 12 hours regardless.',
-  ),
-  snapshotKeptMs: integer(
-    SNAPSHOT_LIMITS.keptMs,
-    'ms',
-    { min: 0, max: 360 * MINUTE },
-    'How long superseded records and snapshots are retained for nodes that are still reading them.',
-  ),
   signup: reloadable(
     choice(
       ['open', 'invite', 'closed'],
@@ -590,6 +601,7 @@ export const CONFIG_TABLE: ConfigTable = {
     default: '',
     unit: 'secret',
     pattern: ONE_LINE,
+    expected: 'a single line of at most 200 characters',
     reloadable: false,
     doc: 'OpenID Connect client secret. If empty, Parley acts as a public client identified only by its redirect URIs, which the provider must allow.',
   },
@@ -618,6 +630,7 @@ export const CONFIG_TABLE: ConfigTable = {
     default: [],
     unit: 'domains',
     pattern: DOMAIN,
+    expected: 'a domain; use the form example.org',
     reloadable: false,
     doc: 'Addresses in these domains count as verified even if the [provider](../administer/sso.md#provider-setup) does not send `email_verified: true`. Set this only if users cannot choose their own address at the provider: with `PARLEY_OIDC_LINK=email`, they could otherwise take over any account in these domains.',
   },
@@ -644,6 +657,7 @@ export const CONFIG_TABLE: ConfigTable = {
     default: [],
     unit: 'pairs like crew=cnv_…',
     pattern: { test: (pair) => parseChatGroup(pair) !== undefined },
+    expected: 'a group mapping; use the form crew=cnv_…',
     reloadable: true,
     doc: 'Maps identity provider groups to the IDs of Parley groups that [sync with them](../administer/sso.md#group-sync): `crew=cnv_…,office=cnv_…`. Each single sign-on adds the user to these groups or removes them. `parley group list` shows the IDs.',
   },
@@ -656,6 +670,7 @@ export const CONFIG_TABLE: ConfigTable = {
     default: '',
     unit: 'smtp:// or smtps:// URL',
     pattern: /^$|^smtps?:\/\/[^\s/?#]+\/?$/,
+    expected: 'an smtp:// or smtps:// URL without a path',
     reloadable: false,
     doc: 'URL of the SMTP server for [outgoing email](../administer/passwords-and-2fa.md#email-and-password-reset), such as smtp://parley:secret@mail.example.org (port 587) or smtps://… (port 465). Percent-encode special characters in the password, such as `%40` for `@`. Passwords are sent only over TLS. If empty, no email is sent.',
   },
@@ -670,15 +685,10 @@ export const CONFIG_TABLE: ConfigTable = {
     default: [],
     unit: 'domains',
     pattern: DOMAIN,
+    expected: 'a domain; use the form example.org',
     reloadable: false,
     doc: 'Email domains allowed to sign up: `example.org,example.com`. New users must verify their address with an emailed code. With Google as the identity provider, every sign-in also requires a Google Workspace account in one of these domains. If empty, no email address is required.',
   },
-  signupsPerHour: integer(
-    100,
-    'accounts',
-    { min: 1, max: 1_000_000 },
-    'Maximum sign-ups per hour from one public address, per node. Private network addresses are exempt. Behind a proxy, set `PARLEY_TRUSTED_PROXIES` so that clients can be distinguished.',
-  ),
   tokenIssuer: text(
     'parley',
     /^[\x21-\x7e]{1,200}$/,
@@ -721,22 +731,6 @@ export const CONFIG_TABLE: ConfigTable = {
     { min: 1, max: 10_000 },
     'Maximum queued password checks. Above this limit, sign-ins fail with OVERLOADED. Each check takes about 15 ms of CPU time.',
   ),
-  loginFailuresMax: reloadable(
-    integer(
-      10,
-      'attempts',
-      { min: 1, max: 1_000 },
-      'Maximum failed sign-ins per username and address (IPv6: /64 network) within PARLEY_LOGIN_WINDOW_MS. Further attempts fail with RATE_LIMITED. Across all addresses, an account allows ten times as many within four such windows.',
-    ),
-  ),
-  loginWindowMs: reloadable(
-    integer(
-      15 * MINUTE,
-      'ms',
-      { min: 1_000, max: DAY },
-      'Window in which failed sign-ins are counted.',
-    ),
-  ),
   auditMs: reloadable(
     integer(365 * DAY, 'ms', { min: DAY, max: 3650 * DAY }, 'Audit log retention period.'),
   ),
@@ -749,9 +743,29 @@ export const CONFIG_TABLE: ConfigTable = {
     default: '',
     unit: 'kafka:// URL',
     pattern: { test: (text) => text === '' || isKafkaUrl(text) },
+    expected: 'a valid kafka:// or kafkas:// URL',
     reloadable: false,
     doc: 'URL of a Kafka cluster that receives all events as CloudEvents, such as kafkas://parley:secret@one.example:9093,two.example:9093/parley?sasl=scram-sha-512&ca=/etc/parley/kafka-ca.pem. `kafkas` enables TLS, the path is the topic prefix (`parley.message-events`), `sasl` is plain, scram-sha-256 or scram-sha-512, and `ca` is the certificate of a private CA. If empty, no events are sent to Kafka.',
   },
+  sendHookUrl: text(
+    '',
+    /^$|^https?:\/\/[^\s/?#@]+([/?#]\S*)?$/,
+    'URL without a user name',
+    'URL of a [hook](../build/bots.md#moderation-hook) that can reject or modify each message before it is sent. Every send waits up to 300 ms for the response. If empty, no hook is called.',
+  ),
+  sendHookSecret: {
+    type: 'secret',
+    default: '',
+    unit: 'secret of 16 characters or more',
+    pattern: /^$|^.{16,}$/,
+    expected: 'a single line of at least 16 characters',
+    reloadable: false,
+    doc: 'Secret that signs requests to `PARLEY_SEND_HOOK_URL`. Required if that URL is set.',
+  },
+  sendHookUnanswered: choice(
+    ['send', 'refuse'],
+    'Whether messages are allowed or rejected while `PARLEY_SEND_HOOK_URL` is not responding.',
+  ),
   pushContact: text(
     '',
     /^$|^mailto:[^\s@]+@[^\s@]+$|^https:\/\/\S+$/,
@@ -800,24 +814,6 @@ export const CONFIG_TABLE: ConfigTable = {
     'device id',
     'ID of a test device that receives one notification per minute, so that `parley_push_answers_total` reveals delivery failures.',
   ),
-  sendHookUrl: text(
-    '',
-    /^$|^https?:\/\/[^\s/?#@]+([/?#]\S*)?$/,
-    'URL without a user name',
-    'URL of a [hook](../build/bots.md#moderation-hook) that can reject or modify each message before it is sent. Every send waits up to 300 ms for the response. If empty, no hook is called.',
-  ),
-  sendHookSecret: {
-    type: 'secret',
-    default: '',
-    unit: 'secret of 16 characters or more',
-    pattern: /^$|^.{16,}$/,
-    reloadable: false,
-    doc: 'Secret that signs requests to `PARLEY_SEND_HOOK_URL`. Required if that URL is set.',
-  },
-  sendHookUnanswered: choice(
-    ['send', 'refuse'],
-    'Whether messages are allowed or rejected while `PARLEY_SEND_HOOK_URL` is not responding.',
-  ),
   helloTimeoutMs: integer(
     5_000,
     'ms',
@@ -836,40 +832,6 @@ export const CONFIG_TABLE: ConfigTable = {
     { min: 100, max: 300_000 },
     'Time to wait for a pong before the connection is considered dead.',
   ),
-  frameRate: integer(
-    200,
-    'frames/s',
-    { min: 1, max: 1_000_000 },
-    'Sustained rate limit per connection, in frames per second. All connections of a user together have the same per-minute request limit as a single connection.',
-  ),
-  frameBurst: integer(
-    1_000,
-    'frames',
-    { min: 1, max: 1_000_000 },
-    'Maximum burst of frames per connection.',
-  ),
-  requestRate: reloadable(
-    integer(
-      600,
-      'requests/min',
-      { min: 1, max: 10_000_000 },
-      'Rate limit for HTTP requests per minute, across all protocols. It applies per user, or per address (IPv6: /64 network) for unauthenticated requests. Further requests fail with RATE_LIMITED. Sign-ins over live connections also count. The same limit applies to invalid tokens per address.',
-    ),
-  ),
-  rateLimits: reloadable(
-    choice(
-      ['on', 'off'],
-      'Whether to enforce per-minute rate limits for each user and address across all connections and protocols. Per-connection burst limits and failed sign-in limits always apply.',
-    ),
-  ),
-  redisUrl: {
-    type: 'secret',
-    default: '',
-    unit: 'redis:// URLs',
-    pattern: /^$|^rediss?:\/\/[^\s,]+(,rediss?:\/\/[^\s,]+)*$/,
-    reloadable: false,
-    doc: 'URL of a Redis (or Valkey) server for shared rate limit counters, such as rediss://parley:secret@redis.example:6379/0 (`rediss` enables TLS). With Redis, limits per user and per address apply to the whole cluster. Comma-separated URLs of Redis Cluster nodes or Sentinels are tried in order. The user, password and database apply to Redis; for Sentinels, add `?sentinelPassword=…`, `sentinelUsername` or `sentinelMaster` if needed. Presence is also published to Redis for other programs (`PARLEY_PRESENCE`). The server keeps running if Redis is unavailable. If empty, each node enforces limits separately.',
-  },
   inflightRequestsMax: integer(
     256,
     'requests',
@@ -900,6 +862,63 @@ export const CONFIG_TABLE: ConfigTable = {
     { min: 1, max: 10_000_000 },
     'Maximum live connections per process. Further connections are rejected with TOO_MANY_CONNECTIONS.',
   ),
+  rateLimits: reloadable(
+    choice(
+      ['on', 'off'],
+      'Whether to enforce per-minute rate limits for each user and address across all connections and protocols. Per-connection burst limits and failed sign-in limits always apply.',
+    ),
+  ),
+  requestRate: reloadable(
+    integer(
+      600,
+      'requests/min',
+      { min: 1, max: 10_000_000 },
+      'Rate limit for HTTP requests per minute, across all protocols. It applies per user, or per address (IPv6: /64 network) for unauthenticated requests. Further requests fail with RATE_LIMITED. Sign-ins over live connections also count. The same limit applies to invalid tokens per address.',
+    ),
+  ),
+  frameRate: integer(
+    200,
+    'frames/s',
+    { min: 1, max: 1_000_000 },
+    'Sustained rate limit per connection, in frames per second. All connections of a user together have the same per-minute request limit as a single connection.',
+  ),
+  frameBurst: integer(
+    1_000,
+    'frames',
+    { min: 1, max: 1_000_000 },
+    'Maximum burst of frames per connection.',
+  ),
+  loginFailuresMax: reloadable(
+    integer(
+      10,
+      'attempts',
+      { min: 1, max: 1_000 },
+      'Maximum failed sign-ins per username and address (IPv6: /64 network) within PARLEY_LOGIN_WINDOW_MS. Further attempts fail with RATE_LIMITED. Across all addresses, an account allows ten times as many within four such windows.',
+    ),
+  ),
+  loginWindowMs: reloadable(
+    integer(
+      15 * MINUTE,
+      'ms',
+      { min: 1_000, max: DAY },
+      'Window in which failed sign-ins are counted.',
+    ),
+  ),
+  signupsPerHour: integer(
+    100,
+    'accounts',
+    { min: 1, max: 1_000_000 },
+    'Maximum sign-ups per hour from one public address, per node. Private network addresses are exempt. Behind a proxy, set `PARLEY_TRUSTED_PROXIES` so that clients can be distinguished.',
+  ),
+  redisUrl: {
+    type: 'secret',
+    default: '',
+    unit: 'redis:// URLs',
+    pattern: /^$|^rediss?:\/\/[^\s,]+(,rediss?:\/\/[^\s,]+)*$/,
+    expected: 'one or more redis:// or rediss:// URLs, separated by commas',
+    reloadable: false,
+    doc: 'URL of a Redis (or Valkey) server for shared rate limit counters, such as rediss://parley:secret@redis.example:6379/0 (`rediss` enables TLS). With Redis, limits per user and per address apply to the whole cluster. Comma-separated URLs of Redis Cluster nodes or Sentinels are tried in order. The user, password and database apply to Redis; for Sentinels, add `?sentinelPassword=…`, `sentinelUsername` or `sentinelMaster` if needed. Presence is also published to Redis for other programs (`PARLEY_PRESENCE`). The server keeps running if Redis is unavailable. If empty, each node enforces limits separately.',
+  },
 };
 
 /**

@@ -8,6 +8,7 @@ import { identitySlice, connectionSlice, getEnabledFeatures } from './config-sli
 import { CONFIG_SECTIONS } from './config-document.ts';
 import { CONFIG_TABLE } from './config-table.ts';
 import {
+  createConfigCommand,
   listConfigNames,
   toEnvName,
   toFlagName,
@@ -78,7 +79,7 @@ describe('configuration', () => {
       [
         'an unknown one',
         { PARLEY_ROLES: 'master' },
-        /PARLEY_ROLES: "master" is not a comma-separated list of roles/,
+        /PARLEY_ROLES: "master" is not a role; use broker, gateway or worker/,
       ],
       [
         'a first node that holds nothing',
@@ -138,15 +139,12 @@ describe('configuration', () => {
       },
       flags: ['--shards', '0', '--colour', 'red'],
     });
-    assert.equal(problems.length, 8);
+    assert.equal(problems.length, 7);
     const all = problems.join('\n');
-    assert.match(all, /PARLEY_HTTP_PORT: "70000" is not a whole number from 0 to 65535 \(port\)/);
+    assert.match(all, /PARLEY_HTTP_PORT: "70000" is not an integer from 0 to 65535$/m);
     assert.match(all, /PARLEY_SIGNUP: "maybe" is not one of open, invite, closed/);
-    assert.match(all, /PARLEY_ALLOWED_ORIGINS/);
-    assert.match(
-      all,
-      /PARLEY_TRUSTED_PROXIES: "[^"]*" is not a comma-separated list of addresses or CIDR ranges/,
-    );
+    assert.match(all, /PARLEY_ALLOWED_ORIGINS: "nonsense\/" is not an origin; use the form https:/);
+    assert.match(all, /PARLEY_TRUSTED_PROXIES: "10.0.0.0\/33" is not an IP address or CIDR range/);
     assert.match(all, /PARLEY_GROUP_MEMBERS_MAX/);
     assert.match(all, /--shards: "0"/);
     assert.match(all, /--colour: unknown flag/);
@@ -176,7 +174,7 @@ describe('configuration', () => {
     for (const pair of ['crew', 'crew=Crew', '=cnv_7e4hhjxxyfh6xtdvqg4yx3p9xt'])
       assert.match(
         getProblems({ env: { PARLEY_OIDC_CHAT_GROUPS: pair } }).join(),
-        /is not a comma-separated list of pairs like crew=cnv_/,
+        /is not a group mapping; use the form crew=cnv_/,
       );
     assert.equal(load({ env: { ...byName, PARLEY_PASSWORDS: 'off' } }).config.signup, 'open');
     assert.match(
@@ -215,7 +213,32 @@ describe('configuration', () => {
     assert.equal(config.postgresUrl.reveal(), url);
     const seen = [inspect(config), JSON.stringify(config), `${config.postgresUrl.toString()}`];
     for (const text of seen) assert.ok(!text.includes('hunter2') && text.includes('[redacted]'));
-    assert.match(getProblems({ flags: ['--postgres-url', url] }).join(), /unknown flag/);
+    for (const flags of [['--postgres-url', url], [`--postgres-url=${url}`]])
+      assert.deepEqual(getProblems({ flags }), [
+        '--postgres-url: secrets have no flag; set PARLEY_POSTGRES_URL',
+      ]);
+  });
+
+  it('reports unknown flags without their values', () => {
+    const hint = 'run "parley start --help" to list the flags';
+    const flags = ['now', '--port', '3000', '--shards', '4', '--token=x', '-p', '-hunter2'];
+    assert.deepEqual(getProblems({ flags }), [
+      `now: unexpected argument; ${hint}`,
+      ...['--port', '--token', '-p'].map((flag) => `${flag}: unknown flag; ${hint}`),
+    ]);
+  });
+
+  it('shows the first sentence of each description in --help, as plain text', () => {
+    const help = createConfigCommand('parley').options.map(({ description }) => description);
+    for (const line of help) assert.doesNotMatch(line, /`|\]\(|\. /);
+    assert.ok(help.includes('Port for the web client, REST and /v1/ws (PARLEY_HTTP_PORT)'));
+  });
+
+  it('documents defaults in larger units, and omits units that repeat the type', () => {
+    const document = renderConfigDocument();
+    for (const text of ['`172800000` (2 days)', '`3600000` (1 hour)', '`67108864` (64 MiB)'])
+      assert.ok(document.includes(text), text);
+    assert.doesNotMatch(document, /^(path \(path|secret \(secret|integer \(number\)|text )/m);
   });
 
   it('reads a secret from a file, and does not echo an invalid secret in the error', () => {
@@ -223,7 +246,7 @@ describe('configuration', () => {
     const readText = (path: string): string => (path === '/srv/pg' ? 'postgres://x/y\n' : '');
     assert.equal(load({ env, readText }).config.postgresUrl.reveal(), 'postgres://x/y');
     const wrong = getProblems({ env: { PARLEY_POSTGRES_URL: 'mysql://hunter2' } }).join();
-    assert.ok(!wrong.includes('hunter2'));
+    assert.equal(wrong, 'PARLEY_POSTGRES_URL: must be a postgresql:// URL');
     const missing = getProblems({
       env,
       readText: () => {
@@ -237,7 +260,7 @@ describe('configuration', () => {
     const { warnings } = load({
       env: { PARLEY_HTPP_PORT: '1', PARLEY_POSTGRES_URL_FILE: undefined },
     });
-    assert.match(warnings.join(), /PARLEY_HTPP_PORT is set but there is no such setting/);
+    assert.match(warnings.join(), /PARLEY_HTPP_PORT: unknown setting/);
   });
 
   it('documents every entry, keeps it within its bounds, and derives its names', () => {

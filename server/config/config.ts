@@ -8,6 +8,7 @@ import { Command } from 'commander';
 import { getErrorCode, ParleyError } from '../../core/errors.ts';
 import type { ConfigEntry } from './config-entry.ts';
 import { CLUSTER_NODE, CONFIG_TABLE, type Config, type Role } from './config-table.ts';
+import { toPlainText } from './config-text.ts';
 import { Secret } from '../../services/system/secret.ts';
 import { validateSignInConfig } from './sign-in-settings.ts';
 
@@ -62,7 +63,8 @@ export function createConfigCommand(name: string): Command {
   for (const setting of listConfigNames()) {
     const entry = CONFIG_TABLE[setting];
     if (entry.type === 'secret') continue;
-    const doc = `${entry.doc.split('. ')[0]} (${toEnvName(setting)})`;
+    const summary = toPlainText(entry.doc).replace(/\.( .*)?$/s, '');
+    const doc = `${summary} (${toEnvName(setting)})`;
     command.option(`${toFlagName(setting)} <${entry.unit === '' ? 'value' : entry.unit}>`, doc);
   }
   return command;
@@ -93,10 +95,7 @@ export function loadConfig(given: ConfigSources): LoadedConfig {
   // Also report unknown variables, because a missing setting is often caused by a misspelled name.
   if (problems.length > 0) problems.push(...findUnknownVariables(sources.env));
   if (problems.length > 0)
-    throw new ParleyError(
-      'BAD_FIELD',
-      `the configuration is not valid:\n- ${problems.join('\n- ')}`,
-    );
+    throw new ParleyError('BAD_FIELD', `invalid configuration:\n- ${problems.join('\n- ')}`);
   // Every name in the table was assigned an origin above.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const known = Object.freeze(origins) as ConfigOrigins;
@@ -174,12 +173,26 @@ function readFromEnv(
   }
 }
 
+const HELP_HINT = 'run "parley start --help" to list the flags';
+
+function describeUnknownFlag(word: string): string {
+  const flag = word.startsWith('--') ? word.replace(/=.*/s, '') : word.slice(0, 2);
+  // The only settings that the parser does not recognize are secrets.
+  const secret = listConfigNames().find((name) => toFlagName(name) === flag);
+  return secret === undefined
+    ? `${flag}: unknown flag; ${HELP_HINT}`
+    : `${flag}: secrets have no flag; set ${toEnvName(secret)}`;
+}
+
 function readFlags(flags: readonly string[], problems: string[]): Record<string, unknown> {
   const command = createConfigCommand('parley').exitOverride();
   command.configureOutput({ writeErr: () => undefined });
   try {
     const { operands, unknown } = command.parseOptions([...flags]);
-    for (const left of [...operands, ...unknown]) problems.push(`${left}: unknown flag`);
+    for (const operand of operands) problems.push(`${operand}: unexpected argument; ${HELP_HINT}`);
+    // `unknown` starts with a flag. It also contains the values of unknown flags, which may be passwords.
+    const unknownFlags = unknown.filter((word, at) => at === 0 || /^-(-.|[a-z]$)/i.test(word));
+    problems.push(...unknownFlags.map(describeUnknownFlag));
   } catch (cause) {
     problems.push(cause instanceof Error ? cause.message.replace(/^error: /, '') : 'invalid flags');
   }
@@ -198,29 +211,38 @@ function parseSetting(
 ): Value {
   const wrong = validateValue(entry, given.text);
   if (wrong === undefined) return parseValue(entry, given.text, dir);
-  const shown = entry.type === 'secret' ? 'its value' : JSON.stringify(given.text);
-  problems.push(`${given.source}: ${shown} ${wrong}`);
+  problems.push(`${given.source}: ${wrong}`);
   return parseValue(entry, formatDefault(entry), dir);
 }
 
+/** Returns the problem, or undefined if the value is valid. The problem never includes the value of a secret. */
 function validateValue(entry: ConfigEntry, text: string): string | undefined {
+  const quoted = JSON.stringify(text);
   switch (entry.type) {
     case 'integer': {
       const number = /^-?\d{1,15}$/.test(text.trim()) ? Number(text) : Number.NaN;
       if (number >= entry.min && number <= entry.max) return undefined;
-      return `is not a whole number from ${entry.min} to ${entry.max} (${entry.unit})`;
+      const unit = ['port', 'number'].includes(entry.unit) ? '' : ` (${entry.unit})`;
+      return `${quoted} is not an integer from ${entry.min} to ${entry.max}${unit}`;
     }
     case 'choice':
-      return entry.choices.includes(text) ? undefined : `is not one of ${entry.choices.join(', ')}`;
-    case 'list':
-      return parseList(text).every((item) => entry.pattern.test(item))
+      return entry.choices.includes(text)
         ? undefined
-        : `is not a comma-separated list of ${entry.unit}`;
+        : `${quoted} is not one of ${entry.choices.join(', ')}`;
+    case 'list': {
+      const invalid = parseList(text).find((item) => !entry.pattern.test(item));
+      return invalid === undefined
+        ? undefined
+        : `${JSON.stringify(invalid)} is not ${entry.expected}`;
+    }
     case 'path':
-      return text.includes('\0') ? 'is not a path' : undefined;
+      return text.includes('\0') ? `${quoted} is not a path` : undefined;
     case 'text':
+      return entry.pattern.test(text)
+        ? undefined
+        : `${quoted} is not a valid ${entry.unit || 'value'}`;
     case 'secret':
-      return entry.pattern.test(text) ? undefined : `is not a valid ${entry.unit || 'value'}`;
+      return entry.pattern.test(text) ? undefined : `must be ${entry.expected}`;
   }
 }
 
@@ -377,7 +399,13 @@ function findUnknownVariables(env: ConfigSources['env']): string[] {
   return Object.keys(env)
     .filter((name) => name.startsWith('PARLEY_') && !known.has(name))
     .sort()
-    .map((name) => `${name} is set but there is no such setting`);
+    .map(describeUnknownVariable);
+}
+
+function describeUnknownVariable(name: string): string {
+  // A line such as `NAME: a=b` in the settings file puts part of the value, possibly a password, in the name.
+  const word = name.replace(/[\s:].*/s, '');
+  return word === name ? `${name}: unknown setting` : `${word}: ignored; expected NAME=value`;
 }
 
 /** The settings file is not part of the environment, so Node and libraries never see its variables. */

@@ -59,6 +59,31 @@ describe('settings next to the data directory', () => {
     assert.equal(warned(ofNode), '');
   });
 
+  it('are rejected if a line names a setting without "=", and the value is not shown', () => {
+    const file = getSettingsPath(dataDir);
+    const lines = ['# a="', 'PARLEY_SIGNUP: invite', 'A="b"', ' export PARLEY_SMTP_URL hunter2'];
+    for (const newline of ['\n', '\r\n']) {
+      writeFileSync(file, lines.join(newline));
+      const problems = [2, 4].map((line) => `\n- ${file}, line ${line}: expected NAME=value`);
+      assert.throws(() => loaded(), { message: `invalid configuration:${problems.join('')}` });
+    }
+  });
+
+  it('may contain other stray lines, and setting names in comments and quoted values', () => {
+    const quoted = ['"', "'", '`'].map((mark) => `NOTE = ${mark}a\nPARLEY_SIGNUP: open\n${mark}`);
+    const lines = ['[parley]', 'see PARLEY_HOST', '# PARLEY_HOST', 'PARLEY_SIGNUP = closed'];
+    writeFileSync(getSettingsPath(dataDir), [...quoted, ...lines].join('\n'));
+    assert.equal(loaded().signup, 'closed');
+  });
+
+  it('produce a warning without the value if the only "=" is inside the value', () => {
+    writeFileSync(getSettingsPath(dataDir), 'PARLEY_REDIS_URL: redis://a:hunter2@b?c=d\n');
+    const sources = { flags: [], env: {}, workingDir: root, readText: () => '', readSettingsFile };
+    assert.deepEqual(loadConfig(sources).warnings, [
+      'PARLEY_REDIS_URL: ignored; expected NAME=value',
+    ]);
+  });
+
   it('reject a value that the file cannot represent instead of altering it', () => {
     assert.throws(() => formatSettings({ PARLEY_REGION: `'"` }), /PARLEY_REGION contains quotes/);
   });

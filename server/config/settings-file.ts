@@ -34,7 +34,26 @@ export function readSettingsFile(dataDir: string): Readonly<Record<string, strin
       'BAD_FIELD',
       `the settings in ${file} cannot be read, because the file contains NUL characters: save it as UTF-8`,
     );
+  const problems = findMalformedLines(text).map(
+    (line) => `${file}, line ${line}: expected NAME=value`,
+  );
+  if (problems.length > 0)
+    throw new ParleyError('BAD_FIELD', `invalid configuration:\n- ${problems.join('\n- ')}`);
   return parseEnv(text);
+}
+
+/** Matches an assignment with a quoted value, which can span lines, or else a line with a setting name but no `=`. */
+const QUOTED_OR_MALFORMED =
+  /^[ \t]*(?:[^\s#=][^\n=]*=[ \t]*(['"`])[^]*?\1|(?:export[ \t]+)?PARLEY_[^\n=]*$)/gm;
+
+/**
+ * Returns the numbers of the lines that name a setting without `=`, such as `PARLEY_SIGNUP: invite`. `parseEnv` skips
+ * them silently. Other stray lines are allowed, because released versions accept them.
+ */
+function findMalformedLines(text: string): number[] {
+  return [...text.matchAll(QUOTED_OR_MALFORMED)]
+    .filter((match) => match[1] === undefined)
+    .map((match) => text.slice(0, match.index).split('\n').length);
 }
 
 export function formatSettings(settings: Readonly<Record<string, string>>): string {

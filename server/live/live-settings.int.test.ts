@@ -7,6 +7,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { StoredSetting } from '../../services/identity/adapters/pg-settings.ts';
+import { createListHandler } from '../admin/settings-service.ts';
 import type { ConfigOrigins } from '../config/config.ts';
 import { identitySlice } from '../config/config-slices.ts';
 import { defaultConfig } from '../testing/default-config.ts';
@@ -30,6 +31,13 @@ describe('settings of a running node', () => {
     assert.equal(structuredClone(slice).signup, 'invite');
     live.apply([createSetting('PARLEY_SIGNUP', undefined, 2)]);
     assert.equal(slice.signup, 'closed');
+  });
+
+  it('are listed with plain-text descriptions', async () => {
+    const list = createListHandler(newSettings());
+    const listed = JSON.stringify(await list({ setOnly: false }));
+    assert.match(listed, /groups that sync with them: crew=/);
+    assert.doesNotMatch(listed, /`|\]\(/);
   });
 
   it('skip values from another version that this version cannot use, and apply the rest', () => {

@@ -38,7 +38,7 @@ describe('a running server', () => {
   it('prints one line with the address to open and is ready', async () => {
     await server.start({ PARLEY_NO_SUCH_THING: '1' });
     await waitFor(
-      () => /no such setting/.test(server.log) && /Save a copy/.test(server.log),
+      () => /unknown setting/.test(server.log) && /Save a copy/.test(server.log),
       () => server.log,
     );
     assert.match(
@@ -49,7 +49,7 @@ describe('a running server', () => {
     for (const path of ['/readyz', '//readyz', '//livez'])
       assert.match(await (await fetch(server.url + path)).text(), /^(ready|live)\n$/, path);
     assert.match(server.log, /Created a new key file: .*data\.key[\s\S]*Save a copy/);
-    assert.match(server.log, /PARLEY_NO_SUCH_THING is set but there is no such setting/);
+    assert.match(server.log, /PARLEY_NO_SUCH_THING: unknown setting/);
   });
 
   it('serves metrics in Prometheus text format, with a type and a number for every sample', async () => {
