@@ -82,7 +82,6 @@ class LocalCluster implements Service {
   #nodes: readonly NodeProcess[] = [];
   #starting: Promise<unknown> = Promise.resolve();
   #isStopping = false;
-  newKeyFile: string | undefined;
 
   constructor(options: ServiceOptions, flags: readonly string[], count: number | undefined) {
     this.#options = options;
@@ -116,7 +115,7 @@ class LocalCluster implements Service {
       isDataDirectoryNew: data.isNew,
       random: REAL_RANDOM,
     });
-    if (keyFile.created) this.newKeyFile = keyFile.path;
+    if (keyFile.created) this.#options.onNewKeyFile(keyFile.path);
     await this.#waitForPreviousNodes();
     const postgresUrl = await this.#ensureDatabase();
     const ports = await findNodePorts(this.#ids.length);

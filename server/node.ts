@@ -68,6 +68,7 @@ export interface NodeOptions {
   readonly config: Config;
   readonly origins: ConfigOrigins;
   readonly log: Logger;
+  readonly onNewKeyFile: (path: string) => void;
   /** Called when a component has failed permanently. The process exits with this code. */
   readonly onFatal: (code: number) => void;
 }
@@ -150,9 +151,6 @@ export class ParleyNode {
     });
   }
 
-  /** The path of the key file if this startup created one. It must be shown to the operator. */
-  newKeyFile: string | undefined;
-
   start(): Promise<Addresses> {
     const starting = this.#start();
     this.#starting = starting.then(
@@ -173,7 +171,7 @@ export class ParleyNode {
       random: REAL_RANDOM,
     });
     this.#keyFile = keyFile;
-    if (keyFile.created) this.newKeyFile = keyFile.path;
+    if (keyFile.created) this.#options.onNewKeyFile(keyFile.path);
     const wrap = createSecretWrap(keyFile.secret);
     this.#settings.restore();
     pinNodeNumber(data.path, config.nodeId);

@@ -21,8 +21,6 @@ import { readSettingsFile } from './config/settings-file.ts';
 
 /** The service that the process runs. */
 export interface Service {
-  /** The path of the key file, if it was created during this startup. It must be shown to the operator. */
-  readonly newKeyFile: string | undefined;
   /** Resolves with the ready line. */
   start(): Promise<string>;
   /** Can also be called after a failed start or while the service is starting. */
@@ -35,6 +33,8 @@ export interface ServiceOptions {
   readonly log: Logger;
   /** Prints a line to the operator's terminal. */
   readonly print: (line: string) => void;
+  /** Called as soon as a key file is created, because startup may still fail or be interrupted. */
+  readonly onNewKeyFile: (path: string) => void;
   /** Reports an unrecoverable component failure. The process exits with this code. */
   readonly onFatal: (code: number) => void;
 }
@@ -65,6 +65,18 @@ function printError(text: string): void {
   process.stderr.write(`${text}\n`);
 }
 
+function printNewKeyFile(path: string): void {
+  printError(
+    `Created a new key file: ${path}\nAll data is encrypted with it. Save a copy in a safe place: the data cannot be read without it.`,
+  );
+}
+
+function printStartFailure(error: unknown): void {
+  printError(
+    `Parley could not start: ${error instanceof ParleyError ? error.message : String(error)}`,
+  );
+}
+
 function exitProcess(code: number): never {
   process.exit(code);
 }
@@ -87,9 +99,6 @@ export function runServer(name: string, flags: readonly string[]): Promise<void>
 function createNodeService(options: ServiceOptions): Service {
   const node = new ParleyNode(options);
   return {
-    get newKeyFile() {
-      return node.newKeyFile;
-    },
     start: async () => {
       const { url, webSocketUrl, grpc } = await node.start();
       const { host, dataDir, publicUrl } = options.config;
@@ -142,6 +151,7 @@ export async function runService(options: RunOptions): Promise<void> {
     origins,
     log,
     print,
+    onNewKeyFile: printNewKeyFile,
     onFatal: (code) => {
       log.error('a component failed permanently; exiting', { code });
       killProcess();
@@ -152,16 +162,10 @@ export async function runService(options: RunOptions): Promise<void> {
   try {
     const ready = await service.start();
     if (stopping.aborted) return;
-    if (service.newKeyFile !== undefined)
-      printError(
-        `Created a new key file: ${service.newKeyFile}\nAll data is encrypted with it. Save a copy in a safe place: the data cannot be read without it.`,
-      );
     print(ready);
   } catch (error) {
     if (stopping.aborted) return;
-    printError(
-      `Parley could not start: ${error instanceof ParleyError ? error.message : String(error)}`,
-    );
+    printStartFailure(error);
     if (!(error instanceof ParleyError))
       log.error('unexpected error during startup', {
         cause: error instanceof Error ? (error.stack ?? error.message) : String(error),
@@ -213,7 +217,7 @@ function readConfig({ flags, defaults }: RunOptions): ReturnType<typeof loadConf
       readSettingsFile,
     });
   } catch (error) {
-    printError(error instanceof ParleyError ? error.message : String(error));
+    printStartFailure(error);
     exitProcess(EXIT_BAD_CONFIG);
   }
 }

@@ -53,7 +53,10 @@ export async function assertStartFails(
   assert.ok(line !== undefined, ended.stderr);
   for (const word of words) assert.match(line, word);
   assert.ok(!/\n\s+at /.test(ended.stderr), `a stack trace helps nobody: ${ended.stderr}`);
-  const beside = ended.stderr.split('\n').filter((one) => one !== '' && one !== line);
+  const beside = ended.stderr
+    .replace(/^Created a new key file: .*\n.*Save a copy.*\n/m, '')
+    .split('\n')
+    .filter((one) => one !== '' && one !== line);
   for (const one of beside) assert.match(one, /^\{"level":"info"/, 'nothing beside it that alarms');
   return ended;
 }

@@ -36,6 +36,22 @@ import { ServerUnderTest } from './server-under-test.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
+describe('a failed first start', () => {
+  it('reports the key file that it created', async () => {
+    const server = new ServerUnderTest();
+    const other = await occupyPort();
+    try {
+      const env = { PARLEY_HTTP_PORT: String(other.port) };
+      const { stderr } = await assertStartFails(server, [/PARLEY_HTTP_PORT/], env);
+      assert.match(stderr, /Created a new key file: .*data\.key\n.*Save a copy/);
+      assert.doesNotMatch(stderr, /gateway disconnected/);
+    } finally {
+      other.close();
+      await server.remove();
+    }
+  });
+});
+
 describe('invalid settings', () => {
   it('are all reported at once, with exit code 78', async () => {
     const { code, stdout, stderr } = await runUntilExit(
@@ -45,6 +61,7 @@ describe('invalid settings', () => {
     assert.equal(code, 78, stderr);
     assert.equal(stdout, '');
     for (const word of [
+      /^Parley could not start: invalid configuration:$/m,
       /PARLEY_HTTP_PORT: "eighty"/,
       /PARLEY_SHARDS: "0"/,
       /PARLEY_LOG_LEVEL: "loud" is not one of/,
