@@ -28,7 +28,7 @@ import type { TokenQuery } from './tokens.ts';
 const LOCK_MS = 120_000;
 const WRITE_MS_MAX = 60_000;
 const FIND_MS_MAX = 10_000;
-/** Computes a conversation's shard in the same way as `slotOf` in core/ids.ts. $1 is the number of shards. */
+/** Computes a conversation's shard in the same way as `getSlot` in core/ids.ts. $1 is the number of shards. */
 const SHARD = `((get_byte(uuid_send(conversation_id), 14) & 15) * 256
   + get_byte(uuid_send(conversation_id), 15)) % $1::integer`;
 

@@ -72,7 +72,7 @@ describe('the console on a three-node cluster', () => {
       const { status, stdout } = parley('status');
       assert.equal(status, 1);
       assert.match(stdout, /\nready +no: no shard has a leader/);
-      assert.doesNotMatch(stdout, /serves/);
+      assert.doesNotMatch(stdout, /serving/);
     } finally {
       process.kill(cluster.pid, 'SIGCONT');
     }

@@ -50,7 +50,7 @@ export async function assertStartFails(
   more: Readonly<Record<string, string>> = {},
 ): Promise<void> {
   const before = computeStoreDigest(server);
-  await assert.rejects(startVersion(server, version, more), /ended with code 1 /);
+  await assert.rejects(startVersion(server, version, more), /exited with code 1 /);
   await waitFor(() => words.test(server.log), `${String(words)} in ${server.log}`, {
     timeoutMs: WAIT_MS,
   });
