@@ -12,6 +12,9 @@ const HOME = '/var/lib/parley';
 const SETTINGS = '/etc/parley/parley.env';
 const PROGRAM = '/usr/lib/parley/tools/parley.cjs';
 const EXIT_BAD_CONFIG = 78;
+/** A quoted value, which can span lines, or a setting name without `=`. Keep in sync with settings-file.ts. */
+const QUOTED_OR_MALFORMED =
+  /^[ \t]*(?:[^\s#=][^\n=]*=[ \t]*(['"`])[^]*?\1|(?:export[ \t]+)?PARLEY_[^\n=]*$)/gm;
 
 const given = process.argv.slice(2);
 const isHelpOrVersion =
@@ -36,14 +39,22 @@ function switchToServiceAccount() {
       `the server's data is owned by the user ${ACCOUNT}: use sudo parley ${given[0]} …`,
       1,
     );
-  return { PARLEY_DATA_DIR: `${HOME}/data`, ...settings(), ...process.env, HOME };
+  return { PARLEY_DATA_DIR: `${HOME}/data`, ...parseSettings(readSettings()), ...process.env, HOME };
 }
 
-function settings() {
+/** `parseEnv` silently skips a line such as `PARLEY_SIGNUP: invite`, which would leave sign-up open. */
+function parseSettings(text) {
+  const malformed = [...text.matchAll(QUOTED_OR_MALFORMED)].find((match) => match[1] === undefined);
+  if (malformed === undefined) return parseEnv(text);
+  const line = text.slice(0, malformed.index).split('\n').length;
+  return exitWithError(`${SETTINGS}, line ${line}: expected NAME=value`, EXIT_BAD_CONFIG);
+}
+
+function readSettings() {
   try {
-    return parseEnv(readFileSync(SETTINGS, 'utf8'));
+    return readFileSync(SETTINGS, 'utf8');
   } catch (error) {
-    if (error.code === 'ENOENT') return {};
+    if (error.code === 'ENOENT') return '';
     return exitWithError(
       `${SETTINGS} cannot be read by the user ${ACCOUNT} (${error.code}): run chown root:${ACCOUNT} and chmod 640 on it`,
       EXIT_BAD_CONFIG,

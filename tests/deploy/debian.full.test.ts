@@ -66,6 +66,14 @@ describe('the Debian package', () => {
     assert.match(output, /use sudo parley status/);
   });
 
+  it('rejects a setting without an equals sign instead of ignoring it', async () => {
+    await machine.sh(`echo 'PARLEY_SIGNUP: invite' >>${SETTINGS}`);
+    const { code, output } = await machine.tryShell('parley status');
+    await machine.sh(`sed -i '$d' ${SETTINGS}`);
+    assert.equal(code, 78);
+    assert.match(output, /parley\.env, line \d+: expected NAME=value/);
+  });
+
   it('runs with the settings from its file, and commands run as root find the server', async () => {
     await machine.sh(`install -d -o parley /srv/backups; cat >>${SETTINGS} <<END
 PARLEY_HTTP_PORT=8090
