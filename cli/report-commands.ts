@@ -14,7 +14,7 @@ import {
 const REPORT = 'report ID from "report list"';
 /** Labels for encrypted messages that the reporter's device has disclosed. */
 const PROOFS: Readonly<Record<string, string>> = {
-  holds: ', encrypted; verified: the sender signed this text',
+  holds: ', encrypted and signed by the sender',
   fails: ', encrypted; NOT VERIFIED: the sender did not sign this text',
   unknown: ', encrypted; can no longer be verified: the sender’s keys have changed',
 };

@@ -274,7 +274,7 @@ describe('encrypted conversations in browsers', () => {
     };
     const [report] = JSON.parse(await parley('list', '--json')) as { reportId: string }[];
     const shown = await parley('show', report?.reportId ?? '');
-    assert.match(shown, /verified: the sender signed this text\n {2}not a secret/);
+    assert.match(shown, /signed by the sender\n {2}not a secret/);
   });
 
   it('give a signed-out device no new keys, and invalidate the recovery key', async () => {

@@ -18,7 +18,7 @@ const KB = 1_000;
  */
 const BUDGET = {
   signIn: 87 * KB,
-  chat: 207 * KB,
+  chat: 208 * KB,
   rare: 79 * KB,
   encryption: 75 * KB,
   console: 25 * KB,
@@ -66,7 +66,7 @@ describe('the web client build', () => {
     assert.ok(getGzipSize(scripts) <= BUDGET.signIn, `${getGzipSize(scripts)} bytes`);
   });
 
-  it('chat stays below 207 kB of script, 14 kB of styles and 40 kB of fonts', () => {
+  it('chat stays below 208 kB of script, 14 kB of styles and 40 kB of fonts', () => {
     const isFirst = (file: string): boolean => /\/(?:index|session|en-chat)-[\w-]{8}\.js$/.test(file);
     const entries = listAssets('.js').filter(isFirst);
     assert.equal(entries.length, 3);

@@ -177,7 +177,7 @@ export class DirectoryStore implements FileStore {
   /** Rejects with MEDIA_UNKNOWN once the upload has ended. */
   async #requireOpenUpload(key: string): Promise<void> {
     const mark = await openIfExists(this.#getUploadPath(key, 0));
-    if (mark === undefined) throw new ParleyError('MEDIA_UNKNOWN', 'there is no such upload');
+    if (mark === undefined) throw new ParleyError('MEDIA_UNKNOWN', 'upload not found');
     await mark.close();
   }
 
