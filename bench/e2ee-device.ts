@@ -41,7 +41,7 @@ export class E2eeDevice {
 
   /** Waits until the device has keys or is waiting for approval. */
   async start(): Promise<void> {
-    this.#port.onOnline();
+    this.#port.online();
     while (!['ready', 'locked'].includes(this.e2ee.state.get().phase)) await sleep(5);
   }
 
@@ -116,7 +116,7 @@ export class E2eeDevice {
       me: () => userId,
       deviceId: () => deviceId,
       isReady: () => true,
-      isSupported: () => true,
+      isOffered: () => true,
       isOptional: () => false,
       call: (method, request) => this.request(method, request),
       conversation: (id) => this.#conversations.get(id),
@@ -124,11 +124,11 @@ export class E2eeDevice {
         await this.refresh(id);
         return this.#conversations.get(id);
       },
-      getPeer: () => undefined,
+      peerOf: () => undefined,
       row: async (id, sequence) =>
         (await this.fetchPage(id, sequence - 1)).find((row) => row.sequence === sequence),
-      onKeysReady: () => undefined,
-      onEncryptionChange: () => undefined,
+      keysCame: () => undefined,
+      encryptionChanged: () => undefined,
       read: async (prefix) =>
         [...this.#stored.values()].filter(({ key }) => prefix.every((part, i) => key[i] === part)),
       write: async (puts) => {

@@ -185,7 +185,7 @@ class StreamConnection {
   #raw: Buffer = Buffer.alloc(0);
   #body: Buffer = Buffer.alloc(0);
   #hasHeaders = false;
-  #handleReady: { done: () => void; fail: (error: Error) => void } | undefined;
+  #pendingReady: { done: () => void; fail: (error: Error) => void } | undefined;
 
   constructor(url: URL, token: string, listener: StreamEvents) {
     this.#listener = listener;
@@ -195,7 +195,7 @@ class StreamConnection {
     this.#socket.on('data', (bytes: Buffer) => this.#read(bytes));
     this.#socket.on('error', () => undefined);
     this.#socket.on('close', () => {
-      this.#handleReady?.fail(new TypeError('closed'));
+      this.#pendingReady?.fail(new TypeError('closed'));
       listener.onEnd();
     });
   }
@@ -208,7 +208,7 @@ class StreamConnection {
     envelope.writeUInt32BE(request.length, 1);
     this.#socket.write(Buffer.concat([Buffer.from(head, 'latin1'), envelope, request]));
     return new Promise((done, fail) => {
-      this.#handleReady = { done, fail };
+      this.#pendingReady = { done, fail };
     });
   }
 
@@ -236,8 +236,8 @@ class StreamConnection {
       this.#body = this.#body.subarray(until);
       if (isLast) return this.close();
       this.#listener.onFrame(frame);
-      this.#handleReady?.done();
-      this.#handleReady = undefined;
+      this.#pendingReady?.done();
+      this.#pendingReady = undefined;
     }
   }
 

@@ -91,18 +91,18 @@ export function parseSdkInvariants(document: string): readonly RequirementRow[] 
   }));
 }
 
-function findCitedIds(path: string, passages: string): string[] {
+function findCitedIds(path: string, text: string): string[] {
   const isBrowser = /^(clients\/web|tests\/browser)\//.test(path);
   const isClient = isBrowser || /^(clients|tests)\//.test(path);
-  const rows = [...passages.matchAll(ROWS)].flatMap(([, from, through]) =>
+  const rows = [...text.matchAll(ROWS)].flatMap(([, from, through]) =>
     range(Number(from), Number(through ?? from)).map((n) => `R${String(n).padStart(3, '0')}`),
   );
-  const cases = [...passages.matchAll(CASES)].flatMap(([, web, list = '']) =>
+  const cases = [...text.matchAll(CASES)].flatMap(([, web, list = '']) =>
     parseNumberList(list).map((n) => `${web !== undefined || isBrowser ? 'web ' : ''}case ${n}`),
   );
   const invariants = !isClient
     ? []
-    : [...passages.matchAll(INVARIANTS)]
+    : [...text.matchAll(INVARIANTS)]
         .flatMap(([, from, through]) => range(Number(from), Number(through ?? from)))
         .filter((n) => n >= 1 && n <= INVARIANT_LAST)
         .map((n) => `S${n}`);

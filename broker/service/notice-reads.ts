@@ -71,8 +71,8 @@ async function buildNotice(
   if (view === undefined) return undefined;
   const messages = pickNewestMessages(rows);
   const hasRows = head > after;
-  const context = user.length > 0 ? [user] : listMemberIds(view);
-  const members = context
+  const userIds = user.length > 0 ? [user] : listMemberIds(view);
+  const members = userIds
     .filter((one) => hasRows || view.getUserChangeIndex(one) > sinceIndex)
     .flatMap((one) => toNoticeMember(view, one) ?? []);
   const notice = {

@@ -127,9 +127,9 @@ function buildViewsQuery(
 /** A store running an older version always responds for all conversations and leaves `answered` at 0. */
 function countReturned(
   { answered }: { readonly answered: number },
-  queriedIndex: readonly unknown[],
+  requested: readonly unknown[],
 ): number {
-  return answered > 0 ? answered : queriedIndex.length;
+  return answered > 0 ? answered : requested.length;
 }
 
 /**

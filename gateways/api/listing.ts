@@ -89,9 +89,9 @@ export function* listConversations(
   return { response, position: isLast ? position : undefined };
 }
 
-function clampPageSize(batch: number): number {
-  if (batch <= 0) return PAGE_DEFAULT;
-  return Math.min(batch, PAGE_MAX);
+function clampPageSize(pageSize: number): number {
+  if (pageSize <= 0) return PAGE_DEFAULT;
+  return Math.min(pageSize, PAGE_MAX);
 }
 
 function parseSince(

@@ -108,13 +108,13 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** The content has not been validated yet. */
 function parseContent(content: Uint8Array): ParsedContent {
-  let source: unknown;
+  let parsed: unknown;
   try {
-    source = JSON.parse(textFrom(content));
+    parsed = JSON.parse(textFrom(content));
   } catch {
     throw badField('shown', 'is not valid JSON');
   }
-  const { message, edit } = asFields(source);
+  const { message, edit } = asFields(parsed);
   if (edit === undefined) return { message: toTextParts(message) };
   const { target, message: edited } = asFields(edit);
   return { edit: { sequence: asFields(target)['sequence'], message: toTextParts(edited) } };

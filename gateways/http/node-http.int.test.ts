@@ -45,9 +45,9 @@ describe('a response and its client', () => {
   it('can be aborted when the client does not read the stream', async () => {
     let request: HttpRequest | undefined;
     let isOver = false;
-    answer = (responded) => {
-      request = responded;
-      responded.onFinished(() => (isOver = true));
+    answer = (incoming) => {
+      request = incoming;
+      incoming.onFinished(() => (isOver = true));
       return { status: 200, body: generateEndlessBody() };
     };
     const response = await sendRequest();
@@ -60,10 +60,10 @@ describe('a response and its client', () => {
   it('does not affect the next response on the connection when aborted after delivery', async () => {
     let first: HttpRequest | undefined;
     const taken: string[] = [];
-    answer = (responded) => {
+    answer = (incoming) => {
       first?.abort();
-      first ??= responded;
-      responded.onFinished(() => taken.push('taken'));
+      first ??= incoming;
+      incoming.onFinished(() => taken.push('taken'));
       return { status: 200, body: 'whole' };
     };
     assert.equal(await text(await sendRequest()), 'whole');

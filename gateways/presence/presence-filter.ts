@@ -137,10 +137,10 @@ class View implements Watcher {
   }
 
   setRelationships(users: readonly Uint8Array[], known: readonly Relationship[]): void {
-    const requested = users.map((user) => encodeId('usr', user));
-    for (const userId of requested) this.#relationships.set(userId, undefined);
+    const userIds = users.map((user) => encodeId('usr', user));
+    for (const userId of userIds) this.#relationships.set(userId, undefined);
     for (const one of known) this.#relationships.set(encodeId('usr', one.user), one);
-    this.#sendChanges(requested.flatMap((userId) => this.#unfiltered.get(userId) ?? []));
+    this.#sendChanges(userIds.flatMap((userId) => this.#unfiltered.get(userId) ?? []));
   }
 
   /** Forgets what was sent to the client, so that the presence of all users is sent again. */

@@ -180,12 +180,12 @@ describe('presence (R050, R053, R054, R055)', () => {
     near.onStatusChange(ANN);
     await cluster.time.advance(2_000);
     assert.equal(bob.last, 'offline');
-    const receivedCount = bob.frames;
+    const frameCount = bob.frames;
     near.left(ANN, 0, true);
     await cluster.time.advance(2_000);
     near.onUserConnect(ANN);
     await cluster.time.advance(70_000);
-    assert.equal(bob.frames, receivedCount);
+    assert.equal(bob.frames, frameCount);
     const late = new Watcher();
     far.watch(late, [ANN]);
     await cluster.time.advance(600);

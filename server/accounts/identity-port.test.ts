@@ -72,8 +72,8 @@ describe('the identity port for gateways', () => {
 
   it('tells gateways which users hide their read receipts', async () => {
     const [open, hidden] = [newRawId(1), newRawId(2)];
-    const findHidingReads = async (requests: readonly UserId[]): Promise<readonly UserId[]> =>
-      requests.filter((id) => id === encodeId('usr', hidden));
+    const findHidingReads = async (userIds: readonly UserId[]): Promise<readonly UserId[]> =>
+      userIds.filter((id) => id === encodeId('usr', hidden));
     const gateway = new IdentityGateway({ findHidingReads } as unknown as IdentityService, CLOCK);
     assert.deepEqual(await gateway.findHidingReads([open, hidden]), [hidden]);
   });

@@ -155,13 +155,13 @@ export class AdminDispatcher {
     const { about: field, notes, redact } = getRule(method);
     const act = { act: toActionName(method), by, from };
     if (field === '' && notes.length === 0) return { ...act, about: '' };
-    const attempted = tryDecodeRequest(method, request);
+    const decoded = tryDecodeRequest(method, request);
     const details: Record<string, AuditDetails[string]> = {};
     for (const name of notes) {
-      const value = toAuditDetail(attempted[name], redact);
+      const value = toAuditDetail(decoded[name], redact);
       if (value !== undefined) details[name] = value;
     }
-    const about = String(toAuditDetail(attempted[field]) ?? '');
+    const about = String(toAuditDetail(decoded[field]) ?? '');
     return {
       ...act,
       about: USER_FIELDS.has(field) ? await this.#resolveUserId(about) : about,

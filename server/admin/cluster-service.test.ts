@@ -109,12 +109,12 @@ describe('cluster admin service', () => {
     const state = { notReady: [], drained: false, roles };
     const broker = getCodec(NodeReportSchema).encode({ state });
     const gateway: Partial<Config> = { roles: ['gateway'], clusterNodes: ['2=127.0.0.1:2'] };
-    const queried = createService(broker, false, {
+    const service = createService(broker, false, {
       ...gateway,
       clusterGateways: ['1=127.0.0.1:1'],
     });
     await assert.rejects(
-      async () => queried.drainNode({ node: 1 }),
+      async () => service.drainNode({ node: 1 }),
       /no other node currently serves clients, so node 1/,
     );
     const both = getCodec(NodeReportSchema).encode({ state: { ...state, roles: [] } });
@@ -126,8 +126,8 @@ describe('cluster admin service', () => {
     const encodeLevel = (level: number): Uint8Array =>
       getCodec(FeatureLevelSchema).encode({ level });
     const old = new ParleyError('PROTOCOL_UNSUPPORTED', 'no method GetFeatureLevel');
-    const queried = [encodeLevel(FEATURE_LEVEL_MAX), encodeLevel(FEATURE_LEVEL_MAX - 1), old];
-    const known = queried.map((answer) => createService(answer).haveAllReached(FEATURE_LEVEL_MAX));
+    const answers = [encodeLevel(FEATURE_LEVEL_MAX), encodeLevel(FEATURE_LEVEL_MAX - 1), old];
+    const known = answers.map((answer) => createService(answer).haveAllReached(FEATURE_LEVEL_MAX));
     assert.deepEqual(await Promise.all(known), [true, false, false]);
   });
 

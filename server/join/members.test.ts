@@ -40,7 +40,7 @@ function createMembers(more: Partial<Config> = {}): {
     postgresUrl: new Secret('postgres://parley:pw@db/parley'),
     ...more,
   });
-  const requests = new Members({
+  const members = new Members({
     config,
     secret: new Uint8Array(32).fill(5),
     shards: 1,
@@ -66,7 +66,7 @@ function createMembers(more: Partial<Config> = {}): {
       } as unknown as Cluster);
     },
   });
-  return { requests, around };
+  return { requests: members, around };
 }
 
 async function redeemCode(members: Members, code: string): Promise<JoinPayload> {
@@ -91,13 +91,17 @@ const addNode = async (
 
 describe('adding and removing nodes', () => {
   it('gives a new node the next number, the shared settings and the key file, but no machine-specific settings', async () => {
-    const { requests } = createMembers({ groupMembersMax: 77, region: 'east', host: '10.0.0.1' });
-    const { node, code, value, secrets } = await addNode(requests, '10.0.0.4:8082');
+    const { requests: members } = createMembers({
+      groupMembersMax: 77,
+      region: 'east',
+      host: '10.0.0.1',
+    });
+    const { node, code, value, secrets } = await addNode(members, '10.0.0.4:8082');
     assert.equal(node, 4);
     assert.equal(value, [...NODES, '4=10.0.0.4:8082'].join(','));
     assert.deepEqual(secrets, ['PARLEY_POSTGRES_URL']);
     assert.equal(parseCode(code).address, '10.0.0.1:8082');
-    const { settings, keyFile } = await redeemCode(requests, code);
+    const { settings, keyFile } = await redeemCode(members, code);
     assert.deepEqual(settings, {
       PARLEY_NODE_ID: '4',
       PARLEY_CLUSTER_NODES: value,
@@ -108,63 +112,60 @@ describe('adding and removing nodes', () => {
   });
 
   it('adds a gateway to the gateway list', async () => {
-    const { requests } = createMembers();
-    const { code = '', list } = await requests.addNode({ address: '10.0.0.4:8082', gateway: true });
+    const { requests: members } = createMembers();
+    const { code = '', list } = await members.addNode({ address: '10.0.0.4:8082', gateway: true });
     assert.deepEqual(list, { name: 'PARLEY_CLUSTER_GATEWAYS', value: '4=10.0.0.4:8082' });
-    const { settings } = await redeemCode(requests, code);
+    const { settings } = await redeemCode(members, code);
     assert.equal(settings['PARLEY_ROLES'], 'gateway');
     assert.equal(settings['PARLEY_CLUSTER_NODES'], NODES.join(','));
   });
 
   it('allows one change at a time, and waits for nodes with different lists and for a node that just joined', async () => {
-    const { requests, around } = createMembers();
-    const { code } = await addNode(requests, '10.0.0.4:8082');
+    const { requests: members, around } = createMembers();
+    const { code } = await addNode(members, '10.0.0.4:8082');
     around.clusterNodes = [...NODES, '4=10.0.0.9:8082'];
-    await assert.rejects(redeemCode(requests, code), /the node ID is taken: 4=10\.0\.0\.9:8082/);
-    await assert.rejects(addNode(requests, '10.0.0.5:8082'), /node 2 has a different node list/);
+    await assert.rejects(redeemCode(members, code), /the node ID is taken: 4=10\.0\.0\.9:8082/);
+    await assert.rejects(addNode(members, '10.0.0.5:8082'), /node 2 has a different node list/);
     around.clusterNodes = NODES;
     await assert.rejects(
-      addNode(requests, '10.0.0.5:8082'),
+      addNode(members, '10.0.0.5:8082'),
       /node 4 \(10\.0\.0\.4:8082\) has joined/,
     );
-    assert.equal((await addNode(requests, '10.0.0.4:8082')).node, 4);
+    assert.equal((await addNode(members, '10.0.0.4:8082')).node, 4);
   });
 
   it('gives a replacement machine the lost node’s number and leaves the lists unchanged', async () => {
-    const { requests, around } = createMembers();
+    const { requests: members, around } = createMembers();
     around.isAway = true;
     const {
       node,
       code = '',
       list,
-    } = await requests.addNode({
+    } = await members.addNode({
       address: '10.0.0.2:8082',
       gateway: false,
     });
     assert.deepEqual([node, list], [2, undefined]);
-    const { settings } = await redeemCode(requests, code);
+    const { settings } = await redeemCode(members, code);
     assert.equal(settings['PARLEY_CLUSTER_NODES'], NODES.join(','));
     await assert.rejects(
-      async () => requests.addNode({ address: '10.0.0.2:8082', gateway: true }),
+      async () => members.addNode({ address: '10.0.0.2:8082', gateway: true }),
       /node 2 stores conversations/,
     );
   });
 
   it('rejects an invalid address, another node’s address, and a standalone server', async () => {
-    const { requests } = createMembers();
-    await assert.rejects(addNode(requests, '10.0.0.4'), /is not a host:port/);
-    await assert.rejects(
-      addNode(requests, '10.0.0.2:8082'),
-      /node 2 already uses 10\.0\.0\.2:8082/,
-    );
+    const { requests: members } = createMembers();
+    await assert.rejects(addNode(members, '10.0.0.4'), /is not a host:port/);
+    await assert.rejects(addNode(members, '10.0.0.2:8082'), /node 2 already uses 10\.0\.0\.2:8082/);
     const alone = createMembers({ clusterNodes: [] }).requests;
     await assert.rejects(addNode(alone, '10.0.0.4:8082'), /this is a standalone server/);
   });
 
   it('allows removing a node once it is drained and every shard has a majority without it', async () => {
-    const { requests, around } = createMembers();
+    const { requests: members, around } = createMembers();
     const remove = async (node: number): ReturnType<Members['removeNode']> =>
-      requests.removeNode({ node });
+      members.removeNode({ node });
     await assert.rejects(remove(3), /still active: run parley node drain 3/);
     around.drained = true;
     around.leader = 3;

@@ -370,9 +370,9 @@ export class NodeLinks {
         ? 'its data is from before the cluster was recovered'
         : 'its data belongs to another cluster';
     }
-    const errorText = parseRun(greeting);
-    if (this.#runs.isRemoved(from, errorText)) return REMOVED;
-    return errorText === undefined ? undefined : this.#runs.getRejection(from, errorText);
+    const run = parseRun(greeting);
+    if (this.#runs.isRemoved(from, run)) return REMOVED;
+    return run === undefined ? undefined : this.#runs.getRejection(from, run);
   }
 
   /** Logs once per reason, because a rejected node keeps retrying. */
@@ -399,15 +399,15 @@ function describeFailure(error: ServiceError | null, address: string): string {
 }
 
 function parseIntroduction(bytes: Buffer): Introduction | undefined {
-  let errorText: unknown;
+  let parsed: unknown;
   try {
-    errorText = JSON.parse(bytes.toString());
+    parsed = JSON.parse(bytes.toString());
   } catch {
     return undefined;
   }
-  if (typeof errorText !== 'object' || errorText === null) return undefined;
-  if (!('clusterFile' in errorText) || !('isFounding' in errorText)) return undefined;
-  const { clusterFile, isFounding } = errorText;
+  if (typeof parsed !== 'object' || parsed === null) return undefined;
+  if (!('clusterFile' in parsed) || !('isFounding' in parsed)) return undefined;
+  const { clusterFile, isFounding } = parsed;
   if (typeof clusterFile !== 'string' || typeof isFounding !== 'boolean') return undefined;
   return { clusterFile, isFounding };
 }

@@ -197,7 +197,7 @@ function toMarkerEvents(topic: string, answer: Plain<LoggedAnswer>): readonly To
     const raw = conversation.conversation;
     const { deliveredThrough, deliveredTimeMs, readThrough, readTimeMs, user } = mark;
     const [key, userId] = [encodeId('cnv', raw), formatUserId(user)];
-    const logTopic = (type: string, sequence: number, timeMs: number): TopicEvent => ({
+    const createEvent = (type: string, sequence: number, timeMs: number): TopicEvent => ({
       eventId: deriveEventId(topic, type, raw, sequence, user),
       topic,
       type,
@@ -207,8 +207,8 @@ function toMarkerEvents(topic: string, answer: Plain<LoggedAnswer>): readonly To
     });
     const events: TopicEvent[] = [];
     if (deliveredThrough > readThrough)
-      events.push(logTopic('message_delivered', deliveredThrough, deliveredTimeMs));
-    if (readThrough > 0) events.push(logTopic('message_read', readThrough, readTimeMs));
+      events.push(createEvent('message_delivered', deliveredThrough, deliveredTimeMs));
+    if (readThrough > 0) events.push(createEvent('message_read', readThrough, readTimeMs));
     return events;
   });
 }

@@ -234,8 +234,8 @@ export class Imports implements ImportHandlers {
     raw: Uint8Array,
     tag: Uint8Array,
   ): Promise<readonly { readonly name: Uint8Array; readonly sequence: number }[]> {
-    const { pages, standing: state } = this.#options.broker;
-    const newest = await state.standing(raw, NEWEST);
+    const { pages, standing: stateReader } = this.#options.broker;
+    const newest = await stateReader.standing(raw, NEWEST);
     const { head = 0, epoch = 0 } = newest?.conversation ?? {};
     const found: { name: Uint8Array; sequence: number }[] = [];
     const first = newest?.first ?? 1;

@@ -310,10 +310,10 @@ export class Media implements MediaService, MediaReader {
 
   async #buildUpload(
     row: MediaRow,
-    request: readonly Plain<PartHash>[],
+    partHashes: readonly Plain<PartHash>[],
     isNew = false,
   ): Promise<Fields<Upload>> {
-    if (request.length > LINKS_AT_ONCE)
+    if (partHashes.length > LINKS_AT_ONCE)
       throw badField('parts', `has more than ${LINKS_AT_ONCE} entries`);
     const { files, clock } = this.#options;
     const { sizeBytes } = row;
@@ -322,7 +322,7 @@ export class Media implements MediaService, MediaReader {
     const received = isNew || !isOpen ? [] : await this.#hashes.listParts(row);
     const expiresMs = clock.nowMs() + LINK_TTL_MS;
     const wanted: Part[] = [];
-    for (const [i, { number, sha256 }] of request.entries()) {
+    for (const [i, { number, sha256 }] of partHashes.entries()) {
       if (number < 1 || number > countParts(sizeBytes))
         throw badField(`parts[${i}].number`, 'is not a part of this file');
       if (sha256.length !== HASH_BYTES) throw badField(`parts[${i}].sha256`, NO_HASH);

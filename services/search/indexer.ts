@@ -134,7 +134,7 @@ export class SearchIndexer implements Consumer {
       .filter(({ answer }) => answer.first > 1)
       .map(({ conversation, answer }) => ({ conversation, first: answer.first }));
     const cut = trimmed.length === 0 ? [] : await tables.trim(trimmed);
-    const steps = await Promise.all(found.map((pages) => this.#buildStep(epoch, pages, cut)));
+    const steps = await Promise.all(found.map((page) => this.#buildStep(epoch, page, cut)));
     const stale = steps.flatMap((step) => step.stale);
     // The journal also lists a conversation when a read or delivery marker moves, but that does not require a write.
     if (stale.length === 0 && !found.some(hasAdvanced)) return true;

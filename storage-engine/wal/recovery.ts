@@ -88,9 +88,9 @@ class ShardLogBuilder {
    * first segment that we read, and later segments merely repeat them. The exception is a shard whose state was
    * replaced between two process runs, because its log continues after a new snapshot.
    */
-  beginSegment(carryOvers: readonly WalRecord[]): void {
+  beginSegment(carryOver: readonly WalRecord[]): void {
     const replaced = new Set<number>();
-    for (const record of carryOvers) {
+    for (const record of carryOver) {
       const { shard, index, kind } = record;
       if (this.#hasBegun && kind === RECORD_KIND.carried && !replaced.has(shard)) {
         const isSame = this.tracker.getLastIndex(shard) === index;
@@ -124,15 +124,15 @@ class ShardLogBuilder {
 
   finish(): ReadonlyMap<ShardId, RecoveredShard> {
     const shards = new Map<ShardId, RecoveredShard>();
-    for (const carryOvers of this.tracker.getCarryOver()) {
-      const shard = carryOvers.shard as ShardId;
+    for (const carryOver of this.tracker.getCarryOver()) {
+      const shard = carryOver.shard as ShardId;
       shards.set(shard, {
         shard,
-        hardState: toMarkerRecord(RECORD_KIND.hardState, shard, carryOvers.hardState),
-        snapshot: toMarkerRecord(RECORD_KIND.snapshot, shard, carryOvers.snapshot),
-        log: this.#logs.get(carryOvers.shard) ?? [],
-        lastTerm: carryOvers.lastTerm as Term,
-        lastIndex: carryOvers.lastIndex as Index,
+        hardState: toMarkerRecord(RECORD_KIND.hardState, shard, carryOver.hardState),
+        snapshot: toMarkerRecord(RECORD_KIND.snapshot, shard, carryOver.snapshot),
+        log: this.#logs.get(carryOver.shard) ?? [],
+        lastTerm: carryOver.lastTerm as Term,
+        lastIndex: carryOver.lastIndex as Index,
       });
     }
     return shards;
@@ -213,10 +213,10 @@ function getVerdict(segments: readonly VerifiedSegment[], end: WalEnd): WalRecov
 }
 
 function getLastIndexes(
-  carryOvers: readonly WalRecord[],
+  carryOver: readonly WalRecord[],
 ): (readonly [shard: number, index: number])[] {
   const lasts: (readonly [shard: number, index: number])[] = [];
-  for (const record of carryOvers)
+  for (const record of carryOver)
     if (record.kind === RECORD_KIND.carried) lasts.push([record.shard, record.index]);
   return lasts;
 }

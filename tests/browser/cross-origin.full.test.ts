@@ -104,8 +104,8 @@ describe('pages on other origins', () => {
     const complaints: string[] = [];
     const open = async (username: string): Promise<Page> => {
       const page = await browser.newPage();
-      page.on('console', (logged) => {
-        if (logged.type() === 'error') complaints.push(logged.text());
+      page.on('console', (message) => {
+        if (message.type() === 'error') complaints.push(message.text());
       });
       await page.goto(`${getOrigin(vite.httpServer as Server)}/?server=${server.url}`);
       await page.getByPlaceholder('username').fill(username);

@@ -153,14 +153,14 @@ describe('account keys', () => {
 
   it('malformed keys are rejected', async () => {
     const { identity } = node;
-    const input: readonly [Partial<PutKeysRequest>, string][] = [
+    const cases: readonly [Partial<PutKeysRequest>, string][] = [
       [{ accountKey: new Uint8Array(31) }, 'BAD_FIELD'],
       [{ packages: [NONE] }, 'BAD_FIELD'],
       [{ packages: Array.from({ length: 101 }, () => KEY) }, 'BAD_FIELD'],
       [{ packages: [new Uint8Array(4097)] }, 'PAYLOAD_TOO_LARGE'],
       [{ lastPackage: new Uint8Array(4097) }, 'PAYLOAD_TOO_LARGE'],
     ];
-    for (const [wrong, reason] of input)
+    for (const [wrong, reason] of cases)
       assert.equal(
         (await captureRejection(identity.putKeys(ann, { ...buildPutRequest([]), ...wrong })))
           .reason,

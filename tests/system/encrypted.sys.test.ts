@@ -225,7 +225,7 @@ describe('encrypted conversations', () => {
     await auth.changePassword({ oldPassword: account.password, newPassword });
     // Without `removeOtherDevices`, a device only sees the server's request the next time it connects. Rotating the
     // keys invalidates the recovery code.
-    (laptop.e2ee as unknown as EncryptionPort).onOnline();
+    (laptop.e2ee as unknown as EncryptionPort).online();
     await waitFor(() => !laptop.e2ee.state.get().hasRecovery, 'the keys are rotated');
     assert.equal((await laptop.e2ee.keyHolders()).length, 1);
 

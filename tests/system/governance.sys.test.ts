@@ -209,10 +209,7 @@ describe('the operator API over HTTP and the audit log', () => {
   it('also records actions performed while no server is running', async () => {
     await server.stop();
     await parley('user', 'disable', 'bob');
-    const received = await parley('audit', 'list', '--about', 'bob', '--limit', '1', '--json');
-    assert.match(
-      received,
-      /"admin.disable-user".*"by":"system .*"from":"node 1".*"outcome":"done"/,
-    );
+    const output = await parley('audit', 'list', '--about', 'bob', '--limit', '1', '--json');
+    assert.match(output, /"admin.disable-user".*"by":"system .*"from":"node 1".*"outcome":"done"/);
   });
 });

@@ -114,8 +114,8 @@ export class Engine implements ViewContext {
     this.sealed = options.e2ee?.conversations(options.e2ee, {
       client: this,
       store: this.#store,
-      getSync: () => this.#sync,
-      onArrived: (arrived) => announce(this, this.#events, arrived),
+      sync: () => this.#sync,
+      arrived: (arrived) => announce(this, this.#events, arrived),
     });
     this.#cache = new FirstScreenCache(this.#store, this);
     this.outbox = this.#createOutbox(undefined);
@@ -239,7 +239,7 @@ export class Engine implements ViewContext {
     this.#sync.machine.resumeFrom(loaded.syncToken);
     this.#views.refreshAll();
     this.connection.restore(loaded.transports);
-    if (this.canWrite()) this.connection.start();
+    if (this.mayWrite()) this.connection.start();
   }
 
   #onPassive(): Promise<void> {
@@ -292,7 +292,7 @@ export class Engine implements ViewContext {
 
   createGroup(group: Parameters<GroupCreator['create']>[0]): LiveConversation {
     this.#assertStarted();
-    if (!this.canWrite()) throw new ClientError('REPLACED', 'another client instance took over');
+    if (!this.mayWrite()) throw new ClientError('REPLACED', 'another client instance took over');
     return this.conversation(this.groups.create(group));
   }
 
@@ -327,7 +327,7 @@ export class Engine implements ViewContext {
     return this.#own.groups.get(id);
   }
 
-  canWrite(): boolean {
+  mayWrite(): boolean {
     return !this.#lifecycle.isPassive;
   }
 
@@ -350,7 +350,7 @@ export class Engine implements ViewContext {
 
   markRead(id: ConversationId, sequence: Sequence): void {
     const log = this.getLog(id);
-    if (log === undefined || !this.canWrite()) return;
+    if (log === undefined || !this.mayWrite()) return;
     if (log.resource.me?.markedUnread === true) this.setSettings(id, { markedUnread: false });
     const clamped = Math.min(sequence, log.head);
     if (clamped <= log.unread.readThrough) return;
@@ -366,7 +366,7 @@ export class Engine implements ViewContext {
   }
 
   setSettings(id: ConversationId, patch: SettingsPatch): void {
-    if (!this.canWrite()) return;
+    if (!this.mayWrite()) return;
     this.#settings.set(id, patch);
     this.#views.changed(id);
   }
@@ -384,7 +384,7 @@ export class Engine implements ViewContext {
   #onReady(ready: Ready): void {
     this.account.ready(ready);
     this.#sync.push({ is: 'ready', ready });
-    this.sealed?.onOnline();
+    this.sealed?.online();
     this.outbox.connected(ready.serverTimeMs);
     this.groups.onOnline();
     this.people.onOnline(ready.features);

@@ -112,7 +112,7 @@ export class DishonestSimulation {
     // Background retries finish only after the server starts behaving honestly.
     server.lies = {};
     // Devices cannot tell when the server drops a record, but they rewrite their records when they reconnect.
-    if (hidesVault) for (const each of this.#devices) each.port.onOnline();
+    if (hidesVault) for (const each of this.#devices) each.port.online();
     await this.#turns.idle();
     for (const each of this.#all) each.monotonicMs += STEP_MS;
     let device = random.pick(this.#devices);
@@ -128,7 +128,7 @@ export class DishonestSimulation {
       await device.start();
     } else if (dice === 5 && isAna) {
       // The server is hiding the records in the vault, so a new device has to get them from the device that links it.
-      device.port.onOnline();
+      device.port.online();
       await this.#turns.idle();
       server.lies = { ...server.lies, hidesVault: true };
       device = await this.#link(device);
@@ -197,7 +197,7 @@ export class DishonestSimulation {
     this.#outcome[isSent ? 'encrypted' : 'refused']++;
     if (!isSent) return;
     this.#known.add(`${user} ${id}`);
-    const { commit = 0, current = [] } = (await device.port.getReaders(id)) ?? {};
+    const { commit = 0, current = [] } = (await device.port.readers(id)) ?? {};
     const removed = user === ANA ? this.#removed : [];
     this.#written.push({ id, text, device, commit, showedSpy: current.includes(SPY), removed });
   }

@@ -103,7 +103,7 @@ export class E2eeDevice {
   }
 
   async start(): Promise<void> {
-    this.port.onOnline();
+    this.port.online();
     await this.until(() => this.e2ee.state.get().phase !== 'starting');
   }
 
@@ -212,7 +212,7 @@ export class E2eeDevice {
       me: () => user,
       deviceId: () => deviceId,
       isReady: () => true,
-      isSupported: () => true,
+      isOffered: () => true,
       isOptional: () => this.parts.server.isOptional,
       call: (method, request) => whileAlive(() => this.#call(method, request)),
       conversation: (id) => this.#known.get(id),
@@ -221,11 +221,11 @@ export class E2eeDevice {
           this.refresh(id);
           return this.#known.get(id);
         }),
-      getPeer: (id) => peers.find((peer) => directConversationId(user, peer) === id),
+      peerOf: (id) => peers.find((peer) => directConversationId(user, peer) === id),
       row: (id, sequence): Promise<Message | undefined> =>
         whileAlive(() => server.logs.get(id)?.rows[sequence - 1]),
-      onKeysReady: () => undefined,
-      onEncryptionChange: () => undefined,
+      keysCame: () => undefined,
+      encryptionChanged: () => undefined,
       read: (prefix) =>
         whileAlive(() =>
           [...this.storage.values()].filter(({ key }) =>

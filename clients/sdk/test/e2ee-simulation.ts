@@ -257,7 +257,7 @@ export class E2eeSimulation {
     });
     this.#intruders.push({ device: stolen, closed });
     // Other users learn about the new keys within an hour.
-    for (const each of user.devices) each.port.onOnline();
+    for (const each of user.devices) each.port.online();
   }
 
   async #verify(): Promise<SimulationResult> {
@@ -265,7 +265,7 @@ export class E2eeSimulation {
     for (const { devices } of this.#users)
       for (const device of devices) {
         device.isLossy = false;
-        device.port.onOnline();
+        device.port.online();
       }
     for (const user of this.#users)
       for (const device of user.devices)

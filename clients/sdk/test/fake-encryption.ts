@@ -123,11 +123,11 @@ export class FakeEncryption implements E2eePort {
         return sealed;
       },
       open: (_id, rows) => this.#open(rows),
-      wasEncrypted: (id) => this.commits.has(id) || this.marked.has(id),
+      wasSealed: (id) => this.commits.has(id) || this.marked.has(id),
       markEncrypted: (id) => void this.marked.add(id),
       isEncrypted: async (id) => this.commits.has(id) || this.marked.has(id),
-      getReaders: async () => undefined,
-      onOnline: () => undefined,
+      readers: async () => undefined,
+      online: () => undefined,
       stop: async () => undefined,
     };
   }
@@ -141,12 +141,12 @@ export class FakeEncryption implements E2eePort {
     const isOld = sealing.refusal !== undefined || client.conversation(id) === undefined;
     const conversation = isOld ? await client.refresh(id) : client.conversation(id);
     if (conversation !== undefined && conversation.encryption !== 'mls') return body;
-    if (conversation === undefined && client.isSupported() !== true) return body;
+    if (conversation === undefined && client.isOffered() !== true) return body;
     const { mlsEpoch = 0, mlsCommit = 0 } = conversation ?? {};
     const newest = Math.max(mlsCommit, this.commits.get(id) ?? 0);
     if (newest > 0 && newest >= mlsEpoch) return encryptBody(body, newest);
     const { sequence } = await client.call<{ sequence: number }>('Messages.Send', {
-      to: conversation?.kind === 'group' ? id : `direct:${client.getPeer(id) ?? ''}`,
+      to: conversation?.kind === 'group' ? id : `direct:${client.peerOf(id) ?? ''}`,
       clientMessageId: newUuid(client.host),
       body: createCommit(mlsEpoch),
     });

@@ -70,11 +70,11 @@ export class PgHolds implements HoldStore {
   }
 
   async getHeldIds(log: LogState): Promise<HeldIds> {
-    const [ids, notified] = await Promise.all([
+    const [ids, shardRows] = await Promise.all([
       this.#database.query(HELD, []),
       this.#database.query(SHARDS, []),
     ]);
-    return toHeldIds(ids, notified, log);
+    return toHeldIds(ids, shardRows, log);
   }
 
   async syncShards(
@@ -127,12 +127,12 @@ export class PgHolds implements HoldStore {
 
 export function toHeldIds(
   ids: readonly Row[],
-  notified: readonly Row[],
+  shardRows: readonly Row[],
   { shards, epoch }: LogState,
 ): HeldIds {
   const raws = ids.flatMap((row) => decodeUuid(readText(row, 'held_id')) ?? []);
   const held = new Uint8Array(Buffer.concat(raws));
-  const known = new Map(notified.map((row) => [Number(row['shard']), readBytes(row, 'digest')]));
+  const known = new Map(shardRows.map((row) => [Number(row['shard']), readBytes(row, 'digest')]));
   const wanted = encodeDigest(held, epoch);
   const behind = Array.from({ length: shards }, (_, shard) => shard).filter((shard) => {
     const last = known.get(shard);
@@ -148,12 +148,12 @@ const HASH_BYTES = 32;
 
 /** Builds the record of what a shard was last sent: a hash of the held ids, and the epoch of the shard's log. */
 export function encodeDigest(held: Uint8Array, epoch: number): Uint8Array {
-  const notified = new Uint8Array(HASH_BYTES + 8);
-  notified.set(createHash('sha256').update(held).digest());
-  writeU53(toDataView(notified), HASH_BYTES, epoch);
-  return notified;
+  const digest = new Uint8Array(HASH_BYTES + 8);
+  digest.set(createHash('sha256').update(held).digest());
+  writeU53(toDataView(digest), HASH_BYTES, epoch);
+  return digest;
 }
 
-function readDigestEpoch(notified: Uint8Array): number {
-  return notified.length > HASH_BYTES ? readU53(toDataView(notified), HASH_BYTES) : 0;
+function readDigestEpoch(digest: Uint8Array): number {
+  return digest.length > HASH_BYTES ? readU53(toDataView(digest), HASH_BYTES) : 0;
 }

@@ -322,14 +322,14 @@ describe('a server that receives garbage', function () {
     const before = (await calm.callOk('Conversations.Get', { conversationId })).head;
 
     const frames = new RandomFrames(conversationId, encodeId('usr', newRawId(1)));
-    let received = 0;
+    let frameCount = 0;
     const fuzz = async (
       account: (typeof others)[number],
       format: 'json' | 'proto',
       until: number,
     ) => {
-      while (received < until)
-        received += await frames.sendFrames(url, account.accessToken, format);
+      while (frameCount < until)
+        frameCount += await frames.sendFrames(url, account.accessToken, format);
     };
     const all = (until: number): Promise<unknown> =>
       Promise.all(others.slice(0, 4).map((one, i) => fuzz(one, SOCKETS[i % 2] ?? 'json', until)));
@@ -337,7 +337,7 @@ describe('a server that receives garbage', function () {
     const warm = readResidentMiB(pid);
     await all(FRAMES);
     const grown = readResidentMiB(pid) - warm;
-    assert.ok(received >= FRAMES);
+    assert.ok(frameCount >= FRAMES);
     for (const reason of ['UNKNOWN_FIELD', 'BAD_FIELD', 'BAD_ID', 'BAD_TEXT', 'MALFORMED'])
       assert.ok(frames.reasons.has(reason), `${reason} was not among the answers`);
     assert.ok(!frames.reasons.has('INVARIANT'), 'nothing they say is a fault of the server');

@@ -397,11 +397,11 @@ describe('conformance of the plain API', () => {
       joined_at: new Date(found?.joinTimeMs ?? 0).toISOString(),
       role: 'admin',
     });
-    const message = await request('POST', '/messages', {
+    const response = await request('POST', '/messages', {
       body: { group_id: groupId, content: 'hi' },
       as: cleo,
     });
-    assert.equal(message.status, 201);
+    assert.equal(response.status, 201);
     const notHis = await request('POST', '/remove-member', { body: member, as: ben });
     assert.deepEqual([notHis.status, notHis.body['reason']], [403, 'ROLE_REQUIRED']);
     const removed = await request('POST', '/remove-member', { body: member, as: anna });

@@ -294,7 +294,7 @@ export class AccountKeys {
   async #check(): Promise<void> {
     await this.load();
     const { client } = this.#options;
-    const isOffered = client.isSupported();
+    const isOffered = client.isOffered();
     if (isOffered === false) this.#setState({ phase: 'off' });
     if (isOffered !== true) return;
     const own = (await this.fetchPublished([])).get(client.me()) ?? (await this.#setUp());

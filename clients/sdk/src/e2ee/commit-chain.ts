@@ -480,7 +480,7 @@ export class CommitChain {
     // Until the first commit has been accepted, it can still lose the race against a plaintext message.
     const encrypted = ring.size > 0 ? [[['sealed', id], true] as const] : [];
     await store.write([['ring', id], storedRing], ...encrypted);
-    client.onEncryptionChange(id);
+    client.encryptionChanged(id);
   }
 }
 

@@ -213,8 +213,8 @@ export class ConversationKeys {
 
   async #canBegin(): Promise<boolean> {
     const { client, account, id } = this.#options;
-    const peer = client.getPeer(id);
-    if (client.isSupported() !== true || client.isOptional() || peer === undefined) return false;
+    const peer = client.peerOf(id);
+    if (client.isOffered() !== true || client.isOptional() || peer === undefined) return false;
     await account.ensureChecked();
     if (account.account === undefined) return false;
     const both = [...new Set([client.me(), peer])];
@@ -243,7 +243,7 @@ export class ConversationKeys {
       ciphertext: toBase64(change.commit),
       ...(change.welcome === undefined ? {} : { welcome: toBase64(change.welcome) }),
     };
-    const to = known === undefined ? `direct:${client.getPeer(id)}` : id;
+    const to = known === undefined ? `direct:${client.peerOf(id)}` : id;
     const request = { to, clientMessageId, body: { sealed } };
     const { sequence, timeMs = 0 } = await client
       .call<Commit>('Messages.Send', request)

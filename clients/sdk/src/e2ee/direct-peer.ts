@@ -8,11 +8,11 @@ import type { E2eeClient } from './e2ee-interface.ts';
  * undefined.
  */
 export function getVerifiedPeer(
-  client: Pick<E2eeClient, 'me' | 'getPeer'>,
+  client: Pick<E2eeClient, 'me' | 'peerOf'>,
   id: ConversationId,
   claimed?: UserId,
 ): UserId | undefined {
-  return [client.getPeer(id), claimed].find(
+  return [client.peerOf(id), claimed].find(
     (peer) =>
       peer !== undefined && isId('usr', peer) && directConversationId(client.me(), peer) === id,
   );

@@ -134,20 +134,20 @@ export interface SealedRow {
 
 export interface EncryptionPort extends ContentPort {
   /**
-   * Decrypts these rows. An element is undefined if its key is not available yet (`client.onKeysReady` signals when it
+   * Decrypts these rows. An element is undefined if its key is not available yet (`client.keysCame` signals when it
    * is). For a commit, the element is the notice to show to users, or `{}`.
    */
   open(id: ConversationId, rows: readonly SealedRow[]): Promise<readonly (Body | undefined)[]>;
   /** Whether this device's own records show that the conversation was ever encrypted. */
-  wasEncrypted(id: ConversationId): boolean;
+  wasSealed(id: ConversationId): boolean;
   /** Permanently marks the conversation as encrypted on all of the account's devices. */
   markEncrypted(id: ConversationId): void;
-  /** Like `wasEncrypted`, but also checks the vault for records written by other devices. */
+  /** Like `wasSealed`, but also checks the vault for records written by other devices. */
   isEncrypted(id: ConversationId): Promise<boolean>;
   /** Returns undefined if this device has not seen any commits in the conversation. */
-  getReaders(id: ConversationId): Promise<Readers | undefined>;
+  readers(id: ConversationId): Promise<Readers | undefined>;
   /** Called when the client is connected. */
-  onOnline(): void;
+  online(): void;
   stop(): Promise<void>;
 }
 
@@ -159,7 +159,7 @@ export interface E2eeClient {
   deviceId(): string;
   isReady(): boolean;
   /** Whether the server supports encryption, or undefined if not known yet. */
-  isSupported(): boolean | undefined;
+  isOffered(): boolean | undefined;
   /** Whether encryption is opt-in per conversation. */
   isOptional(): boolean;
   /** Waits for a connection if the client is disconnected. */
@@ -172,13 +172,13 @@ export interface E2eeClient {
   /** Fetches the current conversation from the server and caches it. */
   refresh(id: ConversationId): Promise<ConversationResource | undefined>;
   /** Returns the other user in a direct conversation, even if it does not have any messages yet. */
-  getPeer(id: ConversationId): UserId | undefined;
+  peerOf(id: ConversationId): UserId | undefined;
   /** Returns one row from the device or the server, with its content still encrypted. */
   row(id: ConversationId, sequence: Sequence): Promise<Message | undefined>;
   /** Signals that the conversation's rows that were waiting for keys can now be decrypted. */
-  onKeysReady(id: ConversationId): void;
+  keysCame(id: ConversationId): void;
   /** Signals that the conversation has turned out to be encrypted, or that the set of users who can read it may have changed. */
-  onEncryptionChange(id: ConversationId): void;
+  encryptionChanged(id: ConversationId): void;
   /** Reads the encryption layer's data from device storage, under keys that start with `e2ee`. */
   read(
     key: readonly (string | number)[],

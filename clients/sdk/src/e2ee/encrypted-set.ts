@@ -135,7 +135,7 @@ export class EncryptedSet {
     this.#openStore()
       .write([[KIND, id], true])
       .catch(() => undefined);
-    this.#dependencies.client().onEncryptionChange(id);
+    this.#dependencies.client().encryptionChanged(id);
     return true;
   }
 

@@ -141,7 +141,7 @@ describe('end-to-end encryption', () => {
     await ana.e2ee.changeKeys();
     assert.deepEqual(fixture.getKinds(), ['commit', 'app']);
     fixture.server.call = call;
-    ana.port.onOnline();
+    ana.port.online();
     await ana.until(() => fixture.getKinds().length === 3);
   });
 
@@ -249,7 +249,7 @@ describe('end-to-end encryption', () => {
       if (week === '5') await ana.e2ee.changeKeys();
       if (week === '9') await bo.e2ee.changeKeys();
     }
-    phone.port.onOnline();
+    phone.port.online();
     assert.deepEqual(await readTexts(phone), ['0', ...weeks]);
     await phone.write(DM, 'back');
     assert.deepEqual((await readTexts(bo)).at(-1), 'back');

@@ -136,7 +136,7 @@ class Encryption implements EndToEnd, EncryptionPort {
     );
   }
 
-  wasEncrypted(id: ConversationId): boolean {
+  wasSealed(id: ConversationId): boolean {
     return this.#encrypted.has(id);
   }
 
@@ -151,12 +151,12 @@ class Encryption implements EndToEnd, EncryptionPort {
     return !this.#isKnownPlain(id) && this.#encrypted.check(id);
   }
 
-  async getReaders(id: ConversationId): Promise<Readers | undefined> {
+  async readers(id: ConversationId): Promise<Readers | undefined> {
     const opened = await this.#open();
     return opened && this.#getKeys(id, opened).chain.getReaders();
   }
 
-  onOnline(): void {
+  online(): void {
     this.#stopped = this.#stopped.signal.aborted ? new AbortController() : this.#stopped;
     this.#runDetached(() => this.#check());
   }
@@ -235,7 +235,7 @@ class Encryption implements EndToEnd, EncryptionPort {
   #isKnownPlain(id: ConversationId): boolean {
     if (this.#opened === undefined || this.#encrypted.has(id)) return false;
     const hasNoVault =
-      this.#getClient().isSupported() === false && this.#opened.account.keyNumber === 0;
+      this.#getClient().isOffered() === false && this.#opened.account.keyNumber === 0;
     return hasNoVault || this.#encrypted.isCheckedPlain(id);
   }
 
@@ -329,7 +329,7 @@ class Encryption implements EndToEnd, EncryptionPort {
       if (this.#isApproved) for (const id of await listEncrypted(this.#call)) this.#waiting.add(id);
       this.#isApproved = false;
       if (opened.account.account !== undefined) await opened.renewals.run();
-      if (this.#getClient().isSupported() === true) await this.#encrypted.share();
+      if (this.#getClient().isOffered() === true) await this.#encrypted.share();
     } catch (error) {
       // If a user does not have usable keys, that is unlikely to change soon, and each attempt may consume other users'
       // key packages.
@@ -350,7 +350,7 @@ class Encryption implements EndToEnd, EncryptionPort {
     this.#checkAtMs = atMs;
     const cancel = host.after(ms, () => {
       this.#cancelCheck();
-      this.onOnline();
+      this.online();
     });
     this.#cancelCheck = () => {
       this.#checkAtMs = Infinity;
@@ -361,7 +361,7 @@ class Encryption implements EndToEnd, EncryptionPort {
   /** Retries decryption of the messages that this device displayed as undecryptable. */
   #unlock(): void {
     this.#isApproved = true;
-    this.onOnline();
+    this.online();
   }
 
   #notifyWaiting(): void {
@@ -369,7 +369,7 @@ class Encryption implements EndToEnd, EncryptionPort {
     this.#waiting.clear();
     for (const id of ids) {
       this.#keys.get(id)?.chain.allowRetry();
-      this.#getClient().onKeysReady(id);
+      this.#getClient().keysCame(id);
     }
   }
 

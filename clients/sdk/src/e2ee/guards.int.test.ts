@@ -84,7 +84,7 @@ describe('an eavesdropping server', () => {
       const request = { accountKey: secrets.publicKey, replace: true };
       fixture.server.call(ANA, 'a1', 'Keys.Put', request);
       for (const device of [ana, phone]) {
-        device.port.onOnline();
+        device.port.online();
         await settleDevice(device);
         assert.equal(device.e2ee.state.get().phase, 'locked');
       }
@@ -98,7 +98,7 @@ describe('an eavesdropping server', () => {
         ...request,
         accountKey: await getAccountKey(ana),
       });
-      ana.port.onOnline();
+      ana.port.online();
       await ana.until(() => ana.isReady);
       await assert.rejects(ana.e2ee.approve(code), { reason: 'BAD_FIELD' });
     }),

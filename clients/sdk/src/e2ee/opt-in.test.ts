@@ -107,7 +107,7 @@ describe('optional encryption', () => {
     fixture.server.logs.clear();
     const second = await fixture.startDevice(ANA, 'a2');
     // A vault check reads the records either as its last step or before deciding to keep the keys.
-    await second.until(() => second.port.wasEncrypted(DM));
+    await second.until(() => second.port.wasSealed(DM));
     assert.equal(second.e2ee.state.get().phase, 'locked');
   });
 });

@@ -97,7 +97,7 @@ export class BackgroundReader {
   /** Returns the newest unscanned rows of the most recently active conversation. */
   #findNext(): UnscannedRange | undefined {
     let next: (UnscannedRange & { readonly timeMs: number }) | undefined;
-    for (const log of this.#context.getSync().machine.logs.values()) {
+    for (const log of this.#context.sync().machine.logs.values()) {
       const { id, resource, owesSync } = log;
       const timeMs = resource.lastMessage?.timeMs ?? 0;
       const isMeant =

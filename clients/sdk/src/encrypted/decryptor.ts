@@ -73,7 +73,7 @@ export class Decryptor {
   /** Retries decrypting the conversation's rows that were waiting for keys. */
   async retry(id: ConversationId): Promise<void> {
     // The batch being processed right now may also have arrived before its keys.
-    await this.#context.getSync().settled();
+    await this.#context.sync().settled();
     await this.#records.load();
     const record = this.#records.peek(id);
     if (record?.waiting !== undefined) await this.#retryWaiting(id, record, record.waiting);
@@ -105,7 +105,7 @@ export class Decryptor {
         if (message.content?.sealed !== undefined) await this.#retryMessage(id, message);
         through = message.sequence - 1;
       }
-      await this.#context.getSync().settled();
+      await this.#context.sync().settled();
       if (pairs.length < REOPENED_AT_ONCE) return;
     }
   }
@@ -135,7 +135,7 @@ export class Decryptor {
       const from = log?.resource.encryptedFrom ?? 0;
       // The backup predates the row that turned on encryption, so all the rows in the backup are plaintext.
       resource.encryptedFrom = from > 0 && log?.isOlderEpoch(resource) ? UNKNOWN_BOUNDARY : from;
-    } else if (this.#hooks.getPort()?.wasEncrypted(id) === true)
+    } else if (this.#hooks.getPort()?.wasSealed(id) === true)
       resource.encryptedFrom = UNKNOWN_BOUNDARY;
     else return;
     resource.encryption = 'mls';
@@ -152,7 +152,7 @@ export class Decryptor {
         .catch(() => undefined);
       whole = answer?.messages?.[0] ?? message;
     }
-    this.#context.getSync().push({
+    this.#context.sync().push({
       is: 'page',
       conversationId: id,
       answer: { messages: [whole], asOf: Number.MAX_SAFE_INTEGER },
@@ -216,7 +216,7 @@ export class Decryptor {
       record,
       isVoid,
       decryptRows: (of, rows) => this.#decryptRows(of, rows),
-      getReaders: async () => this.#hooks.getPort()?.getReaders(id),
+      getReaders: async () => this.#hooks.getPort()?.readers(id),
     });
   }
 
@@ -268,7 +268,7 @@ export class Decryptor {
       if (at === 'body' || cameMs === undefined || !opened.has(row.sequence)) continue;
       this.#arrivals.delete(name);
       if (host.monotonicMs() - cameMs <= ARRIVAL_MS_MAX)
-        this.#context.onArrived({ conversationId: id, message: row });
+        this.#context.arrived({ conversationId: id, message: row });
     }
     while (this.#arrivals.size > ARRIVALS_MAX)
       this.#arrivals.delete(this.#arrivals.keys().next().value ?? '');

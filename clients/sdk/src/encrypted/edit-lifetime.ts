@@ -40,7 +40,7 @@ async function findMessage(
 ): Promise<Message | undefined> {
   const { client, store } = context;
   // A message that was just accepted may not have been written to the cache yet.
-  await context.getSync().settled();
+  await context.sync().settled();
   const range = { from: [id, sequence], through: [id, sequence] };
   const [cached] = await store.readCache('messages', range);
   if (cached !== undefined) return cached.value as Message;

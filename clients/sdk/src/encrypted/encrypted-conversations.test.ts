@@ -139,7 +139,7 @@ describe('encrypted conversations', () => {
     );
     assert.equal(chat.info.get().unread, 1);
     ana.e2ee.hasKeys = true;
-    ana.e2ee.client?.onKeysReady(chat.id);
+    ana.e2ee.client?.keysCame(chat.id);
     await fixture.advance(1_000);
     assert.deepEqual(getTexts(timeline), ['open secret']);
     assert.equal(messages(timeline)[0]?.reactions[0]?.emoji, '❤');
@@ -172,7 +172,7 @@ describe('encrypted conversations', () => {
     fixture.theirs({ message: textContent('three') });
     await fixture.advance(100);
     ana.e2ee.hasKeys = true;
-    ana.e2ee.client?.onKeysReady(conversationId);
+    ana.e2ee.client?.keysCame(conversationId);
     await fixture.advance(100);
     deliver();
     await fixture.advance(1_000);

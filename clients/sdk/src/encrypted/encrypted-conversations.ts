@@ -115,18 +115,18 @@ class LiveEncryptedConversations implements EncryptedConversations {
   start(): void {
     this.#records.reset();
     this.#client = new EncryptionClient(this.#context, this.#records, {
-      onKeysReady: (id) => this.#onKeys(id),
-      onEncryptionChange: (id) => this.#onEncryptionChange(id),
+      keysCame: (id) => this.#onKeys(id),
+      encryptionChanged: (id) => this.#onEncryptionChange(id),
     });
     this.#port = this.#e2ee.connect(this.#client);
   }
 
-  onOnline(): void {
+  online(): void {
     this.#client?.onOnline();
-    this.#port?.onOnline();
+    this.#port?.online();
     this.#plaintextReasons.onOnline();
     this.#reader.onOnline();
-    for (const log of this.#context.getSync().machine.logs.values())
+    for (const log of this.#context.sync().machine.logs.values())
       if (log.resource.encryption === 'mls') {
         this.inUse.set(true);
         this.#retryDecrypt(log.id);
@@ -181,7 +181,7 @@ class LiveEncryptedConversations implements EncryptedConversations {
       : withPlaintextFields(sealed, body);
   }
 
-  isStale(key: Key, reason: Reason): boolean {
+  isVoid(key: Key, reason: Reason): boolean {
     if (!VOID.has(reason)) return false;
     const count = (this.#rejections.get(key)?.count ?? 0) + 1;
     this.#rejections.delete(key);
@@ -207,7 +207,7 @@ class LiveEncryptedConversations implements EncryptedConversations {
   }
 
   async withReaders(id: ConversationId, listed: MemberList): Promise<MemberList> {
-    const readers = this.#isEncrypted(id) ? await this.#port?.getReaders(id) : undefined;
+    const readers = this.#isEncrypted(id) ? await this.#port?.readers(id) : undefined;
     if (readers === undefined) return listed;
     return mergeReaders(listed, readers, this.#records.peek(id)?.memberships);
   }
@@ -284,7 +284,7 @@ class LiveEncryptedConversations implements EncryptedConversations {
     const log = this.#context.client.getLog(id);
     if (log === undefined || log.resource.encryption === 'mls' || !this.#isEncrypted(id)) return;
     // This no-op event makes the views rebuild `info`.
-    this.#context.getSync().push({ is: 'read', conversationId: id, sequence: 0 });
+    this.#context.sync().push({ is: 'read', conversationId: id, sequence: 0 });
   }
 
   /**
@@ -293,7 +293,7 @@ class LiveEncryptedConversations implements EncryptedConversations {
    */
   #isEncrypted(id: ConversationId): boolean {
     const { encryption } = this.#context.client.getLog(id)?.resource ?? {};
-    return encryption === 'mls' || this.#port?.wasEncrypted(id) === true;
+    return encryption === 'mls' || this.#port?.wasSealed(id) === true;
   }
 
   /**

@@ -18,7 +18,7 @@ import { isEncryptionOptional } from './plaintext-reasons.ts';
 import type { EncryptionContext } from './encryption-interface.ts';
 import type { SealedRecords } from './sealed-records.ts';
 
-type EncryptionClientHooks = Pick<E2eeClient, 'onKeysReady' | 'onEncryptionChange'>;
+type EncryptionClientHooks = Pick<E2eeClient, 'keysCame' | 'encryptionChanged'>;
 
 export class EncryptionClient implements E2eeClient {
   readonly url: string;
@@ -61,7 +61,7 @@ export class EncryptionClient implements E2eeClient {
     return this.#context.client.isReady();
   }
 
-  isSupported(): boolean | undefined {
+  isOffered(): boolean | undefined {
     const features = this.#context.client.account.features.get();
     return features && (features.has('encryption') || features.has('optionalEncryption'));
   }
@@ -102,7 +102,7 @@ export class EncryptionClient implements E2eeClient {
         conversationId: id,
       });
       this.#responses.set(id, resource);
-      this.#context.getSync().push({ is: 'resource', resource: { ...resource } });
+      this.#context.sync().push({ is: 'resource', resource: { ...resource } });
       return this.conversation(id);
     } catch (error) {
       if (getReason(error) === 'CONVERSATION_UNKNOWN') return undefined;
@@ -110,7 +110,7 @@ export class EncryptionClient implements E2eeClient {
     }
   }
 
-  getPeer(id: ConversationId): UserId | undefined {
+  peerOf(id: ConversationId): UserId | undefined {
     return this.#context.client.getLog(id)?.resource.peerUserId;
   }
 
@@ -126,12 +126,12 @@ export class EncryptionClient implements E2eeClient {
     return answer.messages?.find((each) => each.sequence === sequence);
   }
 
-  onKeysReady(id: ConversationId): void {
-    this.#hooks.onKeysReady(id);
+  keysCame(id: ConversationId): void {
+    this.#hooks.keysCame(id);
   }
 
-  onEncryptionChange(id: ConversationId): void {
-    this.#hooks.onEncryptionChange(id);
+  encryptionChanged(id: ConversationId): void {
+    this.#hooks.encryptionChanged(id);
   }
 
   read(key: readonly (string | number)[]): Promise<readonly StoredPair[]> {

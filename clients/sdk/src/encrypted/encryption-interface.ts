@@ -26,7 +26,7 @@ export interface EncryptedConversations extends ContentPort, Encrypted {
   /** Called when the device's own data is loaded and writable. */
   start(): void;
   /** Called when the client is connected. */
-  onOnline(): void;
+  online(): void;
   /**
    * Replaces encrypted content with its plaintext before the sync state machine receives the batch, and adds events for
    * any other resulting changes. `puts` are written with the batch. Returns undefined if there is nothing to wait for.
@@ -69,21 +69,21 @@ export interface EncryptionContext {
       ): Promise<ListMessagesAnswer>;
     };
     readonly outbox: Pick<Outbox, 'getBody' | 'add' | 'machine'>;
-    readonly people: { getCached(id: UserId): User | undefined };
+    readonly people: { known(id: UserId): User | undefined };
     me(): UserId;
     isReady(): boolean;
-    canWrite(): boolean;
+    mayWrite(): boolean;
     call<T>(method: string, request: unknown): Promise<T>;
     getLog(id: ConversationId): ConversationLog | undefined;
     createGroup(group: NewGroup): Conversation;
   };
   readonly store: ResilientStore;
   /** A new instance is created on every start and takeover. */
-  getSync(): {
+  sync(): {
     readonly machine: Pick<SyncMachine, 'logs'>;
     push(event: SyncEvent): void;
     settled(): Promise<void>;
   };
   /** Called when a newly arrived message from another user has been decrypted. */
-  onArrived(arrived: { readonly conversationId: ConversationId; readonly message: Message }): void;
+  arrived(arrived: { readonly conversationId: ConversationId; readonly message: Message }): void;
 }

@@ -14,7 +14,7 @@ export async function* exportHistory(context: EncryptionContext): AsyncGenerator
   const { client } = context;
   const users = new Set<UserId>([client.me()]);
   yield formatLine({ type: 'history', version: 1 });
-  for (const { id, resource } of [...context.getSync().machine.logs.values()]) {
+  for (const { id, resource } of [...context.sync().machine.logs.values()]) {
     if (resource.encryption !== 'mls' || resource.createTimeMs === undefined) continue;
     const { kind = 'group', name, description, createTimeMs: timeMs, peerUserId = '' } = resource;
     const members = kind === 'direct' ? [...new Set([client.me(), peerUserId])] : undefined;
@@ -23,7 +23,7 @@ export async function* exportHistory(context: EncryptionContext): AsyncGenerator
     yield* exportMessages(context, id, users);
   }
   for (const id of users) {
-    const { username, displayName } = client.people.getCached(id) ?? {};
+    const { username, displayName } = client.people.known(id) ?? {};
     if (id !== '') yield formatLine({ type: 'person', id, username, name: displayName });
   }
 }

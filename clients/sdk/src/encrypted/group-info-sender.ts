@@ -54,7 +54,7 @@ export class GroupInfoSender {
     const leads = role === 'owner' || role === 'admin';
     const canSend = leads || (role === 'member' && settings?.send !== 'admins');
     if (came === undefined || closed === true || !canSend) return false;
-    if (!client.isReady() || !client.canWrite() || this.#sentThrough.get(id) === came.row)
+    if (!client.isReady() || !client.mayWrite() || this.#sentThrough.get(id) === came.row)
       return false;
     return [name, description].some(
       (sentThrough) => sentThrough !== undefined && sentThrough.row < came.row,

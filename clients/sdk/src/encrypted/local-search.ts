@@ -84,7 +84,7 @@ export class LocalSearch {
 
   /** Preloads the message text of all encrypted conversations, so that it is already in memory when a search runs. */
   async preload(): Promise<void> {
-    for (const { id, resource } of [...this.#context.getSync().machine.logs.values()])
+    for (const { id, resource } of [...this.#context.sync().machine.logs.values()])
       if (resource.encryption === 'mls' && this.#cachedCount < HELD_MAX) await this.#getTexts(id);
   }
 
@@ -108,7 +108,7 @@ export class LocalSearch {
     const { senderUserId, kind, fromTimeMs, untilTimeMs } = request;
     const terms = parseQuery(request.query);
     const hits: FoundMessage[] = [];
-    for (const log of [...this.#context.getSync().machine.logs.values()]) {
+    for (const log of [...this.#context.sync().machine.logs.values()]) {
       const isMeant = request.conversationId === '' || log.id === request.conversationId;
       if (!isMeant || log.resource.encryption !== 'mls') continue;
       const most = hits.length + HITS_MAX;

@@ -94,14 +94,14 @@ export class PlaintextReasons {
     this.#cancelRecheck ??= this.#context.client.host.after(RECHECK_MS, () => {
       this.#cancelRecheck = undefined;
       for (const conversationId of this.#warned)
-        this.#context.getSync().push({ is: 'read', conversationId, sequence: 0 });
+        this.#context.sync().push({ is: 'read', conversationId, sequence: 0 });
       this.#warned.clear();
     });
   }
 
   #schedule(): void {
     const { client } = this.#context;
-    if (!client.isReady() || !client.canWrite()) return;
+    if (!client.isReady() || !client.mayWrite()) return;
     this.#cancel ??= client.host.after(BATCH_MS, () => {
       this.#cancel = undefined;
       const userIds = [...this.#pending].slice(0, IDS_MAX);
@@ -125,7 +125,7 @@ export class PlaintextReasons {
     while (this.#cache.size > HELD_MAX) this.#cache.delete(this.#cache.keys().next().value ?? '');
     // Rebuild the views of these conversations.
     for (const conversationId of this.#shownBy)
-      this.#context.getSync().push({ is: 'read', conversationId, sequence: 0 });
+      this.#context.sync().push({ is: 'read', conversationId, sequence: 0 });
     if (this.#pending.size === 0) this.#shownBy.clear();
     else this.#schedule();
   }

@@ -155,6 +155,8 @@ function sanitizeLinkPreview(card: Fields): Pick<TextMessage, 'card'> {
   const { url, title, description } = card;
   if (typeof url !== 'string' || typeof title !== 'string' || !PAGE.test(url)) return {};
   const [picture] = sanitizeAttachment(toFields(card['picture']));
-  const content = typeof description === 'string' ? { description } : {};
-  return { card: { url, title, ...content, ...(picture === undefined ? {} : { picture }) } };
+  const descriptionField = typeof description === 'string' ? { description } : {};
+  return {
+    card: { url, title, ...descriptionField, ...(picture === undefined ? {} : { picture }) },
+  };
 }

@@ -31,6 +31,6 @@ export class CurrentUser {
   /** Called when this user's public profile changes. If another device made the change, private fields may have changed too. */
   changed(): void {
     const user = this.#user.get();
-    if (this.#users.getCached(user.userId) !== user && this.#server.isReady()) this.read();
+    if (this.#users.known(user.userId) !== user && this.#server.isReady()) this.read();
   }
 }

@@ -347,7 +347,7 @@ export class Outbox {
         is: 'refused',
         key: entry.key,
         error: frame.error,
-        isVoid: this.#content.isStale?.(entry.key, toKnownReason(frame.error.reason)),
+        isVoid: this.#content.isVoid?.(entry.key, toKnownReason(frame.error.reason)),
       });
   }
 

@@ -31,7 +31,7 @@ class SlowEncryption implements EncryptedConversations {
   }
 
   start(): void {}
-  onOnline(): void {}
+  online(): void {}
   open(): undefined {}
   intercept(): undefined {}
   info(): undefined {}

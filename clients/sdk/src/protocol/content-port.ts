@@ -22,7 +22,7 @@ export interface ContentPort {
    */
   seal(conversationId: ConversationId, body: Body, sealing: EncryptOptions): Body | Promise<Body>;
   /** Returns true if the ciphertext was rejected because the keys have changed. In that case, the content is encrypted again. */
-  isStale?(key: Key, reason: Reason): boolean;
+  isVoid?(key: Key, reason: Reason): boolean;
   /** Returns true if files marked `plain` must be encrypted anyway. Called right before they are uploaded. */
   mustEncryptFiles?(conversationId: ConversationId): Promise<boolean>;
 }

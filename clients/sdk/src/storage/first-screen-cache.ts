@@ -16,7 +16,7 @@ export interface FirstScreenRecord {
 interface FirstScreenClient {
   readonly host: HostPort;
   readonly account: { readonly user: { get(): User } };
-  readonly people: { getCached(id: UserId): User | undefined };
+  readonly people: { known(id: UserId): User | undefined };
   list(query: { readonly filter: Filter }): {
     get(): { readonly rows: readonly ConversationRow[] };
     close(): void;
@@ -52,7 +52,7 @@ export class FirstScreenCache {
       conversations: rows.map(({ id }) => id),
       user: client.account.user.get(),
       people: rows.flatMap(({ peer, last }) =>
-        [peer, last?.sender].flatMap((id) => (id && client.people.getCached(id)) || []),
+        [peer, last?.sender].flatMap((id) => (id && client.people.known(id)) || []),
       ),
     };
     await this.#store

@@ -313,7 +313,7 @@ class Simulation {
   #setKeys(areHere: boolean): void {
     if (this.#e2ee === undefined) return;
     this.#e2ee.hasKeys = areHere;
-    if (areHere) this.#e2ee.client?.onKeysReady(this.conversation.id);
+    if (areHere) this.#e2ee.client?.keysCame(this.conversation.id);
   }
 
   /** Clears all faults, so that the network is up and nothing else is lost, and then advances time. */

@@ -423,7 +423,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
   }
 
   #assertOwner(): void {
-    if (!this.#context.canWrite())
+    if (!this.#context.mayWrite())
       throw new ClientError('REPLACED', 'another client instance took over');
   }
 
@@ -462,7 +462,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
     return {
       me: this.#context.me(),
       getName: (id) => {
-        const user = this.#context.people.getCached(id);
+        const user = this.#context.people.known(id);
         return user?.displayName || user?.username || '';
       },
       isBlocked: (id) => this.#context.people.contacts.get().get(id) === 'blocked',

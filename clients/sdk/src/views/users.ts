@@ -121,7 +121,7 @@ export class UserStore implements People {
   }
 
   /** Returns the cached user without refreshing it. An unknown user is queued for fetching. */
-  getCached(id: UserId): User | undefined {
+  known(id: UserId): User | undefined {
     const user = this.#cells.get(id)?.get();
     if (user === undefined && !this.#fresh.has(id)) this.#enqueue(id);
     return user;
@@ -129,7 +129,7 @@ export class UserStore implements People {
 
   /** Returns the user's names for text search. */
   getNames(id: UserId): readonly string[] {
-    const user = this.getCached(id);
+    const user = this.known(id);
     return [user?.displayName ?? '', user?.username ?? ''];
   }
 

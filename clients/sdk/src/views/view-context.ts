@@ -31,7 +31,7 @@ export interface ViewContext extends ServerCalls {
   /** Returns a locally created group that does not exist on the server yet. */
   localGroup(id: ConversationId): LocalGroup | undefined;
   /** False in a passive tab. */
-  canWrite(): boolean;
+  mayWrite(): boolean;
   /** Signals that the conversation is being viewed, so any pending sync should run now. */
   syncNow(id: ConversationId): void;
   markRead(id: ConversationId, sequence: Sequence): void;

@@ -21,9 +21,9 @@ export async function createPasskey(options: string): Promise<string | undefined
 }
 
 async function serializeCredential(
-  parsed: Promise<Credential | null>,
+  pending: Promise<Credential | null>,
 ): Promise<string | undefined> {
-  const credential = await parsed.catch(() => null);
+  const credential = await pending.catch(() => null);
   return credential instanceof PublicKeyCredential
     ? JSON.stringify(credential.toJSON())
     : undefined;

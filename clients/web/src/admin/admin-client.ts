@@ -113,7 +113,7 @@ export function useQuery<T>(
 ): QueryResult<T> {
   const operator = useAdmin();
   const requestKey = request === undefined ? undefined : JSON.stringify(request);
-  const [body, setResult] = useState<{ requestKey?: string; answer?: T; error?: string }>({});
+  const [result, setResult] = useState<{ requestKey?: string; answer?: T; error?: string }>({});
   const [turn, setTurn] = useState(0);
   useEffect(() => {
     if (requestKey === undefined) return undefined;
@@ -127,17 +127,19 @@ export function useQuery<T>(
     };
   }, [operator, method, requestKey, turn]);
   const refetch = useCallback(() => setTurn((now) => now + 1), []);
-  const isOfThis = body.requestKey === requestKey && requestKey !== undefined;
+  const isOfThis = result.requestKey === requestKey && requestKey !== undefined;
   const isWatched =
-    isOfThis && mayChange !== undefined && (body.answer === undefined || mayChange(body.answer));
+    isOfThis &&
+    mayChange !== undefined &&
+    (result.answer === undefined || mayChange(result.answer));
   // The timer starts when a response arrives, so that requests do not pile up on a slow server.
   useEffect(
     () => (isWatched ? scheduleWhenVisible(refetch) : undefined),
-    [isWatched, body, refetch],
+    [isWatched, result, refetch],
   );
   return {
-    answer: isOfThis ? body.answer : undefined,
-    error: isOfThis ? body.error : undefined,
+    answer: isOfThis ? result.answer : undefined,
+    error: isOfThis ? result.error : undefined,
     refetch,
   };
 }
