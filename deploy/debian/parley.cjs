@@ -39,7 +39,12 @@ function switchToServiceAccount() {
       `the server's data is owned by the user ${ACCOUNT}: use sudo parley ${given[0]} …`,
       1,
     );
-  return { PARLEY_DATA_DIR: `${HOME}/data`, ...parseSettings(readSettings()), ...process.env, HOME };
+  return {
+    PARLEY_DATA_DIR: `${HOME}/data`,
+    ...parseSettings(readSettings()),
+    ...process.env,
+    HOME,
+  };
 }
 
 /** `parseEnv` silently skips a line such as `PARLEY_SIGNUP: invite`, which would leave sign-up open. */

@@ -67,7 +67,8 @@ describe('the web client build', () => {
   });
 
   it('chat stays below 208 kB of script, 14 kB of styles and 40 kB of fonts', () => {
-    const isFirst = (file: string): boolean => /\/(?:index|session|en-chat)-[\w-]{8}\.js$/.test(file);
+    const isFirst = (file: string): boolean =>
+      /\/(?:index|session|en-chat)-[\w-]{8}\.js$/.test(file);
     const entries = listAssets('.js').filter(isFirst);
     assert.equal(entries.length, 3);
     const needed = new Set(entries.flatMap((file) => [...withImports(file)]));

@@ -117,8 +117,8 @@ export interface E2eePort {
   /** Called each time the client starts. */
   connect(client: E2eeClient): EncryptionPort;
   /**
-   * `createEncryptedConversations` from encrypted/encrypted-conversations.ts, the client's own logic for encrypted conversations. It
-   * is supplied here so that applications without encryption do not load it.
+   * Creates the client's logic for encrypted conversations. It is supplied here so that applications without encryption
+   * do not load it. The context and the result are internal to the SDK, so a wrapper must pass them through unchanged.
    */
   conversations(port: E2eePort, context: EncryptionContext): EncryptedConversations;
 }
