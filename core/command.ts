@@ -50,11 +50,11 @@ export const COMMAND_OFFSET = {
   aheadMs: 4,
   /** u53: the leader's timestamp. */
   timeMs: 8,
-  /** u53: the etag for a GroupChange, the original time for an imported command, otherwise 0. */
+  /** u53: the etag for a GroupChange, the original time for an imported command, or 0 for any other command. */
   ifVersion: 16,
-  /** 16 bytes: the conversation, or the user for account commands. */
+  /** The 16-byte conversation ID, or the user ID for account commands. */
   key: 24,
-  /** 16 bytes */
+  /** The caller's 16-byte user ID. */
   caller: 40,
 } as const;
 
@@ -106,7 +106,7 @@ export interface SendCommand extends CommandHeader {
   readonly payloadHash: Uint8Array;
   /** The other participant in a direct conversation, or zero. For notes to self, this is the same as the caller. */
   readonly peer: Uint8Array;
-  /** 16 bytes per user. For a reaction, this holds the UTF-8 emoji, zero-padded to a multiple of 16. */
+  /** The 16-byte IDs of the mentioned users. For a reaction, the UTF-8 emoji, zero-padded to a multiple of 16 bytes. */
   readonly mentions: Uint8Array;
   readonly body: Uint8Array;
   /** The message expires after this many seconds. Absent if it does not expire. */
@@ -225,9 +225,9 @@ export interface CreateInviteCommand extends CommandHeader {
   readonly secret: Uint8Array;
   /** The only user who may accept the invitation, or zero. */
   readonly target: Uint8Array;
-  /** 0 = unlimited. */
+  /** The maximum number of uses, or 0 for no limit. */
   readonly usesMax: number;
-  /** 0 = never expires. */
+  /** The expiry time, or 0 if the invitation never expires. */
   readonly expireTimeMs: number;
 }
 
@@ -331,7 +331,7 @@ const EXPIRING = 7;
 
 /** The offsets of a send's fields after the header. */
 export const SEND_OFFSET = {
-  /** u8: BODY_KIND or EXPIRING */
+  /** u8: a BODY_KIND value or EXPIRING. */
   bodyKind: 56,
   /** u16 */
   mentionCount: 58,
@@ -347,7 +347,7 @@ export const SEND_OFFSET = {
   clientMessageId: 120,
   payloadHash: 136,
   peer: 152,
-  /** 16 bytes each, then the body. */
+  /** The 16-byte IDs of the mentioned users start here and are followed by the body. */
   mentions: 168,
 } as const;
 

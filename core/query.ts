@@ -1,21 +1,21 @@
 /**
- * The methods that a `query` record can specify. The record's payload is the caller's user ID (16), the device ID (16),
- * and then the protobuf request. The reply is a `result` with the protobuf response, or an `error`. These numbers are
- * sent over Links between different versions, so never reuse one.
+ * The methods that a `query` record can specify. The record's payload is the caller's 16-byte user ID, the 16-byte
+ * device ID, and then the protobuf request. The reply is a `result` with the protobuf response, or an `error`. These
+ * numbers are sent over Links between different versions, so never reuse one.
  */
 export const QUERY = {
-  /** parley.client.v1.ListMessagesRequest → ListMessagesResponse */
+  /** Takes a parley.client.v1.ListMessagesRequest and returns a ListMessagesResponse. */
   'Messages.List': 1,
   'Messages.ListRows': 2,
   'Messages.ListReceipts': 3,
-  /** parley.client.v1.SyncConversationRequest → SyncConversationResponse */
+  /** Takes a parley.client.v1.SyncConversationRequest and returns a SyncConversationResponse. */
   'Sync.SyncConversation': 4,
-  /** parley.client.v1.GetConversationRequest → parley.v1.Conversation */
+  /** Takes a parley.client.v1.GetConversationRequest and returns a parley.v1.Conversation. */
   'Conversations.Get': 5,
   'Conversations.ListMembers': 6,
   'Messages.ListReactions': 7,
-  /** parley.broker.v1.*Query → *Answer (link.proto) */
   'Conversations.ListInvites': 8,
+  /** The `Link` methods use the `…Query` and `…Answer` messages of parley.broker.v1 (link.proto). */
   'Link.Directory': 16,
   'Link.Changed': 17,
   'Link.Views': 18,

@@ -2,11 +2,19 @@
  * The records that a Link carries. Each has a fixed 48-byte header and an opaque payload, padded to 8 bytes. Many
  * records are packed into a slab, a single transferable buffer that is sent once per event loop iteration.
  *
- *  0 u32 length, header and padding included     16 u16 shard   18 u16 count
- *  4 u16 kind   6 u8 flags   7 u8 padding         20 u32 extra
- *  8 u32 request (0 = none: a push)               24 u53 position (an index, a sequence)
- * 12 u32 handle (a user's or socket's number)     32 16 bytes: conversation or user
- *                                                 48 payload
+ *   Offset  Type      Field
+ *   0       u32       length of the record, including the header and padding
+ *   4       u16       `kind`
+ *   6       u8        `flags` (record-flags.ts)
+ *   7       u8        number of padding bytes
+ *   8       u32       `request`: the request number, or 0 if the record is neither a request nor a response
+ *   12      u32       `handle`: the number of a user or socket
+ *   16      u16       `shard`
+ *   18      u16       `count`
+ *   20      u32       `extra`
+ *   24      u53       `position`: a log index or sequence number
+ *   32      16 bytes  `id`: a conversation ID or user ID
+ *   48      variable  payload
  *
  * A slab's first word is the number of bytes used. Records start at byte 8.
  */
@@ -18,90 +26,140 @@ const SLAB_START = 8;
 const FREE_SLABS_MAX = 64;
 
 export const RECORD = {
-  /** Gateway → store. Payload: (u32 handle, 16 bytes user)*; flags 1 = this is the complete list. */
+  /**
+   * From a gateway to a store. Payload: a list of routes, each a u32 handle and a 16-byte user ID. Flag 1 means that
+   * the list is complete.
+   */
   routes: 1,
-  /** Gateway → store. Payload: u32 handle*. */
+  /** From a gateway to a store. Payload: a list of u32 handles. */
   unroutes: 2,
   /**
-   * Gateway → store. shard; extra = send round, 0 = none (command-round.ts). Payload: an encoded command (command.ts);
-   * answered by commit or error unless request = 0.
+   * From a gateway to a store. Proposes a command to `shard`. `extra` is the send round, or 0 if there is none
+   * (command-round.ts). Payload: an encoded command (command.ts). The store responds with `commit` or `error`, unless
+   * `request` is 0.
    */
   command: 3,
-  /** Gateway → store. `extra` = method number (query.ts); payload: 16 bytes caller, 16 bytes device, protobuf request; answered by result or error. */
+  /**
+   * From a gateway to a store. `extra` is the method number (query.ts). Payload: 16-byte caller ID, 16-byte device ID,
+   * protobuf request. The store responds with `result` or `error`.
+   */
   query: 4,
-  /** Gateway → store, not logged. 32: conversation; payload: 16 bytes user, u8 state (1 typing, 0 stopped). */
+  /**
+   * From a gateway to a store. It is not written to the log. `id` is the conversation ID. Payload: 16-byte user ID, u8
+   * state (1 if the user is typing, 0 if they have stopped).
+   */
   typing: 5,
   /**
-   * Gateway → store, for internal services. Payload: 16 bytes conversation*. Rows from these conversations are then
-   * sent as `row` records with flags 2 and no handles.
+   * From a gateway to a store, on behalf of internal services. Payload: a list of 16-byte conversation IDs. The store
+   * then sends rows from these conversations as `row` records with flag 2 and no handles.
    */
   subscribe: 6,
-  /** Gateway → store. Payload: 16 bytes conversation*. */
+  /** From a gateway to a store. Payload: a list of 16-byte conversation IDs. */
   unsubscribe: 7,
   /**
-   * Store → gateway. position = sequence number; count = queued recipients (capped at 65,535); flags 1 = replayed;
-   * payload: u53 timeMs, u53 index, u53 head. 32: conversation.
+   * From a store to a gateway. `id` is the conversation ID, `position` is the sequence number, and `count` is the
+   * number of queued recipients (capped at 65,535). Flag 1 marks a replayed response. Payload: u53 timestamp, u53 log
+   * index, u53 conversation head.
    */
   commit: 16,
-  /** Store → gateway. Payload: the public API's protobuf response. position = the shard index it was read at. */
+  /**
+   * From a store to a gateway. `position` is the shard's log index at the time of the read. Payload: the public API's
+   * protobuf response.
+   */
   result: 17,
-  /** Store → gateway. Payload: encodeError (link-payload.ts). */
+  /** From a store to a gateway. Payload: an error written by `encodeError` (link-payload.ts). */
   error: 18,
-  /** Store → gateway. 32: conversation; position = head; extra = epoch; count = handles (65,535 = see payload); payload: u32 n, u32 handle*, then the row (row.ts). flags 1 = group of 100 or more; 2 = for this Link's subscription. */
+  /**
+   * From a store to a gateway. `id` is the conversation ID, `position` is its head, and `extra` is the epoch. `count`
+   * is the number of handles, capped at 65,535. Flag 1 marks a large group (100 or more members by default), and flag 2
+   * means that this Link is subscribed to the conversation. Payload: u32 handle count, the u32 handles, then the row
+   * (row.ts).
+   */
   row: 19,
-  /** Store → gateway. handle; payload: parley.v1.Conversation as this user sees it. flags 1 = removed (payload empty). */
+  /**
+   * From a store to a gateway. Payload: the `parley.v1.Conversation` as seen by the user that `handle` identifies. Flag
+   * 1 means that the user can no longer see the conversation, and the payload is then empty.
+   */
   conversation: 20,
-  /** Store → gateway. 32: conversation; payload: u32 n, u32 handle*, then receipts (link-payload.ts). */
+  /**
+   * From a store to a gateway. `id` is the conversation ID. Payload: u32 handle count, the u32 handles, then the
+   * receipts (link-payload.ts).
+   */
   receipts: 21,
-  /** Store → gateway. shard; position = index up to which everything planned for this Link has been sent. */
+  /**
+   * From a store to a gateway. Reports that everything planned for this Link has been sent, up to log index `position`
+   * of `shard`.
+   */
   progress: 22,
-  /** Store → gateway. shard: the feed has a gap, so the gateway's connections run Resume for that shard. */
+  /**
+   * From a store to a gateway. Reports a gap in the feed of `shard`, so the gateway's connections must run Resume for
+   * that shard.
+   */
   resync: 23,
-  /** Store → gateway. handle; payload: account event (link-payload.ts), e.g. session revoked. */
+  /**
+   * From a store to a gateway. `handle` identifies the user. Payload: an account event (link-payload.ts), such as a
+   * revoked session.
+   */
   account: 24,
-  /** Store → gateway. Same as `typing`, but with payload: u32 n, u32 handle*, 16 bytes user, u8 state. */
+  /**
+   * From a store to a gateway. Delivers a `typing` record. Payload: u32 handle count, the u32 handles, 16-byte user ID,
+   * u8 state.
+   */
   typingOut: 25,
-  /** Store → gateway. shard; position = term; flags 1 = this store now leads the shard, 0 = it no longer does. */
+  /**
+   * From a store to a gateway. `position` is the term. Flag 1 is set if the store now leads `shard`, and clear if it no
+   * longer does.
+   */
   leads: 26,
   /**
-   * Store → gateway. handle; payload: the position of a device's connection at some gateway (link-payload.ts). Sent
-   * only to gateways that have requested these positions.
+   * From a store to a gateway. `handle` identifies the user. Payload: the arrival position of a device's connection at
+   * any gateway (link-payload.ts). Only gateways that have requested these positions receive this record.
    */
   arrival: 27,
-  /** Store → store. shard; payload: a Raft message (broker/consensus/message-codec.ts). */
+  /** Between stores. Payload: a Raft message for `shard` (broker/consensus/message-codec.ts). */
   raft: 40,
   /**
-   * Store → store: shard state for a lagging replica. shard; flags = STATE_FLAG; extra = transfer number; position and
-   * payload: see broker/runtime/peers/state-parts.ts.
+   * Between stores. Transfers the state of `shard` to a lagging replica. `flags` is a STATE_FLAG value, which
+   * determines the meaning of `position`, and `extra` is the transfer number. broker/runtime/peers/state-parts.ts
+   * describes the payload.
    */
   state: 41,
-  /** Store → store. shard; request; payload: an internal broker command for the shard's leader. Answered by `peerAnswer`. */
+  /**
+   * Between stores. Payload: an internal broker command for the leader of `shard`. The leader responds with
+   * `peerAnswer`.
+   */
   peerCommand: 42,
   /**
-   * Store → store. request; 32: user; payload: u8 shard*. Asks the receiver, which leads these shards, to reply with
-   * `done` once their dispatchers have delivered everything committed for the user. Answered by `peerAnswer`.
+   * Between stores. `id` is a user ID. Payload: a list of u8 shard numbers. The receiver, which leads these shards,
+   * responds with `peerAnswer` and the `done` flag once their dispatchers have delivered everything committed for the
+   * user.
    */
   delivered: 43,
-  /** Store → store, on the Link that carried the request. request; flags = PEER_RESPONSE_FLAG. */
+  /** Between stores. Responds to `request` on the Link that carried it. `flags` is a PEER_RESPONSE_FLAG value. */
   peerAnswer: 44,
-  /** Store → store: shard placement and leadership. handle = sender's replica ID; flags = LEADERS_FLAG; shard. */
+  /**
+   * Between stores. Announces the placement or leadership of `shard`. `handle` is the sender's replica ID, and `flags`
+   * is a LEADERS_FLAG value.
+   */
   leaders: 45,
   /**
-   * Store → store. handle = sender's replica ID; position = its wall clock in ms; extra = the highest feature level
-   * that it supports, 0 = the first.
+   * Between stores. `handle` is the sender's replica ID, and `position` is its wall-clock time in ms. `extra` is the
+   * highest feature level that the sender supports, where 0 means the first level.
    */
   clock: 46,
   /**
-   * Store → store: effects checksums for ranges of a shard's log. shard; handle = sender's replica ID; flags =
-   * SPANS_FLAG; extra = checksum version; payload: (u53 last entry, u32 checksum)*.
+   * Between stores. Carries effects checksums for ranges of the log of `shard`. `handle` is the sender's replica ID,
+   * `flags` is a SPANS_FLAG value, and `extra` is the checksum version. Payload: for each range, the u53 index of its
+   * last entry and a u32 checksum.
    */
   spans: 47,
   /**
-   * Gateway → gateway: a client's request for a session on the receiving gateway (gateways/sessions/forwarding-records.ts).
-   * request; flags = SESSION_REQUEST. Answered by `sessionAnswer`.
+   * Between gateways. Forwards a client's request to the gateway that holds its session
+   * (gateways/sessions/forwarding-records.ts). `flags` is a SESSION_REQUEST value. The receiver responds with
+   * `sessionAnswer`.
    */
   sessionAsk: 64,
-  /** Gateway → gateway, on the Link that carried the request. request; flags = SESSION_RESPONSE. */
+  /** Between gateways. Responds to `request` on the Link that carried it. `flags` is a SESSION_RESPONSE value. */
   sessionAnswer: 65,
 } as const;
 

@@ -5,7 +5,8 @@
  * cases are detected when the store is opened. The check covers the last 16,384 batches, and the log never goes back
  * further than that because a memtable flush is forced every 8,192 batches.
  *
- * Value (not encrypted, because it is not sensitive): 0 u64 number · 8 u32 crc32 of slot (u32) and number.
+ * The value is the u64 batch number, followed by a u32 CRC-32 of that number, seeded with the ring slot. It is not
+ * encrypted, because it is not sensitive.
  */
 import { crc32 } from 'node:zlib';
 import { readU53, toDataView, writeU53 } from '../core/bytes.ts';

@@ -1,8 +1,16 @@
 /**
  * A block stores 1 to 64 consecutive rows of a conversation under a single key and in a single envelope. This module
- * treats rows as opaque bytes. Layout, little-endian:
- *   0 u8 version · 1 u8 codec (0: none) · 2 u16 rows · 4 u32 total size of rows ·
- *   8 u64 first sequence number · 16 u32 length of each row · the rows, concatenated.
+ * treats rows as opaque bytes. All values are little-endian.
+ *
+ *   Offset  Type      Field
+ *   0       u8        version
+ *   1       u8        codec (0 for none)
+ *   2       u16       number of rows
+ *   4       u32       total size of the rows
+ *   8       u64       first sequence number
+ *   16      u32 each  length of each row
+ *
+ * The concatenated rows follow the lengths.
  */
 import { readU53, toDataView, writeU53 } from '../core/bytes.ts';
 import type { Sequence } from '../core/ids.ts';

@@ -239,7 +239,10 @@ export interface CommittedLog {
 
 // ---- StateStore -------------------------------------------------------------------------------
 
-/** opening → open → closing → closed. Any storage error or failed value check makes the store permanently suspect. */
+/**
+ * A store normally moves through `opening`, `open`, `closing` and `closed`. Any storage error or failed value check
+ * makes it permanently `suspect`.
+ */
 export type StateHealth = 'new' | 'opening' | 'open' | 'suspect' | 'closing' | 'closed';
 
 export interface StateEntry {

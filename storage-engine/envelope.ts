@@ -2,7 +2,12 @@
  * The envelope around every state store value: AES-256-GCM with this process's data key. The entry's key is included as
  * additional authenticated data, so a value moved to another key also fails verification.
  *
- *   0 u8 version · 1 u32 number of the data key · 5 u56 counter · 12 tag (16) · 28 ciphertext
+ *   Offset  Type      Field
+ *   0       u8        version
+ *   1       u32       data key number
+ *   5       u56       counter
+ *   12      16 bytes  authentication tag
+ *   28      variable  ciphertext
  *
  * The first 12 bytes are the nonce. A data key is used for encryption by only one process and its counter only
  * increases, so a (key, nonce) pair is never reused, even after a crash.

@@ -3,9 +3,20 @@
  * as any data is encrypted with them. Each key is wrapped by the key-encryption key and stored in its own file in
  * `keys/`. The file is written atomically (temporary name, sync, rename, directory sync) before the key is used.
  *
- * File, little-endian: 0 'PKY1' · 4 u8 version · 5 u8 purpose · 6 u16 zero · 8 u32 number · 12 u64 created ms · 20
- * fingerprint of the key-encryption key (8) · 28 nonce (12) · 40 wrapped key (32) · 72 tag (16) · 88 u32 crc32 of all
- * preceding bytes. Bytes 0–27 are authenticated as additional data.
+ * All values in the file are little-endian. Bytes 0–27 are authenticated as additional data.
+ *
+ *   Offset  Type      Field
+ *   0       4 bytes   'PKY1'
+ *   4       u8        version
+ *   5       u8        purpose
+ *   6       u16       zero
+ *   8       u32       key number
+ *   12      u64       creation time in ms
+ *   20      8 bytes   fingerprint of the key-encryption key
+ *   28      12 bytes  nonce
+ *   40      32 bytes  wrapped key
+ *   72      16 bytes  authentication tag
+ *   88      u32       CRC-32 of all preceding bytes
  */
 import { createCipheriv, createDecipheriv } from 'node:crypto';
 import { crc32 } from 'node:zlib';

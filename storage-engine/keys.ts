@@ -1,18 +1,19 @@
 /**
  * State store keys. Each key is a prefix byte followed by big-endian fields, so byte order matches numeric order and a
- * conversation's data is stored together. Conversation and user ids are 16 raw bytes. Slots are derived from the ids
+ * conversation's data is stored together. Conversation and user IDs are 16 raw bytes. Slots are derived from the IDs
  * here, so a key cannot contain the wrong slot.
  *
- *   a  account unit     slot u16 · user 16 · part u8 · page u32
- *   B  block            bucket u16 · slot u16 · conversation 16 · first sequence number u48
- *   b  ring of batches  number mod 16,384 u16                    (reserved for the store)
- *   c  change index     slot u16 · conversation 16 · change sequence number u48
- *   e  erased row       slot u16 · conversation 16 · sequence number u48  (under a legal hold)
- *   h  header unit      slot u16 · conversation 16 · part u8 · [page u32 | user 16]
- *   j  journal          shard u16 · first index u48
- *   o  overlay          same as block
- *   s  shard meta       shard u16 · part u8
- *   x  expiring message shard u16 · time u48 · conversation 16 · sequence number u48
+ *   Prefix  Value                          Fields
+ *   a       account unit                   u16 slot, user ID, u8 part, u32 page
+ *   B       block                          u16 bucket, u16 slot, conversation ID, u48 first sequence number
+ *   b       batch ring                     u16 batch number modulo 16,384 (reserved for the store)
+ *   c       change index                   u16 slot, conversation ID, u48 change sequence number
+ *   e       erased row under a legal hold  u16 slot, conversation ID, u48 sequence number
+ *   h       header unit                    u16 slot, conversation ID, u8 part, optional u32 page or user ID
+ *   j       journal                        u16 shard, u48 first index
+ *   o       overlay                        the same fields as a block
+ *   s       shard metadata                 u16 shard, u8 part
+ *   x       expiring message               u16 shard, u48 time, conversation ID, u48 sequence number
  */
 import { ID_BYTES, SEQUENCE_MAX, getSlot, type Sequence } from '../core/ids.ts';
 import { invariant } from '../core/invariant.ts';

@@ -2,10 +2,25 @@
  * A user's directory in packed form: the conversations that the user has joined or left, the row that made each change,
  * and when the account log recorded it. These are version 1 of the on-disk formats, protected by golden tests.
  *
- * Page 0 is the head:  0 u8 version   1 u8 revoked sessions   2 u16 0   4 u32 entries
- *                      8 u53 account sequence   16 revoked (24 each): session (16), u53 account sequence
- * Pages 1… hold 256 entries each:  0 u8 version   1 u8 0   2 u16 entries   4 u32 0
- *                      8 entries (32 each): conversation (16), u48 row, u48 account sequence, u8 open, 3 × 0
+ * Page 0 is the head:
+ *
+ *   Offset  Type           Field
+ *   0       u8             version
+ *   1       u8             number of revoked sessions
+ *   2       u16            zero
+ *   4       u32            total number of entries
+ *   8       u53            account sequence number
+ *   16      24 bytes each  revoked sessions: 16-byte session ID, u53 account sequence number
+ *
+ * Each later page holds up to 256 entries:
+ *
+ *   Offset  Type           Field
+ *   0       u8             version
+ *   1       u8             zero
+ *   2       u16            number of entries in the page
+ *   4       u32            zero
+ *   8       32 bytes each  entries: 16-byte conversation ID, u48 row, u48 account sequence number, u8 that is 1 if the
+ *                          user is a current member, three zero bytes
  *
  * Entries never move after they are appended, so a change rewrites only one page and the head.
  *

@@ -1,9 +1,10 @@
 /**
  * The wire format of messages between replicas. Each message is the payload of one record on the Link between two
- * nodes, and the record identifies the shard. Little-endian, see core/bytes.ts:
+ * nodes, and the record identifies the shard. All values are little-endian (core/bytes.ts).
  *
- *   u8 version   u8 kind   u8 flag   u53 from   u53 to   u53 term   then the kind-specific fields, in
- *   the order that `writeBody` writes them. An entry is u53 term, u53 index, u8 kind, u32 length, payload.
+ * A message starts with a u8 version, u8 kind, u8 flag, u53 sender, u53 receiver and u53 term. The kind-specific fields
+ * follow in the order that `writeBody` writes them. An entry consists of a u53 term, u53 index, u8 kind, u32 payload
+ * length and the payload.
  */
 import { ByteReader, ByteWriter } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';

@@ -2,25 +2,47 @@
  * The packed conversation header. This is version 2 of the on-disk format, protected by golden tests. The stored value
  * may contain more data after the header (stored-header.ts).
  *
- *   0 u8 version   1 u8 kind   2 u8 flags   3 u8 settings   4 u32 slow mode ms
- *   8 u53 head   16 u53 ordinal   24 u53 mention-all ordinal   32 u53 last stamp   40 u53 created at
- *  48 u53 last index   56 u53 last countable row   64 u32 etag   68 u32 rows with an overlay
- *  72 creator (16)   88 u32 current members   92 u32 member slots   96 u32 owners
- * 100 u16 name length   102 u16 picture length   104 u32 mentions   108 u16 buckets
- * 110 u16 deleted messages that a member had not read (deleted-unread.ts)
- * 112 member slots (member.ts) unless paged, then buckets (16 each: u16 number, u48 first
- *     sequence, u48 first stamp, u16 0), name, picture, mentions (8 each: u16 slot, u48 sequence),
- *     deleted messages (12 each: u48 ordinal, u32 sender slot, u16 1 = mentioned all)
+ *   Offset  Type      Field
+ *   0       u8        version
+ *   1       u8        kind
+ *   2       u8        flags
+ *   3       u8        settings
+ *   4       u32       slow mode interval in ms
+ *   8       u53       head
+ *   16      u53       ordinal
+ *   24      u53       mention-all ordinal
+ *   32      u53       latest timestamp
+ *   40      u53       creation time
+ *   48      u53       last log index
+ *   56      u53       last countable row
+ *   64      u32       etag
+ *   68      u32       number of rows with an overlay
+ *   72      16 bytes  creator's user ID
+ *   88      u32       number of current members
+ *   92      u32       number of member slots
+ *   96      u32       number of owners
+ *   100     u16       length of the name
+ *   102     u16       length of the picture ID
+ *   104     u32       number of mentions
+ *   108     u16       number of buckets
+ *   110     u16       number of deleted messages that a member had not read (deleted-unread.ts)
  *
- * Optional sections follow:
- * - Flag `more`: u48 first retained sequence (0 = all are retained), u16 pin count, then the pins (18 each: u48
- *   sequence, u48 row that pinned it, u48 stamp of that row).
+ * The variable-length sections start at offset 112:
+ * - The member slots (member.ts), unless they are stored in pages.
+ * - The buckets, 16 bytes each: u16 number, u48 first sequence number, u48 first timestamp, two zero bytes.
+ * - The name and the picture ID.
+ * - The mentions, 8 bytes each: u16 slot, u48 sequence number.
+ * - The deleted messages, 12 bytes each: u48 ordinal, u32 sender slot, u16 that is 1 if everyone was mentioned.
+ *
+ * Optional sections follow, each present only if its flag or settings bit is set:
+ * - Flag `more`: u48 first retained sequence number (0 if all rows are retained), u16 pin count, then the pins. Each
+ *   pin takes 18 bytes: u48 sequence number, u48 row that pinned it, u48 timestamp of that row.
  * - Flag `about`: u16 description length, u16 invitation count, the description, then the invitations (invitations.ts).
- * - Flag `frozen`: for each member slot of a direct conversation, its markers as visible to others (frozen-markers.ts):
- *   u48 delivered-through, read-through, delivered stamp, read stamp.
+ * - Flag `frozen`: for each member slot of a direct conversation, its markers as visible to others (frozen-markers.ts).
+ *   These are four u48 values: the delivery marker, the read marker, and the timestamp of each.
  * - Settings bit `sealed`: u48 latest row that changed keys or members, u48 latest commit (encrypted-rows.ts).
- * - Settings bit `kept`: u48 retention period in ms (0 = the global default), u8 1 = set by the operator, u8 0
- *   (update-conversation.ts).
+ * - Settings bit `kept`: u48 retention period in ms (0 for the global default), u8 that is 1 if the operator set the
+ *   period, one zero byte (update-conversation.ts).
  * - Settings bit `encryptedLater`: u48 row that turned on encryption (enable-encryption.ts).
  *
  * A direct conversation takes 360 bytes. If it was blocked before the first message, its head is 0 and it is not

@@ -2,9 +2,17 @@
  * A group's invitations, stored oldest first in its header (header.ts). Each has a number that the header uses to track
  * who joined through it, because guests are removed along with their invitation. Each invitation takes 68 bytes:
  *
- *  0 id (16)   16 secret (8)   24 the only user who may accept it, or 0 (16)   40 u32 creator's slot
- * 44 u32 max uses (0 = unlimited)   48 u32 uses   52 u48 expiry (0 = none)   58 u48 created at
- * 64 u16 number   66 u16 0
+ *   Offset  Type      Field
+ *   0       16 bytes  invitation ID
+ *   16      8 bytes   secret
+ *   24      16 bytes  ID of the only user who may accept the invitation, or zero
+ *   40      u32       creator's slot
+ *   44      u32       maximum number of uses, or 0 for no limit
+ *   48      u32       number of uses so far
+ *   52      u48       expiry time, or 0 if the invitation never expires
+ *   58      u48       creation time
+ *   64      u16       invitation number
+ *   66      u16       zero
  */
 import { ROLE } from '../../core/facts.ts';
 import { INVITATION_BYTES, type HeaderCursor } from './header.ts';

@@ -2,12 +2,29 @@
  * A packed member slot: the user, membership interval and registers. It is part of the on-disk format of the header and
  * member pages, version 1.
  *
- *  0 user (16)   16 u8 role   17 u8 flags   18 u8 notify   19 u8 invitation number
- * 20 u32 inviter's slot + 1
- * 24 u48 joined at (row)   30 u48 left at (row)   36 u48 history from   42 u48 join stamp
- * 48 u48 delivered-through   54 u48 read-through   60 u48 delivered stamp   66 u48 read stamp
- * 72 at the read marker: u48 ordinal, 78 own, 84 mention-all ordinal, 90 own mention-all
- * 96 u48 muted until   102 u48 cleared through   108 u48 index of last own change   114 u16 0
+ *   Offset  Type      Field
+ *   0       16 bytes  user ID
+ *   16      u8        role
+ *   17      u8        flags
+ *   18      u8        notification setting
+ *   19      u8        invitation number
+ *   20      u32       inviter's slot plus 1
+ *   24      u48       row at which the member joined
+ *   30      u48       row at which the member left
+ *   36      u48       row at which the member's history starts
+ *   42      u48       time at which the member joined
+ *   48      u48       delivery marker
+ *   54      u48       read marker
+ *   60      u48       timestamp of the delivery marker
+ *   66      u48       timestamp of the read marker
+ *   72      u48       ordinal at the read marker
+ *   78      u48       number of the member's own countable rows at the read marker
+ *   84      u48       mention-all ordinal at the read marker
+ *   90      u48       number of the member's own mention-all rows at the read marker
+ *   96      u48       time until which the conversation is muted
+ *   102     u48       row through which the member has cleared the history
+ *   108     u48       log index of the member's last change
+ *   114     u16       zero
  *
  * The interval is [joined, left). Only the latest interval is stored, and nothing from earlier intervals is readable.
  */

@@ -2,11 +2,17 @@
  * An overlay records the changes that control rows have made to an earlier row. This is version 1 of the on-disk
  * format, which is covered by golden tests.
  *
- *  0 u8 version   1 u8 flags (1 = deleted)   2 u16 edit count
- *  4 u53 sequence number of the last change   12 u53 timestamp of the last change
- * 20 u53 timestamp of the last edit   28 u32 edit row count n, then n × u53 sequence number
- *    u32 length, edited body
- *    then the reactions (reactions.ts), if there are any
+ *   Offset  Type      Field
+ *   0       u8        version
+ *   1       u8        flags (1 means that the row is deleted)
+ *   2       u16       edit count
+ *   4       u53       sequence number of the last change
+ *   12      u53       timestamp of the last change
+ *   20      u53       timestamp of the last edit
+ *   28      u32       number of edit rows
+ *   32      u53 each  sequence numbers of the edit rows
+ *
+ * These fields are followed by the u32 length of the edited body, the body itself, and any reactions (reactions.ts).
  */
 import { ByteReader, ByteWriter, EMPTY } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';

@@ -1,7 +1,8 @@
 /**
- * The reactions to a message, stored as part of its overlay. The on-disk format is covered by golden tests:
+ * The reactions to a message, stored as part of its overlay. The on-disk format is covered by golden tests.
  *
- *   u8 part (1)   u8 emoji count n, then n × (u8 emoji length, emoji, u32 first byte b, u32 length, bits)
+ * The data starts with a u8 part number (always 1) and a u8 emoji count. Each emoji then has a u8 length, the emoji
+ * itself, the u32 offset of the first stored bitmap byte, the u32 number of stored bytes, and those bytes.
  *
  * Bit s of the full bitmap represents the member in slot s. Only the bytes between the first and last set bits are
  * stored. Each emoji therefore takes at most one bit per member, no matter how many members react: 63 bytes in a group

@@ -9,8 +9,11 @@
  *
  * On-disk page format, version 1, covered by golden tests:
  *
- *    0 u8 version   1 u8 0 ×3   4 u48 tick   10 u48 timestamp at which the tick began
- *   16 entries (32 bytes each): 12-byte keyed digest, 8-byte payload hash, u48 sequence number, u48 timestamp
+ *   Offset  Type           Field
+ *   0       u8             version, followed by three zero bytes
+ *   4       u48            tick
+ *   10      u48            timestamp at which the tick began
+ *   16      32 bytes each  entries: 12-byte keyed digest, 8-byte payload hash, u48 sequence number, u48 timestamp
  */
 import { EMPTY, u32At } from '../../core/bytes.ts';
 import { COMMAND_OFFSET } from '../../core/command.ts';

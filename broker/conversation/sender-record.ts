@@ -2,13 +2,31 @@
  * The per-sender state in a conversation: the sender's own counters and send windows. On-disk format, version 1,
  * covered by golden tests.
  *
- *    0 u8 version   1 u8 window count   2 u8 key ring capacity   3 u8 key count   4 u8 next key   5 u8 0 ×3
- *    8 u53 number of countable rows sent   16 u53 number of those that mention everyone
- *   24 u53 the sender's latest countable row   32 u53 time of the sender's latest message (for slow mode)
- *   40 windows, one per outbox: 0 outbox (16)   16 u53 last accepted clientSeq   24 u53 its timestamp
- *      32 u8 capacity   33 u8 entry count   34 u8 next entry   35 u8 0
- *      36 entries (28 bytes each): u53 clientSeq, 8-byte hash, u48 sequence number, u48 timestamp
- *      then the key ring (36 bytes per entry): clientMessageId (16), 8-byte hash, u48 sequence number, u48 timestamp
+ *   Offset  Type      Field
+ *   0       u8        version
+ *   1       u8        window count
+ *   2       u8        key ring capacity
+ *   3       u8        key count
+ *   4       u8        position of the next key, followed by three zero bytes
+ *   8       u53       number of countable rows sent
+ *   16      u53       number of those rows that mention everyone
+ *   24      u53       the sender's latest countable row
+ *   32      u53       time of the sender's latest message (for slow mode)
+ *   40      variable  windows, one per outbox
+ *
+ * Each window has this layout:
+ *
+ *   Offset  Type           Field
+ *   0       16 bytes       outbox ID
+ *   16      u53            last accepted clientSeq
+ *   24      u53            timestamp of that send
+ *   32      u8             capacity
+ *   33      u8             entry count
+ *   34      u8             position of the next entry, followed by one zero byte
+ *   36      28 bytes each  entries: u53 clientSeq, 8-byte hash, u48 sequence number, u48 timestamp
+ *
+ * The key ring follows the windows. Each of its entries takes 36 bytes: 16-byte clientMessageId, 8-byte hash, u48
+ * sequence number, u48 timestamp.
  *
  * The windows and the key ring are in-place ring buffers. Once a buffer is full, `next` is the position of its next
  * entry.

@@ -1,7 +1,8 @@
 /**
  * The configuration that `apply` depends on. It comes from entries in the shard's own log, never from a file or a flag.
- * It is stored as a special kind of header under the entry's key. On-disk format, version 1: u8 version, u8 kind 3, u16
- * 0, then the fields in the order written below. The list of holds is written only if it is not empty.
+ * It is stored as a special kind of header under the entry's key. Version 1 of the on-disk format starts with a u8
+ * version, a u8 kind (always 3) and two zero bytes. The fields follow in the order written below. The list of holds is
+ * written only if it is not empty.
  */
 import { ByteReader, ByteWriter, EMPTY } from '../../core/bytes.ts';
 import type { ShardSettingsCommand } from '../../core/command.ts';

@@ -1,9 +1,9 @@
 /**
  * The value stored under a conversation's header key. On-disk format, version 2, covered by golden tests. A small
- * conversation is stored entirely in this value, so it can be flushed or loaded in one operation:
+ * conversation is stored entirely in this value, so it can be flushed or loaded in one operation.
  *
- *   header (header.ts), then the sender records (sender-record.ts) in ascending slot order, each
- *   prefixed with u16 sender slot · u16 record length
+ * The value contains the header (header.ts), followed by the sender records (sender-record.ts) in ascending slot order.
+ * Each record is prefixed with a u16 sender slot and a u16 record length.
  *
  * Sender records are stored under their own keys if they add up to more than 2 KiB (enough for two full windows) or if
  * the group's members are stored in pages. A flag in the header indicates when this is the case. In version 1, sender

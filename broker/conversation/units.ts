@@ -1,7 +1,14 @@
 /**
  * Units in the arena: headers, member pages and sender records. Each block has a 32-byte internal prefix followed by
  * the unit's bytes.
- *   0 u32 length of the unit   4 u8 changed   5 u8 kind   8 u32 next sender   12 u32 slot or page   16 user
+ *
+ *   Offset  Type      Field
+ *   0       u32       length of the unit
+ *   4       u8        1 if the unit has changed
+ *   5       u8        kind
+ *   8       u32       next sender record
+ *   12      u32       slot or page number
+ *   16      16 bytes  user ID
  */
 import { invariant } from '../../core/invariant.ts';
 import { Arena } from './arena.ts';

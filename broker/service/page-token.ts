@@ -2,7 +2,7 @@
  * Page tokens encode where the next page of a list starts. A token is bound to its caller and query, so a token from
  * another list is rejected instead of being misread as a position in this one.
  *
- *   u8 version   u32 FNV-1a of the query   the position, in the list's own format
+ * A token contains a u8 version, the u32 FNV-1a hash of the query, and the position in the list's own format.
  */
 import { ByteReader, ByteWriter } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';

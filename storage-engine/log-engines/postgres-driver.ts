@@ -22,8 +22,8 @@ const READ_BYTES = 16 * 1024 * 1024;
 /** If two readers pick the same row in `proofs`, one just waits for the other to commit. */
 const READERS_MAX = 1024;
 /**
- * A reader writes at this interval even if it does not find any records. Otherwise it could stay connected to a deposed
- * primary.
+ * A reader writes at this interval even if it does not find any records. Otherwise it could stay connected to a former
+ * primary after a failover.
  */
 const PROOF_PERIOD_MS = 5_000;
 /** SQLSTATEs for a duplicate name, which mean that another node is creating the same object concurrently. */

@@ -108,7 +108,7 @@ export class PostgresPrimary {
       return result;
     } catch (cause) {
       this.#drop(client);
-      // An unresponsive server may have been deposed, so try the other hosts first.
+      // An unresponsive server may no longer be the primary, so try the other hosts first.
       if (host === this.#host) this.#host = (host + 1) % this.#options.hosts.length;
       throw toConnectError([{ client, cause }]);
     } finally {

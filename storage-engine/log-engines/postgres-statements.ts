@@ -14,7 +14,7 @@
  * Normally, a commit becomes visible on the primary only after the synchronous standby has it. After a restart or a
  * canceled wait, however, the primary can expose data that would be lost in a failover. To guard against this, any read
  * that finds records also performs a write. That write commits later in the server's log than everything that was read,
- * and is acknowledged only once the standby has it. A deposed primary never acknowledges the write.
+ * and is acknowledged only once the standby has it. After a failover, the old primary never acknowledges the write.
  */
 import pg from 'pg';
 import type { LogIdentity } from './engine-errors.ts';

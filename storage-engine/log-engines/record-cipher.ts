@@ -3,7 +3,8 @@
  * random salt, derives a key from it, and uses counter nonces with that key. Random nonces under a single key would be
  * safe for only 2^32 records (NIST SP 800-38D, 8.3), which a busy cluster writes in weeks.
  *
- *   0 version (1) · 1 salt (16) · 17 nonce (12) · 29 ciphertext · tag (16)
+ * An encrypted record consists of a u8 version, a 16-byte salt, a 12-byte nonce, the ciphertext (at offset 29) and a
+ * 16-byte authentication tag.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 import { hex } from '../../core/bytes.ts';

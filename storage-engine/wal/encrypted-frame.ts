@@ -1,10 +1,19 @@
 /**
  * The on-disk frame format: a 64-byte header followed by the frame body, encrypted with AES-256-GCM in one operation
- * for all records of all shards in it. Little-endian:
+ * for all records of all shards in it. All values are little-endian.
  *
- *   0 'PWF1' · 4 u8 version · 5 u8 kind · 8 u32 body bytes · 12 u32 crc32 of the header (this field
- *   zero) and the ciphertext · 16 u64 segment id · 24 u64 frame number in the segment, from 0 ·
- *   32 u64 last offset known synced · 40 u64 nonce counter · 48 tag (16) · 64 ciphertext.
+ *   Offset  Type      Field
+ *   0       4 bytes   'PWF1'
+ *   4       u8        version
+ *   5       u8        kind
+ *   8       u32       body length
+ *   12      u32       CRC-32 of the header (with this field set to zero) and the ciphertext
+ *   16      u64       segment ID
+ *   24      u64       frame number within the segment, starting at 0
+ *   32      u64       last offset that is known to be synced
+ *   40      u64       nonce counter
+ *   48      16 bytes  authentication tag
+ *   64      variable  ciphertext
  *
  * Bytes 0–11 and 16–47 are authenticated, so a frame moved to another position fails to decrypt. The nonce consists of
  * the data key's number and the counter, which only increases during the key's lifetime (one process).

@@ -2,11 +2,17 @@
  * The binary format of WAL records and the frames that contain them. A frame buffer is an ArrayBuffer that the store
  * loop fills and posts to the sync thread, which later hands it back. Its records are then read in place.
  *
- * All values are little-endian.
+ * All values are little-endian. A buffer starts with an 8-byte header: the u32 number of bytes used (including the
+ * header) and the u32 record count. The records follow, aligned to 8 bytes:
  *
- * - Buffer: 0 u32 bytes used (including this header) · 4 u32 record count · 8 records.
- * - Record, 8-byte aligned: 0 u32 payload bytes · 4 u8 version · 5 u8 kind · 6 u16 shard · 8 u64 index · 16 u64 term ·
- *   24 payload · zero padding to the next multiple of 8.
+ *   Offset  Type      Field
+ *   0       u32       payload length
+ *   4       u8        version
+ *   5       u8        kind
+ *   6       u16       shard
+ *   8       u64       index
+ *   16      u64       term
+ *   24      variable  payload, zero-padded to a multiple of 8 bytes
  */
 import type { Index, ShardId, Term } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';

@@ -3,8 +3,18 @@
  * segments that it created itself, using its own data key. Each header links the segment to the previous one and
  * records where that one ended, so any torn tail in the previous segment is permanently excluded.
  *
- * Header, little-endian: 0 'PWS1' · 4 u8 version · 8 u64 id · 16 u32 data key number · 24 u64 created ms · 32 u64 end
- * offset of the previous segment · 40 u64 its frame count · 48 zeros · 60 u32 crc32 of the preceding bytes.
+ * All values in the header are little-endian.
+ *
+ *   Offset  Type      Field
+ *   0       4 bytes   'PWS1'
+ *   4       u8        version
+ *   8       u64       segment ID
+ *   16      u32       data key number
+ *   24      u64       creation time in ms
+ *   32      u64       end offset of the previous segment
+ *   40      u64       number of frames in the previous segment
+ *   48      12 bytes  zero
+ *   60      u32       CRC-32 of the preceding bytes
  *
  * Frames follow the header. The first frame carries over the state that each shard needs (carried, hardState and
  * snapshot records), so that older segments can be removed.

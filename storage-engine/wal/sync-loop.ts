@@ -8,13 +8,13 @@ import type { Timer, Timers } from '../../core/clock.ts';
 import { getFrameBody } from './frame.ts';
 import type { WalWriter } from './wal-writer.ts';
 
-/** Store loop → sync thread. */
+/** A message from the store loop to the sync thread. */
 export type SyncRequest =
   | { readonly kind: 'frame'; readonly frame: ArrayBuffer }
   | { readonly kind: 'trim'; readonly flushed: ReadonlyMap<number, number> }
   | { readonly kind: 'close' };
 
-/** Sync thread → store loop. `started` is always the first message. */
+/** A message from the sync thread to the store loop. `started` is always the first message. */
 export type SyncReply =
   | { readonly kind: 'started'; readonly isLow: boolean }
   | { readonly kind: 'synced'; readonly frame: ArrayBuffer }

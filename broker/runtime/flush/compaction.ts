@@ -25,8 +25,8 @@ interface CompactionDependencies {
 }
 
 /**
- * The value of SHARD_PART.erased: u8 version · u8 1 · u32 0. Before RocksDB 11, the server used this value to list what
- * needed compacting. Now all files are compacted regardless of the value.
+ * The value of SHARD_PART.erased: a u8 version, a u8 that is always 1, and four zero bytes. Before RocksDB 11, the
+ * server used this value to list what needed compacting. Now all files are compacted regardless of the value.
  */
 export const ERASED_MARKER: Uint8Array = Uint8Array.of(1, 1, 0, 0, 0, 0);
 

@@ -1,13 +1,26 @@
 /**
  * The journal tracks a shard's changes, with one record per flush. After startup, it is used to repopulate the heads
- * table and resume the dispatcher. Record format:
+ * table and resume the dispatcher. A record contains, in order:
  *
- *   u8 version · u53 first index · u53 last index · u53 stamp of the last entry
- *   u32 conversations, each: id 16 · u53 index of the last change visible to all (0 = none) ·
- *     u53 stamp · u53 head · u53 ordinal · u53 first new sequence · u32 new rows ·
- *     u32 kinds (bit = body kind) · u16 registers, each: user 16 · u53 index
- *   u32 memberships, each: conversation 16 · user 16 · u8 joined · u53 sequence · u53 index
- *   the row order (row-order.ts), absent in records written by older versions
+ * - A u8 version, the u53 first and last log indexes, and the u53 timestamp of the last entry.
+ * - A u32 conversation count, then the conversations.
+ * - A u32 membership count, then the memberships. Each has a 16-byte conversation ID, a 16-byte user ID, a u8 that is 1
+ *   if the user joined, a u53 sequence number and a u53 log index.
+ * - The row order (row-order.ts), which is absent in records written by older versions.
+ *
+ * Each conversation has these fields:
+ *
+ *   Type           Field
+ *   16 bytes       conversation ID
+ *   u53            log index of the last change visible to all members, or 0 if there is none
+ *   u53            timestamp
+ *   u53            head
+ *   u53            ordinal
+ *   u53            first new sequence number
+ *   u32            number of new rows
+ *   u32            bitmap with one bit per body kind
+ *   u16            number of registers
+ *   24 bytes each  registers: 16-byte user ID, u53 log index
  */
 import { ByteReader, type ByteWriter } from '../../../core/bytes.ts';
 import { invariant } from '../../../core/invariant.ts';

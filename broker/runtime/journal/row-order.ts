@@ -1,10 +1,11 @@
 /**
  * The rows that a shard has appended since its last flush, in log order. This lets a reader outside the broker resume
  * exactly where it left off, regardless of which replica is the leader or when each replica flushes. Each row takes two
- * or three bytes at the end of a journal record:
+ * or three bytes at the end of a journal record.
  *
- *   u32 rows, each: varint index delta from the previous row, or from the record's first entry ·
- *     varint position of its conversation among the record's conversations
+ * The data starts with a u32 row count, followed by two varints per row. The first is the difference between the row's
+ * log index and that of the previous row (or the record's first entry). The second is the position of the row's
+ * conversation in the record's list of conversations.
  */
 import { u32At, toDataView } from '../../../core/bytes.ts';
 import { invariant } from '../../../core/invariant.ts';

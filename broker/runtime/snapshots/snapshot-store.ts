@@ -1,9 +1,12 @@
 /**
  * The format of snapshots in media storage.
  *
- *   <shard>/<name>.<n>       part n, starting at 1: state store entries, packed as in peers/state-parts.ts
- *   <shard>/<name>.whole     written when all parts are durable: u53 time · u32 parts · u53 bytes · bytes applied
- *   <name>                   index (16 digits) - attempt at that index (6) - random (8, hex)
+ * - `<shard>/<name>.<n>` is part n, starting at 1. It contains state store entries, packed as in peers/state-parts.ts.
+ * - `<shard>/<name>.whole` is written once all parts are durable. It contains a u53 time, a u32 part count, a u53 size
+ *   in bytes, and the length-prefixed metadata of the applied entry.
+ *
+ * `<name>` has three fields separated by hyphens: the log index (16 digits), the attempt number at that index (6
+ * digits) and 8 random hex digits.
  *
  * Each file is encrypted at rest. Its plaintext starts with a u8 version and the file's own path, so one file cannot be
  * substituted for another.
