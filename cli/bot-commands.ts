@@ -65,7 +65,7 @@ function listCommand(): Command {
 
 function removeCommand(): Command {
   const command = new Command('remove')
-    .description('revoke all tokens of a bot and hide it; its messages are kept')
+    .description('revoke all of a bot’s tokens and hide the bot; its messages are kept')
     .argument('<bot>', BOT);
   return withJson(command).action(async (named: string, options: JsonOption) => {
     const answer = await callServer(command, (admin) => admin.removeBot({ bot: named }));
@@ -82,12 +82,12 @@ function removeCommand(): Command {
 
 function tokenCommand(): Command {
   const command = new Command('token')
-    .description('create a bot token; it is shown only once')
+    .description('create a bot token, which is shown only once')
     .argument('<bot>', BOT)
     .option('--name <name>', 'label for the token', 'bot')
     .option(
       '--scope <scope>',
-      'chat: all member permissions; send: send only, no read access',
+      'chat: everything a member can do; send: send messages but not read them',
       'chat',
     );
   return withJson(command).action(

@@ -59,16 +59,22 @@ export function importCommand(): Command {
     .addOption(
       new Option(
         '--existing <mode>',
-        'treat usernames that already exist as the same users or as new users',
+        'treat imported users whose usernames already exist as the same users or as new users',
       ).choices(['same', 'new']),
     )
-    .option('--source <name>', 'name that distinguishes workspaces imported from the same product')
+    .option(
+      '--source <name>',
+      'name that distinguishes this workspace from others imported from the same product',
+    )
     .option('--links <file>', 'write a password setup link for each new user to this file')
     .option(
       '--enable-guests',
       'give Slack and Mattermost guests full accounts instead of disabled ones',
     )
-    .option('--add-authors', 'make the authors members of groups for which the export lists none')
+    .option(
+      '--add-authors',
+      'make message authors members of any group that has no member list in the export',
+    )
     .option('--dry-run', 'report what would be imported and skipped, without making changes');
   return withJson(command).action(async (path: string, options: ImportOptions) => {
     if (options.links !== undefined) await checkWritable('--links', options.links);

@@ -18,7 +18,7 @@ export function inviteCommand(): Command {
 
 function createCommand(): Command {
   const command = new Command('create')
-    .description('create an invite code and link; they are shown only once')
+    .description('create an invite code and link, which are shown only once')
     .option('--uses <count>', 'number of accounts that can sign up with the code', '1');
   return withJson(command).action(async (options: JsonOption & { uses: string }) => {
     const uses = Number(options.uses);

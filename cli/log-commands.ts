@@ -50,7 +50,7 @@ function statusCommand(): Command {
 
 function moveCommand(): Command {
   const command = new Command('move')
-    .description('move the logs of a running cluster to or from a log engine; sends pause briefly')
+    .description('move a running cluster’s logs to or from a log engine; sends pause briefly')
     .requiredOption(
       '--to <url>',
       `log engine URL, "${SETTING}" to use PARLEY_LOG_URL, or "${OWN}" to store the logs on the nodes`,

@@ -67,7 +67,7 @@ interface AddOptions extends JsonOption {
 
 function addCommand(): Command {
   const command = new Command('add')
-    .description('print a join code for a new machine and the updated node list')
+    .description('print the updated node list and a join code for a new machine')
     .argument('<host:port>', 'address at which the other nodes will reach the new node')
     .option(
       '--gateway',

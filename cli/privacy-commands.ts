@@ -128,7 +128,7 @@ function printErasure(erasure: Plain<Erasure>): void {
 export function conversationCommand(): Command {
   const conversation = new Command('conversation').description('manage message retention');
   const command = new Command('keep')
-    .description('set the retention period of one conversation, overriding the default')
+    .description('set a conversation’s retention period, overriding the default')
     .argument('<conversation>', 'conversation ID (cnv_…)')
     .argument(
       '<time>',
@@ -164,7 +164,7 @@ function parseRetentionMs(text: string): number {
 
 export function holdCommand(): Command {
   const hold = new Command('hold').description(
-    'manage legal holds, which preserve the data of a user or conversation even if it is deleted',
+    'manage legal holds, which preserve a user’s or conversation’s data even if it is deleted',
   );
   hold.addCommand(holdAddCommand());
   hold.addCommand(holdListCommand());

@@ -13,7 +13,7 @@ interface RecoverOptions extends JsonOption {
 export function recoverCommand(): Command {
   const command = new Command('recover')
     .description(
-      'recover this stopped node after a restore or the loss of most nodes, and make all devices resync',
+      'recover this stopped node after a restore or the loss of a majority of nodes, and force all devices to resync',
     )
     .option(
       '--force',
@@ -21,12 +21,12 @@ export function recoverCommand(): Command {
     )
     .option(
       '--survivors <numbers>',
-      'IDs of all surviving nodes, such as 3,4,5; use with --force on each of them if none has all the data',
+      'IDs of all surviving nodes, such as 3,4,5; if no single node has all the data, use this option with --force on each of them',
       parseNodeIds,
     )
     .option(
       '--epoch <number>',
-      'epoch for --survivors, the same on every node; if omitted, the command proposes one',
+      'epoch for --survivors, which must be the same on every node; if you omit it, the command suggests one',
       parseEpoch,
     );
   return withJson(command).action(async (options: RecoverOptions) => {

@@ -70,7 +70,7 @@ function listReportsCommand(): Command {
 function showCommand(): Command {
   const command = new Command('show')
     .description(
-      'show a report with the messages as they were when reported; your access is logged',
+      'show a report and the messages as they appeared when they were reported; your access is logged',
     )
     .argument('<report>', REPORT);
   return withJson(command).action(async (reportId: string, options: JsonOption) => {

@@ -43,9 +43,9 @@ function listSessionsCommand(): Command {
 
 function endCommand(): Command {
   const command = new Command('end')
-    .description('revoke one session, or all sessions of a user')
+    .description('revoke one session or all of a user’s sessions')
     .argument('[session-id]', 'session ID (ses_…)')
-    .option('--user <user>', 'revoke all sessions of this user');
+    .option('--user <user>', 'revoke all of this user’s sessions');
   return withJson(command).action(
     async (sessionId: string | undefined, options: JsonOption & { user?: string }) => {
       if ((sessionId === undefined) === (options.user === undefined))

@@ -42,7 +42,7 @@ function listShardsCommand(): Command {
 function transferCommand(): Command {
   const command = new Command('transfer')
     .description(
-      'transfer shard leadership to a node, until the next transfer or until that node stops',
+      'transfer shard leadership to a node, which keeps it until the node stops or you transfer it again',
     )
     .argument('<shard>', 'shard number', parseSmallNumber)
     .argument('<node>', 'ID of the new leader node', parseSmallNumber);

@@ -14,7 +14,7 @@ export function tokenCommand(): Command {
 
 function createCommand(): Command {
   const command = new Command('create')
-    .description('create a token; it is shown only once')
+    .description('create a token, which is shown only once')
     .requiredOption('--name <name>', 'label for the token')
     .requiredOption(
       '--scope <scope...>',

@@ -205,7 +205,7 @@ function removeFactorsCommand(): Command {
 
 function unlinkCommand(): Command {
   const command = new Command('unlink')
-    .description('remove the single sign-on link of an account, so that it can be linked again')
+    .description('remove an account’s single sign-on link so that the account can be linked again')
     .argument('<user>', USER);
   return withJson(command).action(async (named: string, options: JsonOption) => {
     const answer = await callServer(command, (admin) => admin.unlinkUser({ user: named }));
@@ -277,7 +277,7 @@ function formatRevokedSessions(sessions: number): string {
 
 function copyCommand(): Command {
   const command = new Command('copy').description(
-    'copy all accounts of a stopped server to the empty database at PARLEY_POSTGRES_URL',
+    'copy all accounts from a stopped server to the empty database at PARLEY_POSTGRES_URL',
   );
   return withJson(command).action(async (options: JsonOption) => {
     const { copyEmbeddedAccounts } = await import('../server/accounts/accounts.ts');

@@ -16,7 +16,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "Some shards have no leader, so their conversations are unavailable"
-          what_to_do: "Start the unavailable nodes, which `parley doctor` lists. A shard needs a majority of its replicas."
+          what_to_do: "Run `parley doctor` to find the nodes that are down, and start them. A shard needs a majority of its replicas."
       - alert: ParleyShardStopped
         expr: parley_store_shards_stopped > 0
         for: 0m

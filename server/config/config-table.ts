@@ -182,13 +182,13 @@ export const CONFIG_TABLE: ConfigTable = {
     8080,
     'port',
     PORT,
-    'Port for the web client, REST and `/v1/ws`. 0 selects a free port, shown in the ready line.',
+    'Port for the web client, REST and `/v1/ws`. If this is 0, the server picks a free port and prints it in the ready line.',
   ),
   wsPort: integer(
     0,
     'port',
     PORT,
-    'A second port that serves only WebSockets; `GET /v1/meta` announces it to clients. The optional library uWebSockets.js serves it if you have installed it, and `ws` otherwise; the log reports which. 0 means any free port with uWebSockets.js, and no second port without it. Set a number when a firewall or proxy must know the port.',
+    'A second port that serves only WebSockets. `GET /v1/meta` advertises it to clients. The server uses the optional uWebSockets.js library if it is installed and `ws` otherwise, and logs its choice. If this is 0, the server picks a free port when uWebSockets.js is installed, and opens no second port otherwise. Set a fixed port if a firewall or proxy needs to know it.',
   ),
   httpIdleTimeoutMs: integer(
     65_000,
@@ -198,14 +198,14 @@ export const CONFIG_TABLE: ConfigTable = {
   ),
   tlsCertFile: path(
     '',
-    'PEM file with the certificate chain for the HTTP port. Together with `PARLEY_TLS_KEY_FILE`, it enables TLS 1.2 and 1.3, including for WebSockets; PARLEY_WS_PORT then opens only if set to a port number. Renewed certificates are reloaded within seconds, without a restart. If empty, TLS is disabled.',
+    'PEM file with the certificate chain for the HTTP port. Together with `PARLEY_TLS_KEY_FILE`, it enables TLS 1.2 and 1.3, including for WebSockets. PARLEY_WS_PORT then opens only if you set it to a fixed port. Renewed certificates are reloaded within seconds, without a restart. If empty, TLS is disabled.',
   ),
   tlsKeyFile: path('', 'PEM file with the unencrypted private key for the certificate.'),
   grpcPort: integer(
     8081,
     'port',
     PORT,
-    'Port of `broker.v1` for internal services. 0 selects a free port, shown in the ready line.',
+    'Port on which internal services reach the `broker.v1` API. If this is 0, the server picks a free port and prints it in the ready line.',
   ),
   grpcHost: text(
     '127.0.0.1',
@@ -220,7 +220,7 @@ export const CONFIG_TABLE: ConfigTable = {
     '',
     /^$|^wss?:\/\/[^\s]+$/,
     'URL',
-    'WebSocket URL that `GET /v1/meta` advertises when PARLEY_WS_PORT is behind a proxy. If empty, it is `/v1/ws` under PARLEY_PUBLIC_URL, or the port itself if that is also empty.',
+    'WebSocket URL that `GET /v1/meta` advertises when PARLEY_WS_PORT is behind a proxy. If empty, the URL is `/v1/ws` under PARLEY_PUBLIC_URL. If both are empty, the port itself is advertised.',
   ),
   allowedOrigins: {
     type: 'list',
@@ -271,13 +271,13 @@ export const CONFIG_TABLE: ConfigTable = {
     pattern: CLUSTER_NODE,
     expected: 'a node address; use the form 1=10.0.0.1:8082',
     reloadable: false,
-    doc: 'Additional nodes that serve clients but store no conversations: `4=10.0.0.4:8082,5=10.0.0.5:8082`. Each needs its own node ID and PARLEY_ROLES=gateway. Must be the same on every node.',
+    doc: 'Additional nodes that serve clients but store no conversations: `4=10.0.0.4:8082,5=10.0.0.5:8082`. Each needs its own node ID and PARLEY_ROLES=gateway. This list must be the same on every node.',
   },
   clusterReplicas: integer(
     3,
     'nodes',
     { min: 3, max: 7 },
-    'Number of replicas of each conversation, limited by the number of nodes. The cluster tolerates the loss of a minority: 1 of 3, or 2 of 5. In a larger cluster, each node stores a subset of the conversations. Must be the same on every node.',
+    'Number of replicas of each conversation, limited by the number of nodes. The cluster tolerates the loss of a minority: 1 of 3, or 2 of 5. In a larger cluster, each node stores a subset of the conversations. The value must be the same on every node.',
   ),
   electionTimeoutMs: integer(
     250,
@@ -295,7 +295,7 @@ export const CONFIG_TABLE: ConfigTable = {
     'PEM file with the CAs that sign node certificates. No other CAs are trusted.',
   ),
   gatewayUrl: siteUrl(
-    'URL of this specific node in a cluster with several gateways, such as https://gw4.example.org. Every node lists it in `GET /v1/gateways` so that clients can fail over. If empty, `PARLEY_PUBLIC_URL` is used; if that is also empty, other nodes do not list this node.',
+    'URL of this specific node in a cluster with several gateways, such as https://gw4.example.org. Every node lists it in `GET /v1/gateways` so that clients can fail over. If empty, `PARLEY_PUBLIC_URL` is used. If both are empty, other nodes do not list this node.',
   ),
   region: text(
     '',
@@ -309,7 +309,7 @@ export const CONFIG_TABLE: ConfigTable = {
   ),
   keyFile: path(
     '',
-    'File with the key that encrypts the data keys. If empty, the path is that of the data directory plus `.key`. The file is created (mode 0600) with a new data directory. Keep a copy elsewhere: the data cannot be read without it, and backups of the data directory do not include it.',
+    'File with the key that encrypts the data keys. If empty, the server appends `.key` to the data directory’s path. The file is created with mode 0600 whenever a new data directory is initialized. Keep a copy elsewhere: the data cannot be read without it, and backups of the data directory do not include it.',
   ),
   postgresUrl: {
     type: 'secret',
@@ -318,7 +318,7 @@ export const CONFIG_TABLE: ConfigTable = {
     pattern: /^$|^postgres(ql)?:\/\/.+$/s,
     expected: 'a postgresql:// URL',
     reloadable: false,
-    doc: 'URL of the PostgreSQL-compatible database for accounts, such as postgresql://parley:secret@db.example/parley?sslmode=verify-full&sslrootcert=/etc/parley/db-ca.pem. Without `sslrootcert`, public CAs are trusted. Without `sslmode`, the connection is unencrypted. The modes are those of psql, except that `prefer` never falls back to cleartext; `require` alone does not verify the server’s identity. A pooler in transaction mode must support prepared statements (PgBouncer 1.21 and later: `max_prepared_statements`). If empty, Parley runs an embedded PostgreSQL in the data directory.',
+    doc: 'URL of the PostgreSQL-compatible database for accounts, such as postgresql://parley:secret@db.example/parley?sslmode=verify-full&sslrootcert=/etc/parley/db-ca.pem. Without `sslrootcert`, public CAs are trusted. Without `sslmode`, the connection is unencrypted. The modes are the same as in psql, except that `prefer` never falls back to cleartext. Note that `require` alone does not verify the server’s identity. A pooler in transaction mode must support prepared statements (PgBouncer 1.21 and later: `max_prepared_statements`). If empty, Parley runs an embedded PostgreSQL in the data directory.',
   },
   postgresPoolMax: integer(
     4,
@@ -328,7 +328,7 @@ export const CONFIG_TABLE: ConfigTable = {
   ),
   projections: choice(
     ['off', 'on'],
-    'Whether to copy conversations, members and messages to tables in the `parley_tables` schema of the accounts database. Unlike in the data directory, messages in these tables are not encrypted: anyone with database access can read them.',
+    'Whether to copy conversations, members and messages to tables in the `parley_tables` schema of the accounts database. Messages are encrypted in the data directory but not in these tables, so anyone with database access can read them.',
   ),
   backupTo: {
     type: 'secret',
@@ -337,7 +337,7 @@ export const CONFIG_TABLE: ConfigTable = {
     pattern: /^$|^\/|^(s3|https?):\/\/\S+$/,
     expected: 'an absolute path, or an s3://, http:// or https:// URL',
     reloadable: false,
-    doc: 'Destination for scheduled backups (see [Backup and restore](../operate/backup-and-restore.md)): a directory on another disk, or a bucket such as `https://KEY:SECRET@s3.example.org/bucket/folder?region=eu-central-1`. Each server needs its own folder; cluster nodes each create one. If empty, scheduled backups are disabled.',
+    doc: 'Destination for scheduled backups (see [Backup and restore](../operate/backup-and-restore.md)): a directory on another disk, or a bucket such as `https://KEY:SECRET@s3.example.org/bucket/folder?region=eu-central-1`. Each server needs its own folder. In a cluster, each node creates one automatically. If empty, scheduled backups are disabled.',
   },
   backupMs: integer(
     60 * MINUTE,
@@ -347,7 +347,7 @@ export const CONFIG_TABLE: ConfigTable = {
   ),
   upgrade: choice(
     ['finish', 'hold'],
-    'How a new version treats data from an older version. `hold` allows rollback: nothing is written in a newer format, and features that need one are rejected. After one start with `finish`, older versions cannot open the data (see [Upgrades](../operate/upgrades.md)).',
+    'How a new version treats data from an older version. `hold` allows rollback: nothing is written in a newer format, and features that need one are rejected. Once the server has started with `finish`, older versions cannot open the data (see [Upgrades](../operate/upgrades.md)).',
   ),
   logLevel: choice(
     ['info', 'trace', 'debug', 'warn', 'error', 'fatal', 'silent'],
@@ -357,13 +357,13 @@ export const CONFIG_TABLE: ConfigTable = {
     8_000,
     'ms',
     { min: 500, max: 600_000 },
-    'Time allowed after SIGTERM for clients to move and data to be flushed. The process then exits regardless, without losing acknowledged data.',
+    'Time allowed after SIGTERM for clients to move to other nodes and for data to be flushed. The process then exits regardless, without losing acknowledged data.',
   ),
   shards: integer(
     16,
     'shards',
     { min: 1, max: 256 },
-    'Number of shards for a new data directory, a power of two. It is fixed at creation; later changes are ignored with a warning.',
+    'Number of shards for a new data directory. It must be a power of two and is fixed at creation, so later changes are ignored with a warning.',
   ),
   walSegmentBytes: integer(
     64 * MIB,
@@ -375,7 +375,7 @@ export const CONFIG_TABLE: ConfigTable = {
     GIB,
     'bytes',
     { min: 16 * MIB, max: 1024 * GIB },
-    'Maximum flushed write-ahead log retained for node catch-up and for rebuilding a damaged state store. It also expires after 24 hours. A node that falls further behind needs a full state transfer, which takes longer.',
+    'Maximum amount of flushed write-ahead log to keep so that nodes can catch up and a damaged state store can be rebuilt. Flushed entries also expire after 24 hours. A node that falls further behind needs a full state transfer, which takes longer.',
   ),
   walReserveBytes: integer(
     256 * MIB,
@@ -387,7 +387,7 @@ export const CONFIG_TABLE: ConfigTable = {
     5,
     '%',
     { min: 1, max: 50 },
-    'Free disk space below which new messages, edits, groups and members are rejected. Reads, deletions, receipts and sign-ins continue to work.',
+    'Percentage of free disk space below which new messages, edits, groups and members are rejected. Reads, deletions, receipts and sign-ins continue to work.',
   ),
   flushIntervalMs: integer(
     15_000,
@@ -438,7 +438,7 @@ export const CONFIG_TABLE: ConfigTable = {
     pattern: { test: (text) => text === '' || isLogUrl(text) },
     expected: 'a valid postgres:// or kafka:// URL',
     reloadable: false,
-    doc: 'URL of the [log engine](../operate/log-engines.md) for a new cluster. Must be the same on every node. To migrate existing logs, use `parley log move`, which saves the address; this setting then overrides the saved address. If empty, nodes use the saved address or store the logs locally.',
+    doc: 'URL of the [log engine](../operate/log-engines.md) for a new cluster. It must be the same on every node. To migrate existing logs, use `parley log move`, which saves the address. This setting overrides the saved address. If empty, nodes use the saved address or store the logs locally.',
   },
   snapshotBytesMin: integer(
     SNAPSHOT_LIMITS.bytesMin,
@@ -464,7 +464,7 @@ export const CONFIG_TABLE: ConfigTable = {
     100,
     'members',
     { min: 2, max: 10_000 },
-    'Group size from which members who are not viewing the group receive only a notice of the latest message instead of every message.',
+    'In groups of at least this size, members who are not viewing the group receive only a notice of the latest message instead of every message.',
   ),
   editWindowMs: reloadable(
     integer(
@@ -496,7 +496,7 @@ export const CONFIG_TABLE: ConfigTable = {
       64 * MIB,
       'bytes',
       { min: MIB, max: 64 * GIB },
-      'Maximum encrypted data per account that devices store in PostgreSQL to share end-to-end encrypted history with each other.',
+      'Maximum amount of encrypted data that an account’s devices can store in PostgreSQL to share end-to-end encrypted history with each other.',
     ),
   ),
   historyMs: reloadable(
@@ -504,7 +504,7 @@ export const CONFIG_TABLE: ConfigTable = {
       0,
       'ms',
       { min: 0, max: 36500 * DAY },
-      'Message retention period. Older messages are deleted for everyone within a day. 0 keeps all messages. If set at startup, use the same value on every node.',
+      'Message retention period. Older messages are deleted for everyone within a day. Set this to 0 to keep all messages. If you set it at startup, use the same value on every node.',
     ),
   ),
   erasedMs: integer(
@@ -518,7 +518,7 @@ export const CONFIG_TABLE: ConfigTable = {
       0,
       'ms',
       { min: 0, max: 36500 * DAY },
-      'Retention period for messages that no recipient has received (2592000000 is 30 days). They are deleted within a day. 0 keeps them. If set at startup, use the same value on every node.',
+      'Retention period for messages that no recipient has received (2592000000 is 30 days). Older messages are deleted within a day. Set this to 0 to keep them. If you set it at startup, use the same value on every node.',
     ),
   ),
   mediaDir: path(
@@ -545,7 +545,7 @@ export const CONFIG_TABLE: ConfigTable = {
       20 * GIB,
       'bytes',
       { min: 0, max: 1_000_000_000_000_000 },
-      'Storage quota per user. Uploads above it fail with QUOTA_EXCEEDED.',
+      'Storage quota per user. Uploads that would exceed it fail with QUOTA_EXCEEDED.',
     ),
   ),
   mediaTypes: {
@@ -562,7 +562,7 @@ export const CONFIG_TABLE: ConfigTable = {
       0,
       'ms',
       { min: 0, max: 36_500 * DAY },
-      'File retention period. Older files are deleted, and their messages remain. 0 keeps files as long as a message references them.',
+      'File retention period. Older files are deleted, but their messages are kept. Set this to 0 to keep files for as long as a message references them.',
     ),
   ),
   mediaScanCommand: text(
@@ -573,7 +573,7 @@ export const CONFIG_TABLE: ConfigTable = {
   ),
   mediaPriority: choice(
     ['low', 'normal'],
-    'CPU priority of the processes that create thumbnails, video renditions and the images of link previews. `low` keeps message latency down. Use `normal` if other programs keep every core busy, because each image then waits 15 s for a retry at normal priority, and videos get no renditions.',
+    'CPU priority of the processes that create thumbnails, video renditions and link preview images. `low` keeps message latency down. Use `normal` if other programs keep every core busy, because with `low`, each image would wait 15 s to be retried at normal priority, and videos would get no renditions.',
   ),
   cardsPrivate: choice(
     ['off', 'on'],
@@ -617,13 +617,13 @@ export const CONFIG_TABLE: ConfigTable = {
   ),
   oidcLink: choice(
     ['off', 'email', 'username'],
-    'How single sign-on identities are linked to existing accounts. `email`: by the email address that the provider has verified. `username`: by the provider’s `preferred_username`; use this only if users cannot choose their own username at the provider. `off`: no linking, so every user gets a new account.',
+    'How single sign-on identities are linked to existing accounts. `email`: by the email address that the provider has verified. `username`: by the provider’s `preferred_username`; use this only if users cannot choose their own username at the provider. `off`: identities are not linked, so every user gets a new account.',
   ),
   oidcUsernameDomain: text(
     '',
     /^$|^([\w-]+\.)*[\w-]+$/,
     'domain',
-    'For `PARLEY_OIDC_LINK=username` with a [provider](../administer/sso.md#provider-setup) whose usernames look like addresses. With `example.org`, `vera@example.org` links to the account `vera`, and usernames without that domain link to no account.',
+    'Domain to use with `PARLEY_OIDC_LINK=username` and a [provider](../administer/sso.md#provider-setup) whose usernames look like email addresses. With `example.org`, `vera@example.org` links to the account `vera`, and usernames without that domain are not linked.',
   ),
   oidcTrustedEmailDomains: {
     type: 'list',
@@ -650,7 +650,7 @@ export const CONFIG_TABLE: ConfigTable = {
     '',
     ONE_LINE,
     'group',
-    'Identity provider group whose members are [admins](../administer/audit.md). Each single sign-on grants the `admin` role to members and revokes it from other users. If empty, roles are assigned only with `parley user role`.',
+    'Identity provider group whose members are [admins](../administer/audit.md). Whenever a user signs in with SSO, the `admin` role is granted if they are a member and revoked if they are not. If empty, roles are assigned only with `parley user role`.',
   ),
   oidcChatGroups: {
     type: 'list',
@@ -659,7 +659,7 @@ export const CONFIG_TABLE: ConfigTable = {
     pattern: { test: (pair) => parseChatGroup(pair) !== undefined },
     expected: 'a group mapping; use the form crew=cnv_…',
     reloadable: true,
-    doc: 'Maps identity provider groups to the IDs of Parley groups that [sync with them](../administer/sso.md#group-sync): `crew=cnv_…,office=cnv_…`. Each single sign-on adds the user to these groups or removes them. `parley group list` shows the IDs.',
+    doc: 'Maps identity provider groups to the IDs of Parley groups that [sync with them](../administer/sso.md#group-sync): `crew=cnv_…,office=cnv_…`. Whenever a user signs in with SSO, they are added to or removed from these groups. `parley group list` shows the IDs.',
   },
   secondFactor: choice(
     ['optional', 'required'],
@@ -717,7 +717,7 @@ export const CONFIG_TABLE: ConfigTable = {
     10_000,
     'ms',
     { min: 0, max: 60_000 },
-    'Deprecated and ignored; accepted so that older configurations still start. The previous refresh token returns the same successor until the successor is used, with no time limit. Using an older token revokes the session.',
+    'Deprecated and ignored. It is still accepted so that older configurations keep working. The previous refresh token returns the same successor until the successor is used, with no time limit. Using an older token revokes the session.',
   ),
   passwordMemoryKib: integer(
     19_456,
@@ -770,7 +770,7 @@ export const CONFIG_TABLE: ConfigTable = {
     '',
     /^$|^mailto:[^\s@]+@[^\s@]+$|^https:\/\/\S+$/,
     'mailto: or https:',
-    'Contact address for push service operators, such as mailto:admin@example.org. If empty, `PARLEY_PUBLIC_URL` is used if it is an https URL with a public host name, otherwise a placeholder. Apple rejects notifications for Safari if the contact has an internal domain.',
+    'Contact address for push service operators, such as mailto:admin@example.org. If empty, `PARLEY_PUBLIC_URL` is used if it is an https URL with a public host name. Otherwise, a placeholder is used. Apple rejects notifications for Safari if the contact has an internal domain.',
   ),
   pushPrivate: choice(
     ['off', 'on'],
@@ -880,7 +880,7 @@ export const CONFIG_TABLE: ConfigTable = {
     200,
     'frames/s',
     { min: 1, max: 1_000_000 },
-    'Sustained rate limit per connection, in frames per second. All connections of a user together have the same per-minute request limit as a single connection.',
+    'Sustained rate limit per connection, in frames per second. Together, a user’s connections have the same per-minute request limit as a single connection.',
   ),
   frameBurst: integer(
     1_000,
@@ -893,7 +893,7 @@ export const CONFIG_TABLE: ConfigTable = {
       10,
       'attempts',
       { min: 1, max: 1_000 },
-      'Maximum failed sign-ins per username and address (IPv6: /64 network) within PARLEY_LOGIN_WINDOW_MS. Further attempts fail with RATE_LIMITED. Across all addresses, an account allows ten times as many within four such windows.',
+      'Maximum failed sign-ins per username and address (IPv6: /64 network) within PARLEY_LOGIN_WINDOW_MS. Further attempts fail with RATE_LIMITED. Across all addresses, an account allows ten times as many failures in a window that is four times as long.',
     ),
   ),
   loginWindowMs: reloadable(

@@ -282,7 +282,7 @@ export const RevokeHookResponseSchema: GenMessage<RevokeHookResponse> = /*@__PUR
   messageDesc(file_parley_client_v1_bots, 10);
 
 /**
- * Slash commands, buttons and incoming webhooks.
+ * Handles slash commands, buttons and incoming webhooks.
  *
  * @generated from service parley.client.v1.BotsService
  */

@@ -532,7 +532,7 @@ export const AcceptInviteRequestSchema: GenMessage<AcceptInviteRequest> = /*@__P
   messageDesc(file_parley_client_v1_conversations, 18);
 
 /**
- * Groups, their members and invitations, and your own settings for each conversation.
+ * Manages groups, their members and invitations, and your own settings for each conversation.
  *
  * @generated from service parley.client.v1.ConversationsService
  */

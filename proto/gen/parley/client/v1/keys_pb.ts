@@ -360,7 +360,7 @@ export const GetVaultResponseSchema: GenMessage<GetVaultResponse> = /*@__PURE__*
   messageDesc(file_parley_client_v1_keys, 12);
 
 /**
- * Public keys for end-to-end encryption, and the vault that an account's devices share.
+ * Stores public keys for end-to-end encryption, as well as the vault that an account's devices share.
  *
  * @generated from service parley.client.v1.KeysService
  */

@@ -325,7 +325,7 @@ export const MakeLinkCardResponseSchema: GenMessage<MakeLinkCardResponse> = /*@_
   messageDesc(file_parley_client_v1_media, 11);
 
 /**
- * File uploads and downloads.
+ * Handles file uploads and downloads.
  *
  * @generated from service parley.client.v1.MediaService
  */

@@ -2,8 +2,7 @@
 // @generated from file parley/client/v1/messages.proto (package parley.client.v1, syntax proto3)
 /* eslint-disable */
 
-// Sending messages, reading messages, and receipts. Unary methods are also available as `call` frames and over HTTP
-// under /v1.
+// Methods for messages and receipts. Unary methods are also available as `call` frames and over HTTP under /v1.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -662,7 +661,7 @@ export const ReactorSchema: GenMessage<Reactor> = /*@__PURE__*/
   messageDesc(file_parley_client_v1_messages, 18);
 
 /**
- * Sending, reading and searching messages, and receipts.
+ * Sends, lists and searches messages, and handles receipts and reactions.
  *
  * @generated from service parley.client.v1.MessagesService
  */

@@ -81,7 +81,7 @@ export const SendNotificationResponseSchema: GenMessage<SendNotificationResponse
   messageDesc(file_parley_client_v1_notify, 1);
 
 /**
- * Push notifications that your own services send to users.
+ * Lets your own services send push notifications to users.
  *
  * @generated from service parley.client.v1.NotifyService
  */

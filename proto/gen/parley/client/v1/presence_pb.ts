@@ -81,7 +81,7 @@ export const SetPresenceRequestSchema: GenMessage<SetPresenceRequest> = /*@__PUR
   messageDesc(file_parley_client_v1_presence, 2);
 
 /**
- * Online status and last-seen times.
+ * Manages online status and last-seen times.
  *
  * @generated from service parley.client.v1.PresenceService
  */

@@ -1320,8 +1320,8 @@ export const OutageSchema: GenMessage<Outage> = /*@__PURE__*/
   messageDesc(file_parley_client_v1_session, 43);
 
 /**
- * The live protocol for clients that cannot use WebSocket. A session is the equivalent of a WebSocket connection. It
- * ends with a `close` frame, or when the client does not respond to a ping.
+ * Provides the live protocol to clients that cannot use WebSockets. A session is the equivalent of a WebSocket
+ * connection. It ends with a `close` frame, or when the client does not respond to a ping.
  *
  * @generated from service parley.client.v1.SessionService
  */

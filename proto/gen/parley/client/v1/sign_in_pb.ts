@@ -556,8 +556,8 @@ export const ConfirmEmailResponseSchema: GenMessage<ConfirmEmailResponse> = /*@_
   messageDesc(file_parley_client_v1_sign_in, 21);
 
 /**
- * Sign-in methods beyond a username and password. A sign-in may take several steps. Each step returns a `ticket` to
- * pass to the next step, which any node can handle.
+ * Provides sign-in methods other than a username and password. A sign-in may take several steps. Each step returns a
+ * `ticket` to pass to the next step, which any node can handle.
  *
  * @generated from service parley.client.v1.SignInService
  */

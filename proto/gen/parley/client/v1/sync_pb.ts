@@ -249,7 +249,7 @@ export const HoleSchema: GenMessage<Hole> = /*@__PURE__*/
   messageDesc(file_parley_client_v1_sync, 5);
 
 /**
- * Catching up on changes after a device has been offline.
+ * Lets a device catch up on changes after it has been offline.
  *
  * @generated from service parley.client.v1.SyncService
  */

@@ -766,7 +766,7 @@ export const TestPushResponseSchema: GenMessage<TestPushResponse> = /*@__PURE__*
   messageDesc(file_parley_client_v1_users, 29);
 
 /**
- * Sign-up, password sign-in, tokens and sessions.
+ * Handles sign-up, password sign-in, tokens and sessions.
  *
  * @generated from service parley.client.v1.AuthService
  */
@@ -963,7 +963,7 @@ export const AuthService: GenService<{
   serviceDesc(file_parley_client_v1_users, 0);
 
 /**
- * User profiles, contacts and blocking.
+ * Manages user profiles, contacts and blocked users.
  *
  * @generated from service parley.client.v1.UsersService
  */
@@ -1101,7 +1101,7 @@ export const UsersService: GenService<{
   serviceDesc(file_parley_client_v1_users, 1);
 
 /**
- * Abuse reports that users send to the server's operators.
+ * Lets users report abuse to the server's operators.
  *
  * @generated from service parley.client.v1.ReportsService
  */
@@ -1139,7 +1139,7 @@ export const ReportsService: GenService<{
   serviceDesc(file_parley_client_v1_users, 2);
 
 /**
- * Your devices and their push registrations.
+ * Manages your devices and their push registrations.
  *
  * @generated from service parley.client.v1.DevicesService
  */
