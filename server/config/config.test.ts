@@ -241,6 +241,13 @@ describe('configuration', () => {
     assert.doesNotMatch(document, /^(path \(path|secret \(secret|integer \(number\)|text )/m);
   });
 
+  it('accepts several PostgreSQL hosts, and rejects an invalid host list', () => {
+    const url = 'postgresql://parley:hunter2@db1:5432,[::1]:5433/parley';
+    assert.equal(load({ env: { PARLEY_POSTGRES_URL: url } }).config.postgresUrl.reveal(), url);
+    const env = { PARLEY_POSTGRES_URL: url.replace(',', ',,') };
+    assert.match(getProblems({ env }).join(), /^PARLEY_POSTGRES_URL has an invalid host list/);
+  });
+
   it('reads a secret from a file, and does not echo an invalid secret in the error', () => {
     const env = { PARLEY_POSTGRES_URL_FILE: 'pg' };
     const readText = (path: string): string => (path === '/srv/pg' ? 'postgres://x/y\n' : '');

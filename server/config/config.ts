@@ -6,6 +6,7 @@
 import { resolve } from 'node:path';
 import { Command } from 'commander';
 import { getErrorCode, ParleyError } from '../../core/errors.ts';
+import { parseHostUrls } from '../../core/postgres-hosts.ts';
 import type { ConfigEntry } from './config-entry.ts';
 import { CLUSTER_NODE, CONFIG_TABLE, type Config, type Role } from './config-table.ts';
 import { toPlainText } from './config-text.ts';
@@ -318,6 +319,8 @@ function checkConstraints(config: Config, problems: string[]): void {
     );
   if ((config.sendHookUrl === '') !== config.sendHookSecret.isEmpty())
     problems.push('PARLEY_SEND_HOOK_URL and PARLEY_SEND_HOOK_SECRET must be set together');
+  const postgresHosts = parseHostUrls(config.postgresUrl.reveal());
+  if ('problem' in postgresHosts) problems.push(postgresHosts.problem);
   problems.push(...validateSignInConfig(config));
   checkPush(config, problems);
   checkCluster(config, problems);

@@ -1,5 +1,6 @@
 /** Opens the engine at PARLEY_LOG_URL. Drivers and their libraries are loaded on demand. */
 import { ParleyError } from '../../core/errors.ts';
+import { splitPostgresUrl } from '../../core/postgres-hosts.ts';
 import { isKafkaUrl, parseKafkaUrl, getSecurityOptions } from '../../services/kafka/kafka-url.ts';
 import type { LogEngine } from '../../storage-engine/log-engines/contract.ts';
 import { configError } from '../../storage-engine/log-engines/engine-errors.ts';
@@ -7,10 +8,6 @@ import type { LogDriver } from '../../storage-engine/log-engines/log-driver.ts';
 import { RemoteLogEngine } from '../../storage-engine/log-engines/remote-log-engine.ts';
 import { getErrno } from '../../storage-engine/storage-error.ts';
 
-/** The platform's URL parser does not accept multiple hosts. */
-const POSTGRES =
-  /^(postgres(?:ql)?:\/\/(?:[^\s/?#]*@)?)([^\s/?#@]*)(\/[^\s?#@]*)?(?:\?([^\s#]*))?$/;
-const HOST = /^(\[[\da-f:.]+\]|[\w.%-]+)(:\d{1,5})?$/i;
 const SCHEMA = /^[a-z_][a-z0-9_]{0,62}$/;
 const DEFAULT_SCHEMA = 'parley_log';
 
@@ -59,28 +56,13 @@ async function loadPostgresDriver(url: string): Promise<LogDriver> {
   }
 }
 
-/** Returns one URL per host. If the URL does not have a host, `?host=` specifies the socket directory. */
+/** Returns one URL per host, or undefined if the URL is malformed. */
 export function parsePostgresUrl(url: string): { urls: string[]; schema: string } | undefined {
-  const [whole, head = '', named = '', path = '/', query = ''] = POSTGRES.exec(url) ?? [];
-  const options = new URLSearchParams(query);
+  const split = splitPostgresUrl(url);
+  if (split === undefined) return undefined;
+  const { addresses, options } = split;
   const schema = options.get('schema') ?? DEFAULT_SCHEMA;
   options.delete('schema');
-  const hosts = named === '' && options.has('host') ? ['localhost'] : named.split(',');
-  // An unescaped ? in a password would cause the password to be parsed as a port and an option, and that port would
-  // then be displayed.
-  if ([...options.keys()].some((key) => key.includes('@'))) return undefined;
-  const urls = hosts.map((host) => `${head}${host}${path}?${options.toString()}`);
-  const isSound = hosts.every((host) => HOST.test(host)) && urls.every((one) => URL.canParse(one));
-  return whole !== undefined && isSound && SCHEMA.test(schema) && isDecodable(head + named + path)
-    ? { urls, schema }
-    : undefined;
-}
-
-function isDecodable(text: string): boolean {
-  try {
-    decodeURIComponent(text);
-    return true;
-  } catch {
-    return false;
-  }
+  const urls = addresses.map((address) => `${address}?${options.toString()}`);
+  return SCHEMA.test(schema) ? { urls, schema } : undefined;
 }

@@ -131,6 +131,21 @@ describe('the connection to the accounts database', () => {
     assert.equal(await reach(without, 'localhost', ''), 'cleartext');
   });
 
+  it('verifies the certificate of each listed host against that host’s name', async () => {
+    const { port } = new URL(standIn.url('localhost', ''));
+    const query = `?sslmode=verify-full&sslrootcert=${ca}`;
+    standIn.seen.length = 0;
+    const url = standIn.url(`127.0.0.1:${port},localhost`, query);
+    // The fake server never responds to the query that follows the login.
+    const database = new Database({ target: { url }, poolMax: 1, queryDeadlineMs: 50 });
+    await assert.rejects(
+      database.session(() => Promise.resolve()),
+      /certificate .* was rejected \(ERR_TLS_CERT_ALTNAME_INVALID\)/,
+    );
+    await database.stop();
+    assert.deepEqual(standIn.seen, ['TLS']);
+  });
+
   it('warns about a remote database that is unencrypted or unverified', () => {
     const risk = (rest: string): string =>
       describeTlsRisk({ url: `postgresql://a:secret@${rest}` }) ?? '';
@@ -146,6 +161,7 @@ describe('the connection to the accounts database', () => {
     ])
       assert.equal(risk(rest), '', rest);
     assert.doesNotMatch(risk('db/p'), /secret/);
+    assert.match(risk('localhost:5432,db:5433/p'), /in cleartext to the database at db: /);
   });
 
   it('ignores environment variables for other databases when using the embedded one', async () => {

@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import type { ConnectionOptions } from 'node:tls';
 import pg from 'pg';
 import { getErrorCode, ParleyError } from '../../core/errors.ts';
+import { parseHostUrls } from '../../core/postgres-hosts.ts';
 
 /** A URL, or separate connection parameters for the embedded server. The password is never exposed. */
 export type DatabaseTarget =
@@ -35,8 +36,21 @@ const ACCOUNTS: { readonly setting: string; readonly traffic: string } = {
 };
 const HERE = /^$|^\/|^localhost$|^127\.|^::1$/;
 
+/** Returns one target for each host. Throws BAD_FIELD if the URL has an invalid host list. */
+export function splitTarget(target: DatabaseTarget): readonly DatabaseTarget[] {
+  if (!('url' in target)) return [target];
+  const parsed = parseHostUrls(target.url);
+  if ('problem' in parsed) throw new ParleyError('BAD_FIELD', parsed.problem);
+  return parsed.urls.map((url) => ({ url }));
+}
+
+/** Returns the host and port of a single-host target, without credentials. */
+export function describeHost(target: DatabaseTarget): string {
+  return 'url' in target ? new URL(target.url).host : `${target.host}:${target.port}`;
+}
+
 /**
- * Builds the connection config for the client library. `setting` is named in the error message if a file referenced by
+ * Builds the client library's config for a single host. `setting` is named in the error message if a file referenced by
  * the URL cannot be read.
  */
 export function buildClientConfig(
@@ -59,7 +73,16 @@ export function buildClientConfig(
  */
 export function describeTlsRisk(
   target: DatabaseTarget,
-  { setting, traffic }: typeof ACCOUNTS = ACCOUNTS,
+  about: typeof ACCOUNTS = ACCOUNTS,
+): string | undefined {
+  return splitTarget(target)
+    .map((host) => describeHostTlsRisk(host, about))
+    .find((risk) => risk !== undefined);
+}
+
+function describeHostTlsRisk(
+  target: DatabaseTarget,
+  { setting, traffic }: typeof ACCOUNTS,
 ): string | undefined {
   if (!('url' in target)) return undefined;
   const config = buildClientConfig(target);

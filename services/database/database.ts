@@ -1,12 +1,13 @@
 /**
  * A small PostgreSQL pool with named prepared statements. All database errors are converted here. The server may go
  * down and come back: broken connections are replaced, reads are retried once, and writes fail with BACKEND_UNAVAILABLE
- * (their outcome is then unknown).
+ * (their outcome is then unknown). If the URL lists several hosts, the pool follows the primary.
  */
 import pg from 'pg';
 import { getErrorCode, ParleyError } from '../../core/errors.ts';
 import { isConnectionLoss, toDatabaseError } from './database-errors.ts';
-import { buildClientConfig, type DatabaseTarget } from './database-target.ts';
+import { buildClientConfig, splitTarget, type DatabaseTarget } from './database-target.ts';
+import { FailoverPool } from './failover-pool.ts';
 
 export interface DatabaseOptions {
   readonly target: DatabaseTarget;
@@ -33,6 +34,8 @@ export interface DatabaseSession {
   run(text: string, values?: readonly Value[]): Promise<readonly Row[]>;
 }
 
+type Pool = Pick<FailoverPool, 'ending' | 'waitingCount' | 'connect' | 'query' | 'end'>;
+
 const CONNECT_DEADLINE_MS = 5_000;
 const QUERY_DEADLINE_MS = 10_000;
 /** The longest possible timer delay (24 days). Passing 0 instead would make pg use the pool's timeout. */
@@ -44,14 +47,13 @@ const IDLE_MS = 10_000;
 const WAITING_MAX = 1_000;
 
 export class Database {
-  readonly #pool: pg.Pool;
+  readonly #pool: Pool;
   readonly #queryDeadlineMs: number;
 
   constructor(options: DatabaseOptions) {
     const { target, poolMax } = options;
     this.#queryDeadlineMs = options.queryDeadlineMs ?? QUERY_DEADLINE_MS;
-    this.#pool = new pg.Pool({
-      ...buildClientConfig(target),
+    this.#pool = createPool(target, {
       max: poolMax,
       idleTimeoutMillis: IDLE_MS,
       connectionTimeoutMillis: options.connectDeadlineMs ?? CONNECT_DEADLINE_MS,
@@ -63,8 +65,6 @@ export class Database {
       allowExitOnIdle: true,
       application_name: 'parley',
     });
-    // A broken idle connection is removed from the pool, and the next query opens a new one.
-    this.#pool.on('error', () => undefined);
   }
 
   /** Returns all rows. Throws a UniqueViolation for a duplicate key, and a ParleyError for any other failure. */
@@ -156,6 +156,15 @@ export class UniqueViolation extends Error {
     super('unique constraint violation', { cause });
     this.name = 'UniqueViolation';
   }
+}
+
+function createPool(target: DatabaseTarget, options: pg.PoolConfig): Pool {
+  const hosts = splitTarget(target).map((host) => buildClientConfig(host));
+  if (hosts.length > 1) return new FailoverPool(hosts, options);
+  const pool = new pg.Pool({ ...hosts[0], ...options });
+  // A broken idle connection is removed from the pool, and the next query opens a new one.
+  pool.on('error', () => undefined);
+  return pool;
 }
 
 function convertError(cause: unknown): Error {

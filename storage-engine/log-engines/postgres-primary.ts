@@ -1,6 +1,7 @@
 /** Connections to whichever of several PostgreSQL servers is currently the primary. */
 import pg from 'pg';
 import { ParleyError } from '../../core/errors.ts';
+import { findPrimary, requireWritable, type HostFailure } from '../../core/postgres-hosts.ts';
 import { closedError, configError, unavailableError } from './engine-errors.ts';
 import type { Lane } from './log-driver.ts';
 
@@ -118,26 +119,22 @@ export class PostgresPrimary {
 
   async #connect(): Promise<Connection> {
     const { hosts, check } = this.#options;
-    const failures: Failure[] = [];
-    const first = this.#host;
-    for (let tried = 0; tried < hosts.length && !this.#isClosed; tried++) {
-      const host = (first + tried) % hosts.length;
-      const client = this.#createClient(hosts[host] as pg.ClientConfig);
-      try {
+    const found = await findPrimary<pg.Client>({
+      hostCount: hosts.length,
+      first: this.#host,
+      create: (host) => this.#createClient(hosts[host] as pg.ClientConfig),
+      open: async (client) => {
         await client.connect();
         await client.query(SESSION);
-        const { rows } = await client.query<Row>('show transaction_read_only');
-        if (rows[0]?.['transaction_read_only'] !== 'off')
-          throw new Error('the server is read-only');
+        await requireWritable(client);
         await check(client);
-        this.#host = host;
-        return { client, host };
-      } catch (cause) {
-        this.#drop(client);
-        failures.push({ client, cause });
-      }
-    }
-    throw toConnectError(failures);
+      },
+      drop: (client) => this.#drop(client),
+      isStopped: () => this.#isClosed,
+    });
+    if ('failures' in found) throw toConnectError(found.failures);
+    this.#host = found.host;
+    return found;
   }
 
   #createClient(config: pg.ClientConfig): pg.Client {
@@ -159,18 +156,13 @@ export class PostgresPrimary {
   }
 }
 
-interface Failure {
-  readonly client: pg.Client;
-  readonly cause: unknown;
-}
-
 /** Returns the SQLSTATE, system error code or TLS error code underlying an error. */
 export function getErrorCode(thrown: unknown): string {
   const cause = thrown instanceof ParleyError ? thrown.cause : thrown;
   return cause instanceof Error && 'code' in cause ? String(cause.code) : '';
 }
 
-function toConnectError(failures: readonly Failure[]): ParleyError {
+function toConnectError(failures: readonly HostFailure<pg.Client>[]): ParleyError {
   const ours = failures.find(({ cause }) => cause instanceof ParleyError)?.cause;
   if (ours instanceof ParleyError) return ours;
   const each = failures.map(

@@ -105,6 +105,11 @@ export class PostgresUnderTest {
     removeStaleFiles(this.#data);
   }
 
+  /** Suspends all of the server's processes, so that its connections stay open but silent. Call `kill` afterwards. */
+  freeze(): void {
+    for (const pid of findPostgresProcesses(this.#data)) sendSignal(pid, 'SIGSTOP');
+  }
+
   async promote(): Promise<void> {
     await this.query('select pg_promote(true, 100)');
   }
