@@ -157,7 +157,10 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
         if (connection !== undefined && this.#arrivals.isOlder(connection, arrival))
           closeReplaced(connection);
       },
-      revoke: (user, session) => this.revoke(user, session),
+      revoke: (user, session) => {
+        options.verifier.rejectSession?.(session);
+        this.revoke(user, session);
+      },
     });
     this.stores = new Stores({
       quality: this.quality,
@@ -426,6 +429,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       judgesMessages: moderator !== undefined,
       epoch: () => epoch,
       wallMs: () => clock.nowMs(),
+      getGraceMs: (caller) => this.verifier.getGraceMs?.(caller) ?? 0,
       feedPositions: () => this.#feed.positions,
       encodeContent: (content) => encodeContent(content),
       hashPayload: (clientMessageId, body) => hashPayload(hashKey, clientMessageId, body),

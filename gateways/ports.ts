@@ -14,7 +14,12 @@ import type { ReportSubject, ModeratedMessage, Verdict } from './api/routine.ts'
  * ACCOUNT_SUSPENDED, or with BACKEND_UNAVAILABLE if the token cannot be validated right now.
  */
 export interface TokenVerifier {
+  /** Callers must check `isInGrace` on the result before they allow anything other than chat. */
   verify(token: string): Promise<Caller>;
+  /** Returns how much longer the caller's expired token is accepted because of a database outage, or 0. */
+  getGraceMs?(caller: Caller): number;
+  /** Rejects the session's tokens from now on. Called for revocations that arrive through the account log. */
+  rejectSession?(session: Uint8Array): void;
 }
 
 /** Validates the secret in an incoming webhook's URL. Rejects with the same reasons as for an invalid token. */

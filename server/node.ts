@@ -143,6 +143,7 @@ export class ParleyNode {
     });
     this.#accountWatcher = new AccountWatcher({
       identity: () => this.#requireAccounts().identity,
+      target: () => this.#requireAccounts().requireOpen().target,
       gateway: () => this.#gateway?.calls,
       stores: () => this.#grpc?.stores,
       clock: REAL_CLOCK,
@@ -425,7 +426,7 @@ export class ParleyNode {
         secret: this.#keyFile?.secret,
         keys,
         // Limitation: if the accounts database is unavailable, a session that was revoked shortly before startup is still
-        // accepted.
+        // accepted until its token expires. Older revocations are not needed, because an expired token gets no grace period.
         revoked:
           (await opened?.identity.listRevokedSince(REAL_CLOCK.nowMs() - config.accessTokenTtlMs)) ??
           [],

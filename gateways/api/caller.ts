@@ -11,6 +11,8 @@ export interface Caller {
   readonly scopes: readonly string[];
   /** The wall-clock time at which the connection is closed, unless the client has sent a new token by then. */
   readonly expiresAtMs: number;
+  /** True if the token has expired but is still accepted for chat, because a database outage prevented its renewal. */
+  readonly isInGrace?: boolean;
 }
 
 /** The acknowledgment that a sender receives once its write is durable. */

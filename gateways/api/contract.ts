@@ -5,6 +5,7 @@ import type {
   ServerFrame as ServerFrameMessage,
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import type { Content as ContentMessage } from '../../proto/gen/parley/v1/content_pb.ts';
+import type { Caller } from './caller.ts';
 import type { ConnectionLimits } from './limits.ts';
 import type { MethodName } from './method-names.ts';
 
@@ -22,6 +23,8 @@ export interface GatewayContext {
   readonly judgesMessages: boolean;
   epoch(): number;
   wallMs(): number;
+  /** Returns how much longer the caller's expired token is accepted because of a database outage, or 0. */
+  getGraceMs(caller: Caller): number;
   /** For each shard, the index up to which this gateway has received all data addressed to it. */
   feedPositions(): readonly number[];
   encodeContent(content: Content): Uint8Array;

@@ -20,6 +20,7 @@ import { parseAddress } from './address.ts';
 import { pressButton, runBotCommand } from './bot-calls.ts';
 import { isBot, authorizeBotCall } from './bots.ts';
 import * as calls from './conversation-calls.ts';
+import { needsRenewal, tokenExpiredError } from './grace-rules.ts';
 import { authorizeGuestCall } from './guests.ts';
 import { handleHookCall, isHookMethod } from './hook-calls.ts';
 import * as invites from './invite-calls.ts';
@@ -73,6 +74,7 @@ export function dispatch(
   caller: Caller,
   context: GatewayContext,
 ): Routine<CallOutcome> {
+  if (needsRenewal(caller, method)) throw tokenExpiredError();
   assertFeatureEnabled(method, request, context);
   authorizeGuestCall(caller, method, request);
   authorizeBotCall(caller, method);

@@ -69,8 +69,8 @@ export const CHECK_INTERVAL_MS: number = 5 * 60_000;
 /** Gateways stagger marker resends for different users over this period. */
 export const MARKER_RESEND_SPREAD_MS = 60_000;
 export const AUTH_WARNING_MS = 60_000;
-/** How long a connection can stay open after its token expires if new tokens cannot be verified. */
-export const AUTH_GRACE_MS: number = 60 * 60_000;
+/** How often a connection with an expired token checks whether its grace period still lasts. */
+export const GRACE_CHECK_MS = 10_000;
 /**
  * How often connection deadlines are checked. Clients that are asked to reconnect elsewhere at the same time add their
  * own jitter.

@@ -199,7 +199,7 @@ export class ConnectService implements HttpService {
         };
       if (admits === 'signed-in')
         state.context = {
-          caller: await admission.admitUser(exchange),
+          caller: await admission.admitChatUser(exchange),
           address: exchange.address,
         };
     } catch (error) {

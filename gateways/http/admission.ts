@@ -4,6 +4,7 @@ import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { TokenVerifier } from '../ports.ts';
 import type { Caller } from '../api/caller.ts';
+import { tokenExpiredError } from '../api/grace-rules.ts';
 import { WINDOW_MS, type RateDecision, type RateLimiter } from '../request-rate.ts';
 import type { TokenAttempts } from '../token-attempts.ts';
 import { getHeader, type HttpExchange, type HttpRequest } from './exchange.ts';
@@ -33,6 +34,13 @@ export class Admission {
 
   /** Rejects with a token error or with RATE_LIMITED. */
   async admitUser(exchange: HttpExchange): Promise<Caller> {
+    const caller = await this.admitChatUser(exchange);
+    if (caller.isInGrace === true) throw tokenExpiredError();
+    return caller;
+  }
+
+  /** Like `admitUser`, but also accepts a token in its grace period. The dispatcher limits what that token can call. */
+  async admitChatUser(exchange: HttpExchange): Promise<Caller> {
     const { verifier, tokens } = this.#options;
     const attempt = { token: requireBearer(exchange.request), address: exchange.address };
     const caller = await tokens.verify(attempt, (token) => verifier.verify(token));

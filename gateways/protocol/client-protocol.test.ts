@@ -146,16 +146,13 @@ describe('client protocol: connection lifecycle', () => {
     script.completeVerify(createCaller());
     assert.equal(script.closed, 4501);
   });
-  it('lets a connection outlive its token for an hour while tokens cannot be verified', () => {
+  it('does not let a client extend its connection with a token that cannot be verified', () => {
     const script = new ScriptedProtocol({}, createCaller(newRawId(1), 10_000)).connect();
-    script.frame({ id: 9, auth: { token: 'fresh' } });
-    script.completeVerify(new ParleyError('BACKEND_UNAVAILABLE', 'away'));
-    for (let i = 0; i < 144; i++) {
-      script.advance(25_000);
-      script.frame({ pong: {} });
-      assert.equal(script.closed, 0);
-    }
-    script.advance(30_000);
+    script.frame({ id: 9, auth: { token: 'pbt_unknown' } });
+    script.completeVerify(new ParleyError('BACKEND_UNAVAILABLE', 'unavailable'));
+    script.advance(9000);
+    assert.equal(script.closed, 0);
+    script.advance(2000);
     assert.equal(script.closed, 4005);
   });
   it('closes cleanly on bye and flushes pending markers', () => {

@@ -19,6 +19,7 @@ import { errorFrame, readyFrame } from './server-frames.ts';
 import { ConnectionDeadlines } from './connection-deadlines.ts';
 import * as bounds from '../api/limits.ts';
 import { checkTypingEnabled } from '../api/features.ts';
+import { tokenExpiredError } from '../api/grace-rules.ts';
 import { GapTracker } from './gap-tracker.ts';
 import { SyncProgress } from './sync-progress.ts';
 import { badField, oneOf } from '../api/field-errors.ts';
@@ -255,6 +256,7 @@ export class ClientProtocol {
 
   tick(nowMs: number): void {
     if (this.#phase === 'closed') return;
+    if (this.#deadlines.isExpired(nowMs)) this.#extendIfInGrace(nowMs);
     for (const event of this.#deadlines.takeDue(nowMs)) {
       if (event.is === 'close') return this.close(event.reason);
       if (event.is === 'move') this.#sendDrain(nowMs);
@@ -268,6 +270,14 @@ export class ClientProtocol {
     for (const who of this.#typing?.takeExpired(nowMs) ?? [])
       this.push({ typing: { ...who, state: 'stopped' } });
     this.#admitted?.progress.tick(nowMs);
+  }
+
+  #extendIfInGrace(nowMs: number): void {
+    const parts = this.#parts();
+    const remainingMs = this.#context.getGraceMs(parts.caller);
+    if (remainingMs <= 0) return;
+    this.#deadlines.grantGrace(remainingMs, nowMs);
+    parts.caller = { ...parts.caller, isInGrace: true };
   }
 
   #sendDrain(nowMs: number): void {
@@ -380,10 +390,11 @@ export class ClientProtocol {
   #onRenewed(id: number, outcome: Caller | ParleyError, nowMs: number): void {
     if (outcome instanceof ParleyError) {
       this.push(errorFrame(id, outcome));
-      if (outcome.code === 'unavailable') this.#deadlines.grantGrace();
-      else if (outcome.reason !== 'TOKEN_EXPIRED') this.close(outcome.reason);
+      if (outcome.code !== 'unavailable' && outcome.reason !== 'TOKEN_EXPIRED')
+        this.close(outcome.reason);
       return;
     }
+    if (outcome.isInGrace === true) return this.push(errorFrame(id, tokenExpiredError()));
     const parts = this.#parts();
     const before = parts.caller;
     if (outcome.userId !== before.userId || outcome.deviceId !== before.deviceId)

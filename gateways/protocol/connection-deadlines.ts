@@ -4,9 +4,9 @@
  */
 import type { Reason } from '../../core/errors.ts';
 import {
-  AUTH_GRACE_MS,
   AUTH_WARNING_MS,
   DRAIN_CLOSE_MS,
+  GRACE_CHECK_MS,
   type ConnectionLimits,
 } from '../api/limits.ts';
 
@@ -23,7 +23,9 @@ export class ConnectionDeadlines {
   #pongDueMs = Infinity;
   #warnDueMs = Infinity;
   #expiryMs = Infinity;
-  #graceUntilMs = Infinity;
+  /** The expiry time that the client is warned of. During a grace period, `#expiryMs` is only the next check. */
+  #endMs = Infinity;
+  #isGraceEnding = false;
   #moveDueMs = Infinity;
   #drainDueMs = Infinity;
 
@@ -54,12 +56,24 @@ export class ConnectionDeadlines {
   onRenewed(lifeMs: number, nowMs: number): void {
     this.#expiryMs = nowMs + Math.max(0, lifeMs);
     this.#warnDueMs = this.#expiryMs - Math.min(AUTH_WARNING_MS, Math.max(0, lifeMs) / 2);
-    this.#graceUntilMs = this.#expiryMs + AUTH_GRACE_MS;
+    this.#endMs = this.#expiryMs;
+    this.#isGraceEnding = false;
   }
 
-  /** Lets the connection outlive its token for a limited time while token verification is unavailable. */
-  grantGrace(): void {
-    this.#expiryMs = this.#graceUntilMs;
+  isExpired(nowMs: number): boolean {
+    return nowMs >= this.#expiryMs;
+  }
+
+  /**
+   * Lets the connection outlive its token. The grace period shrinks when the outage ends, so it is granted in short
+   * steps. The client is warned again before the end.
+   */
+  grantGrace(remainingMs: number, nowMs: number): void {
+    this.#expiryMs = nowMs + Math.min(remainingMs, GRACE_CHECK_MS);
+    this.#endMs = nowMs + remainingMs;
+    const isEnding = remainingMs <= AUTH_WARNING_MS;
+    if (isEnding && !this.#isGraceEnding) this.#warnDueMs = nowMs;
+    this.#isGraceEnding = isEnding;
   }
 
   /** Any frame from the client shows that it is alive. */
@@ -84,7 +98,7 @@ export class ConnectionDeadlines {
     }
     if (nowMs >= this.#warnDueMs) {
       this.#warnDueMs = Infinity;
-      events.push({ is: 'warn', expiresInMs: Math.max(1, Math.round(this.#expiryMs - nowMs)) });
+      events.push({ is: 'warn', expiresInMs: Math.max(1, Math.round(this.#endMs - nowMs)) });
     }
     if (nowMs >= this.#pingDueMs) {
       this.#pingDueMs = nowMs + this.#limits.pingIntervalMs;

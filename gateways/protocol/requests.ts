@@ -13,6 +13,7 @@ import {
   type CallOutcome,
 } from '../api/dispatcher.ts';
 import { errorFrame } from './server-frames.ts';
+import { needsRenewal } from '../api/grace-rules.ts';
 import * as bounds from '../api/limits.ts';
 import { MarkerCoalescer } from './marker-coalescer.ts';
 import { encodeMarkerCommand } from '../api/mark-command.ts';
@@ -115,6 +116,11 @@ export class Requests {
     this.#charge(method.startsWith('Auth.') ? 'requests' : 'live');
     const request = this.#context.readRequest(method, call.request);
     const caller = this.#caller();
+    // The client was already warned to renew its token and keeps trying, so it only has to retry the call.
+    if (needsRenewal(caller, method)) {
+      const text = 'the access token expired during a database outage: retry once it is renewed';
+      throw new ParleyError('BACKEND_UNAVAILABLE', text, {}, { retryAfterMs: 1000 });
+    }
     const routine = PUBLIC_METHODS.has(method)
       ? dispatchPublic(method, request as object, this.#context)
       : dispatch(method, request, caller, this.#context);

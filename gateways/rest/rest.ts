@@ -90,7 +90,7 @@ export class RestService implements HttpService {
     if (request.path === '/v1/openapi.json') return this.#serveOpenApi(request);
     const found = this.#findEndpoint(exchange);
     if (found.admits === 'signed-in')
-      return found.handle({ caller: await admission.admitUser(exchange), address });
+      return found.handle({ caller: await admission.admitChatUser(exchange), address });
     if (found.admits === 'services')
       return found.handle({ address, ...(await admission.admitService(exchange)) });
     admission.admitAnonymous(exchange);

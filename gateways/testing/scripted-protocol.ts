@@ -57,6 +57,7 @@ export class ScriptedProtocol {
   readonly noticed = { syncs: 0, syncMs: 0, missedPushes: 0, lostMessages: 0, outageMs: 0 };
   nowMs: number = 1000;
   wallMs: number = WALL_MS;
+  getGraceMs: (caller: Caller) => number = () => 0;
   #lastId = 0;
 
   constructor(
@@ -73,6 +74,7 @@ export class ScriptedProtocol {
       judgesMessages: moderatesMessages,
       epoch: () => SCRIPT_EPOCH,
       wallMs: () => this.wallMs,
+      getGraceMs: (expired) => this.getGraceMs(expired),
       feedPositions: () => this.positions,
       encodeContent: (content) => contents.encode(content),
       hashPayload: () => new Uint8Array(16).fill(9),

@@ -57,6 +57,7 @@ export interface AccountsOptions {
 }
 
 export interface Accounts {
+  readonly target: DatabaseTarget;
   readonly identity: Identity;
   /** The account operations used by operator commands. */
   readonly administration: Administration;
@@ -140,7 +141,7 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
       publicUrl: config.publicUrl,
     });
     const { audit, settings: live } = opened;
-    return { identity, administration, audit, settings: live, provider, stop };
+    return { target, identity, administration, audit, settings: live, provider, stop };
   } catch (thrown) {
     await stop();
     throw postgres === undefined ? withAdvice(toParleyError(thrown)) : thrown;

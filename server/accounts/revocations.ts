@@ -13,6 +13,7 @@ import { invariant } from '../../core/invariant.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { Stores } from '../../gateways/stores.ts';
 import type { Revocation } from '../../services/identity/contract.ts';
+import type { OutageDetector } from './outage-detector.ts';
 
 interface RevocationOptions {
   /** Returns the revocations that have not been published yet, oldest first. */
@@ -24,6 +25,8 @@ interface RevocationOptions {
   readonly rejectSessions: (revocations: readonly Revocation[]) => Promise<void>;
   /** Returns false if the revocation might not have reached the account log. */
   readonly append: (revocation: Revocation) => Promise<boolean>;
+  /** Receives the result of each poll. */
+  readonly outages?: Pick<OutageDetector, 'onPollSuccess' | 'onPollFailure'>;
   readonly clock: Clock;
   /** The access token lifetime. The first poll looks back this far. */
   readonly tokenTtlMs: number;
@@ -82,8 +85,15 @@ export class Revocations {
    */
   poll(): void {
     if (this.#isStopped || this.#polling !== undefined) return;
+    const { clock, outages } = this.#options;
+    const startMs = clock.nowMs();
     this.#polling = this.#rejectNewlyRevoked()
-      .catch((error: unknown) => this.#logFailure(error))
+      .then(() => outages?.onPollSuccess())
+      .catch((error: unknown) => {
+        this.#logFailure(error);
+        // Neither the next poll nor a shutdown waits for the probe.
+        if (!this.#isStopped) void outages?.onPollFailure(startMs);
+      })
       .finally(() => {
         this.#polling = undefined;
       });

@@ -1,13 +1,14 @@
 /** The TokenVerifier used by gateways. It caches the keys, so verifying a token does not require a call to another service. */
 import type { Clock, Timers } from '../../core/clock.ts';
-import { ParleyError } from '../../core/errors.ts';
-import { parseId } from '../../core/ids.ts';
+import { encodeId, parseId, type SessionId } from '../../core/ids.ts';
 import type { HookVerifier, TokenVerifier, VerifiedHook } from '../../gateways/ports.ts';
 import { BOT } from '../../gateways/api/bots.ts';
 import type { Caller } from '../../gateways/api/caller.ts';
+import { tokenExpiredError } from '../../gateways/api/grace-rules.ts';
 import type { AccessTokenVerifier } from '../../services/identity/access-token-verifier.ts';
 import type { BotSession, Revocation } from '../../services/identity/contract.ts';
 import { BotSessions } from './bot-sessions.ts';
+import { GRACE_MS, TokenGrace } from './token-grace.ts';
 
 interface LocalVerifierOptions {
   readonly verifier: AccessTokenVerifier;
@@ -15,7 +16,7 @@ interface LocalVerifierOptions {
   readonly timers: Timers;
   /**
    * The maximum lifetime of a token, measured from when it was issued, regardless of the expiry time in the token
-   * itself. After this long, all of a revoked session's tokens have expired and the revocation can be discarded.
+   * itself. After this long plus the grace period, a revoked session has no usable token and the revocation is discarded.
    * Without this limit, a token issued back when the setting was longer would outlive the revocation.
    */
   readonly accessTokenTtlMs: number;
@@ -32,9 +33,11 @@ const BOT_TOKEN = 'pbt_';
 export class LocalVerifier implements TokenVerifier, HookVerifier {
   readonly #options: LocalVerifierOptions;
   readonly #bots: BotSessions;
+  readonly #grace: TokenGrace;
 
   constructor(options: LocalVerifierOptions) {
     this.#options = options;
+    this.#grace = new TokenGrace(options.clock);
     this.#bots = new BotSessions({
       lookUp: options.getBotSession,
       isRevoked: (sessionId) => options.verifier.isRevoked(sessionId),
@@ -48,12 +51,10 @@ export class LocalVerifier implements TokenVerifier, HookVerifier {
     if (token.startsWith(BOT_TOKEN)) return toBotCaller(await this.#bots.find(token));
     const { verifier, clock, accessTokenTtlMs } = this.#options;
     const nowMs = clock.nowMs();
-    const claims = verifier.verify(token, nowMs);
+    const claims = verifier.verify(token, nowMs, this.#grace.isActive ? GRACE_MS : 0);
     const { userId, deviceId, sessionId, scope } = claims;
     const expiresAtMs = Math.min(claims.expireTimeMs, claims.issueTimeMs + accessTokenTtlMs);
-    if (expiresAtMs <= nowMs)
-      throw new ParleyError('TOKEN_EXPIRED', 'the access token has expired: refresh it');
-    return {
+    const caller = {
       userId,
       user: parseId('usr', userId, 'sub'),
       deviceId,
@@ -63,6 +64,19 @@ export class LocalVerifier implements TokenVerifier, HookVerifier {
       scopes: scope.split(' '),
       expiresAtMs,
     };
+    if (expiresAtMs > nowMs) return caller;
+    if (this.getGraceMs(caller) === 0) throw tokenExpiredError();
+    return { ...caller, isInGrace: true };
+  }
+
+  getGraceMs(caller: Caller): number {
+    return this.#grace.getRemainingMs(caller);
+  }
+
+  /** Takes the time at which an outage of the accounts database started, or undefined once the outage has ended. */
+  setOutage(startMs: number | undefined): void {
+    if (startMs === undefined) this.#grace.endOutage();
+    else this.#grace.startOutage(startMs);
   }
 
   async verifyHook(secret: string): Promise<VerifiedHook> {
@@ -71,10 +85,20 @@ export class LocalVerifier implements TokenVerifier, HookVerifier {
     return { caller: toBotCaller(session), conversationId, creatorId };
   }
 
+  rejectSession(session: Uint8Array): void {
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+    const sessionId = encodeId('ses', session) as SessionId;
+    this.#rejectFrom(sessionId, this.#options.clock.nowMs());
+  }
+
   revoke({ sessionId, timeMs }: Revocation): void {
+    this.#rejectFrom(sessionId, timeMs);
+  }
+
+  #rejectFrom(sessionId: SessionId, timeMs: number): void {
     this.#options.verifier.revoke(
       sessionId,
-      timeMs + this.#options.accessTokenTtlMs + CLOCK_SLACK_MS,
+      timeMs + this.#options.accessTokenTtlMs + GRACE_MS + CLOCK_SLACK_MS,
     );
   }
 }

@@ -699,7 +699,7 @@ export const CONFIG_TABLE: ConfigTable = {
     10 * MINUTE,
     'ms',
     { min: 2_000, max: DAY },
-    'Access token lifetime. A connection closes when its token expires unless the client presents a new one. Reducing the lifetime also affects tokens already issued.',
+    'Access token lifetime. A connection closes when its token expires unless the client presents a new one or the accounts database is unavailable. Reducing the lifetime also affects tokens already issued.',
   ),
   refreshTtlMs: integer(
     30 * DAY,

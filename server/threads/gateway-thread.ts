@@ -121,6 +121,8 @@ interface RecordedHops {
 export interface GatewayCalls {
   start(): Promise<GatewayPorts>;
   onRevoked(revocations: readonly Revocation[]): Promise<void>;
+  /** Reports the time at which an outage of the accounts database started, or undefined once it has ended. */
+  setDatabaseOutage(startMs: number | undefined): Promise<void>;
   /** Reports contact and profile changes made on this or another node. */
   onUserEvents(events: UserEvents): Promise<void>;
   metrics(): Promise<readonly MetricSample[]>;
@@ -257,6 +259,11 @@ class GatewayThread implements GatewayCalls {
         reason,
       );
     }
+    return Promise.resolve();
+  }
+
+  setDatabaseOutage(startMs: number | undefined): Promise<void> {
+    this.#verifier.setOutage(startMs);
     return Promise.resolve();
   }
 

@@ -2,18 +2,23 @@
 import type { Clock } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { Stores } from '../../gateways/stores.ts';
+import type { DatabaseTarget } from '../../services/database/database-target.ts';
 import type {
   ContactChange,
   IdentityService,
   Revocation,
 } from '../../services/identity/contract.ts';
+import { OutageDetector, probeDatabase } from '../accounts/outage-detector.ts';
 import { UserWatcher } from '../accounts/user-watcher.ts';
 import { Revocations, appendRevocation } from '../accounts/revocations.ts';
 import type { GatewayCalls } from '../threads/gateway-thread.ts';
 
 interface AccountWatcherDependencies {
   readonly identity: () => IdentityService;
-  readonly gateway: () => Pick<GatewayCalls, 'onRevoked' | 'onUserEvents'> | undefined;
+  readonly target: () => DatabaseTarget;
+  readonly gateway: () =>
+    | Pick<GatewayCalls, 'onRevoked' | 'onUserEvents' | 'setDatabaseOutage'>
+    | undefined;
   readonly stores: () => Stores | undefined;
   readonly clock: Clock;
   readonly tokenTtlMs: number;
@@ -25,9 +30,21 @@ export class AccountWatcher {
   readonly #users: UserWatcher;
 
   constructor(deps: AccountWatcherDependencies) {
-    const { identity, gateway, stores } = deps;
+    const { identity, gateway, stores, log } = deps;
+    const outages = new OutageDetector({
+      probe: async () => probeDatabase(deps.target()),
+      onChange: (startMs) => {
+        gateway()
+          ?.setDatabaseOutage(startMs)
+          .catch((error: unknown) =>
+            log.warn('the gateway was not notified of a database outage', { cause: String(error) }),
+          );
+      },
+      log,
+    });
     this.#revocations = new Revocations({
       ...deps,
+      outages,
       listPending: (limit) => identity().listPendingRevocations(limit),
       markAnnounced: (sessionIds) => identity().markAnnounced(sessionIds),
       listRevokedSince: (timeMs) => identity().listRevokedSince(timeMs),

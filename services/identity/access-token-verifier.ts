@@ -61,10 +61,13 @@ export class AccessTokenVerifier {
       if (untilMs <= nowMs) this.#revoked.delete(sessionId);
   }
 
-  /** Returns the claims. Throws TOKEN_INVALID, TOKEN_EXPIRED or SESSION_REVOKED. */
-  verify(token: string, nowMs: number): AccessClaims {
+  /**
+   * Returns the claims. Throws TOKEN_INVALID, TOKEN_EXPIRED or SESSION_REVOKED. A token that expired less than
+   * `leewayMs` ago is accepted.
+   */
+  verify(token: string, nowMs: number, leewayMs: number = 0): AccessClaims {
     const claims = this.#cache.get(token) ?? this.#verifyAndCache(token, nowMs);
-    if (claims.expireTimeMs <= nowMs) {
+    if (claims.expireTimeMs + leewayMs <= nowMs) {
       this.#cache.delete(token);
       throw new ParleyError('TOKEN_EXPIRED', 'the access token has expired: refresh it');
     }
