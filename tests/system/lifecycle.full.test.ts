@@ -9,6 +9,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, afterEach, before, describe, it } from 'mocha';
 import pg from 'pg';
+import { type Client, createClient, memoryStore } from '@parley/sdk';
+import { createAuth } from '@parley/sdk/auth';
+import { nodeWebSocket } from '@parley/sdk/node';
 import { call } from '../../bench/accounts.ts';
 import { getProcessTree, readResidentBytes } from '../../bench/machine.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
@@ -380,6 +383,61 @@ describe('accounts on an external PostgreSQL', () => {
     target = await postgres.start();
     assert.equal(toPostgresUrl(target), env.PARLEY_POSTGRES_URL, 'the same one is back');
     await waitFor(async () => (await logIn()).status === 200, 'sign-ins go on');
+    assert.equal(await server.stop(), 0);
+  });
+
+  it('let signed-in users stay connected and reconnect after their tokens expire during an outage', async () => {
+    const env = { PARLEY_POSTGRES_URL: toPostgresUrl(target), PARLEY_ACCESS_TOKEN_TTL_MS: '10000' };
+    await server.start(env);
+    const { url } = server;
+    const auth = createAuth({ url });
+    const bo = await auth.signUp({ username: 'bo.grace', password: 'correct horse battery' });
+    const options = { url, credential: auth.credential, store: memoryStore() };
+    const transports = [await nodeWebSocket()];
+    let sdk: Client = createClient({ ...options, transports });
+    try {
+      await sdk.start();
+      await sdk.stop();
+      const revoked = await createUser(url, 'cy.grace');
+      await call(url, 'DELETE', '/v1/auth/sessions/current', { token: revoked.accessToken });
+      const ana = await createUser(url, 'ana.grace');
+      const staying = await goOnline(url, ana);
+      assert.equal((await staying.sendText(`direct:${bo.userId}`, 'before')).sequence, 1);
+      const last = await auth.credential('expiring');
+      await postgres.stop();
+      const getReason = async (path: string, token: string): Promise<unknown> =>
+        ((await call(url, 'GET', path, { token })).body as { reason?: string }).reason;
+      await waitFor(
+        async () => (await getReason('/v1/auth/sessions', last.token)) === 'TOKEN_EXPIRED',
+        'the newest token to expire',
+        { timeoutMs: 60_000 },
+      );
+      assert.equal((await staying.sendText(`direct:${bo.userId}`, 'during')).sequence, 2);
+      staying.socket.close();
+      assert.equal(await getReason('/v1/conversations', last.token), undefined);
+      assert.equal(await getReason('/v1/conversations', revoked.accessToken), 'SESSION_REVOKED');
+      for (const path of ['/v1/export', '/parley.admin.v1.AdminService/ListUsers'])
+        assert.equal(
+          (await call(url, 'POST', path, { token: last.token, body: {} })).status,
+          401,
+          path,
+        );
+      sdk = createClient({ ...options, transports });
+      await sdk.start();
+      const sent = await sdk.direct(ana.userId).send({ text: { body: 'reconnected' } }).accepted;
+      assert.equal(sent.sequence, 3);
+      target = await postgres.start();
+      await waitFor(async () => (await auth.current())?.accessToken !== last.token, 'the renewal', {
+        timeoutMs: 60_000,
+      });
+      await waitFor(
+        () => /the token grace period is ending/.test(server.log),
+        'the end of the outage',
+      );
+      assert.equal(sdk.connection.get().phase, 'live');
+    } finally {
+      await sdk.stop();
+    }
     assert.equal(await server.stop(), 0);
   });
 

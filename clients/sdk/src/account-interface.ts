@@ -9,6 +9,11 @@ export interface Credential {
   readonly deviceId?: DeviceId;
   /** The token's remaining lifetime. An expired token is rejected without contacting the server. */
   readonly expiresInMs?: number;
+  /**
+   * Set if the server could not renew the token, in which case `token` is the last one. The client connects with that
+   * token, which the server accepts during a database outage, and retries the renewal after this delay.
+   */
+  readonly retryAfterMs?: number;
 }
 
 /**

@@ -5,7 +5,7 @@
 import type { Credential, CredentialWhy } from './account-interface.ts';
 import { platformHost } from './host.ts';
 import type { DeviceId, InvitePreview, Tokens, User, WireError } from './protocol/contract.ts';
-import { ClientError, toClientError, getReason } from './protocol/errors.ts';
+import { ClientError, toClientError, getReason, getRetryAfterMs } from './protocol/errors.ts';
 import { parseInviteCode } from './protocol/invite-code.ts';
 import { newUuid } from './protocol/uuid.ts';
 import type { AuthResponse, Entered } from './sign-in-step.ts';
@@ -302,8 +302,19 @@ class RestAuth implements Auth {
   readonly credential = async (why: CredentialWhy, url?: string): Promise<Credential> => {
     const held = await this.#requireSession();
     const isFresh = held.expireTimeMs - this.#now() > getRefreshMarginMs(held);
-    const session = why === 'start' && isFresh ? held : await this.#refreshOnce(held, url);
+    let session = held;
+    let retry = {};
+    try {
+      if (why !== 'start' || !isFresh) session = await this.#refreshOnce(held, url);
+    } catch (error) {
+      // Only a server that responded sets a retry delay.
+      const retryAfterMs = getRetryAfterMs(error);
+      if (why !== 'expiring' || retryAfterMs === 0 || getReason(error) === 'RATE_LIMITED')
+        throw error;
+      retry = { retryAfterMs };
+    }
     return {
+      ...retry,
       token: session.accessToken,
       userId: session.userId,
       deviceId: session.deviceId,

@@ -228,6 +228,23 @@ describe('connection machine', () => {
     assert.deepEqual(getKinds(over), ['signed-out']);
   });
 
+  it('reconnects with the last token if the server cannot renew it, and stays signed in if that token is rejected', () => {
+    const script = new MachineDriver();
+    script.live();
+    script.step({ is: 'closed', code: 1006, reason: '' });
+    script.nowMs = 700_000;
+    const failed = { is: 'credential-failed', reason: 'BACKEND_UNAVAILABLE' } as const;
+    script.step({ is: 'timer', name: 'retry' });
+    assert.deepEqual(getKinds(script.step({ ...failed, retryAfterMs: 0 })), []);
+    for (const reason of ['TOKEN_EXPIRED', 'TOKEN_EXPIRED', 'TOKEN_INVALID'] as const) {
+      script.step({ is: 'timer', name: 'retry' });
+      assert.deepEqual(getKinds(script.step({ ...failed, retryAfterMs: 1000 })), ['open']);
+      assert.deepEqual(script.step({ is: 'opened' }), [{ is: 'hello', token: 't' }]);
+      script.step({ is: 'refused', reason, retryAfterMs: 0 });
+    }
+    assert.equal(script.machine.phase, 'offline');
+  });
+
   it('asks the user to sign in after the session expires instead of retrying forever', () => {
     const ended = { is: 'credential-failed', reason: 'TOKEN_EXPIRED', retryAfterMs: 0 } as const;
     const returning = new MachineDriver();

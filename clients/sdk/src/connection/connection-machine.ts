@@ -4,7 +4,8 @@
  * earlier connections.
  *
  * A credential is requested at startup, when the server warns that the current one is expiring, and after a rejection,
- * but not on every reconnect. Expired credentials are rejected locally. The delay between attempts increases with each
+ * but not on every reconnect. Expired credentials are rejected locally, unless the server reports that it cannot renew
+ * them right now. The delay between attempts increases with each
  * failure, but is cut short when the network comes back or the user returns to the app.
  */
 import type { Phase } from '../client-interface.ts';
@@ -42,7 +43,13 @@ export type ConnectionEvent =
   | { readonly is: 'start' }
   | { readonly is: 'stop'; readonly reason?: Reason }
   | { readonly is: 'credential'; readonly token: string; readonly expiresInMs: number }
-  | { readonly is: 'credential-failed'; readonly reason: Reason; readonly retryAfterMs: number }
+  /** `token` is the last token, if the credential function supplied it. */
+  | {
+      readonly is: 'credential-failed';
+      readonly reason: Reason;
+      readonly retryAfterMs: number;
+      readonly token?: string;
+    }
   | { readonly is: 'opened' }
   /** A frame of any kind arrived, so the server is alive. */
   | { readonly is: 'heard' }
@@ -238,7 +245,7 @@ export class ConnectionMachine {
   }
 
   #onCredentialError(
-    event: { readonly reason: Reason; readonly retryAfterMs: number },
+    event: { readonly reason: Reason; readonly retryAfterMs: number; readonly token?: string },
     moment: EventContext,
   ): void {
     this.#isFetching = false;
@@ -249,9 +256,15 @@ export class ConnectionMachine {
       SIGNED_OUT.has(event.reason) ||
       event.reason === 'TOKEN_INVALID' ||
       event.reason === 'TOKEN_EXPIRED';
-    if (isOver) this.#signOut(event.reason);
-    else if (this.#mode === 'asking') this.#backOff(event.reason, event.retryAfterMs, moment);
-    else this.#retryCredential(event.retryAfterMs, moment);
+    if (isOver) return this.#signOut(event.reason);
+    if (this.#mode !== 'asking') return this.#retryCredential(event.retryAfterMs, moment);
+    this.#token = event.token ?? this.#token;
+    // A retry delay shows that the server responded. While its database is unavailable, the server accepts the last
+    // token and immediately warns of its expiry, which restarts the renewal.
+    if (this.#token === '' || event.retryAfterMs === 0 || event.reason === 'RATE_LIMITED')
+      return this.#backOff(event.reason, event.retryAfterMs, moment);
+    this.#tokenExpiryMs = 0;
+    this.#open();
   }
 
   /** Retries the credential request with backoff, because the current token expires soon. */
@@ -301,9 +314,12 @@ export class ConnectionMachine {
       return;
     }
     if (reason === 'TOKEN_INVALID' || reason === 'TOKEN_EXPIRED') {
-      this.#token = '';
+      // The rejection of a token that could not be renewed does not show that the session has ended.
+      const wasRenewed = this.#tokenExpiryMs > 0;
+      this.#tokenExpiryMs = 0;
       this.#rejections += 1;
-      if (reason === 'TOKEN_INVALID' && this.#rejections > 1) return this.#signOut(reason);
+      if (reason === 'TOKEN_INVALID' && this.#rejections > 1 && wasRenewed)
+        return this.#signOut(reason);
       // After the first rejection, request a new credential immediately. After further rejections, wait before
       // retrying.
       if (this.#rejections === 1) {

@@ -360,12 +360,11 @@ export class Connection {
 
   #fetchCredential(why: CredentialWhy): void {
     this.#options.credential(why, this.#gateways.other).then(
-      ({ token, expiresInMs }) =>
-        this.#step({
-          is: 'credential',
-          token,
-          expiresInMs: expiresInMs ?? Number.POSITIVE_INFINITY,
-        }),
+      ({ token, expiresInMs = Number.POSITIVE_INFINITY, retryAfterMs }) => {
+        if (retryAfterMs === undefined) return this.#step({ is: 'credential', token, expiresInMs });
+        this.#gateways.failed();
+        this.#step({ is: 'credential-failed', reason: 'BACKEND_UNAVAILABLE', retryAfterMs, token });
+      },
       (error: unknown) => {
         this.#gateways.failed();
         this.#step({
