@@ -60,7 +60,7 @@ export function doctorCommand(): Command {
       return [serverStatus, seen, [...reported.troubles, ...services, ...backups]];
     });
     const findings = status.running
-      ? [...diagnoseCluster(status, cluster), ...own]
+      ? diagnoseCluster(status, cluster, own)
       : [diagnoseNotRunning(status)];
     if (findings.length > 0) process.exitCode = EXIT_FOUND;
     printResult(options, findings, () => {

@@ -8,7 +8,9 @@ import type {
   NodeState,
   ServerStatus,
 } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import { diagnoseCluster, diagnoseBackups } from './findings.ts';
+import { findLogProblems } from '../server/admin/log-service.ts';
+import { CUT_OFF } from '../server/monitoring/ops-page.ts';
+import { diagnoseCluster, diagnoseBackups, type Finding } from './findings.ts';
 
 const STATE: Plain<NodeState> = {
   version: '1.0.0',
@@ -49,7 +51,12 @@ function createNode(number: number, more: Partial<Plain<ClusterNode>> = {}): Pla
 }
 
 /** Returns the findings for a three-node cluster whose second node is unhealthy. */
-function getFindings(second: Partial<Plain<ClusterNode>>, shard = SHARD, users = true): string[] {
+function getFindings(
+  second: Partial<Plain<ClusterNode>>,
+  shard = SHARD,
+  users = true,
+  reported: readonly Finding[] = [],
+): string[] {
   const cluster: Plain<Cluster> = {
     nodes: [createNode(1), createNode(2, second), createNode(3)],
     shards: [shard],
@@ -57,7 +64,7 @@ function getFindings(second: Partial<Plain<ClusterNode>>, shard = SHARD, users =
   // The other fields do not affect the cluster checks.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const status = { processId: 5, roles: [], users: users ? { total: 0, disabled: 0 } : undefined };
-  return diagnoseCluster(status as unknown as Plain<ServerStatus>, cluster).map(
+  return diagnoseCluster(status as unknown as Plain<ServerStatus>, cluster, reported).map(
     ({ node: about, what, advice }) => `${about}: ${what} > ${advice}`,
   );
 }
@@ -133,6 +140,53 @@ describe('`parley doctor` findings', () => {
     assert.match(
       getFindings({}, SHARD, false).join(),
       /^0: the accounts database is not responding/,
+    );
+  });
+
+  const leaderless = { ...SHARD, leader: 0 };
+  const other = { node: 1, what: 'has a slow disk', advice: 'check it' };
+
+  it('start with a failed log engine, and give no separate advice for its consequences', () => {
+    const refused = { url: '', durability: undefined, trouble: 'ECONNREFUSED' };
+    const shards = (['lost', 'lacking'] as const).map((engineState) => ({
+      engineState,
+      isAbsent: false,
+    }));
+    const problems = findLogProblems(shards, refused, true);
+    assert.equal(problems.length, 3);
+    for (const { what, advice } of problems) {
+      const reported = [other, { node: 3, what, advice }];
+      const lines = getFindings(withState({ notReady: [CUT_OFF] }), leaderless, false, reported);
+      const above = 'fix the problems above first, then run parley doctor again';
+      assert.deepEqual(lines, [
+        `3: ${what} > ${advice}`,
+        '0: the accounts database is not responding to this server (process 5) > check the PostgreSQL server at PARLEY_POSTGRES_URL',
+        `0: no leader for shard 7: the affected conversations are unavailable > ${above}`,
+        `2: is not ready: ${CUT_OFF} > ${above}`,
+        '1: has a slow disk > check it',
+      ]);
+    }
+  });
+
+  it('start with the failed database test instead of the generic finding', () => {
+    const what = 'cannot use PostgreSQL (PARLEY_POSTGRES_URL): connection refused';
+    const lines = getFindings({}, SHARD, false, [other, { node: 1, what, advice: 'start it' }]);
+    assert.deepEqual(lines, [`1: ${what} > start it`, '1: has a slow disk > check it']);
+  });
+
+  it('blame the network for a missing leader only if no node is down', () => {
+    assert.match(getFindings({}, leaderless).join(), /> all nodes are running: check the network/);
+    const lines = getFindings({ state: undefined, unreachable: 'no response' }, leaderless);
+    assert.match(lines.join('\n'), /^2: is unreachable.*\n0: no leader.* > fix the problems above/);
+  });
+
+  it('claim that messaging continues without the accounts database only if sends can succeed', () => {
+    const continues = /messaging continues/;
+    assert.match(getFindings({}, SHARD, false).join(), continues);
+    assert.doesNotMatch(getFindings({}, leaderless, false).join(), continues);
+    assert.doesNotMatch(
+      getFindings(withState({ diskFreeBytes: 4 }), SHARD, false).join(),
+      continues,
     );
   });
 

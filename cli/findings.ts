@@ -28,40 +28,89 @@ const STATE_MS = 60_000;
 /** A backup counts as overdue after this many backup intervals, plus enough time for a large backup to finish. */
 const LATE_TIMES = 2;
 const LATE_MS = 600_000;
+/** Nodes report their problems as text, so these patterns match the messages of log-service.ts and service-checks.ts. */
+const LOG_ENGINE_FAILURE =
+  /^cannot use the log engine|that the log engine (has lost|no longer has)$/;
+const DATABASE_FAILURE = /^cannot use PostgreSQL /;
 
+/**
+ * Returns the root causes of an outage first, then their consequences, then all other problems. `reported` holds the
+ * problems that the nodes found themselves.
+ */
 export function diagnoseCluster(
-  { users, processId, roles }: Plain<ServerStatus>,
-  { nodes, shards }: Plain<Cluster>,
+  status: Plain<ServerStatus>,
+  cluster: Plain<Cluster>,
+  reported: readonly Finding[],
 ): readonly Finding[] {
-  const reachable = nodes.filter((node): node is ReachableNode => node.state !== undefined);
-  const findings = nodes.flatMap((node) =>
-    isReachable(node) ? diagnoseNode(node) : [diagnoseUnreachable(node)],
-  );
-  findings.push(...findMismatches(reachable));
+  const reachable = cluster.nodes.filter(isReachable);
+  const engine = reported.filter(({ what }) => LOG_ENGINE_FAILURE.test(what));
+  const database = reported.filter(({ what }) => DATABASE_FAILURE.test(what));
+  const nodeFaults = findNodeFaults(cluster);
+  const outages = findOutages(cluster, engine.length + nodeFaults.length > 0);
+  const canSend = engine.length + outages.length === 0 && !reachable.some(isDiskLow);
+  return [
+    ...engine,
+    // A failed connection test has the exact cause, so it replaces the generic finding.
+    ...(database.length > 0 ? database : diagnoseAccounts(status, canSend)),
+    ...nodeFaults,
+    ...outages,
+    ...reachable.flatMap(diagnoseNode),
+    ...reported.filter((finding) => !engine.includes(finding) && !database.includes(finding)),
+  ];
+}
+
+function diagnoseAccounts(
+  { users, processId, roles }: Plain<ServerStatus>,
+  canSend: boolean,
+): Finding[] {
   const knowsAccounts = roles.length === 0 || roles.includes('gateway');
-  if (users === undefined && knowsAccounts)
-    findings.push({
+  if (users !== undefined || !knowsAccounts) return [];
+  return [
+    {
       node: 0,
       what: `the accounts database is not responding to this server (process ${processId})`,
-      advice:
-        'check the PostgreSQL server at PARLEY_POSTGRES_URL; messaging continues in the meantime',
-    });
-  const orphans = shards.filter(({ leader }) => leader === 0).map(({ shard }) => shard);
-  if (orphans.length > 0)
-    findings.push({
-      node: 0,
-      what: `no leader for ${formatIdList('shard', orphans)}: the affected conversations are unavailable`,
-      advice:
-        'a shard needs a majority of its nodes: start the nodes that are down; if all are running, check their logs for slow disks',
-    });
-  for (const { shard, stoppedNodes } of shards)
-    for (const node of stoppedNodes)
-      findings.push({
+      advice: `check the PostgreSQL server at PARLEY_POSTGRES_URL${canSend ? '; messaging continues in the meantime' : ''}`,
+    },
+  ];
+}
+
+/** Finds the problems that can keep a node from taking part in its shards. */
+function findNodeFaults({ nodes, shards }: Plain<Cluster>): Finding[] {
+  const reachable = nodes.filter(isReachable);
+  return [
+    ...nodes.filter((node) => !isReachable(node)).map(diagnoseUnreachable),
+    ...findMismatches(reachable),
+    ...reachable.flatMap(({ node, state }) =>
+      state.refuses.map((refused) => ({
+        node: refused.node,
+        what: `is rejected by node ${node}: ${refused.why}`,
+        advice:
+          'if no other process is running as this node, move its data directory aside and start it; it then copies all data from the other nodes',
+      })),
+    ),
+    ...shards.flatMap(({ shard, stoppedNodes }) =>
+      stoppedNodes.map((node) => ({
         node,
         what: `stopped shard ${shard} after a fault`,
         advice: 'keep the data and the log line "shard stopped", and report it',
-      });
-  return findings;
+      })),
+    ),
+  ];
+}
+
+/** Finds missing leaders. They are a consequence of another problem, so they have their own advice only if none was found. */
+function findOutages({ nodes, shards }: Plain<Cluster>, isCauseKnown: boolean): Finding[] {
+  const advice = isCauseKnown
+    ? 'fix the problems above first, then run parley doctor again'
+    : 'all nodes are running: check the network between them, and check their logs for slow disks';
+  const found = nodes
+    .filter(isReachable)
+    .filter(isCutOff)
+    .map(({ node, state }) => ({ node, what: describeNotReady(state), advice }));
+  const orphans = shards.filter(({ leader }) => leader === 0).map(({ shard }) => shard);
+  if (orphans.length === 0) return found;
+  const what = `no leader for ${formatIdList('shard', orphans)}: the affected conversations are unavailable`;
+  return [{ node: 0, what, advice }, ...found];
 }
 
 /** Checks the server's automatic backups. Returns no findings if backups are not configured. */
@@ -112,6 +161,22 @@ function isReachable(node: Node): node is ReachableNode {
   return node.state !== undefined;
 }
 
+function isCutOff({ state }: ReachableNode): boolean {
+  return !state.drained && state.notReady.includes(CUT_OFF);
+}
+
+function isDiskLow({ state }: ReachableNode): boolean {
+  return getFreePercent(state) < state.diskFreePercentMin;
+}
+
+function getFreePercent({ diskFreeBytes, diskTotalBytes }: Plain<NodeState>): number {
+  return (100 * diskFreeBytes) / Math.max(1, diskTotalBytes);
+}
+
+function describeNotReady({ notReady }: Plain<NodeState>): string {
+  return `is not ready: ${notReady.join('; ')}`;
+}
+
 function diagnoseUnreachable({ node, address, unreachable }: Node): Finding {
   return { node, what: `is unreachable: ${unreachable}`, advice: getAdvice(unreachable, address) };
 }
@@ -130,19 +195,14 @@ function diagnoseNode({ node, clockAheadMs, state }: ReachableNode): Finding[] {
   const add = (what: string, advice: string): unknown => found.push({ node, what, advice });
   if (state.drained)
     add('is drained', `when maintenance is complete, run: parley node undrain ${node}`);
-  else if (state.notReady.length > 0)
-    add(
-      `is not ready: ${state.notReady.join('; ')}`,
-      state.notReady.includes(CUT_OFF)
-        ? 'start the nodes that are down; if they are running, check the network between them and this node'
-        : 'wait if it has just started; otherwise check its log',
-    );
+  else if (state.notReady.length > 0 && !state.notReady.includes(CUT_OFF))
+    add(describeNotReady(state), 'wait if it has just started; otherwise check its log');
   if (Math.abs(clockAheadMs) > CLOCK_MS)
     add(
       `has a clock that is ${Math.abs(clockAheadMs)} ms ${clockAheadMs > 0 ? 'ahead' : 'behind'}`,
       'synchronize the clocks of all machines with a time service (chrony, systemd-timesyncd)',
     );
-  const freePercent = (100 * state.diskFreeBytes) / Math.max(1, state.diskTotalBytes);
+  const freePercent = getFreePercent(state);
   if (freePercent < 2 * state.diskFreePercentMin)
     add(
       `has a nearly full disk: ${formatSize(state.diskFreeBytes)} (${freePercent.toFixed(1)}%) free`,
@@ -153,13 +213,6 @@ function diagnoseNode({ node, clockAheadMs, state }: ReachableNode): Finding[] {
       `is waiting for the state of ${state.shardsLacking} shards and has received nothing for ${Math.round(state.lackingSilentMs / 1000)} s`,
       'check that the other nodes are running and can reach it; the logs of the leaders show why the state transfer failed',
     );
-  for (const refused of state.refuses)
-    found.push({
-      node: refused.node,
-      what: `is rejected by node ${node}: ${refused.why}`,
-      advice:
-        'if no other process is running as this node, move its data directory aside and start it; it then copies all data from the other nodes',
-    });
   return found;
 }
 

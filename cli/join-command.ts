@@ -35,7 +35,7 @@ export function joinCommand(): Command {
     if (missing.some(([name]) => CERTIFICATE.includes(name)))
       printMessage('Get a certificate for this node from your CA, or with parley ca issue.');
     printMessage(
-      'Run parley start. Then set the new node list on the other nodes and restart them one at a time.',
+      'Run parley start. Then, if parley node add printed a new node list, set it on the other nodes and restart them one at a time.',
     );
   });
 }

@@ -59,6 +59,7 @@ function createService(
       call: () =>
         answer instanceof ParleyError ? Promise.reject(answer) : Promise.resolve(answer),
       getRejections: () => Promise.resolve(new Map()),
+      getLinkedNodes: () => Promise.resolve(isAlone ? [] : [2, 3]),
     }),
     nowMs: () => 0,
     listSettings: () => Promise.resolve({}),
@@ -138,6 +139,18 @@ describe('cluster admin service', () => {
       assert.deepEqual(await held.getFeatureLevel({}), { level: FEATURE_LEVEL_MAX - 1 });
       assert.equal(await held.haveAllReached(FEATURE_LEVEL_MAX), false);
     }
+  });
+
+  it('reports a connected node that is missing from the node list', async () => {
+    const getProblems = async (more: Partial<Config>): Promise<string> =>
+      JSON.stringify(
+        await createService(new Uint8Array(), false, more).listTroubles({ own: true }),
+      );
+    assert.match(
+      await getProblems({}),
+      /is connected to node 3, which is missing from its node list/,
+    );
+    assert.equal(await getProblems({ clusterGateways: ['3=127.0.0.1:3'] }), '{"troubles":[]}');
   });
 
   it('does not advertise an address that the operator has not configured', async () => {

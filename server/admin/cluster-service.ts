@@ -50,6 +50,7 @@ import {
   findProviderProblems,
   SLOW_WITHIN_MS,
   findProblems,
+  findUnlistedNodes,
   findUpgradeProblems,
 } from './problems.ts';
 
@@ -83,6 +84,8 @@ export interface AdminLinks {
   /** Calls another node. Rejects with the error that the node returned, or with a connection error. */
   call(node: number, method: DescMethod, request: Uint8Array): Promise<Uint8Array>;
   getRejections(): Promise<ReadonlyMap<number, string>>;
+  /** Returns the nodes that have an open Link to this node. */
+  getLinkedNodes(): Promise<readonly number[]>;
 }
 
 export interface AdminStore extends AdminLogs {
@@ -368,10 +371,12 @@ export class ClusterService implements ClusterHandlers {
   });
 
   async #findLocalProblems(): Promise<readonly Fields<Trouble>[]> {
-    const { config, store, workers, nowMs } = this.#options;
+    const { config, store, workers, links, nowMs } = this.#options;
     const now = nowMs();
     const slow = await tryWithTimeout(store()?.getSlowOperations(now - SLOW_WITHIN_MS, now));
+    const linked = await tryWithTimeout(links()?.getLinkedNodes());
     const found = [
+      ...findUnlistedNodes(linked ?? [], getClusterAddresses(config)),
       ...findProblems(workers()?.metrics() ?? [], slow ?? []),
       ...((await tryWithTimeout(this.#logs.findProblems())) ?? []),
       ...(await findCertificateProblems(config, now)),

@@ -84,6 +84,19 @@ export function findUpgradeProblems(level: number | undefined): readonly Problem
   ];
 }
 
+/** Finds half-joined nodes. A new node connects to the other nodes before they have been restarted with the new node list. */
+export function findUnlistedNodes(
+  linked: readonly number[],
+  listed: ReadonlyMap<number, string>,
+): readonly Problem[] {
+  return linked
+    .filter((node) => !listed.has(node))
+    .map((node) => ({
+      what: `is connected to node ${node}, which is missing from its node list`,
+      advice: `finish adding node ${node}: copy its PARLEY_CLUSTER_NODES and PARLEY_CLUSTER_GATEWAYS to the other nodes, and restart them one at a time`,
+    }));
+}
+
 export function findProviderProblems(
   failure: ProviderFailure | undefined,
   nowMs: number,

@@ -158,6 +158,10 @@ export class ClusterLinks {
     return this.#calls.getRejections();
   }
 
+  getLinkedNodes(): Promise<readonly number[]> {
+    return this.#calls.getLinkedNodes();
+  }
+
   metrics(): Promise<readonly MetricSample[]> {
     return this.#calls.metrics();
   }

@@ -20,7 +20,7 @@ import { ServerUnderTest } from '../system/server-under-test.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import { ChatTraffic } from './chat-traffic.ts';
 import { waitForLeadership } from './cluster-faults.ts';
-import { waitUntilHealthy } from './doctor-findings.ts';
+import { getFindings, waitUntilHealthy } from './doctor-findings.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const QUIET = '--disable-warning=ExperimentalWarning';
@@ -126,7 +126,13 @@ describe('adding and removing a cluster node', function () {
       /the code has already been used/,
     );
 
-    await Promise.all([added.start({}, LEVEL_MS), restartInTurn(longer)]);
+    const finishJoining = async (): Promise<void> => {
+      const isNoticed = async (): Promise<boolean> =>
+        /^node 1 is connected to node 4, which is missing/m.test(await getFindings(runCli));
+      await waitFor(isNoticed, 'doctor to report the half-joined node', { timeoutMs: LEVEL_MS });
+      await restartInTurn(longer);
+    };
+    await Promise.all([added.start({}, LEVEL_MS), finishJoining()]);
     await waitUntilHealthy(runCli, 4);
     const { state, shardsHeld } = (
       JSON.parse((await runCli('node', 'list', '--json')).out) as {
