@@ -15,6 +15,7 @@ import { formatAddress } from '../gateways/listen.ts';
 import { WEBSOCKET_PATH } from '../gateways/wire.ts';
 import { openKeyFile } from '../storage-engine/key-file.ts';
 import { lockDataDirectory, findOwnerPid, type DataDirectory } from './storage/data-directory.ts';
+import { releaseReserveIfFull } from './storage/disk-reserve.ts';
 import { EmbeddedPostgres, formatPostgresUrl } from './postgres/embedded-postgres.ts';
 import { isAlive, waitUntil } from './postgres/postmaster.ts';
 import { REAL_RANDOM } from '../services/system/real-time.ts';
@@ -96,7 +97,7 @@ class LocalCluster implements Service {
   }
 
   async #start(): Promise<string> {
-    const { config, print } = this.#options;
+    const { config, log, print } = this.#options;
     const { dataDir } = config;
     if (existsSync(join(dataDir, 'cluster.json')))
       throw new ParleyError(
@@ -109,6 +110,7 @@ class LocalCluster implements Service {
         'this command gives its nodes all roles and connects them automatically: PARLEY_ROLES, PARLEY_CLUSTER_NODES and PARLEY_CLUSTER_GATEWAYS apply only to nodes that you start individually',
       );
     this.#ids = resolveNodeIds(dataDir, this.#count);
+    for (const id of this.#ids) releaseReserveIfFull(join(dataDir, `node-${id}`), log);
     const data = lockDataDirectory(dataDir);
     this.#data = data;
     const keyFile = openKeyFile(config.keyFile, {

@@ -37,6 +37,8 @@ import type { Config } from './config/config-table.ts';
 import type { Backups } from '../services/backup/backups.ts';
 import { settleBoth } from './settle-both.ts';
 import { lockDataDirectory, type DataDirectory } from './storage/data-directory.ts';
+import { releaseReserveIfFull } from './storage/disk-reserve.ts';
+import { DiskWatch } from './monitoring/disk-watch.ts';
 import { GatewayLinks } from './links/gateway-links.ts';
 import type { HealthPort } from './health-port.ts';
 import { Members } from './join/members.ts';
@@ -105,7 +107,8 @@ export class ParleyNode {
   #addresses: Addresses | undefined;
   readonly #startTimeMs = REAL_CLOCK.nowMs();
   #sweepTimer: Timer | undefined;
-  #starting: Promise<void> | undefined;
+  #diskWatch: DiskWatch | undefined;
+  #starting: Promise<unknown> | undefined;
   #isStopping = false;
 
   constructor(given: NodeOptions) {
@@ -154,10 +157,7 @@ export class ParleyNode {
 
   start(): Promise<Addresses> {
     const starting = this.#start();
-    this.#starting = starting.then(
-      () => undefined,
-      () => undefined,
-    );
+    this.#starting = starting.catch(() => undefined);
     return starting;
   }
 
@@ -165,6 +165,7 @@ export class ParleyNode {
     const { config, log } = this.#options;
     // Do this first, so that on a machine without a RocksDB binary, startup fails before it has created anything.
     if (hasRole(config, 'broker')) loadRocks();
+    releaseReserveIfFull(config.dataDir, log);
     const data = lockDataDirectory(config.dataDir, { unseenOwner: 'left' });
     this.#data = data;
     const keyFile = openKeyFile(config.keyFile, {
@@ -224,6 +225,7 @@ export class ParleyNode {
         : await this.#startHealth();
     if (keys !== undefined) this.#startWorkers(cluster, wrap, await this.#createStores(cluster));
     this.#backups?.start();
+    this.#diskWatch?.start();
     return this.#addresses;
   }
 
@@ -249,7 +251,7 @@ export class ParleyNode {
       config,
       log,
       notReady: () => this.#getNotReadyReasons(),
-      warnings: () => [],
+      warnings: () => this.#diskWatch?.warnings ?? [],
       metrics: () => this.#metricsPage.render(),
     });
     return { url: await this.#health.start(), webSocketUrl: '', grpc: '' };
@@ -278,6 +280,7 @@ export class ParleyNode {
     this.#isStopping = true;
     await this.#starting;
     this.#sweepTimer?.cancel();
+    this.#diskWatch?.stop();
     this.#clusterService.stop();
     this.#backups?.stop();
     const { config, log } = this.#options;
@@ -301,7 +304,10 @@ export class ParleyNode {
       // Stop the store last, because the next holder of the kernel's lock may start PostgreSQL on the same files.
       await this.#store?.calls.stop();
       this.#health?.stop();
-      await Promise.all([this.#store?.worker.terminate(), this.#endGateway(), this.#links?.stop()]);
+      // uWebSockets.js aborts the process if its thread ends while it still holds a handle. The process exits right after
+      // this, which also ends its threads.
+      this.#gateway?.worker.unref();
+      await Promise.all([this.#store?.worker.terminate(), this.#links?.stop()]);
     }
     this.#data?.release();
   }
@@ -338,13 +344,6 @@ export class ParleyNode {
     if (this.#isStopping) return ['stopping'];
     if (this.#addresses === undefined) return ['starting'];
     return this.#clusterService.isDrained ? ['draining'] : [];
-  }
-
-  // uWebSockets.js aborts the process if its thread ends while it still holds a handle. The process exits right after
-  // this, which also ends its threads.
-  #endGateway(): Promise<void> {
-    this.#gateway?.worker.unref();
-    return Promise.resolve();
   }
 
   readonly #metricsPage: MetricsPage = new MetricsPage(() => this.#collectMetrics());
@@ -401,6 +400,8 @@ export class ParleyNode {
     });
     const stores = (): Promise<Stores> => this.#createStores(cluster);
     this.#backups = createBackups({ ...this.#options, cluster, store: this.#store.calls, stores });
+    const threads = { store: this.#store.calls, gateway: () => this.#gateway?.calls };
+    this.#diskWatch = new DiskWatch({ ...threads, config, timers: REAL_TIMERS });
     return this.#store.calls;
   }
 

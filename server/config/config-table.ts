@@ -381,7 +381,7 @@ export const CONFIG_TABLE: ConfigTable = {
     256 * MIB,
     'bytes',
     { min: MIB, max: 16 * GIB },
-    'Size of a reserve file that is released when the disk is full, so that the server can still shut down and trim the log.',
+    'Size of a reserve file that is released when the disk is full, so that the server can still start, shut down and trim the log.',
   ),
   diskFreePercentMin: integer(
     5,

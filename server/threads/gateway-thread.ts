@@ -136,6 +136,8 @@ export interface GatewayCalls {
   connectGateway(port: MessagePort): Promise<void>;
   /** Sets the gateways on other nodes, which are advertised to clients along with this one. */
   setRemoteGateways(gateways: readonly GatewayAddress[]): Promise<void>;
+  /** Sets the lines about this node's disk that /readyz lists below `ready`. */
+  setDiskWarnings(warnings: readonly string[]): Promise<void>;
   /** Marks the gateway as not ready and starts asking clients to reconnect elsewhere. */
   drain(): Promise<void>;
   /** Drains before shutdown. Resolves when all clients have left or the deadline passes. */
@@ -167,6 +169,7 @@ class GatewayThread implements GatewayCalls {
   #cutOffWatch: Timer | undefined;
   #isDraining = false;
   #remoteGateways: readonly GatewayAddress[] = [];
+  #diskWarnings: readonly string[] = [];
 
   constructor(options: GatewayThreadOptions) {
     this.#options = options;
@@ -293,6 +296,11 @@ class GatewayThread implements GatewayCalls {
     return Promise.resolve();
   }
 
+  setDiskWarnings(warnings: readonly string[]): Promise<void> {
+    this.#diskWarnings = warnings;
+    return Promise.resolve();
+  }
+
   getState(): Promise<GatewayState> {
     const connections = this.#gateway.connectionCount;
     return Promise.resolve({ notReady: this.#getNotReadyReasons(), connections });
@@ -353,9 +361,9 @@ class GatewayThread implements GatewayCalls {
     await new Promise((done) => setTimeout(done, SOCKETS_FREED_MS));
   }
 
-  /** Returns problems that are not a reason to send users elsewhere, because other nodes would have the same problems. */
+  /** Returns problems that are not a reason to send users elsewhere, because other nodes would serve them no better. */
   #getWarnings(): readonly string[] {
-    const amiss = [];
+    const amiss = [...this.#diskWarnings];
     if (this.#counts?.isUp === false)
       amiss.push('Redis is unavailable: rate limits apply per node');
     if (this.#gateway.stores.isEngineAway)

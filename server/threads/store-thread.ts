@@ -97,6 +97,8 @@ export interface StoreCalls {
   /** Applies settings that an operator changed. */
   configure(changed: StoreSettings): Promise<void>;
   report(): Promise<StoreReport>;
+  /** Returns true while the store rejects sends because its disk is nearly full. */
+  isDiskLow(): Promise<boolean>;
   /** Returns the slow operations in this wall-clock time range. */
   getSlowOperations(fromMs: number, throughMs: number): Promise<readonly SlowOperation[]>;
   /** Stays in effect until it is undone, even if the store restarts. */
@@ -249,6 +251,10 @@ class StoreThread implements StoreCalls {
 
   async report(): Promise<StoreReport> {
     return this.#requireStore().report();
+  }
+
+  async isDiskLow(): Promise<boolean> {
+    return this.#requireStore().budget.isDiskLow;
   }
 
   async getSlowOperations(fromMs: number, throughMs: number): Promise<readonly SlowOperation[]> {

@@ -13,7 +13,7 @@ import { SEGMENT_HEADER_BYTES, WAL_DIRECTORY } from './segment.ts';
 const SPARE = `${WAL_DIRECTORY}/spare`;
 /** The temporary name of a new segment that is created when there is no spare. */
 const FRESH = `${WAL_DIRECTORY}/fresh.tmp`;
-const RESERVE = `${WAL_DIRECTORY}/reserve`;
+export const RESERVE: string = `${WAL_DIRECTORY}/reserve`;
 const ZERO_SLICE_BYTES: number = 1 << 20;
 /** The spare is prepared this many times faster than the current segment fills up. */
 const SPARE_LEAD = 2;

@@ -5,11 +5,13 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import {
   closeSync,
+  existsSync,
   mkdirSync,
   openSync,
   readFileSync,
   rmSync,
   statfsSync,
+  statSync,
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
@@ -27,6 +29,7 @@ const DISK_BYTES = 192 * MIB;
 describe('a disk that fills up (R144, R210, R224)', () => {
   const server = new ServerUnderTest();
   const filler = join(server.dataDir, 'filler');
+  const reserve = join(server.dataDir, 'store-0/wal/reserve');
   const acknowledged: string[] = [];
   let ana: Account;
   let count = 0;
@@ -115,6 +118,7 @@ describe('a disk that fills up (R144, R210, R224)', () => {
     // The server may have exited, because it does not continue after a failed flush or sync.
     await deliberatePause(2000, 'how long the server runs on a full disk');
     await server.killAll();
+    rmSync(reserve, { force: true });
     fill(0);
     await assertStartFails(server, [
       /no space left|ENOSPC|disk is full/i,
@@ -138,6 +142,35 @@ describe('a disk that fills up (R144, R210, R224)', () => {
     assert.equal(await send(), 'OVERLOADED', server.log.slice(-2000));
     rmSync(filler);
     await waitFor(async () => (await send()) === 'accepted', 'accepted again');
+  });
+
+  it('starts on a full disk by releasing the reserve, and reports in /readyz that sends are rejected', async () => {
+    const reserveBytes = 24 * MIB;
+    const settings = { PARLEY_WAL_RESERVE_BYTES: String(reserveBytes) };
+    const hasReserve = (): boolean =>
+      existsSync(reserve) && statSync(reserve).size === reserveBytes;
+    const isReadyWith = async (text: string): Promise<boolean> =>
+      (await (await fetch(`${server.url}/readyz`)).text()) === text;
+    await server.stop();
+    await server.start(settings);
+    await waitFor(hasReserve, 'the reserve');
+    assert.equal(await send(), 'accepted');
+    await server.killAll();
+    fill(0);
+    await server.start(settings);
+    assert.match(server.log, /released the reserve/);
+    assert.equal(await missing(), 0);
+    // On a disk this small, the reserve alone is enough free space to accept sends.
+    fill(4 * MIB);
+    await waitFor(async () => (await send()) === 'OVERLOADED', 'refused');
+    await waitFor(
+      () => isReadyWith('ready\nthe disk is nearly full: sends are rejected\n'),
+      'the warning',
+    );
+    rmSync(filler);
+    await waitFor(async () => (await send()) === 'accepted', 'accepted again');
+    await waitFor(() => isReadyWith('ready\n'), 'the warning to disappear');
+    await waitFor(hasReserve, 'a new reserve');
   });
 
   it('names a read-only data directory in the error', async () => {
