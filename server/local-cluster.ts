@@ -124,11 +124,12 @@ class LocalCluster implements Service {
     const balancer = new LoadBalancer({
       host: config.host,
       port: config.httpPort,
-      nodePorts: ports.map(({ http }) => http),
+      nodePorts: ports,
     });
     this.#balancer = balancer;
     const scheme = config.tlsCertFile === '' ? 'http' : 'https';
     const url = `${scheme}://${formatAddress(toReachableHost(config.host), await balancer.start())}`;
+    const grpcLine = await this.#startGrpc(balancer);
     const peers = this.#ids.map((id, i) => `${id}=${LOOPBACK}:${ports[i]?.peers}`).join(',');
     if (this.#isStopping) return '';
     const env = { ...process.env, UV_THREADPOOL_SIZE: '16', PARLEY_CLUSTER_NODES: peers };
@@ -149,7 +150,18 @@ class LocalCluster implements Service {
         'BACKEND_UNAVAILABLE',
         `no node could start; see ${join(dataDir, 'node-1.log')} for the cause`,
       );
-    return `Parley is ready: open ${url}  (${this.#ids.length} nodes, data ${dataDir}; Ctrl-C ends all)${formatPublicUrlLine(config.publicUrl)}`;
+    return `Parley is ready: open ${url}  (${this.#ids.length} nodes, data ${dataDir}; Ctrl-C ends all)${formatPublicUrlLine(config.publicUrl)}\n${grpcLine}`;
+  }
+
+  /** Returns the line that announces the gRPC address. Another server on this machine may already use the default port. */
+  async #startGrpc(balancer: LoadBalancer): Promise<string> {
+    const { config, origins } = this.#options;
+    const { grpcHost: host, grpcPort: port } = config;
+    const isPortRequired = origins.grpcPort !== 'default';
+    const bound = await balancer.startGrpc({ host, port, isPortRequired });
+    const line = `Internal services use gRPC at ${formatAddress(toReachableHost(host), bound)}`;
+    if (port === 0 || bound === port) return line;
+    return `${line}  (port ${port} is unavailable; set PARLEY_GRPC_PORT to keep the same address across restarts)`;
   }
 
   /** Stops accepting connections, then stops the nodes, then their database. Idempotent. */

@@ -23,8 +23,10 @@ describe('the load balancer of a local cluster', () => {
     return server;
   }
 
+  const getPort = (server: Server): number => (server.address() as AddressInfo).port;
+
   async function open(...behind: readonly Server[]): Promise<number> {
-    const nodePorts = behind.map((server) => (server.address() as AddressInfo).port);
+    const nodePorts = behind.map((server) => ({ http: getPort(server), grpc: getPort(server) }));
     balancer = new LoadBalancer({ host: '127.0.0.1', port: 0, nodePorts });
     return balancer.start();
   }
@@ -57,6 +59,37 @@ describe('the load balancer of a local cluster', () => {
     for (let i = 0; i < 4; i++) assert.equal(await fetchBody(port), 'serving');
     serving.close();
     assert.equal(await fetchBody(port), CUT_OFF);
+  });
+
+  it('routes the gRPC port to the gRPC port of a serving node, also after a node stops', async () => {
+    const [one, oneGrpc] = [await node('one'), await node('gRPC one')];
+    const [other, otherGrpc] = [await node('other'), await node('gRPC other')];
+    const nodePorts = [
+      { http: getPort(await node('draining', 503)), grpc: getPort(await node('gRPC draining')) },
+      { http: getPort(one), grpc: getPort(oneGrpc) },
+      { http: getPort(other), grpc: getPort(otherGrpc) },
+    ];
+    balancer = new LoadBalancer({ host: '127.0.0.1', port: 0, nodePorts });
+    await balancer.start();
+    const port = await balancer.startGrpc({ host: '127.0.0.1', port: 0, isPortRequired: true });
+    const first = await fetchBody(port);
+    assert.match(first, /^gRPC (one|other)$/);
+    const isOne = first === 'gRPC one';
+    for (const server of isOne ? [one, oneGrpc] : [other, otherGrpc]) server.close();
+    for (let i = 0; i < 4; i++)
+      assert.equal(await fetchBody(port), isOne ? 'gRPC other' : 'gRPC one');
+  });
+
+  it('replaces a gRPC port that is in use with a free one, unless that port is required', async () => {
+    const taken = { host: '127.0.0.1', port: getPort(await node('another program')) };
+    await open(await node('serving'));
+    assert.ok(balancer !== undefined);
+    await assert.rejects(
+      balancer.startGrpc({ ...taken, isPortRequired: true }),
+      /gRPC cannot listen .* the port is in use.*PARLEY_GRPC_PORT/,
+    );
+    const port = await balancer.startGrpc({ ...taken, isPortRequired: false });
+    assert.equal(await fetchBody(port), 'serving');
   });
 
   it('closes a connection when its node stops, and routes the next one to another node', async () => {

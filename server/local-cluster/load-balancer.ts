@@ -1,7 +1,7 @@
 /**
- * A load balancer that puts several nodes on this machine behind a single address. Each connection is proxied byte for
- * byte to a healthy node, and is closed if that node goes down. When the client reconnects, it is routed to another
- * node.
+ * A load balancer that puts several nodes on this machine behind one HTTP address and one gRPC address. Each connection
+ * is proxied byte for byte to a healthy node, and is closed if that node goes down. When the client reconnects, it is
+ * routed to another node.
  */
 import { get } from 'node:http';
 import { createServer, Socket, type Server } from 'node:net';
@@ -9,17 +9,28 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { listenOn } from '../../gateways/listen.ts';
 import { CUT_OFF } from '../monitoring/ops-page.ts';
+import { LOOPBACK, type NodePorts } from './node-ports.ts';
+
+type Protocol = 'http' | 'grpc';
+type TargetPorts = Pick<NodePorts, Protocol>;
 
 export interface LoadBalancerOptions {
   readonly host: string;
   /** Pass 0 to use any free port. */
   readonly port: number;
-  /** HTTP ports of the nodes on 127.0.0.1. */
-  readonly nodePorts: readonly number[];
+  /** The ports of the nodes on 127.0.0.1. */
+  readonly nodePorts: readonly TargetPorts[];
+}
+
+interface GrpcOptions {
+  readonly host: string;
+  readonly port: number;
+  /** If false, any free port is used when `port` is unavailable. */
+  readonly isPortRequired: boolean;
 }
 
 interface Target {
-  readonly port: number;
+  readonly ports: TargetPorts;
   readonly connections: Set<Socket>;
   /**
    * Clients are only routed to a partitioned node if there are no healthy nodes, since it can at least tell them why
@@ -29,11 +40,9 @@ interface Target {
   answeredMs: number;
 }
 
-const LOOPBACK = '127.0.0.1';
-const LISTENER = {
-  what: 'HTTP',
-  hostSetting: 'PARLEY_HOST',
-  portSetting: 'PARLEY_HTTP_PORT',
+const LISTENERS = {
+  http: { what: 'HTTP', hostSetting: 'PARLEY_HOST', portSetting: 'PARLEY_HTTP_PORT' },
+  grpc: { what: 'gRPC', hostSetting: 'PARLEY_GRPC_HOST', portSetting: 'PARLEY_GRPC_PORT' },
 } as const;
 const PROBE_PERIOD_MS = 250;
 const ANSWER_MS_MAX = 1_000;
@@ -50,38 +59,44 @@ const CONNECTIONS_MAX = 50_000;
 export class LoadBalancer {
   readonly #options: LoadBalancerOptions;
   readonly #targets: readonly Target[];
-  readonly #server: Server;
+  readonly #servers: Server[] = [];
   readonly #clients = new Set<Socket>();
   readonly #probeTimers: NodeJS.Timeout[] = [];
   #isStopping = false;
 
   constructor(options: LoadBalancerOptions) {
     this.#options = options;
-    this.#targets = options.nodePorts.map((port) => ({
-      port,
+    this.#targets = options.nodePorts.map((ports) => ({
+      ports,
       connections: new Set(),
       state: 'away',
       answeredMs: 0,
     }));
-    // Allow half-open connections, so that a client that has closed its side still receives the response.
-    this.#server = createServer({ pauseOnConnect: true, allowHalfOpen: true, noDelay: true });
-    this.#server.maxConnections = CONNECTIONS_MAX;
-    this.#server.on('connection', (client) => void this.#acceptClient(client));
   }
 
-  /** Returns the port. Incoming connections are held until a node is ready. */
+  /** Returns the HTTP port. Incoming connections are held until a node is ready. */
   async start(): Promise<number> {
     const { host, port } = this.#options;
-    const bound = await listenOn(this.#server, { ...LISTENER, host, port });
+    const bound = await this.#listen('http', host, port);
     for (const target of this.#targets)
       this.#probeTimers.push(setInterval(() => this.#probe(target), PROBE_PERIOD_MS));
     return bound;
   }
 
+  /** Call after `start`. Returns the gRPC port. */
+  async startGrpc({ host, port, isPortRequired }: GrpcOptions): Promise<number> {
+    try {
+      return await this.#listen('grpc', host, port);
+    } catch (error) {
+      if (isPortRequired) throw error;
+      return this.#listen('grpc', host, 0);
+    }
+  }
+
   /** Stops accepting new connections. Existing connections stay open until `stop` is called. */
   close(): void {
     this.#isStopping = true;
-    this.#server.close();
+    for (const server of this.#servers) server.close();
   }
 
   stop(): void {
@@ -90,8 +105,17 @@ export class LoadBalancer {
     for (const client of this.#clients) client.destroy();
   }
 
+  #listen(protocol: Protocol, host: string, port: number): Promise<number> {
+    // Allow half-open connections, so that a client that has closed its side still receives the response.
+    const server = createServer({ pauseOnConnect: true, allowHalfOpen: true, noDelay: true });
+    server.maxConnections = CONNECTIONS_MAX;
+    server.on('connection', (client) => void this.#acceptClient(client, protocol));
+    this.#servers.push(server);
+    return listenOn(server, { ...LISTENERS[protocol], host, port });
+  }
+
   #probe(target: Target): void {
-    const url = `http://${LOOPBACK}:${target.port}/readyz`;
+    const url = `http://${LOOPBACK}:${target.ports.http}/readyz`;
     const request = get(url, { agent: false, timeout: ANSWER_MS_MAX }, (answer) => {
       target.answeredMs = performance.now();
       void text(answer)
@@ -109,14 +133,14 @@ export class LoadBalancer {
     });
   }
 
-  async #acceptClient(client: Socket): Promise<void> {
+  async #acceptClient(client: Socket, protocol: Protocol): Promise<void> {
     this.#clients.add(client);
     client.on('error', () => undefined);
     client.once('close', () => this.#clients.delete(client));
     const deadline = performance.now() + WAIT_MS_MAX;
     while (!client.destroyed && !this.#isStopping && performance.now() < deadline) {
       const target = this.#findLeastBusy('serves') ?? this.#findLeastBusy('cut-off');
-      const node = target === undefined ? undefined : await connect(target.port);
+      const node = target === undefined ? undefined : await connect(target.ports[protocol]);
       if (target !== undefined && node !== undefined) return pipeSockets(client, node, target);
       if (target !== undefined) target.state = 'away';
       await sleep(WAIT_STEP_MS);

@@ -2,11 +2,33 @@
 /** Tests the guarantee of `npm run cluster`: if any node is killed, no data is lost and the conversation continues. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Client, credentials } from '@grpc/grpc-js';
 import { after, before, describe, it } from 'mocha';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { ChatTraffic } from './chat-traffic.ts';
+
+/** The encoded HealthCheckResponse with the status SERVING. */
+const SERVING = Buffer.of(8, 1);
+
+function checkGrpcHealth(address: string): Promise<Buffer | undefined> {
+  const client = new Client(address, credentials.createInsecure());
+  const same = (bytes: Buffer): Buffer => bytes;
+  return new Promise((done, fail) => {
+    client.makeUnaryRequest(
+      '/grpc.health.v1.Health/Check',
+      same,
+      same,
+      Buffer.alloc(0),
+      (error, answer) => {
+        client.close();
+        if (error === null) done(answer);
+        else fail(error);
+      },
+    );
+  });
+}
 
 describe('three nodes on one machine', () => {
   let cluster: ClusterProcess;
@@ -35,7 +57,7 @@ describe('three nodes on one machine', () => {
     }
   });
 
-  it('a client whose node is killed continues on another node', async () => {
+  it('a client whose node is killed continues on another node, and the gRPC address keeps working', async () => {
     const [node] = cluster.nodes;
     assert.ok(node);
     traffic = await ChatTraffic.create(node.url);
@@ -47,6 +69,9 @@ describe('three nodes on one machine', () => {
     await traffic.finish();
     assert.equal(cluster.nodes[0]?.pid, node.pid, 'it is not back yet');
     assert.deepEqual(traffic.sides[0].wrong, []);
+    const [, grpc] = /^Internal services use gRPC at (\S+)$/m.exec(cluster.said) ?? [];
+    assert.ok(grpc !== undefined, cluster.said);
+    assert.deepEqual(await checkGrpcHealth(grpc), SERVING);
     await traffic.stop();
     await cluster.waitForRestart(node);
   });
