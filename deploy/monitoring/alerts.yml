@@ -138,7 +138,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "The last backup of {{ $labels.instance }} failed or did not pass verification"
-          what_to_do: "Run `parley doctor` to see the cause, and see docs/operate/backup-and-restore.md. Only older backups are available until this is fixed."
+          what_to_do: "Run `parley doctor` to find the cause. For details, see docs/operate/backup-and-restore.md. Only older backups are available until this is fixed."
       - alert: ParleyBackupOld
         expr: parley_backup_age_seconds > 2 * 86400
         for: 1h

@@ -86,7 +86,7 @@ export interface ErasureStore {
   eraseRemainder(userId: UserId): Promise<void>;
   /**
    * Rewrites the tables so that their files no longer contain erased data, and completes all erasures in the `traces`
-   * stage. This step is added to the record of each erasure.
+   * stage. Records this step on each erasure.
    */
   purgeTraces(timeMs: number): Promise<readonly UserId[]>;
 }
