@@ -14,6 +14,7 @@ class TokenServer {
   readonly requests: RecordedRequest[] = [];
   isUp = true;
   rejection: string | undefined;
+  retryAfterMs: number | undefined;
   /** Access tokens that the server rejects. */
   readonly expired = new Set<string>();
   /** Access tokens that were used to end a session. */
@@ -29,9 +30,10 @@ class TokenServer {
     const token = new Headers(init.headers).get('authorization')?.slice('Bearer '.length) ?? '';
     const reason = this.expired.has(token) ? 'TOKEN_EXPIRED' : this.rejection;
     if (reason !== undefined)
-      return new Response(JSON.stringify({ code: 'unauthenticated', reason, message: 'no' }), {
-        status: 401,
-      });
+      return Response.json(
+        { code: 'unauthenticated', reason, message: 'no', retryAfterMs: this.retryAfterMs },
+        { status: 401 },
+      );
     if (init.method === 'DELETE') {
       this.ended.push(token);
       return new Response(null, { status: 204 });
@@ -123,6 +125,15 @@ describe('auth', () => {
     assert.deepEqual(server.requests[1]?.body, { refreshToken: 'refresh 1' });
     assert.equal((await auth.credential('refused')).token, 'access 3');
     assert.deepEqual(server.requests[2]?.body, { refreshToken: 'refresh 2' });
+  });
+
+  it('returns the last token and the retry delay if the refresh is rate-limited', async () => {
+    const { server, auth } = setUpAuth();
+    await auth.logIn({ username: 'ana', password: 'x' });
+    server.rejection = 'RATE_LIMITED';
+    server.retryAfterMs = 40_000;
+    const { token, retryAfterMs } = await auth.credential('expiring');
+    assert.deepEqual([token, retryAfterMs], ['access 1', 40_000]);
   });
 
   it('uses a token that another tab has refreshed instead of refreshing again', async () => {

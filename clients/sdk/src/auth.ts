@@ -309,8 +309,7 @@ class RestAuth implements Auth {
     } catch (error) {
       // Only a server that responded sets a retry delay.
       const retryAfterMs = getRetryAfterMs(error);
-      if (why !== 'expiring' || retryAfterMs === 0 || getReason(error) === 'RATE_LIMITED')
-        throw error;
+      if (why !== 'expiring' || retryAfterMs === 0) throw error;
       retry = { retryAfterMs };
     }
     return {

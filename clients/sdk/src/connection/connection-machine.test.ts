@@ -245,6 +245,22 @@ describe('connection machine', () => {
     assert.equal(script.machine.phase, 'offline');
   });
 
+  it('tries the last token if the renewal is rate-limited, and waits out the limit if that token is rejected', () => {
+    const script = new MachineDriver();
+    script.live();
+    script.step({ is: 'closed', code: 1006, reason: '' });
+    script.nowMs = 700_000;
+    const limited = { is: 'credential-failed', reason: 'RATE_LIMITED' } as const;
+    for (let i = 0; i < 3; i++) {
+      assert.deepEqual(getKinds(script.step({ is: 'timer', name: 'retry' })), ['credential']);
+      assert.deepEqual(getKinds(script.step({ ...limited, retryAfterMs: 40_000 })), ['open']);
+      assert.deepEqual(script.step({ is: 'opened' }), [{ is: 'hello', token: 't' }]);
+      const rejected = script.step({ is: 'refused', reason: 'TOKEN_EXPIRED', retryAfterMs: 0 });
+      assert.deepEqual([getKinds(rejected), findRetryMs(rejected)], [['close'], 40_000]);
+      script.nowMs += 40_000;
+    }
+  });
+
   it('asks the user to sign in after the session expires instead of retrying forever', () => {
     const ended = { is: 'credential-failed', reason: 'TOKEN_EXPIRED', retryAfterMs: 0 } as const;
     const returning = new MachineDriver();

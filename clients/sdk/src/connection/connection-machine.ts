@@ -261,9 +261,10 @@ export class ConnectionMachine {
     this.#token = event.token ?? this.#token;
     // A retry delay shows that the server responded. While its database is unavailable, the server accepts the last
     // token and immediately warns of its expiry, which restarts the renewal.
-    if (this.#token === '' || event.retryAfterMs === 0 || event.reason === 'RATE_LIMITED')
+    if (this.#token === '' || event.retryAfterMs === 0)
       return this.#backOff(event.reason, event.retryAfterMs, moment);
     this.#tokenExpiryMs = 0;
+    this.#notBeforeMs = moment.monotonicMs + event.retryAfterMs;
     this.#open();
   }
 
@@ -320,8 +321,10 @@ export class ConnectionMachine {
       this.#rejections += 1;
       if (reason === 'TOKEN_INVALID' && this.#rejections > 1 && wasRenewed)
         return this.#signOut(reason);
-      // After the first rejection, request a new credential immediately. After further rejections, wait before
-      // retrying.
+      // After the first rejection, request a new credential immediately, unless a failed renewal set a retry delay.
+      // After further rejections, wait before retrying.
+      const waitMs = this.#notBeforeMs - moment.monotonicMs;
+      if (!wasRenewed && waitMs > 0) return this.#backOff(reason, waitMs, moment);
       if (this.#rejections === 1) {
         this.#drop();
         return this.#connect(moment);
