@@ -5,6 +5,8 @@ export interface Diagnosis {
   readonly cause: string;
   /** The action that the operator should take, phrased as an instruction. */
   readonly fix: string;
+  /** True if the service works despite the problem. */
+  readonly isUsable?: boolean;
 }
 
 const CAUSES_MAX = 8;

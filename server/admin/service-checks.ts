@@ -96,5 +96,10 @@ async function runCheck({ service, run }: ServiceCheck): Promise<Problem | undef
     cause: toParleyError(thrown).message,
     fix: 'correct the setting',
   }));
-  return diagnosis && { what: `cannot use ${service}: ${diagnosis.cause}`, advice: diagnosis.fix };
+  return diagnosis && describeProblem(service, diagnosis);
+}
+
+/** `parley doctor` lists "cannot use PostgreSQL" as a root cause, so a service that still works is worded differently. */
+export function describeProblem(service: string, { cause, fix, isUsable }: Diagnosis): Problem {
+  return { what: `${isUsable === true ? '' : 'cannot use '}${service}: ${cause}`, advice: fix };
 }

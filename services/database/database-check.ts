@@ -7,6 +7,11 @@ import { diagnoseDatabaseError, diagnoseSqlState } from './database-errors.ts';
 import { describeHost, splitTarget, type DatabaseTarget } from './database-target.ts';
 import { Database } from './database.ts';
 
+interface HostResult {
+  readonly host: DatabaseTarget;
+  readonly problem: Diagnosis | undefined;
+}
+
 const DEADLINE_MS = 5_000;
 const POOLER_ROUNDS = 3;
 const STATUS = `select current_setting('transaction_read_only') = 'on' as is_read_only,
@@ -27,6 +32,13 @@ export async function checkDatabase(target: DatabaseTarget): Promise<Diagnosis |
       cause: `more than one server accepts writes (${names}), so accounts can diverge`,
       fix: 'stop the former primary, and rebuild it as a standby',
     };
+  return diagnoseHosts(results);
+}
+
+/** Combines the results for several hosts that have at most one primary among them. */
+export function diagnoseHosts(results: readonly HostResult[]): Diagnosis | undefined {
+  const primaries = results.filter(({ problem }) => problem === undefined);
+  const names = primaries.map(({ host }) => describeHost(host)).join(' and ');
   const problems = results.flatMap(({ host, problem }) =>
     problem === undefined ? [] : [{ ...problem, name: describeHost(host) }],
   );
@@ -39,9 +51,9 @@ export async function checkDatabase(target: DatabaseTarget): Promise<Diagnosis |
       cause: `no host is a usable primary (${list(problems)})`,
       fix: fix === undefined ? 'promote a standby' : `${fix}; or promote a standby`,
     };
-  return fix === undefined
-    ? undefined
-    : { cause: `a failover host fails (${list(broken)}), but the primary ${names} works`, fix };
+  if (fix === undefined) return undefined;
+  const cause = `a standby is unavailable (${list(broken)}), but the primary ${names} works`;
+  return { cause, fix, isUsable: true };
 }
 
 /** Several hosts can lead to the same server, for example through two poolers. The start time identifies a server. */
