@@ -13,6 +13,8 @@ export interface Caller {
   readonly expiresAtMs: number;
   /** True if the token has expired but is still accepted for chat, because a database outage prevented its renewal. */
   readonly isInGrace?: boolean;
+  /** True if the token was shortened to end with its session. Such a token gets no grace period. */
+  readonly isLastToken?: boolean;
 }
 
 /** The acknowledgment that a sender receives once its write is durable. */

@@ -1,11 +1,12 @@
 /**
  * Detects outages of the accounts database from the results of the revocation poll. The poll shares its connection pool
  * with client requests, so clients can make it fail. An outage therefore starts only if a probe on a separate connection
- * fails too.
+ * fails too. Only a successful poll ends it.
  */
-import { getErrorCode, toParleyError } from '../../core/errors.ts';
+import { toParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
 import { Database } from '../../services/database/database.ts';
+import { isConnectionLimit } from '../../services/database/database-errors.ts';
 import type { DatabaseTarget } from '../../services/database/database-target.ts';
 
 interface OutageDetectorOptions {
@@ -17,7 +18,6 @@ interface OutageDetectorOptions {
 }
 
 const PROBE_DEADLINE_MS = 5_000;
-const TOO_MANY_CONNECTIONS = '53300';
 
 export class OutageDetector {
   readonly #options: OutageDetectorOptions;
@@ -39,11 +39,11 @@ export class OutageDetector {
   async onPollFailure(startMs: number): Promise<void> {
     const successCount = this.#successCount;
     // A node that has not read the revocations since it started would extend the tokens of revoked sessions.
-    if (successCount === 0 || this.#isProbing) return;
+    if (successCount === 0 || this.#isProbing || this.#isUnavailable) return;
     this.#isProbing = true;
     const isUnavailable = await this.#options.probe().then(() => false, isOutageError);
     this.#isProbing = false;
-    if (successCount === this.#successCount) this.#report(isUnavailable ? startMs : undefined);
+    if (isUnavailable && successCount === this.#successCount) this.#report(startMs);
   }
 
   #report(startMs: number | undefined): void {
@@ -67,8 +67,8 @@ export async function probeDatabase(target: DatabaseTarget): Promise<void> {
   }
 }
 
-/** Load can use up a database's connections, so that error does not count as an outage. */
+/** Load can use up the connections of a database or pooler, so that error does not start an outage. */
 function isOutageError(thrown: unknown): boolean {
   const { reason, cause } = toParleyError(thrown);
-  return reason === 'BACKEND_UNAVAILABLE' && getErrorCode(cause) !== TOO_MANY_CONNECTIONS;
+  return reason === 'BACKEND_UNAVAILABLE' && !isConnectionLimit(cause);
 }

@@ -1,12 +1,15 @@
 /** Tests the grace period with the real verifier, outage detector and client protocol, on a virtual clock. */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
+import { setImmediate } from 'node:timers/promises';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
+import { parseId } from '../../core/ids.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { Caller } from '../../gateways/api/caller.ts';
 import { ScriptedProtocol } from '../../gateways/testing/scripted-protocol.ts';
+import { toDatabaseError } from '../../services/database/database-errors.ts';
 import { AccessTokenVerifier } from '../../services/identity/access-token-verifier.ts';
 import { AccessTokenIssuer } from '../../services/identity/access-tokens.ts';
 import { newDeviceId, newSessionId, newUserId } from '../../services/identity/new-ids.ts';
@@ -18,6 +21,11 @@ const MINUTE_MS = 60_000;
 const TTL_MS = 10 * MINUTE_MS;
 const UNAVAILABLE = new ParleyError('BACKEND_UNAVAILABLE', 'connection refused');
 const EXPIRED = { reason: 'TOKEN_EXPIRED' };
+const REVOKED = { reason: 'SESSION_REVOKED' };
+
+function failWith(code: string, message: string): () => Promise<void> {
+  return () => Promise.reject(toDatabaseError(Object.assign(new Error(message), { code })));
+}
 
 class Fixture {
   readonly time = new VirtualTime();
@@ -26,8 +34,10 @@ class Fixture {
   readonly detector: OutageDetector;
   readonly #issuer: AccessTokenIssuer;
   probe: () => Promise<void> = () => Promise.reject(UNAVAILABLE);
+  readLog: () => Promise<readonly Uint8Array[]> = () => Promise.resolve([]);
+  logReads = 0;
 
-  constructor() {
+  constructor(accessTokenTtlMs = TTL_MS) {
     const { privateKey, publicKey } = generateKeyPairSync('ed25519');
     const { x = '' } = publicKey.export({ format: 'jwk' });
     const keys = { issuer: 'parley', audience: 'parley', keys: [{ keyId: 'k', publicKey: x }] };
@@ -39,7 +49,11 @@ class Fixture {
       verifier: new AccessTokenVerifier({ keys }),
       clock: this.time,
       timers: this.time,
-      accessTokenTtlMs: TTL_MS,
+      accessTokenTtlMs,
+      listRevokedSessions: () => {
+        this.logReads++;
+        return this.readLog();
+      },
       getBotSession: () => Promise.reject(UNAVAILABLE),
     });
     this.detector = new OutageDetector({
@@ -49,9 +63,13 @@ class Fixture {
     });
   }
 
-  issue(): string {
+  revokeInLog(): void {
+    this.readLog = () => Promise.resolve([parseId('ses', this.ids.sessionId, 'sid')]);
+  }
+
+  issue(ttlMs = TTL_MS): string {
     const nowMs = this.time.nowMs();
-    return this.#issuer.issue({ ...this.ids, scope: 'chat', nowMs, ttlMs: TTL_MS });
+    return this.#issuer.issue({ ...this.ids, scope: 'chat', nowMs, ttlMs });
   }
 
   /** Reports a successful poll followed by a failed one. */
@@ -113,10 +131,7 @@ describe('the token grace period during a database outage', () => {
       else verifier.rejectSession((await verifier.verify(token)).session);
       await fixture.failPoll();
       for (let minute = 0; minute < 80; minute++) {
-        await assert.rejects(
-          verifier.verify(token),
-          minute < 70 ? { reason: 'SESSION_REVOKED' } : EXPIRED,
-        );
+        await assert.rejects(verifier.verify(token), minute < 70 ? REVOKED : EXPIRED);
         time.advanceSync(MINUTE_MS);
       }
     });
@@ -130,9 +145,12 @@ describe('the token grace period during a database outage', () => {
   });
 
   it('is not granted if only load made the poll fail', async () => {
-    const cause = Object.assign(new Error('too many clients already'), { code: '53300' });
-    const full = new ParleyError('BACKEND_UNAVAILABLE', 'no connections', {}, { cause });
-    for (const probe of [() => Promise.resolve(), () => Promise.reject(full)]) {
+    for (const probe of [
+      () => Promise.resolve(),
+      failWith('53300', 'too many clients already'),
+      failWith('08P01', 'no more connections allowed (max_client_conn)'),
+      failWith('08P01', 'client connections exceeded (max_db_client_connections)'),
+    ]) {
       const fixture = new Fixture();
       const token = fixture.issue();
       fixture.probe = probe;
@@ -140,6 +158,78 @@ describe('the token grace period during a database outage', () => {
       fixture.time.advanceSync(TTL_MS);
       await assert.rejects(fixture.verifier.verify(token), EXPIRED);
     }
+  });
+
+  it('starts on other pooler errors, and continues until a poll succeeds', async () => {
+    for (const probe of [() => Promise.resolve(), failWith('53300', 'too many clients already')]) {
+      const fixture = new Fixture();
+      const token = fixture.issue();
+      fixture.probe = failWith('08P01', 'pgbouncer cannot connect to server');
+      await fixture.failPoll();
+      fixture.probe = probe;
+      await fixture.detector.onPollFailure(fixture.time.nowMs());
+      fixture.time.advanceSync(2 * TTL_MS);
+      assert.equal((await fixture.verifier.verify(token)).isInGrace, true);
+    }
+  });
+
+  it('is not granted to a token that was shortened to end with its session', async () => {
+    const ttlMs = TTL_MS + 500;
+    const fixture = new Fixture(ttlMs);
+    fixture.time.advanceSync(700);
+    const [full, shortened] = [fixture.issue(ttlMs), fixture.issue(TTL_MS - 1)];
+    const script = fixture.connect(await fixture.verifier.verify(shortened));
+    await fixture.failPoll();
+    fixture.advance(TTL_MS + 5000, script);
+    assert.equal(script.closed, 4005);
+    await assert.rejects(fixture.verifier.verify(shortened), EXPIRED);
+    assert.equal((await fixture.verifier.verify(full)).isInGrace, true);
+  });
+
+  it('checks the account log once a minute, and only for expired tokens', async () => {
+    const fixture = new Fixture();
+    const { verifier, time } = fixture;
+    const token = fixture.issue();
+    await fixture.failPoll();
+    await verifier.verify(token);
+    assert.equal(fixture.logReads, 0);
+    time.advanceSync(TTL_MS);
+    fixture.readLog = () => Promise.resolve([parseId('ses', newSessionId(1), 'sid')]);
+    await Promise.all([verifier.verify(token), verifier.verify(token)]);
+    await verifier.verify(token);
+    assert.equal(fixture.logReads, 1);
+    fixture.revokeInLog();
+    time.advanceSync(MINUTE_MS);
+    await assert.rejects(verifier.verify(token), REVOKED);
+  });
+
+  it('closes a connection that opened after a revocation that this node missed', async () => {
+    const fixture = new Fixture();
+    await fixture.failPoll();
+    fixture.revokeInLog();
+    const script = fixture.connect(await fixture.verifier.verify(fixture.issue()));
+    fixture.advance(TTL_MS + 5000, script);
+    await setImmediate();
+    fixture.advance(10_000, script);
+    assert.equal(script.closed, 4005);
+  });
+
+  it('rejects an expired token with a retryable error while the account log is unavailable, but keeps its connection', async () => {
+    const fixture = new Fixture();
+    const token = fixture.issue();
+    const script = fixture.connect(await fixture.verifier.verify(token));
+    await fixture.failPoll();
+    fixture.readLog = () => Promise.reject(new ParleyError('DEADLINE', 'no response'));
+    fixture.advance(TTL_MS + 5000, script);
+    await assert.rejects(fixture.verifier.verify(token), {
+      reason: 'BACKEND_UNAVAILABLE',
+      retryAfterMs: 1000,
+    });
+    fixture.advance(10_000, script);
+    assert.equal(script.closed, 0);
+    await setImmediate();
+    fixture.readLog = () => Promise.resolve([]);
+    assert.equal((await fixture.verifier.verify(token)).isInGrace, true);
   });
 
   it('is not started by a probe that fails after a later poll succeeded', async () => {

@@ -36,8 +36,9 @@ export class TokenGrace {
   }
 
   /** Returns the time until the token's grace period ends, or 0 if the token has none. */
-  getRemainingMs({ expiresAtMs, session }: Pick<Caller, 'expiresAtMs' | 'session'>): number {
-    if (expiresAtMs <= this.#startMs) return 0;
+  getRemainingMs(caller: Pick<Caller, 'expiresAtMs' | 'session' | 'isLastToken'>): number {
+    const { expiresAtMs, session, isLastToken } = caller;
+    if (isLastToken === true || expiresAtMs <= this.#startMs) return 0;
     // The last byte of an ID is random.
     const spreadMs = ((session.at(-1) ?? 0) / 256) * SPREAD_MS;
     const untilMs = Math.min(expiresAtMs + GRACE_MS, this.#endMs + RENEWAL_MS + spreadMs);

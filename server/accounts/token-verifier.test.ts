@@ -39,6 +39,7 @@ describe('the gateway token verifier', () => {
       verifier: new LocalVerifier({
         ...{ verifier, clock: time, timers: time, accessTokenTtlMs },
         getBotSession: (token) => botSession(token),
+        listRevokedSessions: () => Promise.resolve([]),
       }),
     };
   }

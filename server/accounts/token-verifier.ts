@@ -8,6 +8,7 @@ import { tokenExpiredError } from '../../gateways/api/grace-rules.ts';
 import type { AccessTokenVerifier } from '../../services/identity/access-token-verifier.ts';
 import type { BotSession, Revocation } from '../../services/identity/contract.ts';
 import { BotSessions } from './bot-sessions.ts';
+import { GraceRevocations } from './grace-revocations.ts';
 import { GRACE_MS, TokenGrace } from './token-grace.ts';
 
 interface LocalVerifierOptions {
@@ -22,6 +23,8 @@ interface LocalVerifierOptions {
   readonly accessTokenTtlMs: number;
   /** Looks up bot and webhook tokens in the accounts service. */
   readonly getBotSession: (token: string) => Promise<BotSession>;
+  /** Reads the account log. Called only for tokens in their grace period. */
+  readonly listRevokedSessions: (user: Uint8Array) => Promise<readonly Uint8Array[]>;
 }
 
 const PRUNE_PERIOD_MS = 60_000;
@@ -34,10 +37,16 @@ export class LocalVerifier implements TokenVerifier, HookVerifier {
   readonly #options: LocalVerifierOptions;
   readonly #bots: BotSessions;
   readonly #grace: TokenGrace;
+  readonly #graceRevocations: GraceRevocations;
 
   constructor(options: LocalVerifierOptions) {
     this.#options = options;
     this.#grace = new TokenGrace(options.clock);
+    this.#graceRevocations = new GraceRevocations({
+      listRevokedSessions: options.listRevokedSessions,
+      onRevoked: (session) => this.rejectSession(session),
+      clock: options.clock,
+    });
     this.#bots = new BotSessions({
       lookUp: options.getBotSession,
       isRevoked: (sessionId) => options.verifier.isRevoked(sessionId),
@@ -54,6 +63,8 @@ export class LocalVerifier implements TokenVerifier, HookVerifier {
     const claims = verifier.verify(token, nowMs, this.#grace.isActive ? GRACE_MS : 0);
     const { userId, deviceId, sessionId, scope } = claims;
     const expiresAtMs = Math.min(claims.expireTimeMs, claims.issueTimeMs + accessTokenTtlMs);
+    // Token lifetimes are rounded down to whole seconds.
+    const fullLifeMs = Math.floor(accessTokenTtlMs / 1000) * 1000;
     const caller = {
       userId,
       user: parseId('usr', userId, 'sub'),
@@ -63,14 +74,27 @@ export class LocalVerifier implements TokenVerifier, HookVerifier {
       session: parseId('ses', sessionId, 'sid'),
       scopes: scope.split(' '),
       expiresAtMs,
+      isLastToken: claims.expireTimeMs - claims.issueTimeMs < fullLifeMs,
     };
     if (expiresAtMs > nowMs) return caller;
-    if (this.getGraceMs(caller) === 0) throw tokenExpiredError();
+    if (this.#grace.getRemainingMs(caller) === 0) throw tokenExpiredError();
+    await this.#graceRevocations.check(caller);
+    // This throws if the check found a revocation.
+    verifier.verify(token, nowMs, GRACE_MS);
     return { ...caller, isInGrace: true };
   }
 
+  /**
+   * An open connection calls this every few seconds once its token has expired. The session may have been revoked before
+   * the connection opened, so the account log is checked in the background, and a later call returns 0.
+   */
   getGraceMs(caller: Caller): number {
-    return this.#grace.getRemainingMs(caller);
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+    if (this.#options.verifier.isRevoked(caller.sessionId as SessionId)) return 0;
+    const remainingMs = this.#grace.getRemainingMs(caller);
+    // An unavailable shard must not close connections. The next call repeats a failed check.
+    if (remainingMs > 0) this.#graceRevocations.check(caller).catch(() => undefined);
+    return remainingMs;
   }
 
   /** Takes the time at which an outage of the accounts database started, or undefined once the outage has ended. */

@@ -27,6 +27,7 @@ import type {
 import type { SignInService } from '../../services/identity/sign-in/contract.ts';
 import type { MediaService } from '../../services/media/contract.ts';
 import type { ExportCalls } from '../../services/history/export-calls.ts';
+import { listRevokedSessions } from '../accounts/grace-revocations.ts';
 import { IdentityGateway } from '../accounts/identity-port.ts';
 import { createLinkSource } from '../links/link-source.ts';
 import { MessagePortLink } from '../links/message-port-link.ts';
@@ -415,6 +416,7 @@ class GatewayThread implements GatewayCalls {
       timers: REAL_TIMERS,
       accessTokenTtlMs,
       getBotSession: (token) => this.#main.getBotSession(token),
+      listRevokedSessions: (user) => listRevokedSessions(this.#gateway.stores, user),
     });
   }
 }

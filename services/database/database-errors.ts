@@ -131,6 +131,16 @@ function isPassing(code: string): boolean {
   return /^(08|28|3D|40|53|55|57|58)...$|^25006$/.test(code);
 }
 
+/** Matches the connection limits of PostgreSQL and of PgBouncer, which uses one code for all of its errors. */
+export function isConnectionLimit(cause: unknown): boolean {
+  const code = getErrorCode(cause);
+  if (code !== '08P01') return code === '53300';
+  return (
+    cause instanceof Error &&
+    /no more connections allowed|client connections exceeded/.test(cause.message)
+  );
+}
+
 export function isConnectionLoss(cause: unknown): boolean {
   const code = getErrorCode(cause) ?? '';
   if (/^(ECONN|ENOENT$|EPIPE$|ETIMEDOUT$|EHOSTUNREACH$|ENETUNREACH$|ENOTFOUND$|EAI_)/.test(code))

@@ -8,7 +8,7 @@ import pg from 'pg';
 import { causeChain } from '../../core/diagnosis.ts';
 import { getErrorCode, ParleyError } from '../../core/errors.ts';
 import { findPrimary, READ_ONLY, requireWritable } from '../../core/postgres-hosts.ts';
-import { isConnectionLoss } from './database-errors.ts';
+import { isConnectionLimit, isConnectionLoss } from './database-errors.ts';
 
 /** The time that a host has to respond before the next host is tried in parallel. */
 const HEAD_START_MS = 1_000;
@@ -187,7 +187,7 @@ export class FailoverPool {
 /** Prefers an error that a failover does not explain, such as a wrong password. Clients see it, so it names no host. */
 function selectError(causes: readonly unknown[]): Error {
   const isExpected = (cause: Error): boolean =>
-    isConnectionLoss(cause) ||
+    (isConnectionLoss(cause) && !isConnectionLimit(cause)) ||
     getErrorCode(cause) === READ_ONLY ||
     cause.message === 'timeout expired';
   return (
