@@ -19,7 +19,7 @@ import {
 } from './user-actions.ts';
 
 /** The bundle that the page loads once a user is signed in. */
-const CHAT = '**/assets/session-*.js';
+const CHAT = /\/assets\/session-[\w-]{8}\.js$/;
 
 describe('opening the app', () => {
   const fixture = new BrowserFixture();
