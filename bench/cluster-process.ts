@@ -88,8 +88,12 @@ export class ClusterProcess implements Cluster {
   async kill({ id, pid }: ClusterNode): Promise<void> {
     const before = this.#output.length;
     process.kill(pid, 'SIGKILL');
-    while (!this.#output.slice(before).includes(`node ${id} was killed by SIGKILL`))
+    const deadline = performance.now() + SERVE_DEADLINE_MS;
+    while (!this.#output.slice(before).includes(`node ${id} ended by SIGKILL`)) {
+      if (performance.now() > deadline)
+        throw new TypeError(`the exit of node ${id} was not reported:\n${this.#output}`);
       await new Promise((done) => setTimeout(done, POLL_MS));
+    }
   }
 
   async waitForRestart(killed: ClusterNode): Promise<ClusterNode> {
