@@ -19,6 +19,25 @@ interface ShownNotification {
   readonly body: string;
 }
 
+/**
+ * Runs `action` and waits until `scope` has finished showing a notification. Polling `getNotifications()` instead is
+ * not safe: Chromium treats a notification that is stored but not yet on screen as closed, and deletes it.
+ */
+async function untilShown(scope: Pick<Worker, 'evaluate'>, action: () => Promise<unknown>) {
+  await scope.evaluate(() => {
+    const { prototype } = ServiceWorkerRegistration;
+    const show = Reflect.get(prototype, 'showNotification');
+    Reflect.set(globalThis, 'hasShown', false);
+    prototype.showNotification = async function (...args) {
+      prototype.showNotification = show;
+      await show.apply(this, args);
+      Reflect.set(globalThis, 'hasShown', true);
+    };
+  });
+  await action();
+  await waitFor(() => scope.evaluate<boolean>('hasShown'), 'a notification');
+}
+
 describe('a browser whose pages are closed', () => {
   const fixture = new BrowserFixture(FULL_DEVICE);
   const service = new FakeWebPush();
@@ -50,6 +69,7 @@ describe('a browser whose pages are closed', () => {
     const data = JSON.stringify(payload);
     await debug.send('ServiceWorker.deliverPushMessage', { origin, registrationId, data });
   };
+  const notify = (payload: object): Promise<void> => untilShown(worker, () => deliver(payload));
   const shown = (): Promise<readonly ShownNotification[]> =>
     worker.evaluate(async () => {
       const { registration } = globalThis as unknown as {
@@ -120,10 +140,8 @@ describe('a browser whose pages are closed', () => {
       await waitFor(() => service.taken.length > count, `"${body}" at the push service`, {
         timeoutMs: 60_000,
       });
-      const data = JSON.stringify(service.taken.at(-1)?.payload);
-      await debug.send('ServiceWorker.deliverPushMessage', { origin, registrationId, data });
+      await notify(service.taken.at(-1)?.payload ?? {});
     }
-    await waitFor(async () => (await shown())[0]?.body === 'call me', 'the notification');
     assert.deepEqual(await shown(), [{ title: 'Ana Ruiz', body: 'call me' }]);
     const opened = await worker.evaluate(async () => {
       const scope = globalThis as unknown as {
@@ -142,36 +160,39 @@ describe('a browser whose pages are closed', () => {
     });
     await other.goto(origin + opened);
     await other.locator('.row', { hasText: 'call me' }).last().waitFor();
+    // The page closes the conversation's notifications as it opens. Queue behind that, so that it spares the next one.
+    await other.evaluate(async () => {
+      await (await navigator.serviceWorker.getRegistration())?.getNotifications();
+    });
     assert.deepEqual(await shown(), []);
   });
 
   it('dismisses a notification when its messages are read elsewhere', async () => {
     const conversationId = String(service.taken[0]?.payload['conversationId']);
-    await deliver({ kind: 'message', conversationId, title: 'Ana Ruiz', body: 'again' });
-    await waitFor(async () => (await shown()).length === 1, 'a notification');
+    await notify({ kind: 'message', conversationId, title: 'Ana Ruiz', body: 'again' });
+    assert.equal((await shown()).length, 1);
     await deliver({ kind: 'read', conversationId, sequence: 9 });
     await waitFor(async () => (await shown()).length === 0, 'none');
   });
 
   it('shows the sender of an encrypted message, which only the device knows', async () => {
     const conversationId = String(service.taken[0]?.payload['conversationId']);
-    await deliver({ kind: 'message', conversationId, sealed: 1 });
-    await waitFor(async () => (await shown()).length === 1, 'a notification');
+    await notify({ kind: 'message', conversationId, sealed: 1 });
     assert.deepEqual(await shown(), [{ title: 'Ana Ruiz', body: 'New message' }]);
     assert.deepEqual(pageErrors, []);
   });
 
   it('alerts again for each pushed message, unless the push is quiet', async () => {
     const conversationId = String(service.taken[0]?.payload['conversationId']);
-    await deliver({ kind: 'message', conversationId, body: 'by day' });
+    await notify({ kind: 'message', conversationId, body: 'by day' });
     assert.equal(await renotifies('by day'), true);
-    await deliver({ kind: 'message', conversationId, body: 'by night', quiet: true });
+    await notify({ kind: 'message', conversationId, body: 'by night', quiet: true });
     assert.equal(await renotifies('by night'), false);
   });
 
   it('alerts again for each message that an open page receives', async () => {
     await other.evaluate(() => void (location.hash = ''));
-    await send(ana.page, 'live');
+    await untilShown(other, () => send(ana.page, 'live'));
     assert.equal(await renotifies('live'), true);
   });
 
