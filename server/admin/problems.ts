@@ -84,7 +84,7 @@ export function findUpgradeProblems(level: number | undefined): readonly Problem
   ];
 }
 
-/** Finds half-joined nodes. A new node connects to the other nodes before they have been restarted with the new node list. */
+/** Finds new nodes that the others do not list yet, and removed nodes that are still running. */
 export function findUnlistedNodes(
   linked: readonly number[],
   listed: ReadonlyMap<number, string>,
@@ -93,7 +93,7 @@ export function findUnlistedNodes(
     .filter((node) => !listed.has(node))
     .map((node) => ({
       what: `is connected to node ${node}, which is missing from its node list`,
-      advice: `finish adding node ${node}: copy its PARLEY_CLUSTER_NODES and PARLEY_CLUSTER_GATEWAYS to the other nodes, and restart them one at a time`,
+      advice: `if you removed node ${node}, stop it. If you are adding it, copy its PARLEY_CLUSTER_NODES and PARLEY_CLUSTER_GATEWAYS to the other nodes, and restart them one at a time`,
     }));
 }
 

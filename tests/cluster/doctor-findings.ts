@@ -18,11 +18,16 @@ export async function getFindings(runCli: RunCli): Promise<string> {
     .join('\n');
 }
 
-/** Waits until the cluster has this many nodes and does not report any problems. */
-export async function waitUntilHealthy(runCli: RunCli, nodes: number): Promise<void> {
+/** Waits until the cluster has this many nodes and does not report any problems other than `expected`. */
+export async function waitUntilHealthy(
+  runCli: RunCli,
+  nodes: number,
+  expected?: RegExp,
+): Promise<void> {
   let wrong = '';
   const isWell = async (): Promise<boolean> => {
-    wrong = await getFindings(runCli);
+    const findings = (await getFindings(runCli)).split('\n');
+    wrong = findings.filter((finding) => expected?.test(finding) !== true).join('\n');
     if (wrong !== '') return false;
     const { length } = JSON.parse((await runCli('node', 'list', '--json')).out) as unknown[];
     wrong = `there are ${length} nodes`;

@@ -157,7 +157,8 @@ describe('adding and removing a cluster node', function () {
     await restartInTurn(shorter, (down) =>
       waitForLeadership([...nodes, added].filter((node) => node !== down)),
     );
-    await waitUntilHealthy(runCli, 3);
+    await waitUntilHealthy(runCli, 3, /if you removed node 4, stop it/);
+    assert.match(await getFindings(runCli), /if you removed node 4, stop it/);
     assert.equal(await added.stop(), 0);
     await waitUntilHealthy(runCli, 3);
 
