@@ -13,6 +13,7 @@ import type {
 import type { AccountMachine } from '../account/contract.ts';
 import type { ConversationMachine } from '../conversation/contract.ts';
 import type { RenderConversation } from '../fanout/planner.ts';
+import type { ClusterMap, NodeList } from '../placement/cluster-map.ts';
 import type { ShardSettings } from '../placement/shard-settings.ts';
 import type { QueryHandler, StoreReads } from './contract.ts';
 import type { EngineOptions } from './log/engine-manager.ts';
@@ -71,6 +72,15 @@ export interface StoreStorage {
   openLog(after: ReadonlyMap<number, number>): Promise<CommittedLog>;
 }
 
+export interface ClusterMapOptions {
+  /** This node's configured list. Its brokers are `StoreOptions.nodes`. */
+  readonly list: NodeList;
+  /** The newest map that this node has seen, if any. A map from another epoch is ignored. */
+  readonly cached: ClusterMap | undefined;
+  /** Called with each newer map, before the store connects to the members that it adds. */
+  readonly onChange: (map: ClusterMap) => void;
+}
+
 export interface StoreOptions {
   readonly limits: StoreLimits;
   readonly storage: StoreStorage;
@@ -80,8 +90,10 @@ export interface StoreOptions {
   readonly log: Logger;
   /** This store's ID, which is also its replica ID in every shard. */
   readonly replica: ReplicaId;
-  /** All stores in the cluster, including this one. */
+  /** The configured stores, including this one. They are the cluster's members until it has a cluster map. */
   readonly nodes: readonly ReplicaId[];
+  /** If omitted, as on a standalone node, the store neither creates nor follows a cluster map. */
+  readonly cluster?: ClusterMapOptions | undefined;
   /** Creates a Link to the store that holds another replica. If it throws, the connection is retried. */
   readonly connectPeer: PeerLinksOptions['connect'];
   /**

@@ -1,0 +1,196 @@
+/**
+ * The cluster map holds the members of a cluster and the placement of its shards. It is replicated in the first shard,
+ * and every node keeps a copy of the newest version that it has seen.
+ */
+import { ParleyError } from '../../core/errors.ts';
+import type { ReplicaId } from '../../core/ids.ts';
+import type { Placement } from './replica-placement.ts';
+import type { ShardSettings } from './shard-settings.ts';
+
+export interface ListedNode {
+  readonly id: number;
+  /** `host:port` of the node's cluster port. */
+  readonly address: string;
+  /** A broker stores shards. A gateway only serves clients. */
+  readonly role: 'broker' | 'gateway';
+}
+
+/** PARLEY_CLUSTER_NODES, PARLEY_CLUSTER_GATEWAYS and PARLEY_CLUSTER_REPLICAS, as configured on one node. */
+export interface NodeList {
+  readonly nodes: readonly ListedNode[];
+  readonly replicas: number;
+}
+
+export interface ClusterMember extends ListedNode {
+  /** Empty if not set. Labels do not affect placement. */
+  readonly region: string;
+  readonly zone: string;
+  /** A leaving broker hands its replicas to the other brokers and is then dropped from the map. */
+  readonly state: 'active' | 'leaving';
+}
+
+export interface ClusterMap {
+  /** A map is valid only in the epoch in which it was created. */
+  readonly epoch: number;
+  /** Starts at 1 in each epoch and increases by 1 with each change. */
+  readonly version: number;
+  /** Sorted by ID. */
+  readonly members: readonly ClusterMember[];
+  /** The number of replicas per shard, if there are enough brokers. */
+  readonly replicas: number;
+  /** Indexed by shard. A broker that is still receiving a shard comes last. */
+  readonly placement: readonly Placement[];
+  /** True from a change of brokers or replica count until all resulting moves have finished. */
+  readonly isRebalancing: boolean;
+  /** The node list that the map already reflects. Only differences from this list count as edits (node-list.ts). */
+  readonly list: NodeList;
+  /** A copy of the first shard's settings, for brokers that have no replica of that shard. */
+  readonly settings: Pick<ShardSettings, 'membersMax' | 'editWindowMs' | 'editsMax'>;
+}
+
+type Labels = Partial<Pick<ClusterMember, 'region' | 'zone'>>;
+
+/** Every change is idempotent, so a change with an unknown outcome can be repeated. */
+export type MapChange =
+  /** Also cancels the removal of a leaving member. */
+  | ({ readonly kind: 'add' } & ListedNode & Labels)
+  | ({ readonly kind: 'update'; readonly id: number; readonly address?: string } & Labels)
+  | { readonly kind: 'remove'; readonly id: number }
+  | { readonly kind: 'replicas'; readonly replicas: number };
+
+const NODE_ID_MAX = 255;
+
+/** Returns the map with the change applied and the version unchanged. Throws BAD_FIELD if the change is not allowed. */
+export function applyChange(map: ClusterMap, change: MapChange): ClusterMap {
+  switch (change.kind) {
+    case 'add':
+      return addMember(map, change);
+    case 'update':
+      return updateMember(map, change);
+    case 'remove':
+      return removeMember(map, change.id);
+    case 'replicas':
+      if (!Number.isInteger(change.replicas) || change.replicas < 1)
+        throw new ParleyError('BAD_FIELD', 'the replica count must be a positive integer');
+      return change.replicas === map.replicas
+        ? map
+        : { ...map, replicas: change.replicas, isRebalancing: true };
+  }
+}
+
+function addMember(map: ClusterMap, change: ListedNode & Labels): ClusterMap {
+  const { id, address, role } = change;
+  if (!Number.isInteger(id) || id < 1 || id > NODE_ID_MAX)
+    throw new ParleyError('BAD_FIELD', `a node number must be between 1 and ${NODE_ID_MAX}`);
+  const known = findMember(map, id);
+  if (known !== undefined && (known.address !== address || known.role !== role))
+    throw new ParleyError(
+      'BAD_FIELD',
+      `node ${id} is already a ${known.role} at ${known.address}: remove it first, or use another node number`,
+    );
+  assertAddressFree(map, id, address);
+  const { region = known?.region ?? '', zone = known?.zone ?? '' } = change;
+  const added = putMember(map, { id, address, role, region, zone, state: 'active' });
+  if (known?.state === 'active') return added;
+  // A node list that lacks this node must not count as an edit that removes it.
+  return { ...added, list: { ...map.list, nodes: withoutNode(map.list.nodes, id) } };
+}
+
+function updateMember(map: ClusterMap, change: MapChange & { kind: 'update' }): ClusterMap {
+  const known = findMember(map, change.id);
+  if (known === undefined)
+    throw new ParleyError(
+      'BAD_FIELD',
+      `node ${change.id} is not a member of this cluster: add it with parley node add`,
+    );
+  const { address = known.address, region = known.region, zone = known.zone } = change;
+  assertAddressFree(map, known.id, address);
+  return putMember(map, { ...known, address, region, zone });
+}
+
+function removeMember(map: ClusterMap, id: number): ClusterMap {
+  const known = findMember(map, id);
+  if (known === undefined || known.state === 'leaving') return map;
+  if (known.role === 'broker' && getActiveBrokers(map).length === 1)
+    throw new ParleyError(
+      'BAD_FIELD',
+      `node ${id} is the last node that stores conversations: add another node first`,
+    );
+  // A node list that still has this node must not count as an edit that adds it.
+  const { address, role } = known;
+  const list = { ...map.list, nodes: withNode(map.list.nodes, { id, address, role }) };
+  return { ...retireMember(map, known), list };
+}
+
+/** Drops a gateway at once, and marks a broker as leaving. */
+export function retireMember(map: ClusterMap, member: ClusterMember): ClusterMap {
+  return member.role === 'gateway'
+    ? { ...map, members: withoutNode(map.members, member.id) }
+    : putMember(map, { ...member, state: 'leaving' });
+}
+
+/** Adds or replaces a member, and starts rebalancing if that changes the active brokers. */
+export function putMember(map: ClusterMap, member: ClusterMember): ClusterMap {
+  const next = { ...map, members: withNode(map.members, member) };
+  const areSame = String(getActiveBrokers(next)) === String(getActiveBrokers(map));
+  return areSame ? next : { ...next, isRebalancing: true };
+}
+
+function assertAddressFree(map: ClusterMap, id: number, address: string): void {
+  const owner = map.members.find((one) => one.address === address && one.id !== id);
+  if (owner !== undefined)
+    throw new ParleyError(
+      'BAD_FIELD',
+      `${address} is the address of node ${owner.id}: remove that node first, or use another address`,
+    );
+}
+
+function withNode<T extends ListedNode>(nodes: readonly T[], node: T): readonly T[] {
+  return [...withoutNode(nodes, node.id), node].sort((a, b) => a.id - b.id);
+}
+
+function withoutNode<T extends ListedNode>(nodes: readonly T[], id: number): readonly T[] {
+  return nodes.filter((node) => node.id !== id);
+}
+
+export function findMember(map: ClusterMap, id: number): ClusterMember | undefined {
+  return map.members.find((member) => member.id === id);
+}
+
+export function getBrokers(nodes: readonly ListedNode[]): readonly ReplicaId[] {
+  return nodes.filter(({ role }) => role === 'broker').map(({ id }) => id as ReplicaId);
+}
+
+export function getActiveBrokers({ members }: ClusterMap): readonly ReplicaId[] {
+  return getBrokers(members.filter(({ state }) => state === 'active'));
+}
+
+/** Whether `map` replaces `known`. */
+export function isNewerMap(map: ClusterMap, known: ClusterMap | undefined): boolean {
+  if (known === undefined) return true;
+  return map.epoch === known.epoch ? map.version > known.version : map.epoch > known.epoch;
+}
+
+const FORMAT = 1;
+
+/** Encodes the map as JSON. The log, the Links and each node's cached copy all use this format. */
+export function encodeClusterMap(map: ClusterMap): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify({ format: FORMAT, map }));
+}
+
+/** Throws MALFORMED if the bytes are not a cluster map. */
+export function decodeClusterMap(bytes: Uint8Array): ClusterMap {
+  let parsed: { readonly format?: unknown; readonly map?: Partial<ClusterMap> } | null;
+  try {
+    parsed = JSON.parse(new TextDecoder().decode(bytes)) as typeof parsed;
+  } catch (error) {
+    throw new ParleyError('MALFORMED', 'the cluster map is not valid JSON', {}, { cause: error });
+  }
+  const map = parsed?.map;
+  const isValid =
+    parsed?.format === FORMAT &&
+    [map?.epoch, map?.version, map?.replicas, map?.settings?.membersMax].every(Number.isInteger) &&
+    [map?.members, map?.placement, map?.list?.nodes].every(Array.isArray);
+  if (!isValid) throw new ParleyError('MALFORMED', 'the cluster map has an unknown format');
+  return map as ClusterMap;
+}
