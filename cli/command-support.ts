@@ -38,7 +38,10 @@ export function callServer<T>(
 
 export function loadSettings(command: Command): Config {
   const { dataDir }: { dataDir?: string } = command.optsWithGlobals();
-  const flags = dataDir === undefined ? [] : ['--data-dir', dataDir];
+  return loadSettingsWithFlags(dataDir === undefined ? [] : ['--data-dir', dataDir]);
+}
+
+export function loadSettingsWithFlags(flags: readonly string[]): Config {
   const { config } = loadConfig({
     flags,
     env: process.env,

@@ -46,6 +46,11 @@ function createNode(number: number, more: Partial<Plain<ClusterNode>> = {}): Pla
     entriesBehind: 0,
     clockAheadMs: 0,
     state: STATE,
+    region: '',
+    zone: '',
+    membership: '',
+    shardsArriving: 0,
+    shardsDeparting: 0,
     ...more,
   };
 }

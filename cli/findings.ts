@@ -177,7 +177,13 @@ function describeNotReady({ notReady }: Plain<NodeState>): string {
   return `is not ready: ${notReady.join('; ')}`;
 }
 
-function diagnoseUnreachable({ node, address, unreachable }: Node): Finding {
+function diagnoseUnreachable({ node, address, unreachable, membership }: Node): Finding {
+  if (membership === 'joining')
+    return {
+      node,
+      what: `was added but has never started: ${unreachable}`,
+      advice: `start it with its join code (parley node add ${address} prints a new one), or run: parley node remove ${node}`,
+    };
   return { node, what: `is unreachable: ${unreachable}`, advice: getAdvice(unreachable, address) };
 }
 
@@ -190,10 +196,15 @@ function getAdvice(unreachable: string, address: string): string {
   return `start it; if it is running, check that ${address} is its address and that no firewall blocks the port`;
 }
 
-function diagnoseNode({ node, clockAheadMs, state }: ReachableNode): Finding[] {
+function diagnoseNode({ node, clockAheadMs, state, membership }: ReachableNode): Finding[] {
   const found: Finding[] = [];
   const add = (what: string, advice: string): unknown => found.push({ node, what, advice });
-  if (state.drained)
+  if (membership === 'leaving')
+    add(
+      'is being removed',
+      `keep it running, and follow the progress with: parley node remove ${node}`,
+    );
+  else if (state.drained)
     add('is drained', `when maintenance is complete, run: parley node undrain ${node}`);
   else if (state.notReady.length > 0 && !state.notReady.includes(CUT_OFF))
     add(describeNotReady(state), 'wait if it has just started; otherwise check its log');

@@ -1,8 +1,10 @@
-/** `parley join <code>`: adds this machine to a running cluster as a node. */
+/** `parley join <code>` and `parley start --join <code>`: set up this machine as a node of a running cluster. */
 import { existsSync } from 'node:fs';
 import { Command } from 'commander';
+import type { Config } from '../server/config/config.ts';
+import { getSettingsPath } from '../server/config/settings-file.ts';
 import { REAL_CLOCK } from '../services/system/real-time.ts';
-import { loadSettings } from './command-support.ts';
+import { loadSettings, loadSettingsWithFlags } from './command-support.ts';
 import { printMessage } from './output.ts';
 
 const CERTIFICATE = [
@@ -13,29 +15,41 @@ const CERTIFICATE = [
 
 export function joinCommand(): Command {
   const command = new Command('join')
-    .description('join this machine to a cluster using a code from "parley node add"')
+    .description(
+      'set up this machine with a code from "parley node add", without starting the node',
+    )
     .argument('<code>', 'single-use join code, valid for 10 minutes');
   return command.action(async (code: string) => {
-    const { joinCluster } = await import('../server/join/new-node.ts');
-    const { settings, settingsFile, keyFile } = await joinCluster(code, loadSettings(command), () =>
-      REAL_CLOCK.nowMs(),
-    );
-    const named = (name: string): string => settings[name] ?? '';
-    printMessage(`This machine is now node ${named('PARLEY_NODE_ID')}. Two files were written:`);
-    printMessage(`  ${keyFile}  the cluster key: anyone who has it can read all data`);
-    printMessage(
-      `  ${settingsFile}  the settings that parley start reads; environment variables override them`,
-    );
-    const files = Object.entries(settings).filter(([name]) => name.endsWith('_FILE'));
-    const missing = files.filter(([, file]) => !existsSync(file));
-    if (missing.length > 0) {
-      printMessage('The settings refer to files that do not exist yet:');
-      for (const [name, file] of missing) printMessage(`  ${name}=${file}`);
-    }
-    if (missing.some(([name]) => CERTIFICATE.includes(name)))
-      printMessage('Get a certificate for this node from your CA, or with parley ca issue.');
-    printMessage(
-      'Run parley start. Then, if parley node add printed a new node list, set it on the other nodes and restart them one at a time.',
-    );
+    await redeemCode(code, loadSettings(command));
+    printMessage('Run parley start.');
   });
+}
+
+/** Implements `parley start --join`. The code may stay in a service's command line, so later starts ignore it. */
+export async function joinBeforeStart(code: string, flags: readonly string[]): Promise<void> {
+  const config = loadSettingsWithFlags(flags);
+  const { dataDir, keyFile, clusterNodes, nodeId } = config;
+  if (clusterNodes.length > 0 && existsSync(keyFile) && existsSync(getSettingsPath(dataDir)))
+    printMessage(`This machine has already joined as node ${nodeId}, so the code is ignored.`);
+  else await redeemCode(code, config);
+}
+
+async function redeemCode(code: string, config: Config): Promise<void> {
+  const { joinCluster } = await import('../server/join/new-node.ts');
+  const { settings, settingsFile, keyFile } = await joinCluster(code, config, () =>
+    REAL_CLOCK.nowMs(),
+  );
+  printMessage(`This machine is now node ${settings['PARLEY_NODE_ID']}. Two files were written:`);
+  printMessage(`  ${keyFile}  the cluster key: anyone who has it can read all data`);
+  printMessage(
+    `  ${settingsFile}  the settings that parley start reads; environment variables override them`,
+  );
+  const files = Object.entries(settings).filter(([name]) => name.endsWith('_FILE'));
+  const missing = files.filter(([, file]) => !existsSync(file));
+  if (missing.length > 0) {
+    printMessage('The settings refer to files that do not exist yet:');
+    for (const [name, file] of missing) printMessage(`  ${name}=${file}`);
+  }
+  if (missing.some(([name]) => CERTIFICATE.includes(name)))
+    printMessage('Get a certificate for this node from your CA, or with parley ca issue.');
 }

@@ -1,13 +1,14 @@
 /** `parley node …`: manages the cluster's nodes. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Command } from 'commander';
 import type { Plain } from '../proto/codec.ts';
-import type { ClusterNode, ListSetting } from '../proto/gen/parley/admin/v1/admin_pb.ts';
+import type { ClusterNode } from '../proto/gen/parley/admin/v1/admin_pb.ts';
+import type { AdminCalls } from '../services/admin/admin-calls.ts';
 import { callServer, parseSmallNumber, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
-import { formatUtcTime, printOutput, printMessage, formatTable } from './output.ts';
+import { formatUtcTime, pluralize, printOutput, printMessage, formatTable } from './output.ts';
 
-const IN_TURN =
-  'one at a time, waiting until parley node list shows that the previous node is serving and has caught up';
+const REMOVAL_POLL_MS = 500;
 
 export function nodeCommand(): Command {
   const node = new Command('node').description('manage cluster nodes');
@@ -63,49 +64,53 @@ function undrainCommand(): Command {
 
 interface AddOptions extends JsonOption {
   readonly gateway?: boolean;
+  readonly region?: string;
+  readonly zone?: string;
 }
 
 function addCommand(): Command {
   const command = new Command('add')
-    .description('print the updated node list and a join code for a new machine')
+    .description('add a node to the cluster and print the command that starts it')
     .argument('<host:port>', 'address at which the other nodes will reach the new node')
     .option(
       '--gateway',
       'add a gateway-only node, which serves clients and stores no conversations',
-    );
+    )
+    .option('--region <name>', 'region label of the new node (PARLEY_REGION)')
+    .option('--zone <name>', 'zone label of the new node (PARLEY_ZONE)');
   return withJson(command).action(async (address: string, options: AddOptions) => {
-    const { gateway = false } = options;
-    const answer = await callServer(command, (admin) => admin.addNode({ address, gateway }));
-    const { node, code, expireTimeMs, list, secrets } = answer;
+    const { gateway, region, zone } = options;
+    const request = { address, gateway, region, zone };
+    const answer = await callServer(command, (admin) => admin.addNode(request));
+    const { node, code, expireTimeMs, secrets } = answer;
     printResult(options, answer, () => {
       printMessage(
         `Run this on the new machine, which becomes node ${node}, before ${formatUtcTime(expireTimeMs)}:`,
       );
-      printOutput(`parley join ${code}`);
+      printOutput(`parley start --join ${code}`);
       printMessage('Keep the code secret: it gives access to the key file.');
       if (secrets.length > 0)
         printMessage(`It also gives access to ${secrets.join(', ')}, including the password.`);
-      if (list === undefined) return printMessage('The other nodes already have its address.');
-      printMessage(
-        `After node ${node} has started, set this on all other nodes and restart them ${IN_TURN}:`,
-      );
-      printOutput(formatSetting(list));
+      printMessage('You do not need to change or restart the other nodes.');
     });
   });
 }
 
 function removeCommand(): Command {
   const command = new Command('remove')
-    .description('check that a node can be removed safely and print the updated node list')
+    .description(
+      'drain a node, move its replicas to the other nodes and remove it from the cluster',
+    )
     .argument('<node>', 'node ID', parseSmallNumber);
   return withJson(command).action(async (node: number, options: JsonOption) => {
-    const answer = await callServer(command, (admin) => admin.removeNode({ node }));
+    const answer = await callServer(command, async (admin) => {
+      const started = await admin.decommissionNode({ node });
+      printMessage(`Removing node ${node}. The removal continues if you interrupt this command.`);
+      await waitForRemoval(admin, node);
+      return started;
+    });
     printResult(options, answer, () => {
-      printMessage(
-        `Node ${node} can be removed. Set this on all other nodes and restart them ${IN_TURN}:`,
-      );
-      printOutput(formatSetting(answer.list));
-      printMessage(`Then stop node ${node} if it is still running.`);
+      printMessage(`Node ${node} was removed. You can switch off its machine.`);
       printMessage(
         'It keeps the key file: see "Removed nodes" in docs/concepts/security.md to revoke its access.',
       );
@@ -113,13 +118,38 @@ function removeCommand(): Command {
   });
 }
 
-function formatSetting(list: Plain<ListSetting> | undefined): string {
-  return `${list?.name}=${list?.value}`;
+/** Prints a line whenever the progress changes. */
+async function waitForRemoval(admin: AdminCalls, node: number): Promise<void> {
+  for (let printed = ''; ; await sleep(REMOVAL_POLL_MS)) {
+    const { nodes } = await admin.getCluster({});
+    const leaving = nodes.find((one) => one.node === node);
+    if (leaving === undefined) return;
+    const down = nodes.filter((one) => one !== leaving && one.state === undefined);
+    const line = [
+      `${pluralize(leaving.shardsDeparting, 'replica')} left to move`,
+      ...down.map((one) => `node ${one.node} is unreachable, which may delay the removal`),
+    ].join('; ');
+    if (line !== printed) printMessage(line);
+    printed = line;
+  }
 }
 
 export function formatNodeTable(nodes: readonly Plain<ClusterNode>[]): string {
+  const hasLabels = nodes.some(({ region, zone }) => region !== '' || zone !== '');
+  const labels = hasLabels ? ['REGION', 'ZONE'] : [];
   return formatTable(
-    ['NODE', 'ROLES', 'LEADS', 'STORES', 'BEHIND', 'CONNECTIONS', 'VERSION', 'ADDRESS', 'STATE'],
+    [
+      'NODE',
+      'ROLES',
+      'LEADS',
+      'STORES',
+      'BEHIND',
+      'CONNECTIONS',
+      'VERSION',
+      'ADDRESS',
+      ...labels,
+      'STATE',
+    ],
     nodes.map((node) => {
       const { state } = node;
       return [
@@ -131,7 +161,8 @@ export function formatNodeTable(nodes: readonly Plain<ClusterNode>[]): string {
         state === undefined ? '?' : `${state.connections}`,
         state?.version ?? '?',
         node.address === '' ? '-' : node.address,
-        formatState(node),
+        ...(hasLabels ? [node.region || '-', node.zone || '-'] : []),
+        [formatState(node), ...formatRebalancing(node)].join('; '),
       ];
     }),
   );
@@ -142,7 +173,20 @@ function formatRoles(roles: readonly string[]): string {
   return roles.length === 0 ? 'broker, gateway' : roles.join(', ');
 }
 
-function formatState({ unreachable, state }: Plain<ClusterNode>): string {
+function formatRebalancing({
+  membership,
+  shardsArriving,
+  shardsDeparting,
+}: Plain<ClusterNode>): string[] {
+  return [
+    membership === 'leaving' ? 'being removed' : '',
+    shardsArriving > 0 ? `receiving ${pluralize(shardsArriving, 'replica')}` : '',
+    shardsDeparting > 0 ? `handing over ${pluralize(shardsDeparting, 'replica')}` : '',
+  ].filter((part) => part !== '');
+}
+
+function formatState({ unreachable, state, membership }: Plain<ClusterNode>): string {
+  if (state === undefined && membership === 'joining') return 'added, but not started yet';
   if (state === undefined) return `unreachable: ${unreachable}`;
   if (state.drained) return 'drained';
   return state.notReady.length === 0 ? 'serving' : state.notReady.join('; ');

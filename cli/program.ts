@@ -12,7 +12,7 @@ import { importCommand } from './import-command.ts';
 import { groupCommand } from './group-commands.ts';
 import { inviteCommand } from './invite-commands.ts';
 import { reportCommand } from './report-commands.ts';
-import { joinCommand } from './join-command.ts';
+import { joinBeforeStart, joinCommand } from './join-command.ts';
 import { keyCommand } from './key-command.ts';
 import { nodeCommand } from './node-commands.ts';
 import { searchCommand } from './search-commands.ts';
@@ -40,10 +40,11 @@ function createRunCommand(name: string, description: string, load: () => Promise
     .allowUnknownOption()
     .allowExcessArguments();
   return command.action(async () => {
-    const { dataDir }: { dataDir?: string } = command.optsWithGlobals();
-    const named = dataDir === undefined ? [] : ['--data-dir', dataDir];
+    const { dataDir, join }: { dataDir?: string; join?: string } = command.optsWithGlobals();
+    const flags = [...(dataDir === undefined ? [] : ['--data-dir', dataDir]), ...command.args];
+    if (join !== undefined) await joinBeforeStart(join, flags);
     const run = await load();
-    await run(`parley ${name}`, [...named, ...command.args]);
+    await run(`parley ${name}`, flags);
   });
 }
 
@@ -51,7 +52,7 @@ function startCommand(): Command {
   return createRunCommand('start', 'run the server in this process', async () => {
     const { runServer } = await import('../server/run.ts');
     return runServer;
-  });
+  }).option('--join <code>', 'first join a cluster, using a code from "parley node add"');
 }
 
 function clusterCommand(): Command {

@@ -26,12 +26,14 @@ import { openKeyFile, type KeyEncryptionKey } from '../storage-engine/key-file.t
 import { loadRocks } from '../storage-engine/rocks.ts';
 import { AccountWatcher } from './workers/account-watcher.ts';
 import { AdminApi } from './admin/admin-api.ts';
-import { handleCall, createAdminCalls } from '../services/admin/admin-calls.ts';
 import { ClusterService } from './admin/cluster-service.ts';
 import { createListHandler } from './admin/settings-service.ts';
 import type { NodeState } from './admin/server-status.ts';
 import { saveFeatureLevel, openCluster, type Cluster } from './storage/cluster.ts';
 import { ClusterLinks } from './cluster/cluster-links.ts';
+import type { Membership } from './cluster/membership.ts';
+import { createMembership } from './create-membership.ts';
+import { decodeClusterMap } from '../broker/placement/cluster-map.ts';
 import { hasRole, type ConfigOrigins } from './config/config.ts';
 import type { Config } from './config/config-table.ts';
 import type { Backups } from '../services/backup/backups.ts';
@@ -50,7 +52,7 @@ import { startMedia, type MediaRuntime } from './workers/media-runtime.ts';
 import { createMediaProxy } from '../services/media/media-proxy.ts';
 import { MainStores, type MainStoresOptions } from './broker-client/main-stores.ts';
 import { MetricsPage, collectWithTimeout } from './monitoring/metrics.ts';
-import { buildGatewayOptions, buildStoreOptions, getStoreNodes } from './threads/node-options.ts';
+import { buildGatewayOptions, buildStoreOptions } from './threads/node-options.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../services/system/real-time.ts';
 import { createRpcClient, serveCalls, markTransferable } from './links/rpc.ts';
 import { startGrpcFrontend, type GrpcFrontend } from './grpc-frontend.ts';
@@ -75,11 +77,13 @@ export interface NodeOptions {
   readonly onFatal: (code: number) => void;
 }
 
+type SharedComponents = { readonly audit: AuditWriter; readonly membership: Membership };
+
 const SWEEP_MS = 1000;
 
 export class ParleyNode {
   /** Always reflects the current configuration. */
-  readonly #options: NodeOptions & { readonly audit: AuditWriter };
+  readonly #options: NodeOptions & SharedComponents;
   readonly #accountWatcher: AccountWatcher;
   #data: DataDirectory | undefined;
   #accounts: DeferredAccounts | undefined;
@@ -124,10 +128,15 @@ export class ParleyNode {
       store: () => this.#store?.calls,
       workers: () => this.#workers,
     });
-    const parts = { ...given, audit, config: this.#settings.live.config };
+    const membership = createMembership(given, {
+      store: () => this.#store?.calls,
+      service: () => this.#clusterService,
+      links: () => this.#links,
+    });
+    const parts = { ...given, audit, membership, config: this.#settings.live.config };
     this.#options = parts;
     this.#clusterService = new ClusterService({
-      config: parts.config,
+      ...parts,
       cluster: () => this.#cluster,
       state: () => this.#getState(),
       identity: () => this.#accounts?.identity,
@@ -226,6 +235,7 @@ export class ParleyNode {
     if (keys !== undefined) this.#startWorkers(cluster, wrap, await this.#createStores(cluster));
     this.#backups?.start();
     this.#diskWatch?.start();
+    links?.followMap();
     return this.#addresses;
   }
 
@@ -278,6 +288,7 @@ export class ParleyNode {
   async stop(): Promise<void> {
     if (this.#isStopping) return;
     this.#isStopping = true;
+    this.#options.membership.stop();
     await this.#starting;
     this.#sweepTimer?.cancel();
     this.#diskWatch?.stop();
@@ -313,13 +324,10 @@ export class ParleyNode {
   }
 
   #createMembers(cluster: Cluster, keyFile: KeyEncryptionKey): Members {
-    const calls = createAdminCalls((method, request) =>
-      handleCall(this.#clusterService, method, request),
-    );
     this.#members = new Members({
-      config: this.#options.config,
+      ...this.#options,
       secret: keyFile.secret,
-      getCluster: calls.getCluster,
+      admin: this.#clusterService.getCalls(this.#options.config.nodeId),
       shards: cluster.shards,
       getCaFingerprint: async () => (await this.#links?.getCaFingerprint()) ?? new Uint8Array(),
       nowMs: () => REAL_CLOCK.nowMs(),
@@ -362,12 +370,9 @@ export class ParleyNode {
 
   /** Returns undefined on a standalone node. */
   #startLinks(keyFile: KeyEncryptionKey): ClusterLinks | undefined {
-    const { config, log, onFatal } = this.#options;
-    if (config.clusterNodes.length === 0) return undefined;
+    if (this.#options.config.clusterNodes.length === 0) return undefined;
     this.#links = new ClusterLinks({
-      config,
-      log,
-      onFatal,
+      ...this.#options,
       secret: keyFile.secret,
       spawn: (name, options, transfer) => this.#spawn(name, options, transfer),
       isStopping: () => this.#isStopping,
@@ -389,10 +394,11 @@ export class ParleyNode {
   }
 
   #spawnStore(keyFile: KeyEncryptionKey, cluster: Cluster): StoreCalls {
-    const { config, log } = this.#options;
+    const { config, log, membership } = this.#options;
     const isJoining = hasMarker(config.dataDir, 'joining');
     this.#store = startStore({
-      options: buildStoreOptions({ config, cluster, keyFile, isJoining }),
+      options: buildStoreOptions({ config, cluster, keyFile, membership, isJoining }),
+      onClusterMap: async (map) => membership.accept(map),
       dialPeer: async (node, lane, port) => this.#links?.dial(node, lane, port),
       waitForEngineAccess: async () => this.#links?.waitForEngineAccess(),
       spawn: (name, options, transfer) => this.#spawn(name, options, transfer),
@@ -425,6 +431,7 @@ export class ParleyNode {
         config,
         cluster,
         secret: this.#keyFile?.secret,
+        nodes: this.#options.membership.brokers,
         keys,
         // Limitation: if the accounts database is unavailable, a session that was revoked shortly before startup is still
         // accepted until its token expires. Older revocations are not needed, because an expired token gets no grace period.
@@ -446,15 +453,10 @@ export class ParleyNode {
 
   #startWorkers(cluster: Cluster, keyWrap: SecretWrap, stores: Stores): void {
     const { identity } = this.#requireAccounts();
-    const own = {
-      ...this.#options,
-      identity,
-      keyWrap,
-      nodes: this.#clusterService,
-      files: this.#files,
-    };
+    const own = { identity, keyWrap, nodes: this.#clusterService, files: this.#files };
     const getRowCount = async (): Promise<number> => (await this.#store?.calls.getRowCount()) ?? 0;
     this.#workers = new Workers({
+      ...this.#options,
       ...own,
       secret: this.#keyFile?.secret,
       stores,
@@ -477,22 +479,18 @@ export class ParleyNode {
   async #startGrpc(cluster: Cluster): Promise<GrpcFrontend> {
     const { config } = this.#options;
     const { identity } = this.#requireAccounts();
-    const media = this.#files;
-    return startGrpcFrontend({
-      config,
-      identity,
-      media,
-      ...(await this.#buildStoresOptions(cluster)),
-    });
+    const stores = await this.#buildStoresOptions(cluster);
+    return startGrpcFrontend({ config, identity, media: this.#files, ...stores });
   }
 
   async #buildStoresOptions(cluster: Cluster): Promise<MainStoresOptions> {
-    const { config, log } = this.#options;
+    const { log, membership } = this.#options;
     return {
       log,
       cluster,
       port: await this.#createLink(),
-      nodes: getStoreNodes(config),
+      nodes: membership.brokers,
+      onMap: this.#links && ((bytes) => membership.accept(decodeClusterMap(bytes))),
       connectStore: (port, node) => this.#connectStore(port, node),
     };
   }
@@ -506,7 +504,7 @@ export class ParleyNode {
 
   async #connectStore(
     port: MessagePort,
-    node = getStoreNodes(this.#options.config)[0],
+    node = this.#options.membership.brokers[0],
   ): Promise<void> {
     if (node === this.#options.config.nodeId)
       await this.#store?.calls.connect(markTransferable(port));

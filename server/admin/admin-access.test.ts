@@ -25,6 +25,7 @@ const GRAVE: ReadonlySet<string> = new Set([
   'CreateInvite',
   'CreateToken',
   'CreateUser',
+  'DecommissionNode',
   'EnableUser',
   'EndImport',
   'EraseUser',
@@ -45,11 +46,13 @@ const GRAVE: ReadonlySet<string> = new Set([
   'StartBackupAt',
   'StartExport',
   'StepLogMove',
+  'SyncClusterMap',
   'UnlinkUser',
 ]);
 /** These methods keep working while the accounts database is unavailable. */
 const MACHINE: ReadonlySet<string> = new Set([
   'CheckServices',
+  'DecommissionNode',
   'DrainNode',
   'FindDevices',
   'FindHops',
@@ -70,6 +73,7 @@ const MACHINE: ReadonlySet<string> = new Set([
   'StartBackup',
   'StartBackupAt',
   'SumMessages',
+  'SyncClusterMap',
   'TransferShard',
   'UndrainNode',
 ]);

@@ -87,7 +87,9 @@ const RULES: Rules = {
   moveLogs: { ...machineRule(sensitiveRule('', ['url'])), redact: redactLogUrl },
   stepLogMove: { ...machineRule(sensitiveRule('', ['url', 'check'])), redact: redactLogUrl },
   // The returned code gives access to the key file.
-  addNode: sensitiveRule('address', ['gateway']),
+  addNode: sensitiveRule('address', ['gateway', 'region', 'zone']),
+  syncClusterMap: machineRule(sensitiveRule('', ['change'])),
+  decommissionNode: machineRule(sensitiveRule('node')),
   removeNode: machineRule(readRule('node')),
 
   listUsers: readRule('', ['search']),

@@ -59,6 +59,7 @@ export type ClusterHandlers = Pick<
   AdminHandlers,
   | 'getCluster'
   | 'getNode'
+  | 'syncClusterMap'
   | 'getFeatureLevel'
   | 'drainNode'
   | 'undrainNode'
@@ -73,7 +74,7 @@ export type ClusterHandlers = Pick<
 >;
 
 /** These handlers do not modify any node. A node can only be changed through its own settings. */
-export type MemberHandlers = Pick<AdminHandlers, 'addNode' | 'removeNode'>;
+export type MemberHandlers = Pick<AdminHandlers, 'addNode' | 'decommissionNode' | 'removeNode'>;
 
 export type TraceHandlers = Pick<AdminHandlers, 'traceMessage'>;
 
@@ -82,6 +83,7 @@ export function createAdminHandlers(options: AdminServiceOptions): AdminHandlers
     getStatus: () => options.status(),
     ...options.cluster,
     addNode: (request) => options.members.addNode(request),
+    decommissionNode: (request) => options.members.decommissionNode(request),
     removeNode: (request) => options.members.removeNode(request),
     ...userHandlers(options),
     ...createUserHandlers(options),

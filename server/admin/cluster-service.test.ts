@@ -12,6 +12,7 @@ import {
 } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { Config } from '../config/config-table.ts';
 import { defaultConfig } from '../testing/default-config.ts';
+import { createUnconnectedMembership } from '../cluster/testing/unconnected-membership.ts';
 import { ClusterService, type ClusterServiceOptions } from './cluster-service.ts';
 import { NODE_METHODS } from '../links/node-methods.ts';
 
@@ -45,9 +46,11 @@ function createService(
     engineReport: () => Promise.resolve(undefined),
     stepLogMove: () => Promise.resolve(),
   };
+  const config = { ...defaultConfig({ dataDir: '/nowhere' }), clusterNodes, ...more };
   return new ClusterService({
     providerFailure: () => undefined,
-    config: { ...defaultConfig({ dataDir: '/nowhere' }), clusterNodes, ...more },
+    config,
+    membership: createUnconnectedMembership(config),
     cluster: () => cluster,
     state: () =>
       Promise.resolve({ notReady: [], connections: 0, addresses: { url: 'http://10.0.0.1:8080' } }),
@@ -59,7 +62,6 @@ function createService(
       call: () =>
         answer instanceof ParleyError ? Promise.reject(answer) : Promise.resolve(answer),
       getRejections: () => Promise.resolve(new Map()),
-      getLinkedNodes: () => Promise.resolve(isAlone ? [] : [2, 3]),
     }),
     nowMs: () => 0,
     listSettings: () => Promise.resolve({}),
@@ -139,18 +141,6 @@ describe('cluster admin service', () => {
       assert.deepEqual(await held.getFeatureLevel({}), { level: FEATURE_LEVEL_MAX - 1 });
       assert.equal(await held.haveAllReached(FEATURE_LEVEL_MAX), false);
     }
-  });
-
-  it('reports a connected node that is missing from the node list', async () => {
-    const getProblems = async (more: Partial<Config>): Promise<string> =>
-      JSON.stringify(
-        await createService(new Uint8Array(), false, more).listTroubles({ own: true }),
-      );
-    assert.match(
-      await getProblems({}),
-      /is connected to node 3, which is missing from its node list/,
-    );
-    assert.equal(await getProblems({ clusterGateways: ['3=127.0.0.1:3'] }), '{"troubles":[]}');
   });
 
   it('does not advertise an address that the operator has not configured', async () => {

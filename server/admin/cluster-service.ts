@@ -22,12 +22,7 @@ import type { IdentityService } from '../../services/identity/contract.ts';
 import type { ProviderFailure } from '../../services/identity/sign-in/provider.ts';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { formatIdentity, type Cluster } from '../storage/cluster.ts';
-import {
-  getBrokerNodes,
-  getClusterAddresses,
-  hasRole,
-  getAdvertisedRoles,
-} from '../config/config.ts';
+import { hasRole, getAdvertisedRoles } from '../config/config.ts';
 import type { LiveConnection } from '../../services/push/live-users.ts';
 import type { Config, Role } from '../config/config-table.ts';
 import type { GatewayCalls } from '../threads/gateway-thread.ts';
@@ -41,6 +36,9 @@ import {
 import type { ClusterHandlers, MemberHandlers } from './admin-service.ts';
 import { DEFAULT_REPLICAS, buildClusterView, type NodeResult } from './cluster-view.ts';
 import { getDiskSpace } from '../../services/system/disk-usage.ts';
+import { formatNodeList } from '../config/node-lists.ts';
+import type { Membership } from '../cluster/membership.ts';
+import { describeMember, syncClusterMap } from './map-service.ts';
 import { clusterHint } from './local-nodes.ts';
 import { LogService, type AdminLogs } from './log-service.ts';
 import { findNodeMethod } from '../links/node-methods.ts';
@@ -50,12 +48,12 @@ import {
   findProviderProblems,
   SLOW_WITHIN_MS,
   findProblems,
-  findUnlistedNodes,
   findUpgradeProblems,
 } from './problems.ts';
 
 export interface ClusterServiceOptions {
   readonly config: Config;
+  readonly membership: Membership;
   /** Returns undefined until this node knows which cluster it belongs to. */
   readonly cluster: () => Cluster | undefined;
   readonly state: () => Promise<{
@@ -84,8 +82,6 @@ export interface AdminLinks {
   /** Calls another node. Rejects with the error that the node returned, or with a connection error. */
   call(node: number, method: DescMethod, request: Uint8Array): Promise<Uint8Array>;
   getRejections(): Promise<ReadonlyMap<number, string>>;
-  /** Returns the nodes that have an open Link to this node. */
-  getLinkedNodes(): Promise<readonly number[]>;
 }
 
 export interface AdminStore extends AdminLogs {
@@ -111,11 +107,12 @@ export class ClusterService implements ClusterHandlers {
 
   constructor(options: ClusterServiceOptions) {
     this.#options = options;
-    this.#checks = new ServiceChecks(options.config, (node) => this.#getCalls(node));
+    this.#checks = new ServiceChecks(options.config, (node) => this.getCalls(node));
     this.#logs = new LogService({
       config: options.config,
+      brokers: () => options.membership.brokers,
       store: () => this.#requireStore(),
-      getCalls: (node) => this.#getCalls(node),
+      getCalls: (node) => this.getCalls(node),
       level: () => options.cluster()?.level,
     });
   }
@@ -136,8 +133,14 @@ export class ClusterService implements ClusterHandlers {
   readonly listSettings: AdminHandlers['listSettings'] = (request) =>
     this.#options.listSettings(request);
 
-  readonly getCluster: ClusterHandlers['getCluster'] = async () =>
-    buildClusterView(await this.#queryAllNodes());
+  readonly getCluster: ClusterHandlers['getCluster'] = async () => {
+    const { nodes, shards } = buildClusterView(await this.#queryAllNodes());
+    const { map } = this.#options.membership;
+    return { nodes: nodes.map((node) => describeMember(node, map)), shards };
+  };
+
+  readonly syncClusterMap: ClusterHandlers['syncClusterMap'] = ({ change }) =>
+    syncClusterMap(this.#options.membership, change);
 
   readonly getNode: ClusterHandlers['getNode'] = async () => {
     const { config, cluster, identity, store, links, state, nowMs } = this.#options;
@@ -149,6 +152,7 @@ export class ClusterService implements ClusterHandlers {
         getDiskSpace(config.dataDir),
         state(),
       ]);
+    const { members } = this.#options.membership;
     const known = cluster();
     const held = report?.shards.filter(({ isAbsent }) => !isAbsent) ?? [];
     const ids = keys?.keys.map(({ keyId }) => keyId).toSorted();
@@ -162,7 +166,7 @@ export class ClusterService implements ClusterHandlers {
         drained: this.#isDrained,
         connections,
         clusterId: known === undefined ? '' : formatIdentity(known),
-        clusterNodes: config.clusterNodes,
+        clusterNodes: formatNodeList(members, 'broker'),
         // Nodes running the previous version cannot parse the state if it contains unknown fields.
         clusterReplicas:
           config.clusterReplicas === DEFAULT_REPLICAS ? undefined : config.clusterReplicas,
@@ -179,7 +183,7 @@ export class ClusterService implements ClusterHandlers {
         gatewayUrl: addresses === undefined ? '' : config.gatewayUrl || config.publicUrl,
         gatewayLoadPercent: Math.round(100 * computeLoad(connections, config.connectionsMax)),
         roles: getAdvertisedRoles(config),
-        clusterGateways: config.clusterGateways,
+        clusterGateways: formatNodeList(members, 'gateway'),
         region: config.region,
       },
       replicas: held.map(({ shard, leader, hasFailed, followers }) => ({
@@ -200,10 +204,8 @@ export class ClusterService implements ClusterHandlers {
 
   /** Whether every node in the cluster is reachable and has reached this feature level. */
   async haveAllReached(level: number): Promise<boolean> {
-    const { config } = this.#options;
-    const nodes = new Set([config.nodeId, ...getClusterAddresses(config).keys()]);
-    const known = [...nodes].map((node) =>
-      this.#getCalls(node)
+    const known = this.#options.membership.nodes.map((node) =>
+      this.getCalls(node)
         .getFeatureLevel({})
         .then(
           (answer) => answer.level >= level,
@@ -243,7 +245,7 @@ export class ClusterService implements ClusterHandlers {
   }
 
   readonly drainNode: ClusterHandlers['drainNode'] = async ({ node }) => {
-    if (!this.#isLocalNode(node)) return this.#getCalls(node).drainNode({ node });
+    if (!this.#isLocalNode(node)) return this.getCalls(node).drainNode({ node });
     if (this.#isDrained) return { changed: false };
     await this.#requireOtherNode();
     await this.#drain(true);
@@ -251,7 +253,7 @@ export class ClusterService implements ClusterHandlers {
   };
 
   readonly undrainNode: ClusterHandlers['undrainNode'] = async ({ node }) => {
-    if (!this.#isLocalNode(node)) return this.#getCalls(node).undrainNode({ node });
+    if (!this.#isLocalNode(node)) return this.getCalls(node).undrainNode({ node });
     if (!this.#isDrained) return { changed: false };
     await this.#drain(false);
     return { changed: true };
@@ -261,7 +263,7 @@ export class ClusterService implements ClusterHandlers {
     const { config, cluster } = this.#options;
     const { nodeId } = config;
     this.#isLocalNode(node);
-    if (!getBrokerNodes(config).includes(node))
+    if (!this.#options.membership.brokers.includes(node))
       throw new ParleyError(
         'BAD_FIELD',
         `node ${node} stores no conversations, so it cannot lead a shard`,
@@ -282,7 +284,7 @@ export class ClusterService implements ClusterHandlers {
     const leader = shards.find((one) => one.shard === shard)?.leader ?? 0;
     if (leader === 0 || leader === nodeId)
       throw new ParleyError('SHARD_UNAVAILABLE', `shard ${shard} currently has no leader`);
-    return this.#getCalls(leader).transferShard({ shard, node });
+    return this.getCalls(leader).transferShard({ shard, node });
   };
 
   readonly getLogs: ClusterHandlers['getLogs'] = (request) => this.#logs.getLogs(request);
@@ -308,18 +310,18 @@ export class ClusterService implements ClusterHandlers {
   ): Promise<readonly LiveConnection[]> {
     if (node === this.#options.config.nodeId)
       return (await this.#options.gateway()?.listLiveDevices(users)) ?? [];
-    const { devices } = await this.#getCalls(node).findDevices({ users: joinIds(users) });
+    const { devices } = await this.getCalls(node).findDevices({ users: joinIds(users) });
     return devices.map((one) => ({ ...one, usedMs: one.usedMs < 0 ? Infinity : one.usedMs }));
   }
 
   /** Fetches another node's view of the settings that were changed at runtime. Returns undefined if there is no response. */
   async fetchRemoteSettings(): Promise<readonly StoredSetting[] | undefined> {
     const { config } = this.#options;
-    const others = [...getClusterAddresses(config).keys()].filter((node) => node !== config.nodeId);
+    const others = this.#options.membership.nodes.filter((node) => node !== config.nodeId);
     const node = others[randomInt(Math.max(1, others.length))];
     if (node === undefined) return undefined;
     try {
-      const { settings } = await this.#getCalls(node).listSettings({ setOnly: true });
+      const { settings } = await this.getCalls(node).listSettings({ setOnly: true });
       return settings.map(({ name, value, origin, setTimeMs: timeMs }) => {
         return { name, value: origin === 'settings' ? value : undefined, timeMs };
       });
@@ -349,17 +351,15 @@ export class ClusterService implements ClusterHandlers {
 
   /** Returns the hops recorded on the given node. */
   fetchHops(node: number, request: Fields<FindHopsRequest>): Promise<Plain<FindHopsResponse>> {
-    return this.#getCalls(node).findHops(request);
+    return this.getCalls(node).findHops(request);
   }
 
   readonly listTroubles: ClusterHandlers['listTroubles'] = async ({ own }) => {
     if (own) return { troubles: await this.#findLocalProblems() };
-    const { config } = this.#options;
-    const nodes = [...getClusterAddresses(config).keys()];
-    const results = (nodes.length === 0 ? [config.nodeId] : nodes).map((node) =>
+    const results = this.#options.membership.nodes.map((node) =>
       // Ignore errors. The cluster view already reports unresponsive nodes, and older versions do not support listing
       // problems.
-      this.#getCalls(node)
+      this.getCalls(node)
         .listTroubles({ own: true })
         .catch(() => ({ troubles: [] })),
     );
@@ -367,16 +367,16 @@ export class ClusterService implements ClusterHandlers {
   };
 
   readonly checkServices: ClusterHandlers['checkServices'] = async ({ own }) => ({
-    troubles: await (own ? this.#checks.checkThisNode() : this.#checks.checkAllNodes()),
+    troubles: await (own
+      ? this.#checks.checkThisNode()
+      : this.#checks.checkAllNodes(this.#options.membership.nodes)),
   });
 
   async #findLocalProblems(): Promise<readonly Fields<Trouble>[]> {
-    const { config, store, workers, links, nowMs } = this.#options;
+    const { config, store, workers, nowMs } = this.#options;
     const now = nowMs();
     const slow = await tryWithTimeout(store()?.getSlowOperations(now - SLOW_WITHIN_MS, now));
-    const linked = await tryWithTimeout(links()?.getLinkedNodes());
     const found = [
-      ...findUnlistedNodes(linked ?? [], getClusterAddresses(config)),
       ...findProblems(workers()?.metrics() ?? [], slow ?? []),
       ...((await tryWithTimeout(this.#logs.findProblems())) ?? []),
       ...(await findCertificateProblems(config, now)),
@@ -411,13 +411,12 @@ export class ClusterService implements ClusterHandlers {
   }
 
   #queryAllNodes(): Promise<readonly NodeResult[]> {
-    const { config, nowMs } = this.#options;
-    const addresses = getClusterAddresses(config);
-    const nodes = addresses.size === 0 ? [config.nodeId] : [...addresses.keys()];
+    const { membership, nowMs } = this.#options;
+    const { addresses, nodes } = membership;
     return Promise.all(
       nodes.map(async (node) => {
         const requestedMs = nowMs();
-        const answer = await this.#getCalls(node).getNode({}).catch(describeError);
+        const answer = await this.getCalls(node).getNode({}).catch(describeError);
         return {
           node,
           address: addresses.get(node) ?? '',
@@ -429,7 +428,7 @@ export class ClusterService implements ClusterHandlers {
     );
   }
 
-  #getCalls(node: number): AdminCalls {
+  getCalls(node: number): AdminCalls {
     const { config, links } = this.#options;
     const others = links();
     return createAdminCalls((method, request) =>
@@ -448,14 +447,14 @@ export class ClusterService implements ClusterHandlers {
   /** Throws if there is no node with this ID. */
   #isLocalNode(node: number): boolean {
     const { config } = this.#options;
-    const nodes = [...getClusterAddresses(config).keys()];
+    const nodes = [...this.#options.membership.addresses.keys()];
     if (node === config.nodeId) return true;
     if (nodes.includes(node)) return false;
     throw new ParleyError(
       'BAD_FIELD',
       nodes.length === 0
         ? `node ${node} does not exist: this is a standalone server with node ID ${config.nodeId}`
-        : `node ${node} does not exist: ${config.clusterGateways.length === 0 ? 'PARLEY_CLUSTER_NODES lists' : 'PARLEY_CLUSTER_NODES and PARLEY_CLUSTER_GATEWAYS list'} ${nodes.join(', ')}`,
+        : `node ${node} does not exist: the cluster has nodes ${nodes.join(', ')}`,
     );
   }
 }
@@ -493,6 +492,7 @@ export function noClusterHandlers({ dataDir }: Config): ClusterHandlers & Member
   return {
     getCluster: refuse,
     getNode: refuse,
+    syncClusterMap: refuse,
     getFeatureLevel: refuse,
     drainNode: refuse,
     undrainNode: refuse,
@@ -505,6 +505,7 @@ export function noClusterHandlers({ dataDir }: Config): ClusterHandlers & Member
     listTroubles: refuse,
     checkServices: refuse,
     addNode: refuse,
+    decommissionNode: refuse,
     removeNode: refuse,
   };
 }

@@ -7,7 +7,6 @@ import type { ShardReport, StoreReport } from '../../broker/runtime/peers/store-
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type { Logs, NodeLogs } from '../../proto/gen/parley/admin/v1/logs_pb.ts';
-import { getBrokerNodes } from '../config/config.ts';
 import type { Config } from '../config/config-table.ts';
 import { isLogUrl, toDisplayUrl } from '../storage/open-log-engine.ts';
 import { areSnapshotsLocal, requireSnapshotStorage } from '../snapshots/snapshot-storage.ts';
@@ -23,6 +22,7 @@ export interface AdminLogs {
 
 interface LogServiceOptions {
   readonly config: Config;
+  readonly brokers: () => readonly number[];
   /** Throws while the node is starting. */
   readonly store: () => AdminLogs;
   readonly getCalls: (node: number) => AdminCalls;
@@ -67,7 +67,7 @@ export class LogService {
    * simply be retried.
    */
   readonly moveLogs: AdminHandlers['moveLogs'] = async ({ url }) => {
-    const { config, getCalls } = this.#options;
+    const { getCalls } = this.#options;
     if (url !== '') assertLogUrl(url);
     const checked = new Set<number>();
     for (const untilMs = performance.now() + MOVE_MS; ; await sleep(STEP_MS)) {
@@ -78,7 +78,7 @@ export class LogService {
       if (logs.shards > 0 && missing === 0) return logs;
       if (performance.now() > untilMs) throw moveIncompleteError(missing, logs);
       // If a node stops in the meantime, other nodes take over its shards, and we call those nodes in the next round.
-      const nodes = getBrokerNodes(config).filter((node) => checked.has(node));
+      const nodes = this.#options.brokers().filter((node) => checked.has(node));
       await Promise.allSettled(nodes.map((node) => getCalls(node).stepLogMove({ url })));
     }
   };
@@ -109,7 +109,7 @@ export class LogService {
    */
   async #check(url: string, checked: Set<number>): Promise<void> {
     const { config, getCalls } = this.#options;
-    const nodes = getBrokerNodes(config).filter((node) => !checked.has(node));
+    const nodes = this.#options.brokers().filter((node) => !checked.has(node));
     for (const node of nodes.toSorted((a, b) => +(b === config.nodeId) - +(a === config.nodeId))) {
       try {
         await getCalls(node).stepLogMove({ url, check: true });
@@ -146,16 +146,19 @@ export class LogService {
   }
 
   async #getAllLogs(): Promise<Plain<Logs>> {
-    const { config, getCalls } = this.#options;
+    const { getCalls } = this.#options;
     const answers = await Promise.all(
-      getBrokerNodes(config).map((node) =>
-        getCalls(node)
-          .getLogs({ own: true })
-          .catch((error: unknown) => ({
-            shards: 0,
-            nodes: [{ ...SILENT, node, unreachable: toParleyError(error).message }],
-          })),
-      ),
+      this.#options
+        .brokers()
+        .toSorted((a, b) => a - b)
+        .map((node) =>
+          getCalls(node)
+            .getLogs({ own: true })
+            .catch((error: unknown) => ({
+              shards: 0,
+              nodes: [{ ...SILENT, node, unreachable: toParleyError(error).message }],
+            })),
+        ),
     );
     return {
       shards: Math.max(...answers.map(({ shards }) => shards)),

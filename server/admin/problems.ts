@@ -84,19 +84,6 @@ export function findUpgradeProblems(level: number | undefined): readonly Problem
   ];
 }
 
-/** Finds new nodes that the others do not list yet, and removed nodes that are still running. */
-export function findUnlistedNodes(
-  linked: readonly number[],
-  listed: ReadonlyMap<number, string>,
-): readonly Problem[] {
-  return linked
-    .filter((node) => !listed.has(node))
-    .map((node) => ({
-      what: `is connected to node ${node}, which is missing from its node list`,
-      advice: `if you removed node ${node}, stop it. If you are adding it, copy its PARLEY_CLUSTER_NODES and PARLEY_CLUSTER_GATEWAYS to the other nodes, and restart them one at a time`,
-    }));
-}
-
 export function findProviderProblems(
   failure: ProviderFailure | undefined,
   nowMs: number,

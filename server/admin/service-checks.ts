@@ -5,7 +5,7 @@ import { toParleyError } from '../../core/errors.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { checkDatabase } from '../../services/database/database-check.ts';
 import { parseKafkaUrl } from '../../services/kafka/kafka-url.ts';
-import { getClusterAddresses, hasRole } from '../config/config.ts';
+import { hasRole } from '../config/config.ts';
 import type { Config } from '../config/config-table.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { checkRedis } from '../redis/redis-counts.ts';
@@ -36,10 +36,9 @@ export class ServiceChecks {
   }
 
   /** Each node runs its own checks, because settings and network access can differ between nodes. */
-  async checkAllNodes(): Promise<readonly NodeProblem[]> {
-    const nodes = new Set([this.#config.nodeId, ...getClusterAddresses(this.#config).keys()]);
+  async checkAllNodes(nodes: readonly number[]): Promise<readonly NodeProblem[]> {
     const results = await Promise.allSettled(
-      [...nodes].map((node) => this.#getCalls(node).checkServices({ own: true })),
+      nodes.map((node) => this.#getCalls(node).checkServices({ own: true })),
     );
     // Unresponsive nodes are reported by the cluster view. Older versions do not support these checks.
     return results.flatMap((result) =>

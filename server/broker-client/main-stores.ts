@@ -16,6 +16,8 @@ export interface MainStoresOptions {
   readonly nodes: readonly number[];
   /** Connects an additional Link to the store of the given node. */
   readonly connectStore: (port: MessagePort, node: number) => Promise<void>;
+  /** Receives each new cluster map. Absent on a standalone server. */
+  readonly onMap?: ((bytes: Uint8Array) => void) | undefined;
 }
 
 /** Handlers for unsolicited notifications. */
@@ -31,7 +33,7 @@ export class MainStores extends Stores {
 
   /** The constructor does not start the Links. */
   constructor(options: MainStoresOptions, notifications: StoreNotifications = NOTHING) {
-    const { cluster, log, nodes, port, connectStore } = options;
+    const { cluster, log, nodes, port, connectStore, onMap } = options;
     const listeners = new Set<() => void>();
     const stirred = (): void => {
       for (const listener of listeners) listener();
@@ -40,6 +42,14 @@ export class MainStores extends Stores {
       connect: nodes.map((node, i) =>
         createLinkSource(i === 0 ? port : undefined, (further) => connectStore(further, node)),
       ),
+      nodes,
+      ...(onMap && {
+        cluster: {
+          connectNode: (node: number) =>
+            createLinkSource(undefined, (further) => connectStore(further, node))(),
+          onMap,
+        },
+      }),
       shardCount: cluster.shards,
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,

@@ -11,7 +11,7 @@ import {
 import type { DescMethod } from '@bufbuild/protobuf';
 import type { Logger, MetricSample } from '../../core/observe.ts';
 import { formatIdentity, type Cluster } from '../storage/cluster.ts';
-import { getBrokerNodes, getClusterAddresses, hasRole } from '../config/config.ts';
+import { hasRole } from '../config/config.ts';
 import type { Config } from '../config/config-table.ts';
 import {
   discoverCluster,
@@ -21,6 +21,8 @@ import {
   assertSameBootstrap,
   removeMarker,
 } from './cluster-discovery.ts';
+import type { Membership } from './membership.ts';
+import { getBrokers } from '../../broker/placement/cluster-map.ts';
 import { withPreviousNodes } from '../links/previous-nodes.ts';
 import { beginRun } from '../links/known-runs.ts';
 import type { NodeLane } from '../links/node-links.ts';
@@ -33,6 +35,7 @@ import { reduceGcFrequency } from '../threads/spawn.ts';
 
 export interface ClusterLinksOptions {
   readonly config: Config;
+  readonly membership: Membership;
   readonly log: Logger;
   /** The secret from the key file. */
   readonly secret: Uint8Array;
@@ -56,8 +59,11 @@ export class ClusterLinks {
   readonly #recoveries: RecoveryWatch;
 
   constructor(deps: ClusterLinksOptions) {
-    const { config, log, secret, spawn, onLink, onRequest, redeem } = deps;
+    const { config, membership, log, secret, spawn, onLink, onRequest, redeem } = deps;
     this.#options = deps;
+    membership.load();
+    const listed = new Map(membership.list.nodes.map(({ id, address }) => [id, address]));
+    const previous = withPreviousNodes(config.dataDir, listed);
     const control = new MessageChannel();
     const main = new MessageChannel();
     const options: NodesThreadOptions = {
@@ -65,7 +71,7 @@ export class ClusterLinks {
       control: control.port2,
       main: main.port2,
       node: config.nodeId,
-      addresses: withPreviousNodes(config.dataDir, getClusterAddresses(config)),
+      addresses: new Map([...(membership.map ? [] : previous), ...membership.addresses]),
       secret,
       tls: {
         certFile: config.nodeTlsCertFile,
@@ -81,7 +87,9 @@ export class ClusterLinks {
     this.#worker = spawn('nodes-thread', options, [options.control, options.main]);
     this.#calls = createRpcClient<NodesCalls>(control.port1);
     this.#recoveries = new RecoveryWatch({
-      others: getBrokerNodes(config).filter((node) => node !== config.nodeId),
+      get others() {
+        return membership.brokers.filter((node) => node !== config.nodeId);
+      },
       getLinkedNodes: () => this.#calls.getLinkedNodes(),
       getLocalIntroduction: () => readIntroduction(config.dataDir),
       fetchIntroduction: (node) => this.#calls.fetchIntroduction(node),
@@ -93,7 +101,7 @@ export class ClusterLinks {
 
   /** Resolves once this node has found its cluster or is allowed to bootstrap a new one. */
   async discover(): Promise<void> {
-    const { config, log, isStopping, secret } = this.#options;
+    const { config, membership, log, isStopping, secret } = this.#options;
     const { dataDir } = config;
     const readStoredCopy = createClusterReader(config, secret);
     if (!hasRole(config, 'broker')) clearClusterFile(dataDir);
@@ -101,7 +109,7 @@ export class ClusterLinks {
     await discoverCluster({
       dataDir,
       node: config.nodeId,
-      nodes: getBrokerNodes(config),
+      nodes: getBrokers(membership.map?.members ?? membership.list.nodes),
       fetchIntroduction: (node) => this.#calls.fetchIntroduction(node),
       readStoredCopy,
       isStopping,
@@ -110,12 +118,34 @@ export class ClusterLinks {
   }
 
   async setCluster(cluster: Cluster): Promise<void> {
-    const { config } = this.#options;
+    const { config, membership } = this.#options;
+    membership.setEpoch(cluster.epoch);
     if (hasRole(config, 'broker'))
       assertSameBootstrap(config.dataDir, cluster, !config.logUrl.isEmpty());
     await this.#calls.setIntroduction(readIntroduction(config.dataDir));
     if (hasRole(config, 'broker')) await this.#recoveries.assertCurrentEpoch();
     await this.#calls.setCluster(formatIdentity(cluster));
+    await membership.join(hasMarker(config.dataDir, 'joining'));
+  }
+
+  /** Keeps the node's map and its own entry up to date from now on. */
+  followMap(): void {
+    const { config, membership } = this.#options;
+    // A broker receives every new map over its Links, unless it is dropped before the last map reaches it.
+    void membership.follow(async () => {
+      const own = membership.members.find(({ id }) => id === config.nodeId);
+      return (
+        own?.role === 'broker' && own.state === 'active' && (await this.getLinkedNodes()).length > 0
+      );
+    });
+  }
+
+  updateMembers(): void {
+    const { membership, log, isStopping } = this.#options;
+    this.#calls.setMembers(membership.addresses).catch((error: unknown) => {
+      if (!isStopping())
+        log.warn('could not update the addresses of the other nodes', { cause: String(error) });
+    });
   }
 
   /** Resolves once the store is allowed to open a log engine. */

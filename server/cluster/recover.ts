@@ -16,10 +16,13 @@ import { NodeDisk } from '../../storage-engine/node-disk.ts';
 import { LocalWal } from '../../storage-engine/wal/local-wal.ts';
 import { WAL_OPTIONS, WalWriter } from '../../storage-engine/wal/wal-writer.ts';
 import { CLUSTER_FILE, RECOVERING_FILE, readCluster, startNewEpoch } from '../storage/cluster.ts';
-import { getBrokerNodes, hasRole } from '../config/config.ts';
+import { hasRole } from '../config/config.ts';
 import type { Config } from '../config/config-table.ts';
 import { lockDataDirectory } from '../storage/data-directory.ts';
 import { pinNodeNumber } from './cluster-discovery.ts';
+import { getBrokers, type ClusterMap } from '../../broker/placement/cluster-map.ts';
+import { MAP_FILE, readCachedMap } from './map-cache.ts';
+import { getConfiguredList } from '../config/node-lists.ts';
 import { createSecretWrap } from '../storage/key-wrap.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
 import { createStoreFiles } from '../storage/store-storage.ts';
@@ -82,8 +85,15 @@ export async function recoverNode(
     pinNodeNumber(dataDir, config.nodeId);
     checkUsedParts(dataDir);
     const old = readCluster(dataDir, wrap);
-    const beginners = assignShards(config, old.shards, survivors);
     const isBegun = existsSync(join(dataDir, RECOVERING_FILE));
+    const cached = readCachedMap(dataDir);
+    const map = isBegun || cached?.epoch === old.epoch ? cached : undefined;
+    const beginners = assignShards(config, old.shards, survivors, map);
+    if (map !== undefined && survivors.length > 0)
+      log.warn(
+        `all survivors must report the same cluster map version: if they differ, copy the newest ${MAP_FILE} to the others before you pass --epoch`,
+        { version: map.version },
+      );
     const epoch = chooseEpoch({ old: old.epoch, given, isShared: survivors.length > 0, isBegun });
     const directory = join(dataDir, 'store-0');
     const files = createStoreFiles({ ...config, directory, keyFile, log });
@@ -144,22 +154,23 @@ function chooseEpoch({ old, given, isShared, isBegun }: EpochOptions): number {
   );
 }
 
-/** Returns the node that takes over each shard. Every survivor computes the same result from the same node list. */
+/** Returns the node that takes over each shard. Every survivor computes the same result from the same map or node list. */
 function assignShards(
   config: Config,
   shards: number,
   survivors: readonly number[],
+  map: ClusterMap | undefined,
 ): readonly ReplicaId[] {
   const { nodeId, clusterReplicas: replicas } = config;
   if (survivors.length === 0) return Array.from({ length: shards }, () => nodeId as ReplicaId);
-  const nodes = getBrokerNodes(config) as ReplicaId[];
+  const nodes = getBrokers(map?.members ?? getConfiguredList(config).nodes);
   const unknown = survivors.filter((node) => !nodes.some((known) => known === node));
   if (unknown.length > 0 || !survivors.includes(nodeId))
     throw new ParleyError(
       'BAD_FIELD',
       `--survivors must include this node (${nodeId}) and only nodes in PARLEY_CLUSTER_NODES, which must still list the lost nodes`,
     );
-  const places = placeShards({ shards, nodes, replicas });
+  const places = map?.placement ?? placeShards({ shards, nodes, replicas });
   const beginners = findSurvivors(places, survivors as readonly ReplicaId[]);
   const lost = [...beginners.keys()].filter((shard) => beginners[shard] === undefined);
   if (lost.length > 0)

@@ -39,6 +39,7 @@ export interface Config {
   readonly grpcHost: string;
   readonly roles: readonly Role[];
   readonly nodeId: number;
+  readonly nodeAddress: string;
   readonly clusterNodes: readonly string[];
   readonly clusterGateways: readonly string[];
   readonly clusterReplicas: number;
@@ -50,6 +51,7 @@ export interface Config {
   readonly webSocketUrl: string;
   readonly gatewayUrl: string;
   readonly region: string;
+  readonly zone: string;
   readonly allowedOrigins: readonly string[];
   readonly trustedProxies: readonly string[];
   readonly dataDir: string;
@@ -255,6 +257,12 @@ export const CONFIG_TABLE: ConfigTable = {
     { min: 1, max: 255 },
     'ID of this node in `PARLEY_CLUSTER_NODES` or `PARLEY_CLUSTER_GATEWAYS`. The ID is tied to the data directory.',
   ),
+  nodeAddress: text(
+    '',
+    /^([A-Za-z0-9.:_-]+:\d{1,5})?$/,
+    'host:port',
+    'Address at which the other nodes reach this node, for orchestrators such as Kubernetes. If set, `PARLEY_CLUSTER_NODES` only names the nodes to contact first. A node that is not among them and has the key file adds itself to the cluster.',
+  ),
   clusterNodes: {
     type: 'list',
     default: [],
@@ -262,7 +270,7 @@ export const CONFIG_TABLE: ConfigTable = {
     pattern: CLUSTER_NODE,
     expected: 'a node address; use the form 1=10.0.0.1:8082',
     reloadable: false,
-    doc: 'IDs and peer addresses of all cluster nodes that store conversations: `1=10.0.0.1:8082,2=10.0.0.2:8082,3=10.0.0.3:8082`. This list, the key file and `PARLEY_POSTGRES_URL` must be the same on every node. If empty, the node runs standalone.',
+    doc: 'IDs and peer addresses of the initial nodes that store conversations: `1=10.0.0.1:8082,2=10.0.0.2:8082,3=10.0.0.3:8082`. Use the same list on all of them. Once the cluster is running, it keeps track of its members, so you do not need to update the list after `parley node add` or `parley node remove`. If you do edit it, the edit takes effect at the next start. If empty, the node runs standalone.',
   },
   clusterGateways: {
     type: 'list',
@@ -271,7 +279,7 @@ export const CONFIG_TABLE: ConfigTable = {
     pattern: CLUSTER_NODE,
     expected: 'a node address; use the form 1=10.0.0.1:8082',
     reloadable: false,
-    doc: 'Additional nodes that serve clients but store no conversations: `4=10.0.0.4:8082,5=10.0.0.5:8082`. Each needs its own node ID and PARLEY_ROLES=gateway. This list must be the same on every node.',
+    doc: 'Additional nodes that serve clients but store no conversations: `4=10.0.0.4:8082,5=10.0.0.5:8082`. Each needs its own node ID and PARLEY_ROLES=gateway. Like `PARLEY_CLUSTER_NODES`, the list does not need to include nodes that are added later.',
   },
   clusterReplicas: integer(
     3,
@@ -302,6 +310,12 @@ export const CONFIG_TABLE: ConfigTable = {
     /^[A-Za-z0-9._-]{0,64}$/,
     'name',
     'Free-form region label for this node, such as `eu-west`. `GET /v1/gateways?region=eu-west` lists the gateways in that region first.',
+  ),
+  zone: text(
+    '',
+    /^[A-Za-z0-9._-]{0,64}$/,
+    'name',
+    'Free-form label for this node’s availability zone or rack, such as `eu-west-1a`. `parley node list` shows it.',
   ),
   dataDir: path(
     'data',

@@ -341,30 +341,40 @@ function checkPush(config: Config, problems: string[]): void {
 }
 
 function checkCluster(config: Config, problems: string[]): void {
-  const { nodeId, clusterNodes, clusterGateways } = config;
+  const { clusterNodes, clusterGateways } = config;
   if (config.roles.length === 0) problems.push('PARLEY_ROLES must list at least one role');
   if (clusterNodes.length === 0) {
+    if (config.nodeAddress !== '')
+      problems.push(
+        'PARLEY_NODE_ADDRESS requires a cluster: list its first nodes in PARLEY_CLUSTER_NODES',
+      );
     if (!hasRole(config, 'broker') || !hasRole(config, 'gateway') || clusterGateways.length > 0)
       problems.push(
         'separate roles require a cluster: list the nodes that store conversations in PARLEY_CLUSTER_NODES',
       );
     return;
   }
-  if (getClusterAddresses(config).size < clusterNodes.length + clusterGateways.length)
+  const entries = [...clusterNodes, ...clusterGateways];
+  if (parseNodeAddresses(entries).size < entries.length)
     problems.push('PARLEY_CLUSTER_NODES and PARLEY_CLUSTER_GATEWAYS list a node twice');
+  if (config.nodeAddress === '') checkOwnListEntry(config, problems);
+  if (config.postgresUrl.isEmpty() && config.roles.some((role) => role !== 'broker'))
+    problems.push('cluster nodes need a shared accounts database: set PARLEY_POSTGRES_URL');
+}
+
+function checkOwnListEntry(config: Config, problems: string[]): void {
+  const { nodeId, clusterNodes, clusterGateways } = config;
   const isGatewayAlone = parseNodeAddresses(clusterGateways).has(nodeId);
   if (hasRole(config, 'broker') && isGatewayAlone)
     problems.push(
       `PARLEY_CLUSTER_GATEWAYS lists node ${nodeId} as gateway-only: set PARLEY_ROLES=gateway, or list it in PARLEY_CLUSTER_NODES`,
     );
-  else if (hasRole(config, 'broker') && !getBrokerNodes(config).includes(nodeId))
+  else if (hasRole(config, 'broker') && !parseNodeAddresses(clusterNodes).has(nodeId))
     problems.push(`PARLEY_CLUSTER_NODES does not list this node (node ${nodeId})`);
   if (!hasRole(config, 'broker') && !isGatewayAlone)
     problems.push(
       `PARLEY_ROLES does not give node ${nodeId} the broker role: list it in PARLEY_CLUSTER_GATEWAYS instead of PARLEY_CLUSTER_NODES`,
     );
-  if (config.postgresUrl.isEmpty() && config.roles.some((role) => role !== 'broker'))
-    problems.push('cluster nodes need a shared accounts database: set PARLEY_POSTGRES_URL');
 }
 
 export function hasRole({ roles }: Pick<Config, 'roles'>, role: Role): boolean {
@@ -376,17 +386,8 @@ export function getAdvertisedRoles(config: Pick<Config, 'roles'>): readonly Role
   return hasRole(config, 'broker') && hasRole(config, 'gateway') ? [] : config.roles;
 }
 
-/** Returns the numbers of the nodes that store conversations. */
-export function getBrokerNodes({ clusterNodes, nodeId }: Config): readonly number[] {
-  return clusterNodes.length === 0 ? [nodeId] : [...parseNodeAddresses(clusterNodes).keys()];
-}
-
-/** Maps each node number in the cluster to its address. Empty for a single node. */
-export function getClusterAddresses(config: Config): ReadonlyMap<number, string> {
-  return parseNodeAddresses([...config.clusterNodes, ...config.clusterGateways]);
-}
-
-function parseNodeAddresses(entries: readonly string[]): ReadonlyMap<number, string> {
+/** Maps each node number in a node list to its address. */
+export function parseNodeAddresses(entries: readonly string[]): ReadonlyMap<number, string> {
   return new Map(
     entries.map((entry) => {
       const [, number = '', address = ''] = CLUSTER_NODE.exec(entry) ?? [];

@@ -16,10 +16,8 @@ describe('an open join code', () => {
 
   it('can be used only once', () => {
     const code = opened();
-    const joined = (): number | undefined => code.joined?.node;
-    assert.equal(joined(), undefined);
+    code.issue({ node: 5, address: '10.0.0.5:8082' }, 'for another node', SEALED);
     assert.deepEqual(code.redeem('proof'), { ...PLACE, sealed: SEALED });
-    assert.equal(joined(), 4);
     assert.throws(() => code.redeem('proof'), /has already been used/);
   });
 

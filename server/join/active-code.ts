@@ -1,13 +1,13 @@
 /**
- * The active join code. A node only has one valid code at a time. It stores a hash of the proof, along with the new
- * machine's payload encrypted with the secret. Neither of these reveals the secret. Issuing a new code replaces the
- * current one, and restarting the node discards it.
+ * The join codes that this node has issued, one for each new node. It stores a hash of the proof, along with the new
+ * machine's payload encrypted with the secret. Neither of these reveals the secret. A new code for the same node
+ * replaces the previous one, and restarting this node discards all codes.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { ParleyError } from '../../core/errors.ts';
 
 /** The node number and address that a code was issued for. */
-export interface NodeAssignment {
+interface NodeAssignment {
   readonly node: number;
   readonly address: string;
 }
@@ -24,21 +24,16 @@ const NEW_CODE_HINT = 'create a new one with parley node add';
 
 export class ActiveCode {
   readonly #nowMs: () => number;
-  #issued: IssuedCode | undefined;
+  readonly #issued = new Map<number, IssuedCode>();
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs;
   }
 
-  /** The machine that joined through this node since it started, if any. */
-  get joined(): NodeAssignment | undefined {
-    return this.#issued?.sealed === undefined ? this.#issued : undefined;
-  }
-
   /** Returns the time at which the code expires. */
   issue(assignment: NodeAssignment, proof: string, sealed: Uint8Array): number {
     const untilMs = this.#nowMs() + CODE_TTL_MS;
-    this.#issued = { ...assignment, proof: hashProof(proof), untilMs, sealed };
+    this.#issued.set(assignment.node, { ...assignment, proof: hashProof(proof), untilMs, sealed });
     return untilMs;
   }
 
@@ -47,8 +42,9 @@ export class ActiveCode {
    * secret cannot be guessed and a limit would let anyone who can reach the port invalidate the code.
    */
   redeem(proof: string): NodeAssignment & { readonly sealed: Uint8Array } {
-    const offer = this.#issued;
-    if (offer === undefined || !timingSafeEqual(offer.proof, hashProof(proof)))
+    const hash = hashProof(proof);
+    const offer = [...this.#issued.values()].find((code) => timingSafeEqual(code.proof, hash));
+    if (offer === undefined)
       throw badFieldError(`that node does not recognize the code: ${NEW_CODE_HINT}`);
     const { node, address, sealed, untilMs } = offer;
     if (sealed === undefined)

@@ -6,6 +6,9 @@ import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { Secret } from '../../services/system/secret.ts';
 import { defaultConfig } from '../testing/default-config.ts';
 import { parseCode, deriveProof, deriveCipher } from '../links/join-code.ts';
+import { applyChange } from '../../broker/placement/cluster-map.ts';
+import { seedClusterMap } from '../../broker/placement/node-list.ts';
+import { getConfiguredList } from '../config/node-lists.ts';
 import { Members, type JoinPayload } from './members.ts';
 
 type Cluster = Awaited<ReturnType<AdminCalls['getCluster']>>;
@@ -13,8 +16,6 @@ type Cluster = Awaited<ReturnType<AdminCalls['getCluster']>>;
 const NODES = ['1=10.0.0.1:8082', '2=10.0.0.2:8082', '3=10.0.0.3:8082'];
 
 interface ClusterState {
-  /** The node list configured on node 2. */
-  clusterNodes: readonly string[];
   drained: boolean;
   leader: number;
   /** Whether node 2 is unavailable. */
@@ -28,7 +29,6 @@ function createMembers(more: Partial<Config> = {}): {
   readonly around: ClusterState;
 } {
   const around: ClusterState = {
-    clusterNodes: NODES,
     drained: false,
     leader: 1,
     isAway: false,
@@ -40,30 +40,50 @@ function createMembers(more: Partial<Config> = {}): {
     postgresUrl: new Secret('postgres://parley:pw@db/parley'),
     ...more,
   });
+  const list = getConfiguredList(config);
+  const settings = { membersMax: 1, editWindowMs: 1, editsMax: 1 };
+  let map =
+    list.nodes.length === 0 ? undefined : seedClusterMap({ epoch: 1, list, settings, shards: 1 });
   const members = new Members({
     config,
+    membership: {
+      get map() {
+        return map;
+      },
+      get members() {
+        return map?.members ?? [];
+      },
+      change: async (change) => {
+        map = map && applyChange(map, change);
+      },
+    },
     secret: new Uint8Array(32).fill(5),
     shards: 1,
     getCaFingerprint: () => Promise.resolve(new Uint8Array(16)),
     nowMs: () => 0,
     random: REAL_RANDOM,
-    getCluster: () => {
-      const { clusterNodes, drained, leader, isAway: isUnavailable, well } = around;
-      const state = (node: number): object => ({
-        clusterNodes: node === 2 ? clusterNodes : NODES,
-        clusterGateways: [],
-        drained: node === 3 && drained,
-        roles: [],
-      });
-      const followers = [2, 3].map((node) => ({ node, entriesBehind: 0, well }));
-      return Promise.resolve({
-        nodes: [1, 2, 3].map((node) => ({
-          node,
-          address: `10.0.0.${node}:8082`,
-          state: node === 2 && isUnavailable ? undefined : state(node),
-        })),
-        shards: [{ shard: 0, leader, stoppedNodes: [], followers }],
-      } as unknown as Cluster);
+    admin: {
+      drainNode: async () => {
+        around.drained = true;
+        return { changed: true };
+      },
+      getCluster: () => {
+        const { drained, leader, isAway: isUnavailable, well } = around;
+        const state = (node: number): object => ({
+          drained: node === 3 && drained,
+          connections: 0,
+          roles: [],
+        });
+        const followers = [2, 3].map((node) => ({ node, entriesBehind: 0, well }));
+        return Promise.resolve({
+          nodes: [1, 2, 3].map((node) => ({
+            node,
+            address: `10.0.0.${node}:8082`,
+            state: node === 2 && isUnavailable ? undefined : state(node),
+          })),
+          shards: [{ shard: 0, leader, stoppedNodes: [], followers }],
+        } as unknown as Cluster);
+      },
     },
   });
   return { requests: members, around };
@@ -79,7 +99,7 @@ const addNode = async (
   members: Members,
   address: string,
 ): Promise<{ node: number; code: string; value: string; secrets: readonly string[] }> => {
-  const answer = await members.addNode({ address, gateway: false });
+  const answer = await members.addNode({ address, gateway: false, region: '', zone: '' });
   const { node = 0, code = '', list, secrets = [] } = answer;
   return {
     node,
@@ -113,25 +133,38 @@ describe('adding and removing nodes', () => {
 
   it('adds a gateway to the gateway list', async () => {
     const { requests: members } = createMembers();
-    const { code = '', list } = await members.addNode({ address: '10.0.0.4:8082', gateway: true });
+    const { code = '', list } = await members.addNode({
+      address: '10.0.0.4:8082',
+      gateway: true,
+      region: '',
+      zone: '',
+    });
     assert.deepEqual(list, { name: 'PARLEY_CLUSTER_GATEWAYS', value: '4=10.0.0.4:8082' });
     const { settings } = await redeemCode(members, code);
     assert.equal(settings['PARLEY_ROLES'], 'gateway');
     assert.equal(settings['PARLEY_CLUSTER_NODES'], NODES.join(','));
   });
 
-  it('allows one change at a time, and waits for nodes with different lists and for a node that just joined', async () => {
+  it('adds several nodes before any starts, and revokes the code of a removed node', async () => {
+    const { requests: members } = createMembers();
+    const broker = await addNode(members, '10.0.0.4:8082');
+    const { node, code = '' } = await members.addNode({
+      address: '10.0.0.5:8082',
+      gateway: true,
+      region: '',
+      zone: '',
+    });
+    assert.equal(node, 5);
+    await members.decommissionNode({ node: 5 });
+    await assert.rejects(redeemCode(members, code), /node 5 has since been removed/);
+    assert.equal((await redeemCode(members, broker.code)).settings['PARLEY_NODE_ID'], '4');
+  });
+
+  it('drains a node that it decommissions, and does not decommission itself', async () => {
     const { requests: members, around } = createMembers();
-    const { code } = await addNode(members, '10.0.0.4:8082');
-    around.clusterNodes = [...NODES, '4=10.0.0.9:8082'];
-    await assert.rejects(redeemCode(members, code), /the node ID is taken: 4=10\.0\.0\.9:8082/);
-    await assert.rejects(addNode(members, '10.0.0.5:8082'), /node 2 has a different node list/);
-    around.clusterNodes = NODES;
-    await assert.rejects(
-      addNode(members, '10.0.0.5:8082'),
-      /node 4 \(10\.0\.0\.4:8082\) has joined/,
-    );
-    assert.equal((await addNode(members, '10.0.0.4:8082')).node, 4);
+    await members.decommissionNode({ node: 3 });
+    assert.equal(around.drained, true);
+    await assert.rejects(async () => members.decommissionNode({ node: 1 }), /on another node/);
   });
 
   it('gives a replacement machine the lost node’s number and leaves the lists unchanged', async () => {
@@ -144,12 +177,15 @@ describe('adding and removing nodes', () => {
     } = await members.addNode({
       address: '10.0.0.2:8082',
       gateway: false,
+      region: '',
+      zone: '',
     });
     assert.deepEqual([node, list], [2, undefined]);
     const { settings } = await redeemCode(members, code);
     assert.equal(settings['PARLEY_CLUSTER_NODES'], NODES.join(','));
     await assert.rejects(
-      async () => members.addNode({ address: '10.0.0.2:8082', gateway: true }),
+      async () =>
+        members.addNode({ address: '10.0.0.2:8082', gateway: true, region: '', zone: '' }),
       /node 2 stores conversations/,
     );
   });

@@ -1,8 +1,11 @@
 /**
- * Prepares the instructions shown to an operator before a node is added or removed. Cluster membership is stored in
- * each node's settings, so this module does not change anything. The response contains the new node list and, for a new
- * machine, a join code that the machine uses to fetch its settings and the key file.
+ * Adds nodes to the cluster map and removes them. A new machine gets a join code, which it uses to fetch its settings
+ * and the key file.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ListedNode } from '../../broker/placement/cluster-map.ts';
+import { formatNodeList } from '../config/node-lists.ts';
+import type { Membership } from '../cluster/membership.ts';
 import type { Random } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Plain } from '../../proto/codec.ts';
@@ -10,17 +13,18 @@ import type * as pb from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import { formatKey } from '../../storage-engine/key-file.ts';
 import type { AdminCalls } from '../../services/admin/admin-calls.ts';
 import type { MemberHandlers } from '../admin/admin-service.ts';
-import { getClusterAddresses, toEnvName } from '../config/config.ts';
+import { toEnvName } from '../config/config.ts';
 import { CLUSTER_NODE, type Config } from '../config/config-table.ts';
 import { SECRET_BYTES, formatCode, deriveProof, deriveCipher } from '../links/join-code.ts';
 import { ActiveCode } from './active-code.ts';
-import { findSecretSettings, buildNodeSettings, type NewNode } from './shared-settings.ts';
+import { findSecretSettings, buildNodeSettings } from './shared-settings.ts';
 
 export interface MembersOptions {
   readonly config: Config;
   /** The secret from the key file. */
   readonly secret: Uint8Array;
-  readonly getCluster: AdminCalls['getCluster'];
+  readonly membership: Pick<Membership, 'members' | 'map' | 'change'>;
+  readonly admin: Pick<AdminCalls, 'getCluster' | 'drainNode'>;
   /** The number of shards in the cluster. */
   readonly shards: number;
   /** The fingerprint of the CA that nodes use to authenticate each other. */
@@ -37,10 +41,13 @@ export interface JoinPayload {
   readonly keyFile: string;
 }
 
-type NodeListName = 'clusterNodes' | 'clusterGateways';
 type Node = Plain<pb.ClusterNode>;
 
 const NODE_MAX = 255;
+const LABEL = /^[A-Za-z0-9._-]{0,64}$/;
+/** Clients that are still connected after this many polls move when the node stops. */
+const DRAIN_POLLS_MAX = 30;
+const DRAIN_POLL_MS = 500;
 
 export class Members implements MemberHandlers {
   readonly #options: MembersOptions;
@@ -51,38 +58,76 @@ export class Members implements MemberHandlers {
     this.#code = new ActiveCode(options.nowMs);
   }
 
-  readonly addNode: MemberHandlers['addNode'] = async ({ address, gateway: wantsGateway }) => {
-    const { config, secret: key, random, getCaFingerprint } = this.#options;
-    const own = this.#getAddress(config.nodeId);
-    const { nodes } = await this.#options.getCluster({});
-    this.#assertSameLists(nodes);
+  readonly addNode: MemberHandlers['addNode'] = async (request) => {
+    const { config, membership, admin, secret: key, random, getCaFingerprint } = this.#options;
+    const own = this.#getMember(config.nodeId).address;
+    const { address } = request;
+    const { nodes } = await admin.getCluster({});
     const known = nodes.find((one) => one.address === address);
     const node = known === undefined ? this.#chooseNodeNumber(address) : reuseNodeNumber(known);
-    const gateway = wantsGateway || config.clusterGateways.includes(`${node}=${address}`);
-    if (wantsGateway && config.clusterNodes.includes(`${node}=${address}`))
+    const before = membership.members.find(({ id }) => id === node);
+    if (request.gateway && before?.role === 'broker')
       throw badFieldError(
-        `node ${node} stores conversations, because it is listed in PARLEY_CLUSTER_NODES`,
+        `node ${node} stores conversations: remove it before you add a gateway at its address`,
       );
-    const added: NewNode = { node, address, roles: gateway ? ['gateway'] : getBrokerRoles(nodes) };
-    const settings = buildNodeSettings(config, added);
+    const role = before?.role ?? (request.gateway ? 'gateway' : 'broker');
+    const region = request.region || (before?.region ?? '');
+    const zone = request.zone || (before?.zone ?? '');
+    if (!LABEL.test(region) || !LABEL.test(zone))
+      throw badFieldError(
+        'a region or zone has at most 64 letters, digits, dots, hyphens and underscores',
+      );
+    const added: ListedNode = { id: node, address, role };
+    const members = before === undefined ? [...membership.members, added] : membership.members;
+    const roles = role === 'gateway' ? ['gateway'] : getBrokerRoles(nodes);
+    const settings = buildNodeSettings(config, { node, roles, region, zone, members });
+    if (before?.state !== 'active')
+      await membership.change({ kind: 'add', ...added, region, zone });
     const secret = random.bytes(SECRET_BYTES);
     const welcome: JoinPayload = { settings, keyFile: formatKey(key) };
     const sealed = deriveCipher(secret).wrap(Buffer.from(JSON.stringify(welcome)));
-    const code = formatCode({ secret, authority: await getCaFingerprint(), address: own });
-    const name = toEnvName(gateway ? 'clusterGateways' : 'clusterNodes');
     return {
       node,
-      code,
+      code: formatCode({ secret, authority: await getCaFingerprint(), address: own }),
       expireTimeMs: this.#code.issue({ node, address }, deriveProof(secret), sealed),
-      list: known === undefined ? { name, value: settings[name] ?? '' } : undefined,
+      list: known === undefined ? formatListSetting(members, role) : undefined,
       secrets: findSecretSettings(settings),
     };
   };
 
+  readonly decommissionNode: MemberHandlers['decommissionNode'] = async ({ node }) => {
+    const { config, membership } = this.#options;
+    const list = this.#getListWithout(node);
+    if (node === config.nodeId)
+      throw badFieldError(
+        `node ${node} cannot report on its own removal: run this command on another node`,
+      );
+    if (membership.map?.members.some(({ id }) => id === node) !== true)
+      throw new ParleyError(
+        'FEATURE_DISABLED',
+        `node ${node} is not in a cluster map yet: finish the upgrade, and start all nodes with the same node lists (parley doctor)`,
+      );
+    await this.#drain(node);
+    await membership.change({ kind: 'remove', id: node });
+    return { list };
+  };
+
+  /** Does nothing if the node is down. */
+  async #drain(node: number): Promise<void> {
+    const { admin } = this.#options;
+    for (let poll = 0; poll < DRAIN_POLLS_MAX; poll++) {
+      const state = (await admin.getCluster({})).nodes.find((one) => one.node === node)?.state;
+      if (state === undefined) return;
+      if (!state.drained) await admin.drainNode({ node });
+      if (state.connections === 0) return;
+      await sleep(DRAIN_POLL_MS);
+    }
+  }
+
+  /** Only checks, for programs that edit the node lists themselves. */
   readonly removeNode: MemberHandlers['removeNode'] = async ({ node }) => {
-    const { config } = this.#options;
-    this.#getAddress(node);
-    const { nodes, shards } = await this.#options.getCluster({});
+    const list = this.#getListWithout(node);
+    const { nodes, shards } = await this.#options.admin.getCluster({});
     const state = nodes.find((one) => one.node === node)?.state;
     if (state?.drained === false)
       throw badFieldError(`node ${node} is still active: run parley node drain ${node} first`);
@@ -91,68 +136,47 @@ export class Members implements MemberHandlers {
       const why = explainWhyNeeded(shard, node);
       if (why !== undefined) throw badFieldError(`shard ${number} ${why}`);
     }
-    const isNamed = (entry: string): boolean => entry.startsWith(`${node}=`);
-    const list: NodeListName = config.clusterNodes.some(isNamed)
-      ? 'clusterNodes'
-      : 'clusterGateways';
-    const left = config[list].filter((entry) => !isNamed(entry));
-    if (list === 'clusterNodes' && left.length === 0)
-      throw badFieldError(`node ${node} is the only node that stores conversations`);
-    return { list: { name: toEnvName(list), value: left.join(',') } };
+    return { list };
   };
 
-  /**
-   * Returns the payload for a new machine that has proved it has the join code. In the meantime, a different node may
-   * have assigned the same node number to another machine.
-   */
+  /** Returns the payload for a new machine that has proved it has the join code. */
   async redeem(proof: string): Promise<Uint8Array> {
     const { node, address, sealed } = this.#code.redeem(proof);
-    const { nodes } = await this.#options.getCluster({});
-    const other = nodes
-      .flatMap(({ state }) => [...(state?.clusterNodes ?? []), ...(state?.clusterGateways ?? [])])
-      .find((entry) => entry.startsWith(`${node}=`) && entry !== `${node}=${address}`);
-    if (other !== undefined)
-      throw badFieldError(
-        `the node ID is taken: ${other} has since joined the cluster. Create a new code with parley node add`,
-      );
-    return sealed;
-  }
-
-  #getAddress(node: number): string {
-    const addresses = getClusterAddresses(this.#options.config);
-    const address = addresses.get(node);
-    if (address !== undefined) return address;
+    if (this.#options.membership.members.some((one) => one.id === node && one.address === address))
+      return sealed;
     throw badFieldError(
-      addresses.size === 0
-        ? 'this is a standalone server: set PARLEY_CLUSTER_NODES and PARLEY_POSTGRES_URL first (docs/operate/clustering.md)'
-        : `node ${node} does not exist: the node lists contain ${[...addresses.keys()].join(', ')}`,
+      `node ${node} has since been removed: create a new code with parley node add`,
     );
   }
 
-  /**
-   * Allows only one membership change at a time. If the new node list were built from an outdated one, the most
-   * recently added node would be dropped.
-   */
-  #assertSameLists(nodes: readonly Node[]): void {
-    const own = formatLists(this.#options.config);
-    const other = nodes.find(({ state }) => state !== undefined && formatLists(state) !== own);
-    if (other !== undefined)
-      throw badFieldError(
-        `node ${other.node} has a different node list: finish the previous change first (parley doctor)`,
-      );
+  #getListWithout(node: number): Plain<pb.ListSetting> {
+    const { role } = this.#getMember(node);
+    const list = formatListSetting(
+      this.#options.membership.members.filter(({ id }) => id !== node),
+      role,
+    );
+    if (role === 'broker' && list.value === '')
+      throw badFieldError(`node ${node} is the only node that stores conversations`);
+    return list;
   }
 
-  /** Prefers a number higher than all existing node numbers, so that the only shards that move are those assigned to the new node. */
+  #getMember(node: number): ListedNode {
+    const { members } = this.#options.membership;
+    const member = members.find(({ id }) => id === node);
+    if (member !== undefined) return member;
+    throw badFieldError(
+      members.length === 0
+        ? 'this is a standalone server: set PARLEY_CLUSTER_NODES and PARLEY_POSTGRES_URL first (docs/operate/clustering.md)'
+        : `node ${node} does not exist: the cluster has nodes ${members.map(({ id }) => id).join(', ')}`,
+    );
+  }
+
+  /** Prefers a number higher than all existing node numbers. */
   #chooseNodeNumber(address: string): number {
-    const addresses = getClusterAddresses(this.#options.config);
-    const { joined } = this.#code;
-    if (joined !== undefined && !addresses.has(joined.node) && joined.address !== address)
-      throw badFieldError(
-        `node ${joined.node} (${joined.address}) has joined, but this node does not list it yet: update this node's list and restart it first`,
-      );
-    const highest = Math.max(...addresses.keys());
+    const taken = this.#options.membership.members.map(({ id }) => id);
+    const highest = Math.max(...taken);
     const free = Array.from({ length: NODE_MAX }, (_, i) => i + 1).filter(
-      (number) => !addresses.has(number),
+      (number) => !taken.includes(number),
     );
     const node = free.find((number) => number > highest) ?? free[0];
     if (node === undefined) throw badFieldError(`a cluster can have at most ${NODE_MAX} nodes`);
@@ -185,8 +209,12 @@ function explainWhyNeeded(
     : `would have ${left} of ${members} replicas without node ${node}, which is not a majority: run parley doctor`;
 }
 
-function formatLists(of: Readonly<Record<NodeListName, readonly string[]>>): string {
-  return [of.clusterNodes, of.clusterGateways].map((list) => list.toSorted().join()).join(' ');
+function formatListSetting(
+  members: readonly ListedNode[],
+  role: ListedNode['role'],
+): Plain<pb.ListSetting> {
+  const name = toEnvName(role === 'gateway' ? 'clusterGateways' : 'clusterNodes');
+  return { name, value: formatNodeList(members, role).join() };
 }
 
 /** If gateways run on dedicated nodes, the new node only gets the broker role, like the existing brokers. */

@@ -1,13 +1,18 @@
 /** Builds the settings for a new node by copying them from the node that admits it, except for machine-specific settings. */
+import type { ListedNode } from '../../broker/placement/cluster-map.ts';
+import { formatNodeList } from '../config/node-lists.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { toEnvName, getNonDefaultSettings } from '../config/config.ts';
 import { CONFIG_TABLE, type Config } from '../config/config-table.ts';
 
 export interface NewNode {
   readonly node: number;
-  readonly address: string;
   /** Empty means both roles. */
   readonly roles: readonly string[];
+  readonly region: string;
+  readonly zone: string;
+  /** All members, including the new node. */
+  readonly members: readonly ListedNode[];
 }
 
 type Name = keyof Config;
@@ -22,13 +27,15 @@ const OWN: ReadonlySet<Name> = new Set<Name>([
   'keyFile',
   'gatewayUrl',
   'region',
+  'zone',
+  'nodeAddress',
 ]);
 const ALL_ADDRESSES = ['0.0.0.0', '::'];
 
 /** Returns the settings keyed by environment variable name. */
 export function buildNodeSettings(
   config: Config,
-  { node, address, roles }: NewNode,
+  { node, roles, region, zone, members }: NewNode,
 ): Readonly<Record<string, string>> {
   const isGateway = roles.includes('gateway');
   const servesUsers = isGateway || roles.length === 0;
@@ -37,13 +44,6 @@ export function buildNodeSettings(
       'BAD_FIELD',
       'this node has no access to the accounts database, which the new node needs: use a gateway node (parley node list)',
     );
-  const entry = `${node}=${address}`;
-  const withIt = (list: readonly string[]): readonly string[] =>
-    list.includes(entry) ? list : [...list, entry];
-  const lists = {
-    clusterNodes: isGateway ? config.clusterNodes : withIt(config.clusterNodes),
-    clusterGateways: isGateway ? withIt(config.clusterGateways) : config.clusterGateways,
-  };
   const shared = [...getNonDefaultSettings(config)].filter(
     ([name, text]) =>
       !OWN.has(name) &&
@@ -53,8 +53,10 @@ export function buildNodeSettings(
   const all: readonly (readonly [Name, string])[] = [
     ['nodeId', String(node)],
     ['roles', roles.join()],
-    ['clusterNodes', lists.clusterNodes.join()],
-    ['clusterGateways', lists.clusterGateways.join()],
+    ['clusterNodes', formatNodeList(members, 'broker').join()],
+    ['clusterGateways', formatNodeList(members, 'gateway').join()],
+    ['region', region],
+    ['zone', zone],
     ...shared,
   ];
   return Object.fromEntries(

@@ -64,7 +64,7 @@ export function parseRun({ run = '', earlier = '' }: Greeting): Run | undefined 
 
 export class KnownRuns {
   readonly #file: string;
-  readonly #listed: ReadonlySet<number>;
+  #listed: ReadonlySet<number>;
   #cluster = '';
   readonly #known = new Map<number, KnownRun>();
   /** Currently open Links, by node. */
@@ -85,6 +85,12 @@ export class KnownRuns {
       | undefined;
     if (stored?.cluster !== cluster) return;
     for (const [node, known] of Object.entries(stored.nodes)) this.#known.set(Number(node), known);
+    this.setListed(this.#listed);
+  }
+
+  /** Sets the IDs of the current members. */
+  setListed(listed: ReadonlySet<number>): void {
+    this.#listed = listed;
     for (const [node, known] of this.#known)
       if (this.#listed.has(node) && known.wasListed !== true)
         this.#remember(node, known, known.former);

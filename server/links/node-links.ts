@@ -95,7 +95,7 @@ const SUBJECT_CHARS_MAX = 100;
 /** The maximum number of concurrent join requests. */
 const NEWCOMERS_MAX = 16;
 const REMOVED =
-  'it was removed from the cluster: stop it, or add it to PARLEY_CLUSTER_NODES or PARLEY_CLUSTER_GATEWAYS on every node';
+  'it was removed from the cluster: stop it, or empty its data directory and add it again with parley node add';
 const LANE = /^(gateway|raft|state|sessions-\d{1,3})$/;
 
 const NOTHING = Buffer.alloc(0);
@@ -113,7 +113,7 @@ const INTRODUCTIONS: ServiceDefinition = {
 };
 
 export class NodeLinks {
-  readonly #options: NodeLinksOptions;
+  #options: NodeLinksOptions;
   readonly #server = new Server(GRPC_OPTIONS);
   #certificates: PemBundle;
   #credentials: ChannelCredentials;
@@ -279,6 +279,14 @@ export class NodeLinks {
     this.#runs.setCluster(clusterId);
   }
 
+  /** Follows the cluster map. A removed node keeps its address and is still trusted, so that it can learn why it is rejected. */
+  setMembers(members: ReadonlyMap<number, string>): void {
+    const addresses = new Map([...this.#options.addresses, ...members]);
+    this.#options = { ...this.#options, addresses };
+    this.#runs.setListed(new Set(members.keys()));
+    for (const node of this.refusals.keys()) if (!members.has(node)) this.refusals.delete(node);
+  }
+
   /** Nodes that have a Link to this node, and are therefore in the same cluster and epoch. */
   get linked(): readonly number[] {
     return this.#runs.linked;
@@ -318,7 +326,7 @@ export class NodeLinks {
     const { addresses, node, run } = this.#options;
     const address = addresses.get(to);
     if (address === undefined)
-      throw new ParleyError('SHARD_UNAVAILABLE', `PARLEY_CLUSTER_NODES does not list node ${to}`);
+      throw new ParleyError('SHARD_UNAVAILABLE', `node ${to} is not a member of the cluster`);
     const greeting = { cluster: this.#clusterId, node: String(node), lane, ...encodeRun(run) };
     const socket = connect({
       ...this.#certificates,

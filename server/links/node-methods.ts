@@ -15,6 +15,7 @@ export const NODE_METHODS: readonly DescMethod[] = [
   AdminService.method.findHops,
   AdminService.method.listTroubles,
   AdminService.method.checkServices,
+  AdminService.method.syncClusterMap,
 ];
 
 export function findNodeMethod(name: string): DescMethod | undefined {

@@ -1,5 +1,5 @@
 /**
- * A node that is removed from the node list keeps voting until its shards have moved, and they only start moving once
+ * Until a cluster has a map, a node that is removed from the node list keeps voting until its shards have moved, and they only start moving once
  * all other nodes have the new list. Each node therefore stays connected to the removed node until it is restarted one
  * more time. Otherwise, restarting the next node would break the quorum.
  *
@@ -17,7 +17,7 @@ const FILE = 'addresses.json';
 export function withPreviousNodes(dataDir: string, listed: Addresses): Addresses {
   const file = join(dataDir, FILE);
   const taken = new Set(listed.values());
-  const former = readNodeList(file).filter(
+  const former = readNodeList(dataDir).filter(
     ([node, address]) => !listed.has(node) && !taken.has(address),
   );
   writeFileAtomic(file, `${JSON.stringify([...listed])}\n`);
@@ -25,9 +25,9 @@ export function withPreviousNodes(dataDir: string, listed: Addresses): Addresses
 }
 
 /** An unreadable file is treated as an empty list. */
-function readNodeList(file: string): readonly (readonly [number, string])[] {
+export function readNodeList(dataDir: string): readonly (readonly [number, string])[] {
   try {
-    const list: unknown = JSON.parse(readFileSync(file, 'utf8'));
+    const list: unknown = JSON.parse(readFileSync(join(dataDir, FILE), 'utf8'));
     return Array.isArray(list) ? list.filter(isEntry) : [];
   } catch {
     return [];

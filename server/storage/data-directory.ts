@@ -28,7 +28,7 @@ const LOCK = 'lock';
  * startup was killed.
  */
 const NOT_DATA =
-  /^(lock.*|node-number|founding|joining|(run|nodes|addresses)\.json(\.tmp)?|cluster\.json\.(\w+\.)?tmp|lost\+found)$/;
+  /^(lock.*|node-number|founding|joining|(run|nodes|addresses|cluster-map)\.json(\.tmp)?|cluster\.json\.(\w+\.)?tmp|lost\+found)$/;
 const ATTEMPTS_MAX = 3;
 /** How long to wait for a killed process to exit. A process using a few hundred MB of memory takes about 100 ms. */
 const EXIT_POLLS_MAX = 40;

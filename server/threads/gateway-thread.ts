@@ -2,6 +2,7 @@
  * The gateway thread. Serves WebSockets (on a dedicated fast port and on the HTTP port), REST and the web client. It
  * reaches the store through a Link and the accounts service through calls to the main thread.
  */
+import type { Link } from '../../core/link.ts';
 import { flushCompileCache } from 'node:module';
 import { workerData, type MessagePort } from 'node:worker_threads';
 import type { Timer } from '../../core/clock.ts';
@@ -55,6 +56,7 @@ export interface GatewayThreadOptions extends EdgeSettings {
   readonly link: MessagePort;
   /** The numbers of all nodes that have a store. The node that `link` connects to comes first. */
   readonly nodes: readonly number[];
+  readonly isClustered: boolean;
   readonly place: GatewayLocation;
   readonly allowedOrigins: readonly string[];
   readonly epoch: number;
@@ -193,6 +195,7 @@ class GatewayThread implements GatewayCalls {
         ),
       ),
       storeNodes: options.nodes,
+      ...(options.isClustered && { cluster: this.#createMapHandlers() }),
       identity,
       media: this.#main,
       search: this.#main,
@@ -238,6 +241,17 @@ class GatewayThread implements GatewayCalls {
       elsewhere: this.#remoteSessions,
       getRemoteGateways: () => this.#remoteGateways,
     });
+  }
+
+  #createMapHandlers(): { connectNode(node: number): Link; onMap(): void } {
+    return {
+      connectNode: (node) =>
+        createLinkSource(undefined, (port) =>
+          this.#main.connectStore(markTransferable(port), node),
+        )(),
+      // The main thread receives the map over its own Links.
+      onMap: () => undefined,
+    };
   }
 
   get log(): Logger {

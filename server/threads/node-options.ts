@@ -6,7 +6,8 @@ import type { Revocation, VerificationKeys } from '../../services/identity/contr
 import type { KeyEncryptionKey } from '../../storage-engine/key-file.ts';
 import { WAL_OPTIONS } from '../../storage-engine/wal/wal-writer.ts';
 import { formatIdentity, type Cluster } from '../storage/cluster.ts';
-import { getBrokerNodes } from '../config/config.ts';
+import { getBrokers, type ClusterMap, type NodeList } from '../../broker/placement/cluster-map.ts';
+import { getConfiguredList } from '../config/node-lists.ts';
 import { connectionSlice, edgeSlice, getEnabledFeatures } from '../config/config-slices.ts';
 import type { Config } from '../config/config-table.ts';
 import { snapshotSlice } from '../snapshots/snapshot-storage.ts';
@@ -18,6 +19,8 @@ interface StoreInputs {
   readonly config: Config;
   readonly cluster: Cluster;
   readonly keyFile: KeyEncryptionKey;
+  /** Absent for a store that runs without a server. */
+  readonly membership?: { readonly list: NodeList; readonly map: ClusterMap | undefined };
   readonly isJoining: boolean;
 }
 
@@ -26,6 +29,8 @@ interface GatewayInputs {
   readonly cluster: Cluster;
   /** The secret from the key file. */
   readonly secret: Uint8Array | undefined;
+  /** The nodes that have a store, with this node first. */
+  readonly nodes: readonly number[];
   readonly keys: VerificationKeys;
   readonly revoked: readonly Revocation[];
 }
@@ -40,12 +45,15 @@ export function buildStoreOptions({
   config,
   cluster,
   keyFile,
+  membership,
   isJoining,
 }: StoreInputs): Omit<StoreThreadOptions, 'control' | 'main'> {
+  const list = membership?.list ?? getConfiguredList(config);
   return {
     name: 'store-0',
     node: config.nodeId,
-    nodes: getBrokerNodes(config).toSorted((a, b) => a - b),
+    nodes: [...new Set([config.nodeId, ...getBrokers(list.nodes)])].toSorted((a, b) => a - b),
+    cluster: membership && list.nodes.length > 0 ? { list, cached: membership.map } : undefined,
     isJoining,
     clusterName: formatIdentity(cluster),
     logUrl: config.logUrl.reveal(),
@@ -98,12 +106,14 @@ export function buildGatewayOptions({
   config,
   cluster,
   secret,
+  nodes,
   keys,
   revoked,
 }: GatewayInputs): Omit<GatewayThreadOptions, 'control' | 'main' | 'link'> {
   return {
     name: 'gateway',
-    nodes: getStoreNodes(config),
+    nodes,
+    isClustered: config.clusterNodes.length > 0,
     place: { node: config.nodeId, gateway: 0 },
     ...edgeSlice(config),
     limits: connectionSlice(config),
@@ -122,10 +132,4 @@ export function buildGatewayOptions({
     webDir: fileURLToPath(new URL('../../clients/web/dist', import.meta.url)),
     logLevel: config.logLevel,
   };
-}
-
-/** Returns the nodes whose stores a local gateway queries, with this node first if it has a store. */
-export function getStoreNodes(config: Config): readonly number[] {
-  const { nodeId } = config;
-  return getBrokerNodes(config).toSorted((a, b) => Number(b === nodeId) - Number(a === nodeId));
 }

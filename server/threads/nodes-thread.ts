@@ -47,6 +47,7 @@ export interface NodesCalls {
   getLinkedNodes(): Promise<readonly number[]>;
   /** Enables Links between the nodes of this cluster. */
   setCluster(clusterId: string): Promise<void>;
+  setMembers(addresses: ReadonlyMap<number, string>): Promise<void>;
   /** Connects the port to a new Link to the given node. */
   dial(node: number, lane: NodeLane, port: MessagePort): Promise<void>;
   /** Calls another node on behalf of an operator. `method` is one of NODE_METHODS. */
@@ -129,6 +130,11 @@ class NodesThread implements NodesCalls {
 
   setCluster(clusterId: string): Promise<void> {
     this.#links?.setCluster(clusterId);
+    return Promise.resolve();
+  }
+
+  setMembers(addresses: ReadonlyMap<number, string>): Promise<void> {
+    this.#links?.setMembers(addresses);
     return Promise.resolve();
   }
 

@@ -8,6 +8,7 @@ import type { PeerDialing, StoreCalls, StoreThreadOptions } from './store-thread
 
 interface StartStoreOptions {
   readonly dialPeer: (...args: Parameters<PeerDialing['dialPeer']>) => Promise<void>;
+  readonly onClusterMap?: PeerDialing['onClusterMap'];
   /** Absent if there are no other nodes to query. */
   readonly waitForEngineAccess?: () => Promise<void>;
   readonly options: Omit<StoreThreadOptions, 'control' | 'main'>;
@@ -17,10 +18,15 @@ interface StartStoreOptions {
 
 export function startStore(start: StartStoreOptions): Thread<StoreCalls> {
   const { options, dialPeer, waitForEngineAccess = () => Promise.resolve(), log, spawn } = start;
+  const { onClusterMap = () => Promise.resolve() } = start;
   mkdirSync(options.directory, { recursive: true, mode: 0o700 });
   const control = new MessageChannel();
   const main = new MessageChannel();
-  serveCalls(main.port1, log, { dialPeer, waitForEngineAccess } satisfies PeerDialing);
+  serveCalls(main.port1, log, {
+    dialPeer,
+    waitForEngineAccess,
+    onClusterMap,
+  } satisfies PeerDialing);
   const workerData = { ...options, control: control.port2, main: main.port2 };
   const worker = spawn('store-thread', workerData satisfies StoreThreadOptions, [
     control.port2,

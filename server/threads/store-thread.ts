@@ -14,6 +14,7 @@ import type { Logger, MetricSample } from '../../core/observe.ts';
 import type { SlowOperation } from '../../core/slow-log.ts';
 import { DirectoryMachine } from '../../broker/account/account-machine.ts';
 import { PackedConversationMachine } from '../../broker/conversation/machine.ts';
+import type { ClusterMap, MapChange, NodeList } from '../../broker/placement/cluster-map.ts';
 import type { ShardSettings } from '../../broker/placement/shard-settings.ts';
 import type { EngineOptions, EngineReport } from '../../broker/runtime/log/engine-manager.ts';
 import type { PeerLane } from '../../broker/runtime/peers/peer-links.ts';
@@ -61,6 +62,10 @@ export interface StoreThreadOptions {
   /** The number of this node, and the numbers of all nodes that hold a replica of each shard. */
   readonly node: number;
   readonly nodes: readonly number[];
+  /** Absent on a standalone server. */
+  readonly cluster?:
+    | { readonly list: NodeList; readonly cached: ClusterMap | undefined }
+    | undefined;
   /** True if this store is joining an existing cluster and must fetch its state from the other nodes. */
   readonly isJoining: boolean;
   /** PARLEY_LOG_URL, or '' if not set. */
@@ -77,6 +82,7 @@ export interface PeerDialing {
   dialPeer(node: number, lane: PeerLane, port: MessagePort): Promise<void>;
   /** Queries the other nodes, and resolves only if none of them reports a recovery that this node missed. */
   waitForEngineAccess(): Promise<void>;
+  onClusterMap(map: ClusterMap): Promise<void>;
 }
 
 /** The calls that the main thread can make to a store. */
@@ -103,6 +109,7 @@ export interface StoreCalls {
   getSlowOperations(fromMs: number, throughMs: number): Promise<readonly SlowOperation[]>;
   /** Stays in effect until it is undone, even if the store restarts. */
   drain(isDrained: boolean): Promise<void>;
+  changeClusterMap(change: MapChange): Promise<ClusterMap>;
   /** Transfers leadership of a shard from this store to another node's store. */
   transferShard(shard: number, node: number): Promise<void>;
   /** Returns undefined if none of this store's logs are stored in a log engine. */
@@ -149,6 +156,7 @@ class StoreThread implements StoreCalls {
   #syncThread: Worker | undefined;
   #state: RocksStateStore | undefined;
   #isDrained = false;
+  #newestMap: ClusterMap | undefined;
   readonly #main: PeerDialing;
   #isStopping = false;
   /** Set while this store is being replaced by a new one. */
@@ -165,7 +173,7 @@ class StoreThread implements StoreCalls {
   }
 
   async open(): Promise<void> {
-    const { limits, settings, node, nodes, isJoining } = this.#options;
+    const { limits, settings, node, nodes, isJoining, cluster } = this.#options;
     const newChunk = createUncountedAllocator();
     const store = new Store({
       limits,
@@ -178,6 +186,17 @@ class StoreThread implements StoreCalls {
       replica: toReplicaId(node),
       nodes: nodes.map(toReplicaId),
       isJoining,
+      ...(cluster && {
+        cluster: {
+          list: cluster.list,
+          cached: this.#newestMap ?? cluster.cached,
+          onChange: (map: ClusterMap) => {
+            this.#newestMap = map;
+            // The call fails only while the node is stopping.
+            this.#main.onClusterMap(map).catch(() => undefined);
+          },
+        },
+      }),
       engines: this.#buildEngineOptions(),
       connectPeer: (replica, lane) => {
         const { port1, port2 } = new MessageChannel();
@@ -264,6 +283,10 @@ class StoreThread implements StoreCalls {
   async drain(isDrained: boolean): Promise<void> {
     this.#requireStore().drain(isDrained);
     this.#isDrained = isDrained;
+  }
+
+  async changeClusterMap(change: MapChange): Promise<ClusterMap> {
+    return this.#requireStore().changeClusterMap(change);
   }
 
   async transferShard(shard: number, node: number): Promise<void> {

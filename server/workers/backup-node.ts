@@ -24,6 +24,7 @@ export function createBackupNode(config: Config): BackupNode {
       createBackupNode({
         ...config,
         dataDir,
+        nodeAddress: '',
         clusterNodes: [],
         clusterGateways: [],
         postgresUrl: new Secret(''),

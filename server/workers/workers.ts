@@ -17,7 +17,7 @@ import { Bots } from '../../services/bots/bots.ts';
 import { BrokerReader } from '../broker-client/broker-reader.ts';
 import { type Cluster, formatIdentity } from '../storage/cluster.ts';
 import { getEnabledFeatures } from '../config/config-slices.ts';
-import { getClusterAddresses, hasRole } from '../config/config.ts';
+import { hasRole } from '../config/config.ts';
 import type { Config } from '../config/config-table.ts';
 import type { ClusterService } from '../admin/cluster-service.ts';
 import { GatewayLiveUsers } from '../../services/push/live-users.ts';
@@ -48,6 +48,7 @@ export interface WorkersOptions {
   /** The secret from the key file. */
   readonly secret: Uint8Array | undefined;
   readonly files: MediaService & MediaReader;
+  readonly membership: { readonly nodes: readonly number[] };
   /** Queries each node about the users that it serves. */
   readonly nodes: Pick<ClusterService, 'getLiveConnections' | 'fetchHops'>;
   readonly audit: Pick<AuditLog, 'enqueue'> & Pick<AuditStore, 'list'>;
@@ -117,16 +118,18 @@ export class Workers {
       this.kafka = new KafkaExport({ ...shared, topics, url, publicUrl });
     }
     this.bots = new Bots({ ...shared, identity, broker, shards, allowsPrivate });
-    const others = [...getClusterAddresses(config).keys()];
-    const all = others.length === 0 ? [config.nodeId] : others;
     const live = new GatewayLiveUsers({
-      nodes: all,
+      get nodes() {
+        return options.membership.nodes;
+      },
       query: (node, users) => nodes.getLiveConnections(node, users),
       clock: REAL_CLOCK,
     });
     this.trace = new MessageTrace({
       ...{ broker, shards, identity, live },
-      nodes: all,
+      get nodes() {
+        return options.membership.nodes;
+      },
       fetchHops: (node, request) => nodes.fetchHops(node, request),
       push: () => this.push,
     });

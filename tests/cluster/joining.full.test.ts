@@ -1,12 +1,12 @@
 // @no-rerun
 /**
- * Grows a cluster with `parley node add` and `parley join`, and shrinks it with `parley node remove`, while users are
+ * Grows a cluster with `parley node add` and `parley start --join`, and shrinks it with `parley node remove`, while users are
  * sending messages.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -19,7 +19,6 @@ import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import { ChatTraffic } from './chat-traffic.ts';
-import { waitForLeadership } from './cluster-faults.ts';
 import { getFindings, waitUntilHealthy } from './doctor-findings.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
@@ -44,7 +43,7 @@ async function runParley(dataDir: string, ...args: string[]): Promise<CliResult>
 }
 
 describe('adding and removing a cluster node', function () {
-  // The test starts nodes seven times in a row and moves shards twice.
+  // The test starts four nodes and moves shards twice.
   this.timeout(1_200_000);
   const root = mkdtempSync(join(tmpdir(), 'parley-joining-'));
   const accounts = join(root, 'accounts');
@@ -82,21 +81,6 @@ describe('adding and removing a cluster node', function () {
   const runCli = (...args: string[]): Promise<CliResult> =>
     runParley(nodes[0]?.dataDir ?? '', ...args);
 
-  /** Performs the rolling restart that is required after `node add` and `node remove`. */
-  async function restartInTurn(
-    setting: string,
-    whileDown?: (down: ServerUnderTest) => Promise<void>,
-  ): Promise<void> {
-    const [name = '', value = ''] = setting.split(/=(.*)/);
-    for (const node of nodes) {
-      assert.equal(await node.stop(), 0);
-      await whileDown?.(node);
-      await node.start({ [name]: value }, LEVEL_MS);
-      const isReady = async (): Promise<boolean> => (await fetch(`${node.url}/readyz`)).ok;
-      await waitFor(isReady, 'a restarted node to serve', { timeoutMs: LEVEL_MS });
-    }
-  }
-
   it('goes from three nodes to four and back without anyone missing a message', async () => {
     const [one, two] = nodes;
     assert.ok(one !== undefined && two !== undefined);
@@ -105,16 +89,18 @@ describe('adding and removing a cluster node', function () {
     traffic.startSending(500);
 
     const place = `127.0.0.1:${await findFreePort()}`;
-    const { out, output, status } = await runCli('node', 'add', place);
+    const pids = nodes.map(({ pid }) => pid);
+    const hasMap = (): boolean => existsSync(join(one.dataDir, 'cluster-map.json'));
+    await waitFor(hasMap, 'the cluster map', { timeoutMs: LEVEL_MS });
+    const { out, output, status } = await runCli('node', 'add', place, '--zone', 'rack-4');
     assert.equal(status, 0, output);
     assert.match(output, /It also gives access to PARLEY_POSTGRES_URL, including the password/);
-    const [command = '', longer = ''] = out.split('\n');
-    const code = command.replace('parley join ', '');
-    assert.ok(longer.endsWith(`,4=${place}`), longer);
+    const code = out.trim().replace('parley start --join ', '');
+    assert.match(await getFindings(runCli), /^node 4 was added but has never started/m);
 
-    const joined = await runParley(added.dataDir, 'join', code);
-    assert.equal(joined.status, 0, joined.output);
-    assert.match(joined.output, /This machine is now node 4/);
+    added.command = [process.execPath, QUIET, PARLEY, 'start', '--join', code];
+    await added.start({}, LEVEL_MS);
+    assert.match(added.log, /This machine is now node 4/);
     const keyFile = `${added.dataDir}.key`;
     assert.equal(readFileSync(keyFile, 'utf8'), readFileSync(join(root, 'key'), 'utf8'));
     for (const file of [keyFile, `${added.dataDir}.env`])
@@ -126,41 +112,20 @@ describe('adding and removing a cluster node', function () {
       /the code has already been used/,
     );
 
-    const finishJoining = async (): Promise<void> => {
-      const isNoticed = async (): Promise<boolean> =>
-        /^node 1 is connected to node 4, which is missing/m.test(await getFindings(runCli));
-      await waitFor(isNoticed, 'doctor to report the half-joined node', { timeoutMs: LEVEL_MS });
-      await restartInTurn(longer);
-    };
-    await Promise.all([added.start({}, LEVEL_MS), finishJoining()]);
+    const holdsShards = async (): Promise<boolean> =>
+      /^4 +broker, gateway +\d+ +[1-9].* rack-4 +serving/m.test((await runCli('node', 'list')).out);
+    await waitFor(holdsShards, 'node 4 to receive replicas', { timeoutMs: LEVEL_MS });
     await waitUntilHealthy(runCli, 4);
-    const { state, shardsHeld } = (
-      JSON.parse((await runCli('node', 'list', '--json')).out) as {
-        readonly shardsHeld: number;
-        readonly state: { readonly clusterNodes: readonly string[] };
-      }[]
-    ).at(-1) ?? { shardsHeld: 0 };
-    assert.equal(state?.clusterNodes.length, 4);
-    assert.ok(shardsHeld > 0);
 
-    assert.match((await runCli('node', 'remove', '4')).output, /run parley node drain 4 first/);
-    assert.equal((await runCli('node', 'drain', '4')).status, 0);
-    let shorter = '';
-    const mayGo = async (): Promise<boolean> => {
-      const answer = await runCli('node', 'remove', '4');
-      shorter = answer.out.trim();
-      return answer.status === 0;
-    };
-    await waitFor(mayGo, 'the cluster to do without node 4', { timeoutMs: LEVEL_MS });
-    assert.equal(`${shorter},4=${place}`, longer);
-    // Node 4 is still a voter. Without it, most shards would lose their majority during the last restart.
-    await restartInTurn(shorter, (down) =>
-      waitForLeadership([...nodes, added].filter((node) => node !== down)),
-    );
-    await waitUntilHealthy(runCli, 3, /if you removed node 4, stop it/);
-    assert.match(await getFindings(runCli), /if you removed node 4, stop it/);
+    const removed = await runCli('node', 'remove', '4');
+    assert.match(removed.output, /Node 4 was removed. You can switch off its machine/);
+    const hasStopped = (): boolean => added.log.includes('shutdown complete');
+    await waitFor(hasStopped, 'node 4 to stop by itself', { timeoutMs: LEVEL_MS });
     assert.equal(await added.stop(), 0);
+    await once(added.spawn(), 'close');
+    assert.match(added.log, /could not start: this node was removed from the cluster/);
     await waitUntilHealthy(runCli, 3);
+    for (const pid of pids) assert.ok(process.kill(pid, 0));
 
     await traffic.finish();
     const [ana, bob] = traffic.sides;

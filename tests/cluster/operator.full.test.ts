@@ -162,7 +162,7 @@ describe('admin commands in a cluster', () => {
       assert.match(out, new RegExp(`\\n5 +node ${to} `));
     }
     assert.match((await parley('shard', 'transfer', '99', '1')).output, /shard 99 does not exist/);
-    assert.match((await parley('node', 'drain', '7')).output, /PARLEY_CLUSTER_NODES lists 1, 2, 3/);
+    assert.match((await parley('node', 'drain', '7')).output, /the cluster has nodes 1, 2, 3/);
     assert.equal((await parley('node', 'drain', 'x')).status, 2);
   });
 

@@ -68,6 +68,12 @@ describe('the Helm chart', () => {
     ]);
   });
 
+  it('changes only the replica count when the cluster is scaled', () => {
+    const three = renderStatefulSet('parley', THREE).spec;
+    const five = renderStatefulSet('parley', THREE.replace('nodes: 3', 'nodes: 5')).spec;
+    assert.deepEqual(five, { ...three, replicas: 5 });
+  });
+
   it('reports all invalid values at once', () => {
     const rejection = (values: string): string =>
       runHelm(['template', 'parley', CHART], values).stderr;

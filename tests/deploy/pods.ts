@@ -230,9 +230,13 @@ export class Pods {
       return `${number}`;
     };
     const [{ env }] = set.spec.template.spec.containers;
-    const own = Object.fromEntries(
-      env.map((variable) => [variable.name, resolveVariable(variable)]),
-    );
+    const own: Record<string, string> = {};
+    // Kubernetes expands $(NAME) only if the variable is defined earlier in the list.
+    for (const variable of env)
+      own[variable.name] = resolveVariable(variable).replaceAll(
+        /\$\((\w+)\)/g,
+        (reference, name: string) => own[name] ?? reference,
+      );
     return { ...this.#options.image.env, ...own };
   }
 

@@ -1,7 +1,10 @@
 # See docs/install/kubernetes.md for installation instructions.
 
-# Use 1 for a single node, or 3 or more for a cluster.
+# Use 1 for a single node, or 3 or more for a cluster. Before you lower it, run `parley node remove` for each pod that will go.
 nodes: 1
+
+# The number of pods that form a new or restored cluster. Further pods join through them.
+seedNodes: 3
 
 image:
   # The repository to which you pushed the image built from the Dockerfile. Required.

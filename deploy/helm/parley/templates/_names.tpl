@@ -24,10 +24,13 @@ http://127.0.0.1:8080
 {{- end -}}
 {{- end -}}
 
-{{/* Omits the cluster domain, which varies between clusters. The pod's DNS resolver appends it. */}}
-{{- define "parley.clusterNodes" -}}
+{{/*
+Lists the first pods whatever the value of `nodes`, so that scaling does not change the pod template.
+Omits the cluster domain, which varies between clusters. The pod's DNS resolver appends it.
+*/}}
+{{- define "parley.seedNodes" -}}
 {{- $name := include "parley.name" . -}}
-{{- range $node := untilStep 1 (int (add1 .Values.nodes)) 1 -}}
+{{- range $node := untilStep 1 (int (add1 (default 3 .Values.seedNodes))) 1 -}}
 {{ if gt $node 1 }},{{ end }}{{ $node }}={{ $name }}-{{ $node }}.{{ $name }}-nodes:8082
 {{- end -}}
 {{- end -}}

@@ -11,7 +11,7 @@ spec:
   replicas: {{ .Values.nodes }}
   ordinals:
     start: 1
-  # In a new cluster, no node becomes ready until all are running. Upgrades still replace one pod at a time.
+  # In a new cluster, no node becomes ready until the first three are running. Upgrades still replace one pod at a time.
   podManagementPolicy: Parallel
   minReadySeconds: {{ .Values.settleSeconds }}
   selector:
@@ -119,11 +119,12 @@ spec:
             - { name: PARLEY_TRUSTED_PROXIES, value: {{ join "," .Values.trustedProxies | quote }} }
             - { name: PARLEY_DRAIN_DEADLINE_MS, value: {{ mul .Values.stop.deadlineSeconds 1000 | quote }} }
             {{- if $isCluster }}
-            - { name: PARLEY_CLUSTER_NODES, value: {{ include "parley.clusterNodes" . | quote }} }
+            - { name: PARLEY_CLUSTER_NODES, value: {{ include "parley.seedNodes" . | quote }} }
             - name: PARLEY_NODE_ID
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
+            - { name: PARLEY_NODE_ADDRESS, value: '{{ $name }}-$(PARLEY_NODE_ID).{{ $name }}-nodes:8082' }
             {{- end }}
             {{- if .Values.postgres.secret }}
             - name: PARLEY_POSTGRES_URL

@@ -1,0 +1,78 @@
+/** The parts of admin.v1 that come from the cluster map. */
+import {
+  encodeClusterMap,
+  findMember,
+  type ClusterMap,
+  type MapChange,
+} from '../../broker/placement/cluster-map.ts';
+import { ParleyError } from '../../core/errors.ts';
+import type { Fields } from '../../proto/codec.ts';
+import type { ClusterNode } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
+import type { Membership } from '../cluster/membership.ts';
+
+/** Adds the node's labels and its rebalancing progress. */
+export function describeMember(
+  view: Fields<ClusterNode>,
+  map: ClusterMap | undefined,
+): Fields<ClusterNode> {
+  const member = map && findMember(map, view.node ?? 0);
+  if (map === undefined || member === undefined) return view;
+  const { id, role, region, zone, state } = member;
+  const held = map.placement.filter((nodes) => nodes.some((node) => node === id));
+  if (state === 'leaving')
+    return { ...view, region, zone, membership: 'leaving', shardsDeparting: held.length };
+  // Replicas move only to brokers that are running.
+  const isJoining =
+    role === 'broker' && map.isRebalancing && held.length === 0 && view.state === undefined;
+  const arriving = held.filter(
+    (nodes) =>
+      map.isRebalancing &&
+      nodes !== map.placement[0] &&
+      nodes.length > map.replicas &&
+      nodes.at(-1) === id,
+  );
+  return {
+    ...view,
+    region,
+    zone,
+    membership: isJoining ? 'joining' : '',
+    shardsArriving: arriving.length,
+  };
+}
+
+export async function syncClusterMap(
+  membership: Membership,
+  change: string,
+): Promise<{ readonly map: Uint8Array }> {
+  if (change !== '') await membership.change(parseChange(change));
+  const { map } = membership;
+  return { map: map === undefined ? new Uint8Array() : encodeClusterMap(map) };
+}
+
+/** Other nodes only add themselves, update their own entries and remove nodes. */
+function parseChange(text: string): MapChange {
+  try {
+    const {
+      kind,
+      id,
+      address,
+      role,
+      region = '',
+      zone = '',
+    } = JSON.parse(text) as Record<string, unknown>;
+    if (typeof id === 'number' && kind === 'remove') return { kind, id };
+    if (
+      typeof id === 'number' &&
+      typeof address === 'string' &&
+      typeof region === 'string' &&
+      typeof zone === 'string'
+    ) {
+      if (kind === 'update') return { kind, id, address, region, zone };
+      if (kind === 'add' && (role === 'broker' || role === 'gateway'))
+        return { kind, id, address, role, region, zone };
+    }
+  } catch {
+    // Reported below.
+  }
+  throw new ParleyError('BAD_FIELD', 'the change is not valid: use AddNode or DecommissionNode');
+}

@@ -1,0 +1,80 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, it } from 'mocha';
+import {
+  applyChange,
+  encodeClusterMap,
+  type ClusterMap,
+  type MapChange,
+} from '../../broker/placement/cluster-map.ts';
+import { seedClusterMap } from '../../broker/placement/node-list.ts';
+import type { Config } from '../config/config-table.ts';
+import { defaultConfig } from '../testing/default-config.ts';
+import { getConfiguredList } from '../config/node-lists.ts';
+import type { Membership, MembershipOptions } from './membership.ts';
+import { createUnconnectedMembership } from './testing/unconnected-membership.ts';
+
+const clusterNodes = ['1=a:1', '2=b:1', '3=c:1'];
+const ADD: MapChange = { kind: 'add', id: 4, address: 'd:1', role: 'gateway' };
+const apply = (map: ClusterMap, change: MapChange): ClusterMap => ({
+  ...applyChange(map, change),
+  version: map.version + 1,
+});
+
+describe('a node’s view of the cluster members', () => {
+  let dataDir = '';
+  let first: ClusterMap;
+  beforeEach(() => {
+    dataDir = mkdtempSync(join(tmpdir(), 'parley-membership-'));
+    const list = getConfiguredList(defaultConfig({ dataDir, clusterNodes }));
+    first = seedClusterMap({
+      epoch: 1,
+      list,
+      shards: 2,
+      settings: { membersMax: 1, editWindowMs: 1, editsMax: 1 },
+    });
+  });
+  afterEach(() => rmSync(dataDir, { recursive: true }));
+
+  function start(config: Partial<Config> = {}, more: Partial<MembershipOptions> = {}): Membership {
+    const membership = createUnconnectedMembership(
+      defaultConfig({ dataDir, clusterNodes, ...config }),
+      more,
+    );
+    membership.load();
+    membership.setEpoch(1);
+    return membership;
+  }
+
+  it('keeps the newest map across a restart with a stale list, but not across a recovery', () => {
+    const running = start();
+    running.accept(apply(first, ADD));
+    running.accept(first);
+    const restarted = start();
+    assert.deepEqual(restarted.nodes, [1, 2, 3, 4]);
+    restarted.setEpoch(2);
+    assert.deepEqual(restarted.nodes, [1, 2, 3]);
+  });
+
+  it('adds itself through a seed, stops when it is removed, and does not add itself again', async () => {
+    let map = first;
+    let stops = 0;
+    const config: Partial<Config> = { nodeId: 4, nodeAddress: 'd:1', roles: ['gateway'] };
+    const membership = start(config, {
+      callBroker: async (_, change) => encodeClusterMap((map = change ? apply(map, change) : map)),
+      onRemoved: () => void stops++,
+    });
+    await membership.join(true);
+    assert.equal(map.members.at(-1)?.address, 'd:1');
+    membership.accept(apply(map, { kind: 'remove', id: 4 }));
+    assert.equal(stops, 1);
+    assert.throws(() => start(config), /was removed from the cluster/);
+  });
+
+  it('keeps all nodes when a full list is replaced by seeds', () => {
+    writeFileSync(join(dataDir, 'addresses.json'), '[[1,"a:1"],[2,"b:1"],[3,"c:1"],[4,"d:1"]]');
+    assert.deepEqual(start({ nodeAddress: 'a:1' }).brokers, [1, 2, 3, 4]);
+  });
+});
