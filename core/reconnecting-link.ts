@@ -13,7 +13,12 @@ interface ReconnectingLinkOptions {
   readonly log: Logger;
   /** Called with a slab of records. The receiver returns the slab through `recycle` after reading it. */
   readonly onSlab: (slab: Slab) => void;
-  /** Called on every connect and reconnect. */
+  /**
+   * If true, `onConnect` is called just before the peer's first records are delivered, instead of when the Link is
+   * dialed. Dialing a dead peer also returns a Link, which closes later.
+   */
+  readonly waitsForPeer?: boolean;
+  /** Called on every connect and reconnect. `isFirst` is false if earlier writes may have been lost. */
   readonly onConnect: (isFirst: boolean) => void;
   readonly onDisconnect: () => void;
 }
@@ -29,6 +34,7 @@ export class ReconnectingLink {
   /** The most recently logged reason why the Link is down. Undefined if the Link has been up since then. */
   #loggedReason: string | undefined;
   #isStopped = false;
+  #dials = 0;
   connections = 0;
 
   constructor(options: ReconnectingLinkOptions) {
@@ -50,6 +56,7 @@ export class ReconnectingLink {
 
   connect(): void {
     if (this.#isStopped) return;
+    const isFirst = this.#dials++ === 0;
     let link: Link;
     try {
       link = this.#options.connect();
@@ -64,17 +71,22 @@ export class ReconnectingLink {
       this.#reconnectMs = RECONNECT_MIN_MS;
       this.#loggedReason = undefined;
     });
+    const { waitsForPeer = false } = this.#options;
+    let isWaiting = waitsForPeer;
     link.listen({
       onSlab: (slab) => {
         // The other side is responding, so reset the backoff.
         this.#reconnectMs = RECONNECT_MIN_MS;
+        if (isWaiting && !slab.isEmpty && this.#link === link) {
+          isWaiting = false;
+          this.#onConnect(isFirst);
+        }
         this.#options.onSlab(slab);
       },
       onWritable: () => undefined,
       closed: (reason) => this.#onClose(link, reason?.message ?? 'closed'),
     });
-    this.#options.onConnect(this.connections++ === 0);
-    this.#writer.flush();
+    if (!waitsForPeer) this.#onConnect(isFirst);
   }
 
   /** Flushes pending writes and closes the Link. */
@@ -107,6 +119,12 @@ export class ReconnectingLink {
   /** Recycles a slab that has been read, for reuse on either side. */
   recycle(slab: Slab): void {
     if (slab.wasHeld || !this.#writer.recycle(slab)) this.#link?.recycle(slab);
+  }
+
+  #onConnect(isFirst: boolean): void {
+    this.connections++;
+    this.#options.onConnect(isFirst);
+    this.#writer.flush();
   }
 
   #onClose(link: Link, why: string): void {

@@ -376,6 +376,20 @@ describe('a gateway’s stores', () => {
     now.answer(1);
     assert.equal(getReason(outcomes), 'commit');
   });
+  it('does not report a dead node as connected until it responds', async () => {
+    const fixture = new Fixture(2);
+    for (let attempt = 0; attempt < 5; attempt++) {
+      fixture.last.close(new ParleyError('SHARD_UNAVAILABLE', 'connection refused'));
+      await fixture.time.advance(2000);
+    }
+    assert.equal(fixture.links.length, 7);
+    assert.deepEqual(fixture.connects, []);
+    fixture.last.leads(1);
+    fixture.last.row(1);
+    assert.deepEqual(fixture.connects, [false]);
+    assert.deepEqual(fixture.rows, [1]);
+  });
+
   it("does not deliver a stalled store's rows after the next leader's rows", () => {
     const fixture = new Fixture(2);
     const [old, now] = fixture.links as [ManualLink, ManualLink];

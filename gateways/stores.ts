@@ -158,6 +158,8 @@ export class Stores implements Metered {
         new StoreLink({
           to: connect.length === 1 ? 'the store' : `node ${options.nodes?.[store] ?? store}`,
           connect: connectOne,
+          // In a cluster, a store receives requests only after it has announced that it leads a shard.
+          waitsForPeer: connect.length > 1,
           timers,
           log,
           onSlab: (slab) => this.#onSlab(store, slab),
