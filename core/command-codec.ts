@@ -123,6 +123,9 @@ function encodeTail(command: Exclude<Command, SendCommand>, out: ByteWriter): vo
     case COMMAND_KIND.holds:
       out.bytes(command.held);
       return;
+    case COMMAND_KIND.clusterMap:
+      out.bytes(command.map);
+      return;
   }
 }
 
@@ -351,6 +354,8 @@ function decodeOtherCommand(kind: CommandKind, header: CommonFields, input: Byte
       };
     case COMMAND_KIND.holds:
       return { kind, ...header, held: input.bytes() };
+    case COMMAND_KIND.clusterMap:
+      return { kind, ...header, map: input.bytes() };
     default:
       invariant(false, 'command.kind-known', { kind });
   }

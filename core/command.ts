@@ -33,6 +33,7 @@ export const COMMAND_KIND = {
   shardSettings: 48,
   consumed: 49,
   holds: 50,
+  clusterMap: 51,
 } as const;
 export type CommandKind = (typeof COMMAND_KIND)[keyof typeof COMMAND_KIND];
 
@@ -298,6 +299,13 @@ export interface HoldsCommand extends CommandHeader {
   readonly held: Uint8Array;
 }
 
+/** Replaces the cluster map. Only the first shard receives this command. */
+interface ClusterMapCommand extends CommandHeader {
+  readonly kind: typeof COMMAND_KIND.clusterMap;
+  /** Encoded by broker/placement/cluster-map.ts. */
+  readonly map: Uint8Array;
+}
+
 export type Command =
   | SendCommand
   | MarkCommand
@@ -320,7 +328,8 @@ export type Command =
   | AccountForgottenCommand
   | ShardSettingsCommand
   | ConsumedCommand
-  | HoldsCommand;
+  | HoldsCommand
+  | ClusterMapCommand;
 
 /**
  * The body kind that commands use for expiring messages. The resulting row is an ordinary message. Newer replicas

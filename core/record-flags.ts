@@ -71,11 +71,14 @@ export const LEADERS_FLAG = {
   drained: 1,
   /** Leadership of the shard is about to be transferred to the receiver and should stay there. */
   keep: 2,
-  /** The sender leads the shard in term `position`. Also sent repeatedly. */
+  /**
+   * The sender leads the shard in term `position`. Also sent repeatedly. `extra` is twice the sender's cluster map
+   * version, plus 1 if the shard's members match that map.
+   */
   leads: 3,
   /** Like `leads`, but also indicates that the receiver should not hold a replica of the shard. */
   leadsWithoutYou: 4,
-  /** The sender places shards using a node list whose checksum is `extra`. */
+  /** `extra` is a checksum of the sender's node list, and `position` is its cluster map version, or 0 for none. */
   places: 5,
 } as const;
 

@@ -116,6 +116,11 @@ export const RECORD = {
    * any gateway (link-payload.ts). Only gateways that have requested these positions receive this record.
    */
   arrival: 27,
+  /**
+   * From a store to a gateway or another store. The payload is a committed cluster map (broker/placement). For a
+   * gateway, `position` is its version, and the map is preceded by `count` bytes with the node numbers of its brokers.
+   */
+  clusterMap: 39,
   /** Between stores. Payload: a Raft message for `shard` (broker/consensus/message-codec.ts). */
   raft: 40,
   /**

@@ -18,7 +18,7 @@ export const FEATURE_LEVEL = {
   sealed: 6,
   /** Per-conversation retention, holds, and members whose accounts have been erased. */
   kept: 7,
-  /** Long-lived send deduplication, stricter invitations, and turning encryption on in an existing conversation. */
+  /** Long-lived send deduplication, stricter invitations, turning encryption on later, and the cluster map. */
   hardening: 8,
 } as const;
 

@@ -340,12 +340,13 @@ export class PackedConversationMachine implements ConversationMachine {
 
   #applySettings(index: number, command: Uint8Array): ApplyResult {
     const decoded = decodeCommand(command);
-    const { held } = this.#settings;
-    if (decoded.kind === COMMAND_KIND.holds)
+    if (decoded.kind === COMMAND_KIND.clusterMap)
+      this.#settings = { ...this.#settings, clusterMap: decoded.map.slice() };
+    else if (decoded.kind === COMMAND_KIND.holds)
       this.#settings = { ...this.#settings, held: decoded.held.slice() };
     else {
       invariant(decoded.kind === COMMAND_KIND.shardSettings, 'conversation.settings-command');
-      this.#settings = toShardSettings(decoded, held);
+      this.#settings = toShardSettings(decoded, this.#settings);
     }
     this.#shardKey = commandKey(command).slice();
     this.#areSettingsDirty = true;

@@ -1,8 +1,8 @@
 /**
  * The configuration that `apply` depends on. It comes from entries in the shard's own log, never from a file or a flag.
  * It is stored as a special kind of header under the entry's key. Version 1 of the on-disk format starts with a u8
- * version, a u8 kind (always 3) and two zero bytes. The fields follow in the order written below. The list of holds is
- * written only if it is not empty.
+ * version, a u8 kind (always 3) and two zero bytes. The fields follow in the order written below. The list of holds and
+ * the cluster map come last, and are omitted if they are empty and nothing follows them.
  */
 import { ByteReader, ByteWriter, EMPTY } from '../../core/bytes.ts';
 import type { ShardSettingsCommand } from '../../core/command.ts';
@@ -23,6 +23,8 @@ export interface ShardSettings {
   readonly hashKey: Uint8Array;
   /** The raw IDs of the users and conversations that are on hold, concatenated (holds.ts). */
   readonly held: Uint8Array;
+  /** The encoded cluster map (broker/placement). Empty in all shards but the first. */
+  readonly clusterMap: Uint8Array;
 }
 
 /** The defaults from the contract. They are used until the shard's first settings entry is applied. */
@@ -35,10 +37,11 @@ export const DEFAULT_SETTINGS: ShardSettings = {
   featureLevel: 0,
   hashKey: new Uint8Array(32),
   held: EMPTY,
+  clusterMap: EMPTY,
 };
 
-/** A settings command does not include holds, so the existing holds are preserved. */
-export function toShardSettings(command: ShardSettingsCommand, held: Uint8Array): ShardSettings {
+/** A settings command does not include the holds or the cluster map, so both are preserved. */
+export function toShardSettings(command: ShardSettingsCommand, { held, clusterMap }: ShardSettings): ShardSettings {
   invariant(command.hashKey.length === 32, 'shard-settings.key-length', {
     length: command.hashKey.length,
   });
@@ -51,6 +54,7 @@ export function toShardSettings(command: ShardSettingsCommand, held: Uint8Array)
     featureLevel: command.featureLevel,
     hashKey: command.hashKey.slice(),
     held,
+    clusterMap,
   };
 }
 
@@ -63,6 +67,8 @@ export function encodeShardSettings(settings: ShardSettings): Uint8Array {
   out.raw(settings.clusterId).u53(settings.epoch).u32(settings.membersMax);
   out.u53(settings.editWindowMs).u32(settings.editsMax).u32(settings.featureLevel);
   out.bytes(settings.hashKey);
+  if (settings.clusterMap.length > 0)
+    return out.bytes(settings.held).bytes(settings.clusterMap).finish();
   return (settings.held.length === 0 ? out : out.bytes(settings.held)).finish();
 }
 
@@ -78,5 +84,6 @@ export function decodeShardSettings(value: Uint8Array): ShardSettings {
     featureLevel: input.u32(),
     hashKey: input.bytes().slice(),
     held: input.remaining === 0 ? EMPTY : input.bytes().slice(),
+    clusterMap: input.remaining === 0 ? EMPTY : input.bytes().slice(),
   };
 }

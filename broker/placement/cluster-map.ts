@@ -5,7 +5,7 @@
 import { ParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
 import type { Placement } from './replica-placement.ts';
-import type { ShardSettings } from './shard-settings.ts';
+import type { ConfiguredSettings } from './shard-settings.ts';
 
 export interface ListedNode {
   readonly id: number;
@@ -45,7 +45,7 @@ export interface ClusterMap {
   /** The node list that the map already reflects. Only differences from this list count as edits (node-list.ts). */
   readonly list: NodeList;
   /** A copy of the first shard's settings, for brokers that have no replica of that shard. */
-  readonly settings: Pick<ShardSettings, 'membersMax' | 'editWindowMs' | 'editsMax'>;
+  readonly settings: ConfiguredSettings;
 }
 
 type Labels = Partial<Pick<ClusterMember, 'region' | 'zone'>>;

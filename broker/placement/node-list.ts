@@ -2,7 +2,6 @@
  * Relates the node list in a node's configuration to the cluster map. The list seeds the first map of an epoch. After
  * that, only its differences from `map.list` matter, so a list that nobody has edited never changes the map.
  */
-import { crc32 } from 'node:zlib';
 import {
   findMember,
   getBrokers,
@@ -32,12 +31,6 @@ export function seedClusterMap({ epoch, list, settings, shards }: SeedOptions): 
     list,
     settings,
   };
-}
-
-/** Addresses are left out, because nodes may reach each other under different addresses. */
-export function getListChecksum({ nodes, replicas }: NodeList): number {
-  const roles = nodes.toSorted((a, b) => a.id - b.id).map(({ id, role }) => [id, role]);
-  return crc32(JSON.stringify([replicas, roles]));
 }
 
 /**

@@ -1,10 +1,8 @@
 /**
- * Assigns shard replicas to nodes. Every node computes the same placement from the node list, so no coordination is
- * needed. Replicas and leadership are spread roughly evenly across nodes. A new node with a higher number than the
- * others takes over some of their replicas, and no other replicas move.
- *
- * The first shard is replicated on every node, because all other shards copy their settings from it
- * (settings-reconciler.ts).
+ * Computes the placement of a cluster that has no cluster map yet, and of its first map. Every node computes the same
+ * placement from the node list, so the result must not change between versions. Replicas and leadership are spread
+ * roughly evenly across nodes. The first shard starts on every node, because without a map the other shards copy their
+ * settings from the local replica of that shard (settings-reconciler.ts).
  */
 import type { ReplicaId } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';

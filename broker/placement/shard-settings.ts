@@ -10,6 +10,8 @@ import { ID_BYTES } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
 
 export type ShardSettings = Omit<ShardSettingsCommand, 'kind' | 'timeMs' | 'key' | 'caller'>;
+/** The settings that come from a node's configuration. */
+export type ConfiguredSettings = Pick<ShardSettings, 'membersMax' | 'editWindowMs' | 'editsMax'>;
 
 /**
  * Returns the key for a shard's settings entry and for the header unit that the settings are flushed to. The key maps
@@ -34,7 +36,7 @@ export function encodeSettingsCommand(shard: number, settings: ShardSettings): U
 }
 
 /** Returns true if the shard's settings match the configuration. */
-export function isConfigured(wanted: ShardSettings, applied: ShardSettings): boolean {
+export function isConfigured(wanted: ConfiguredSettings, applied: ConfiguredSettings): boolean {
   return (
     wanted.membersMax === applied.membersMax &&
     wanted.editWindowMs === applied.editWindowMs &&

@@ -2,7 +2,8 @@
  * Propagates this node's configuration to the shard settings, which are log entries. The values in the log apply
  * regardless of which node is the leader, so settings do not flap between nodes with different configurations. The
  * values change only when an operator changes a node's configuration. When that node next starts, the first shard
- * adopts the new values, and the leaders of the other shards then copy them.
+ * adopts the new values, and the leaders of the other shards then copy them. A node without a replica of the first
+ * shard copies them from the cluster map.
  */
 import { sameBytes } from '../../core/bytes.ts';
 import type { Timer, Timers } from '../../core/clock.ts';
@@ -12,10 +13,12 @@ import type { ReplicaId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { StateStore } from '../../storage-engine/contract.ts';
 import { shardKey } from '../../storage-engine/keys.ts';
+import type { ClusterMap } from '../placement/cluster-map.ts';
 import {
   isConfigured,
   encodeSettingsCommand,
   getSettingsUpdate,
+  type ConfiguredSettings,
   type ShardSettings,
 } from '../placement/shard-settings.ts';
 import type { SimpleResponder } from './commands/pending-responses.ts';
@@ -30,6 +33,7 @@ interface SettingsReconcilerOptions {
   readonly state: StateStore;
   readonly timers: Timers;
   readonly log: Logger;
+  readonly getMap: () => ClusterMap | undefined;
   /** Returns the feature level that all the given replicas are known to support. */
   readonly getFeatureLevel: (replicas: readonly ReplicaId[]) => number;
   /** Submits the command to the shard's leader. */
@@ -132,11 +136,17 @@ export class SettingsReconciler {
 
   /** The target settings for all shards: the first shard's settings, unless this node has a pending configuration change. */
   get #target(): ShardSettings {
-    const { units, settings: wanted } = this.#options;
-    const first = units[0]?.machine.settings;
-    return this.#isChanged || first === undefined || first.epoch === 0
-      ? wanted
-      : { ...first, clusterId: wanted.clusterId };
+    const { settings: wanted } = this.#options;
+    const adopted = this.#isChanged ? undefined : this.#adopted;
+    return { ...wanted, ...adopted, clusterId: wanted.clusterId };
+  }
+
+  /** The first shard's settings, or undefined if this node does not know them yet. */
+  get #adopted(): ConfiguredSettings | undefined {
+    const { units, getMap } = this.#options;
+    const [first] = units;
+    const local = first?.machine.settings.epoch === 0 ? undefined : first?.machine.settings;
+    return first?.shard.isStopped === false ? local : (getMap()?.settings ?? local);
   }
 
   #reconcile(): void {
@@ -148,8 +158,8 @@ export class SettingsReconciler {
       this.#isChanged = true;
       this.#isRecorded = false;
     }
-    const { settings } = first.machine;
-    const isSame = settings.epoch !== 0 && isConfigured(wanted, settings);
+    const settings = this.#adopted;
+    const isSame = settings !== undefined && isConfigured(wanted, settings);
     // A follower may be missing recent commits, so it relies on the leader's response instead.
     if (isSame && first.shard.isServing) this.#isChanged = false;
     for (const { shard } of units) if (shard.isServing) this.onLeadership(shard.shard);
@@ -159,11 +169,11 @@ export class SettingsReconciler {
         if (isDone) this.#isChanged = false;
       });
     // A shard that is still waiting for its state has no settings yet.
-    const differs = settings.epoch !== 0 && !isSame && !this.#isChanged;
+    const differs = settings !== undefined && !isSame && !this.#isChanged;
     if (++this.#steps === COMPARED_AT_STEP && differs) this.#warnMismatch(settings);
   }
 
-  #warnMismatch({ membersMax, editWindowMs }: ShardSettings): void {
+  #warnMismatch({ membersMax, editWindowMs }: ConfiguredSettings): void {
     this.#options.log.warn(
       'the cluster settings differ from this configuration and stay in effect until a configuration changes',
       { groupMembersMax: membersMax, editWindowMs },

@@ -11,7 +11,7 @@ import type { AccountMachine } from '../account/contract.ts';
 import type { RestoredReplica } from '../consensus/contract.ts';
 import type { ConversationMachine } from '../conversation/contract.ts';
 import { Planner } from '../fanout/planner.ts';
-import { placeShards, type Placement } from '../placement/replica-placement.ts';
+import type { ClusterMap, MapChange } from '../placement/cluster-map.ts';
 import { ShardMap } from '../placement/shard-map.ts';
 import { waitWithTimeout } from './wait-with-timeout.ts';
 import type { Responder } from './commands/pending-responses.ts';
@@ -59,7 +59,6 @@ export class Store implements Metered {
   readonly engines: EngineManager;
   readonly #tasks: Tasks;
   readonly #stamps: StampClock;
-  readonly #placements: readonly Placement[];
   readonly #peers: Peers;
   readonly #transitions: TransitionLog;
   #units: readonly ShardUnit[] = [];
@@ -89,8 +88,8 @@ export class Store implements Metered {
       log.warn('a clock was ahead: new messages use the current time again', { aheadMs }),
     );
     this.#transitions = new TransitionLog({ timers, log });
-    this.#placements = placeShards({ ...limits, nodes: options.nodes });
-    this.#peers = new Peers(options, this.#placements, () => this.loop.arm());
+    const sendMap = (map: ClusterMap): void => this.gateways.sendMap(map);
+    this.#peers = new Peers(options, () => this.loop.arm(), sendMap);
     this.#tasks = new Tasks({
       max: TASKS_MAX,
       log,
@@ -165,10 +164,10 @@ export class Store implements Metered {
     const { storage, log } = this.options;
     const { state } = storage;
     await this.open();
-    const { found, recovery, lacking } = await recoverShards({
-      ...this.options,
-      places: this.#placements,
-    });
+    const { placement, listPlacement } = this.#peers.maps;
+    // A founding store's shards start with the voters that the list implies, whatever the map has become since.
+    const places = this.options.isJoining ? placement : listPlacement;
+    const { found, recovery, lacking } = await recoverShards({ ...this.options, places });
     log.info('opened the write-ahead log', {
       verdict: recovery.verdict,
       tornBytes: recovery.tornBytes,
@@ -212,7 +211,7 @@ export class Store implements Metered {
 
   /** Serves a gateway's Link. Commands and queries are rejected until the store has recovered. */
   attach(link: Link): void {
-    this.gateways.attach(link);
+    this.gateways.attach(link, this.clusterMap);
   }
 
   /** The read interface for broker/service. Available once `start` has completed. */
@@ -243,6 +242,16 @@ export class Store implements Metered {
   /** Accepts a Link from a store that holds other replicas of these shards. */
   acceptPeer(link: Link): void {
     this.#peers.accept(link);
+  }
+
+  /** The newest cluster map that this store has seen. Undefined if the cluster has no map yet. */
+  get clusterMap(): ClusterMap | undefined {
+    return this.#peers.maps.map;
+  }
+
+  /** Commits a change to the cluster map. Works on any store. */
+  changeClusterMap(change: MapChange): Promise<ClusterMap> {
+    return this.#peers.maps.change(change);
   }
 
   get peerCounts(): PeerCounts {
@@ -386,6 +395,7 @@ export class Store implements Metered {
       ...this.options,
       units,
       state,
+      getMap: () => this.clusterMap,
       getFeatureLevel: (replicas) => this.#peers.getFeatureLevel(replicas),
       submit: (leader, shard, command, answered) =>
         this.#peers.submit(leader, shard, command, answered),

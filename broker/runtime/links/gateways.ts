@@ -1,8 +1,10 @@
 /** Manages a store's Links to its gateways and notifies the gateways about its shards. */
 import type { Link } from '../../../core/link.ts';
 import type { Logger } from '../../../core/observe.ts';
+import { RECORD } from '../../../core/record.ts';
 import type { Planner } from '../../fanout/planner.ts';
 import { Routes } from '../../fanout/routes.ts';
+import { encodeClusterMap, getBrokers, type ClusterMap } from '../../placement/cluster-map.ts';
 import type { ShardMap } from '../../placement/shard-map.ts';
 import type { Responder } from '../commands/pending-responses.ts';
 import { REJECTIONS } from '../commands/rejections.ts';
@@ -43,7 +45,7 @@ export class Gateways {
     this.#store = store;
   }
 
-  attach(link: Link): void {
+  attach(link: Link, clusterMap: ClusterMap | undefined): void {
     // When the gateway retries, it will connect to this store's replacement.
     if (this.#isClosed) return link.close();
     const { map, budget, log, schedule, submit } = this.#options;
@@ -70,6 +72,14 @@ export class Gateways {
     });
     this.links.add(gateway);
     gateway.listen();
+    if (clusterMap !== undefined) this.sendMap(clusterMap, [gateway]);
+  }
+
+  sendMap(map: ClusterMap, links: Iterable<GatewayLink> = this.links): void {
+    const brokers = getBrokers(map.members);
+    const header = { kind: RECORD.clusterMap, position: map.version, count: brokers.length };
+    const payload = Uint8Array.from([...brokers, ...encodeClusterMap(map)]);
+    for (const link of links) link.out.write(header, payload);
   }
 
   /** Called when the store gains or loses leadership of the shard. */

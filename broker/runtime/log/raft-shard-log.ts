@@ -16,7 +16,7 @@ import type {
   Transition,
 } from '../../consensus/contract.ts';
 import { RAFT_LIMITS } from '../../consensus/contract.ts';
-import type { Message, SnapshotDescriptor } from '../../consensus/message.ts';
+import type { Configuration, Message, SnapshotDescriptor } from '../../consensus/message.ts';
 import { Raft } from '../../consensus/raft.ts';
 import type {
   AppendResult,
@@ -185,10 +185,15 @@ export class RaftShardLog implements ShardLog {
     if (term >= this.#knownLeader.term) this.#knownLeader = { leader, term };
   }
 
+  /** The configuration as of the last applied entry. Unlike the latest configuration, it cannot be rolled back. */
+  get appliedConfiguration(): Configuration {
+    return this.#raft.configurationAt(this.#raft.status().applied);
+  }
+
   /** Whether the replica is still a member, or could become one again after a leader change. */
   hasMember(replica: ReplicaId): boolean {
-    const { applied, configuration } = this.#raft.status();
-    const settled = this.#raft.configurationAt(applied);
+    const { configuration } = this.#raft.status();
+    const settled = this.appliedConfiguration;
     return (
       isJoint(settled) ||
       [...getMembers(settled), ...getMembers(configuration)].some((id) => id === replica)

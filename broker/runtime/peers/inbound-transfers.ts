@@ -169,7 +169,9 @@ export class InboundTransfers {
   /** Drops the state of a shard that is no longer assigned to this store. */
   leave(unit: ShardUnit): void {
     const { shard } = unit.shard;
-    if (this.#missing.has(shard) || this.#leaving.has(shard) || unit.shard.isLeading) return;
+    // A joining store may be waiting for a shard that the cluster map places elsewhere.
+    const isBusy = this.#transfers.has(shard) || this.#leaving.has(shard) || shard === this.#restoring;
+    if (this.isAbsent(shard) || isBusy || unit.shard.isLeading) return;
     this.#options.log.info('a shard has moved from this node to other nodes', { shard });
     this.#drop(shard);
   }

@@ -6,6 +6,8 @@ import type { LeaderPreferences } from './leader-preferences.ts';
 
 /** The number of health checks, one second apart, that a store must pass after rejoining before it becomes a leader again. */
 const HEALTHY_CHECKS = 10;
+/** The same for a leader that is no longer in the placement, because the move cannot finish until it hands over. */
+const LEAVING_CHECKS = 2;
 
 /**
  * Offers leadership of each shard that this store leads to the shard's most up-to-date voter. A drained voter is only
@@ -58,7 +60,7 @@ export class LeaderBalancer {
       const mayMove = heir !== undefined && !(hasPlace && preferences.isPinned(shard.shard));
       const checks = mayMove ? (this.#healthyChecks.get(shard.shard) ?? 0) + 1 : 0;
       this.#healthyChecks.set(shard.shard, checks);
-      if (heir === undefined || checks < HEALTHY_CHECKS) continue;
+      if (heir === undefined || checks < (hasPlace ? HEALTHY_CHECKS : LEAVING_CHECKS)) continue;
       this.#healthyChecks.set(shard.shard, 0);
       log.transferLeader(heir.id);
       return;

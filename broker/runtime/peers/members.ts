@@ -1,13 +1,11 @@
 /**
- * Reconciles the membership of each shard that this store leads with the shard's placement (replica-placement.ts). A new
- * member joins as a learner and becomes a voter once it has nearly caught up. A member that is no longer in the
- * placement is removed. Changes happen one step at a time, because Raft rejects a change until the previous one is
- * committed.
+ * Reconciles the membership of each shard that this store leads with the shard's placement. A new member joins as a
+ * learner and becomes a voter once it has nearly caught up. A member that is no longer in the placement is removed.
+ * Changes happen one step at a time, because Raft rejects a change until the previous one is committed.
  *
- * During a rolling restart with a new node list, nodes compute different placements. Membership does not change while
- * any node is known to disagree. The reason is that a store restarts when it receives state, and if another store were
- * down at the same time, a shard would lose its majority. In addition, a shard is removed from a node that is still in
- * this configuration only after all nodes have reported that they use the same list.
+ * The placement comes from the cluster map. Until a cluster has a map, each node computes the placement from its own
+ * list, and the lists differ during a rolling restart. Membership then does not change while any node is known to
+ * disagree, and a listed node loses a shard only after all nodes have reported that they use the same list.
  */
 import { crc32 } from 'node:zlib';
 import type { ReplicaId } from '../../../core/ids.ts';
@@ -16,88 +14,110 @@ import type { ConfigurationTarget } from '../../consensus/contract.ts';
 import type { Configuration } from '../../consensus/message.ts';
 import type { Placement } from '../../placement/replica-placement.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
-
-/** A store's announcement about shard placement. */
-export interface PlacementRecord {
-  readonly peer: ReplicaId;
-  /** A combination of LEADERS_FLAG values. */
-  readonly flags: number;
-  readonly shard: number;
-  readonly term: number;
-  readonly checksum: number;
-}
-
-interface MembersOptions {
-  readonly replica: ReplicaId;
-  readonly nodes: readonly ReplicaId[];
-  readonly places: readonly Placement[];
-  readonly send: (record: PlacementRecord) => void;
-}
-
-/** How long to wait for a node that was using a different node list when it went down. */
-const RESTART_CHECKS_MAX = 300;
+import type { StoreOptions } from '../store-options.ts';
+import {
+  Announcements,
+  getListChecksum,
+  packProgress,
+  unpackVersion,
+  type PlacementRecord,
+} from './announcements.ts';
+import { coordinate } from './map-coordinator.ts';
+import type { MapReplica } from './map-replica.ts';
 
 export class Members {
-  readonly #options: MembersOptions;
-  readonly #others: readonly ReplicaId[];
-  readonly #checksum: number;
-  /** Each node's placement checksum, and the value of the check counter when the node last reported it. */
-  readonly #lastSeen = new Map<ReplicaId, { readonly checksum: number; readonly look: number }>();
-  #checks = 0;
+  readonly #options: StoreOptions;
+  readonly #maps: MapReplica;
+  readonly #send: (record: PlacementRecord) => void;
+  readonly #heard: Announcements;
+  readonly #placementChecksum: number;
+  readonly #listChecksum: number;
 
-  constructor(options: MembersOptions) {
+  constructor(options: StoreOptions, maps: MapReplica, send: (record: PlacementRecord) => void) {
     this.#options = options;
-    this.#others = options.nodes.filter((node) => node !== options.replica);
-    this.#checksum = crc32(JSON.stringify(options.places));
+    this.#maps = maps;
+    this.#send = send;
+    this.#heard = new Announcements(options.replica);
+    this.#placementChecksum = crc32(JSON.stringify(maps.listPlacement));
+    this.#listChecksum = options.cluster === undefined ? 0 : getListChecksum(options.cluster.list);
   }
 
-  onAnnouncement({ peer, flags, checksum }: PlacementRecord): void {
-    if (flags === LEADERS_FLAG.places) this.#lastSeen.set(peer, { checksum, look: this.#checks });
+  onAnnouncement(record: PlacementRecord): void {
+    this.#heard.record(record);
+    if (record.flags === LEADERS_FLAG.places)
+      this.#maps.onPeerVersion(record.peer, record.position);
+  }
+
+  /**
+   * Whether a leader's announcement allows this store to delete its copy of the shard. The leader has committed a
+   * configuration without this replica, and both stores use the same map, which places the shard elsewhere.
+   */
+  isDismissed({ flags, position: term, extra }: PlacementRecord, { log }: ShardUnit): boolean {
+    // A leader from an earlier term may not know about members that were added later.
+    if (flags !== LEADERS_FLAG.leadsWithoutYou || term < log.status.term) return false;
+    return this.#maps.map === undefined || unpackVersion(extra) === this.#version;
   }
 
   /** Called once per second. */
   check(units: readonly ShardUnit[]): void {
-    this.#checks++;
-    for (const peer of this.#others) this.#announce(peer, LEADERS_FLAG.places);
+    const [options, maps, heard] = [this.#options, this.#maps, this.#heard];
+    heard.tick();
+    maps.readStored();
+    const checksum = this.#checksum;
+    const own = { flags: LEADERS_FLAG.places, shard: 0, position: this.#version, extra: checksum };
+    for (const peer of maps.peers) this.#send({ ...own, peer });
+    const isDisputed = maps.map === undefined && heard.isDisputed(maps.peers, checksum);
     for (const unit of units) {
       if (!unit.shard.isServing) continue;
-      if (!this.#isDisputed || this.#hasLostVoter(unit)) this.#reconcile(unit);
+      if (!isDisputed || this.#hasLostVoter(unit)) this.#reconcile(unit);
       this.announceLeader(unit);
     }
+    const settings = units[0]?.machine.settings;
+    if (settings !== undefined) coordinate({ options, maps, heard, checksum, settings });
   }
 
-  /** Announces the shard's leader to stores that do not have a replica of the shard. */
+  /** Announces the shard's leader and its progress to all other stores, including those without a replica. */
   announceLeader({ shard: { shard }, log }: ShardUnit): void {
-    const { leaderTerm } = log;
+    const place = this.#getPlacement(shard);
+    const isSettled = [log.status.configuration, log.appliedConfiguration].every(
+      (one) => one.outgoing.length === 0 && computeNextStep(one, place) === undefined,
+    );
+    const extra = packProgress(this.#version, isSettled);
+    const record = { flags: LEADERS_FLAG.leads, shard, position: log.leaderTerm, extra };
+    this.#heard.record({ ...record, peer: this.#options.replica });
     const isAgreed = this.#isAgreed;
-    for (const peer of this.#others) {
-      const isMember = this.#getPlacement(shard).includes(peer) || log.hasMember(peer);
-      const flags = isMember || !isAgreed ? LEADERS_FLAG.leads : LEADERS_FLAG.leadsWithoutYou;
-      this.#announce(peer, flags, shard, leaderTerm);
+    for (const peer of this.#maps.peers) {
+      const isKept = !isAgreed || place.includes(peer) || log.hasMember(peer);
+      this.#send({ ...record, peer, flags: isKept ? record.flags : LEADERS_FLAG.leadsWithoutYou });
     }
   }
 
   #reconcile({ shard: { shard }, log }: ShardUnit): void {
     const { replica, nodes } = this.#options;
-    const { configuration } = log.status;
-    const places = this.#getPlacement(shard);
+    const { configuration, followers } = log.status;
     // A leader that is not in the placement remains a voter until it has transferred leadership (leaders.ts).
     const staying = configuration.voters.filter(
       (id) => id === replica || (nodes.includes(id) && !this.#isAgreed),
     );
-    const target = computeNextStep(configuration, [...new Set([...places, ...staying])]);
-    if (target !== undefined) log.reconfigure(target);
+    const wanted = [...new Set([...this.#getPlacement(shard), ...staying])];
+    const target = computeNextStep(configuration, wanted);
+    if (target === undefined) return;
+    // The shard would stop committing if most of its new voters were down.
+    const down = followers.filter(({ id, isActive }) => !isActive && target.voters.includes(id));
+    if (down.length * 2 < target.voters.length) log.reconfigure(target);
+  }
+
+  get #version(): number {
+    return this.#maps.map?.version ?? 0;
+  }
+
+  get #checksum(): number {
+    return this.#maps.map === undefined ? this.#placementChecksum : this.#listChecksum;
   }
 
   get #isAgreed(): boolean {
-    return this.#others.every((node) => this.#lastSeen.get(node)?.checksum === this.#checksum);
-  }
-
-  get #isDisputed(): boolean {
-    return this.#others.some((node) => {
-      const { checksum = this.#checksum, look: lastCheck = 0 } = this.#lastSeen.get(node) ?? {};
-      return checksum !== this.#checksum && this.#checks - lastCheck < RESTART_CHECKS_MAX;
-    });
+    const { map, peers } = this.#maps;
+    return map !== undefined || this.#heard.countAgreeing(peers, this.#checksum) === peers.length;
   }
 
   /**
@@ -105,15 +125,12 @@ export class Members {
    * restart.
    */
   #hasLostVoter({ log }: ShardUnit): boolean {
-    return log.status.followers.some(({ id, isActive }) => !isActive && !this.#others.includes(id));
+    const { nodes } = this.#options;
+    return log.status.followers.some(({ id, isActive }) => !isActive && !nodes.includes(id));
   }
 
   #getPlacement(shard: number): Placement {
-    return this.#options.places[shard] ?? [];
-  }
-
-  #announce(peer: ReplicaId, flags: number, shard = 0, term = 0): void {
-    this.#options.send({ peer, flags, shard, term, checksum: this.#checksum });
+    return this.#maps.placement[shard] ?? [];
   }
 }
 

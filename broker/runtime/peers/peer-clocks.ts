@@ -9,7 +9,7 @@ import type { Logger } from '../../../core/observe.ts';
 export interface PeerClocksOptions {
   readonly replica: ReplicaId;
   /** The number of nodes, including this one. */
-  readonly nodes: number;
+  readonly countNodes: () => number;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -55,21 +55,21 @@ export class PeerClocks {
 
   /** Whether a majority of nodes, including this one, have reported their time in the last few seconds. */
   get hearsMost(): boolean {
-    const { clock, nodes } = this.#options;
+    const { clock, countNodes } = this.#options;
     const nowMs = clock.monotonicMs();
     const recent = [...this.#samples.values()].filter(({ atMs }) => nowMs - atMs < THERE_MS);
-    return (recent.length + 1) * 2 > nodes;
+    return (recent.length + 1) * 2 > countNodes();
   }
 
   /** Checks this clock against the recent samples. */
   check(): void {
-    const { clock, nodes } = this.#options;
+    const { clock, countNodes } = this.#options;
     const atMs = clock.monotonicMs();
     const own = clock.nowMs() - atMs;
     const others = [...this.#samples.values()].filter((one) => atMs - one.atMs < FRESH_MS);
     const aheadMs = others.map(({ offsets }) => own - Math.max(...offsets));
     const alike = aheadMs.filter((ms) => Math.abs(ms) <= CLOCKS_DIFFER_MS).length + 1;
-    this.isRight = alike * 2 > nodes;
+    this.isRight = alike * 2 > countNodes();
     const medianMs = median([0, ...aheadMs]);
     this.isOff = Math.abs(medianMs) > CLOCKS_DIFFER_MS;
     if (alike <= others.length && !this.isRight) this.#warn(medianMs, atMs);

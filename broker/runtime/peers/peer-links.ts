@@ -11,7 +11,7 @@ import type { Logger } from '../../../core/observe.ts';
 import { RECORD, type RecordHeader } from '../../../core/record.ts';
 import { getAppendSize, encodeMessage, writeAppend } from '../../consensus/message-codec.ts';
 import type { Message } from '../../consensus/message.ts';
-import type { PlacementRecord } from './members.ts';
+import type { PlacementRecord } from './announcements.ts';
 import { PeerRequests } from './peer-requests.ts';
 import type { SpansRecord } from './state-comparison.ts';
 import type { PeerStateRecord } from './state-sender.ts';
@@ -35,6 +35,7 @@ const NOTHING = new Uint8Array(0);
 export class PeerLinks {
   readonly #options: PeerLinksOptions;
   readonly #links = new Map<string, ReconnectingLink>();
+  readonly #used = new Set<ReconnectingLink>();
   readonly #requests: PeerRequests;
   #isStopped = false;
 
@@ -84,10 +85,25 @@ export class PeerLinks {
     this.#getLink(peer, 'raft').write(header, NOTHING);
   }
 
-  sendPlacement({ peer, flags, shard, term, checksum }: PlacementRecord): void {
+  sendPlacement({ peer, flags, shard, position, extra }: PlacementRecord): void {
     const { replica: handle } = this.#options;
-    const header = { kind: RECORD.leaders, shard, handle, flags, position: term, extra: checksum };
+    const header = { kind: RECORD.leaders, shard, handle, flags, position, extra };
     this.#getLink(peer, 'raft').write(header, NOTHING);
+  }
+
+  sendMap(peer: ReplicaId, map: Uint8Array): void {
+    const link = this.#getLink(peer, 'raft');
+    if (link.isWritable) link.write({ kind: RECORD.clusterMap }, map);
+  }
+
+  /** Closes the Links to stores that are not among `peers` and that have not been used since the previous call. */
+  closeUnused(peers: readonly ReplicaId[]): void {
+    for (const [name, link] of this.#links) {
+      if (this.#used.has(link) || peers.includes(Number.parseInt(name) as ReplicaId)) continue;
+      this.#links.delete(name);
+      link.stop();
+    }
+    this.#used.clear();
   }
 
   /** `flags` is a combination of LEADERS_FLAG values. This record is delivered before any Raft messages that are sent later. */
@@ -112,7 +128,10 @@ export class PeerLinks {
   #getLink(replica: ReplicaId, lane: PeerLane): ReconnectingLink {
     const name = `${replica} ${lane}`;
     const known = this.#links.get(name);
-    if (known !== undefined) return known;
+    if (known !== undefined) {
+      this.#used.add(known);
+      return known;
+    }
     const { connect, timers, log, onLost } = this.#options;
     const link = new ReconnectingLink({
       to: `replica ${replica}`,

@@ -22,7 +22,7 @@ import { LEADERS_FLAG } from '../../../core/record-flags.ts';
 import type { Tasks } from '../../../core/tasks.ts';
 import type { Message } from '../../consensus/message.ts';
 import { FEATURE_LEVEL } from '../../conversation/features.ts';
-import type { Placement } from '../../placement/replica-placement.ts';
+import { decodeClusterMap, type ClusterMap } from '../../placement/cluster-map.ts';
 import type { SimpleResponder } from '../commands/pending-responses.ts';
 import { CommandArena } from '../commands/command-arena.ts';
 import type { StoreBudget } from '../commands/store-budget.ts';
@@ -35,9 +35,11 @@ import type { StampClock } from '../log/stamp-clock.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import { createSnapshots, type SnapshotCounts, type Snapshots } from '../snapshots/snapshots.ts';
 import type { StoreOptions } from '../store-options.ts';
+import type { PlacementRecord } from './announcements.ts';
 import { LeaderBalancer, handOverLeadership, isHealthy } from './leaders.ts';
 import { LeaderPreferences } from './leader-preferences.ts';
-import { Members, type PlacementRecord } from './members.ts';
+import { MapReplica } from './map-replica.ts';
+import { Members } from './members.ts';
 import { PeerClocks } from './peer-clocks.ts';
 import { PeerLinks } from './peer-links.ts';
 import { decodePeerMessage } from './peer-message.ts';
@@ -90,7 +92,7 @@ export class Peers {
   readonly #options: StoreOptions;
   readonly #arm: () => void;
   readonly #links: PeerLinks;
-  readonly #placements: readonly Placement[];
+  readonly maps: MapReplica;
   readonly #members: Members;
   #units: readonly ShardUnit[] = [];
   #transfers: StateTransfers | undefined;
@@ -116,8 +118,8 @@ export class Peers {
   /** The number of unreadable slabs received from other stores. */
   #rejectedFrames = 0;
 
-  constructor(options: StoreOptions, places: readonly Placement[], arm: () => void) {
-    const { replica, nodes, connectPeer, timers, log } = options;
+  constructor(options: StoreOptions, arm: () => void, sendToGateways: (map: ClusterMap) => void) {
+    const { replica, connectPeer, timers, log } = options;
     this.#options = options;
     this.#arm = arm;
     const arena = new CommandArena(options.newChunk);
@@ -125,7 +127,7 @@ export class Peers {
     this.#preferences = new LeaderPreferences(options.clock);
     this.#clocks = new PeerClocks({
       replica,
-      nodes: nodes.length,
+      countNodes: () => this.maps.peers.length + 1,
       clock: options.clock,
       log,
     });
@@ -136,13 +138,13 @@ export class Peers {
       log,
       onLost: (peer) => this.#onLost(peer),
     });
-    this.#placements = places;
-    this.#members = new Members({
-      replica,
-      nodes,
-      places,
-      send: (record) => this.#links.sendPlacement(record),
+    this.maps = new MapReplica(options, {
+      getFirstShard: () => this.#units[0],
+      sendToPeer: (peer, map) => this.#links.sendMap(peer, map),
+      sendToGateways,
+      submit: (leader, command, answered) => this.submit(leader, 0, command, answered),
     });
+    this.#members = new Members(options, this.maps, (record) => this.#links.sendPlacement(record));
   }
 
   /** Sets up the components that handle traffic from peers. Called before this store starts participating in the cluster. */
@@ -177,7 +179,7 @@ export class Peers {
       restart,
     });
     const { arrivals } = this.#transfers;
-    this.#snapshots = createSnapshots(this.#options, { units, flusher, tasks, arrivals, engines });
+    this.#snapshots = createSnapshots(this.#options, { units, flusher, tasks, arrivals, engines, maps: this.maps });
     this.#comparison = new StateComparison({
       replica,
       units,
@@ -192,6 +194,7 @@ export class Peers {
   start(lacking: ReadonlyMap<number, ReplacedMeta>): void {
     this.#isStarted = true;
     this.#startedMs = this.#options.clock.monotonicMs();
+    this.maps.readStored();
     this.#transfers?.arrivals.start(lacking);
     this.#snapshots?.start();
     this.#reconcileTimer = this.#options.timers.every(ALIGN_MS, () => {
@@ -202,7 +205,8 @@ export class Peers {
       // claim.
       if (this.#units.some(({ log }) => log.engineState === 'away')) this.#declineShards();
       if (this.#preferences.leadsNothing) this.#giveUpLeadership();
-      else this.#balancer.rebalance(this.#units, this.#placements, this.#preferences);
+      else this.#balancer.rebalance(this.#units, this.maps.placement, this.#preferences);
+      this.#links.closeUnused(this.maps.peers);
       this.#arm();
     });
   }
@@ -224,10 +228,10 @@ export class Peers {
   }
 
   #compareClocks(): void {
-    const { replica, nodes, clock, settings } = this.#options;
-    if (nodes.length === 1) return;
-    for (const peer of nodes)
-      if (peer !== replica) this.#links.sendTime(peer, clock.nowMs(), settings.featureLevel);
+    const { clock, settings } = this.#options;
+    const { peers } = this.maps;
+    if (peers.length === 0) return;
+    for (const peer of peers) this.#links.sendTime(peer, clock.nowMs(), settings.featureLevel);
     this.#clocks.check();
     this.#preferences.isClockOff = this.#clocks.isOff;
     this.#stamps?.setAgreement(this.#clocks.isRight);
@@ -239,9 +243,7 @@ export class Peers {
   }
 
   #declineShards(): void {
-    const { replica, nodes } = this.#options;
-    for (const peer of nodes)
-      if (peer !== replica) this.#links.sendPreference(peer, LEADERS_FLAG.drained);
+    for (const peer of this.maps.peers) this.#links.sendPreference(peer, LEADERS_FLAG.drained);
   }
 
   /** Transfers leadership of one of this store's shards to another replica. Leadership then stays with that replica. */
@@ -430,9 +432,10 @@ export class Peers {
         peer: handleAt(slab, at) as ReplicaId,
         flags: flagsAt(slab, at),
         shard,
-        term: positionAt(slab, at),
-        checksum: extraAt(slab, at),
+        position: positionAt(slab, at),
+        extra: extraAt(slab, at),
       });
+    else if (kind === RECORD.clusterMap) this.maps.adopt(decodeClusterMap(payload));
     else if (kind === RECORD.clock) {
       const peer = handleAt(slab, at) as ReplicaId;
       this.#clocks.addSample(peer, positionAt(slab, at));
@@ -462,16 +465,14 @@ export class Peers {
   }
 
   #handlePlacement(record: PlacementRecord): void {
-    const { peer, flags, shard, term } = record;
+    const { peer, flags, shard, position: term } = record;
     this.#preferences.onAnnouncement(peer, flags, shard);
     this.#members.onAnnouncement(record);
     const unit = this.#units[shard];
     const isLeader = flags === LEADERS_FLAG.leads || flags === LEADERS_FLAG.leadsWithoutYou;
     if (unit === undefined || !isLeader) return;
     unit.log.recordLeader(peer, term);
-    // A leader from an earlier term may not know about members that were added later.
-    if (flags === LEADERS_FLAG.leadsWithoutYou && term >= unit.log.status.term)
-      this.#transfers?.arrivals.leave(unit);
+    if (this.#members.isDismissed(record, unit)) this.#transfers?.arrivals.leave(unit);
   }
 
   #step(shard: number, message: Message): void {
@@ -511,6 +512,8 @@ export class Peers {
       unit.shard.receive(command, answers, request);
     else if (kind === COMMAND_KIND.shardSettings)
       this.#settings?.handleChange(shard, command, answers, request);
+    else if (kind === COMMAND_KIND.clusterMap)
+      this.maps.handleCommand(command, (isDone) => answers.respond(request, isDone));
     else answers.refused(request);
   }
 }

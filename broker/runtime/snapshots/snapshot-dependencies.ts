@@ -1,19 +1,19 @@
 /** The dependencies that a store provides to its snapshot writer and fetcher. */
 import type { Clock, Random, Timers } from '../../../core/clock.ts';
-import type { ReplicaId } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import type { RecordCipher } from '../../../storage-engine/log-engines/contract.ts';
 import type { Flusher } from '../flush/flusher.ts';
 import type { EngineManager } from '../log/engine-manager.ts';
 import type { InboundTransfers } from '../peers/inbound-transfers.ts';
+import type { MapReplica } from '../peers/map-replica.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import type { SnapshotOptions } from './contract.ts';
 
 export interface SnapshotDependencies {
   readonly snapshots: SnapshotOptions;
   readonly units: readonly ShardUnit[];
-  readonly nodes: readonly ReplicaId[];
+  readonly maps: Pick<MapReplica, 'peers'>;
   readonly state: StateStore;
   readonly flusher: Flusher;
   readonly arrivals: InboundTransfers;

@@ -55,14 +55,14 @@ export class SnapshotFetcher {
 
   #findDueFetch(unit: ShardUnit): FetchState | undefined {
     const { shard } = unit.shard;
-    const { clock, nodes } = this.#deps;
+    const { clock, maps } = this.#deps;
     if (!this.#needsSnapshot(unit)) {
       this.#fetches.delete(shard);
       return undefined;
     }
     const nowMs = clock.monotonicMs();
     const want = this.#fetches.get(shard) ?? {
-      againMs: nodes.length === 1 ? 0 : nowMs + LEADER_MS,
+      againMs: maps.peers.length === 0 ? 0 : nowMs + LEADER_MS,
       told: '',
       damaged: new Map(),
     };
@@ -127,7 +127,7 @@ export class SnapshotFetcher {
     if (tail === 'left') return refuse('its log has moved off the engine since the last snapshot');
     // Single-node clusters are exempt, because there is no other replica to vote for and the snapshot lets the node
     // recover.
-    if (tail === 'lost' && this.#deps.nodes.length > 1)
+    if (tail === 'lost' && this.#deps.maps.peers.length > 0)
       return refuse('the engine is behind the last snapshot: it was emptied or has lost records');
     if (tail === 'trimmed')
       return refuse(

@@ -24,7 +24,7 @@ export function createSnapshots(
   {
     tasks,
     ...parts
-  }: Pick<SnapshotDependencies, 'units' | 'flusher' | 'arrivals' | 'engines'> & {
+  }: Pick<SnapshotDependencies, 'units' | 'flusher' | 'arrivals' | 'engines' | 'maps'> & {
     readonly tasks: Tasks;
   },
 ): Snapshots | undefined {

@@ -1,0 +1,177 @@
+/**
+ * Plans the next change to the placement in a cluster map. Each move adds, removes or replaces one replica of one
+ * shard, and a shard moves again only after its members match its placement.
+ */
+import type { ReplicaId } from '../../core/ids.ts';
+import { getActiveBrokers, type ClusterMap } from './cluster-map.ts';
+import { dropBroker } from './node-list.ts';
+import type { Placement } from './replica-placement.ts';
+
+/** `settled` means that the shard's committed members match its placement, and `unknown` that it has no known leader. */
+export type ShardProgress = 'settled' | 'moving' | 'unknown';
+
+export interface ClusterHealth {
+  /** Indexed by shard. */
+  readonly shards: readonly ShardProgress[];
+  readonly isUp: (node: ReplicaId) => boolean;
+}
+
+export const MOVING_SHARDS_MAX = 2;
+/** The first shard holds the map, so it has more replicas than the others, but not so many that commits get slow. */
+const FIRST_SHARD_REPLICAS = 5;
+
+/** Returns the same object if there is nothing to do. Does not change the version. */
+export function rebalance(map: ClusterMap, health: ClusterHealth): ClusterMap {
+  const plan = new Plan(map, health);
+  let hasMoved = false;
+  while (plan.hasCapacity && (plan.repair() || plan.balanceReplicas())) hasMoved = true;
+  if (hasMoved) return { ...map, placement: plan.placement };
+  // Until a shard has settled, a broker that has left its placement may still be one of its voters.
+  if (health.shards.some((progress) => progress !== 'settled')) return map;
+  const leaving = map.members.filter(({ state }) => state === 'leaving');
+  const empty = leaving.filter(({ id }) => !map.placement.flat().includes(id as ReplicaId));
+  if (empty.length > 0) return empty.reduce(dropBroker, map);
+  if (!map.isRebalancing || leaving.length > 0) return map;
+  while (plan.balanceLeaders()) hasMoved = true;
+  if (hasMoved) return { ...map, placement: plan.placement };
+  return getActiveBrokers(map).every(health.isUp) ? { ...map, isRebalancing: false } : map;
+}
+
+class Plan {
+  readonly placement: Placement[];
+  readonly #map: ClusterMap;
+  readonly #progress: ShardProgress[];
+  readonly #isUp: ClusterHealth['isUp'];
+  readonly #active: readonly ReplicaId[];
+
+  constructor(map: ClusterMap, { shards, isUp }: ClusterHealth) {
+    this.placement = [...map.placement];
+    this.#map = map;
+    this.#progress = [...shards];
+    this.#isUp = isUp;
+    this.#active = getActiveBrokers(map);
+  }
+
+  /** A move that waits for a broker that is down does not count, because it would block all other moves. */
+  get hasCapacity(): boolean {
+    const moving = this.placement.filter(
+      (place, shard) =>
+        this.#progress[shard] === 'moving' &&
+        (place !== this.#map.placement[shard] || this.#isUp(place.at(-1) as ReplicaId)),
+    );
+    return moving.length < MOVING_SHARDS_MAX;
+  }
+
+  /** Takes one replica off a leaving broker, or corrects one shard's replica count. Dead brokers come first. */
+  repair(): boolean {
+    const isLeaving = (node: ReplicaId): boolean => !this.#active.includes(node);
+    const shards = [...this.placement.keys()];
+    return (
+      shards.some((shard) => this.#evict(shard, (node) => isLeaving(node) && !this.#isUp(node))) ||
+      shards.some((shard) => this.#isSettled(shard) && this.#evict(shard, isLeaving)) ||
+      shards.some((shard) => this.#isSettled(shard) && this.#resize(shard))
+    );
+  }
+
+  /** Moves one replica from the fullest broker to the emptiest, if their counts differ by more than one. */
+  balanceReplicas(): boolean {
+    const hasLeaving = this.placement.flat().some((node) => !this.#active.includes(node));
+    if (!this.#map.isRebalancing || hasLeaving) return false;
+    const loads = this.#countReplicas();
+    const [to, ...others] = this.#findTargets([]);
+    if (to === undefined) return false;
+    for (const from of others.toReversed()) {
+      if (loads(from) - loads(to) < 2) return false;
+      const movable = [...this.placement.entries()].filter(
+        ([shard, place]) =>
+          shard > 0 &&
+          this.#isSettled(shard) &&
+          place.includes(from) &&
+          !place.includes(to) &&
+          place.every(this.#isUp),
+      );
+      // Moving a follower does not interrupt the shard.
+      const [shard] = movable.find(([, place]) => place[0] !== from) ?? movable[0] ?? [];
+      if (shard !== undefined) return this.#move(shard, from, to);
+    }
+    return false;
+  }
+
+  /** Changes one shard's preferred leader, if that evens out the number of shards that its brokers lead. */
+  balanceLeaders(): boolean {
+    const leads = count(this.placement.flatMap((place) => place.slice(0, 1)));
+    let best: { readonly shard: number; readonly node: ReplicaId } | undefined;
+    let gainMax = 1;
+    for (const [shard, place] of this.placement.entries())
+      for (const node of place) {
+        const gain = leads(place[0] as ReplicaId) - leads(node);
+        if (gain <= gainMax || !this.#isUp(node)) continue;
+        gainMax = gain;
+        best = { shard, node };
+      }
+    if (best === undefined) return false;
+    const { shard, node } = best;
+    this.placement[shard] = [node, ...this.#getPlace(shard).filter((other) => other !== node)];
+    return true;
+  }
+
+  #evict(shard: number, isMeant: (node: ReplicaId) => boolean): boolean {
+    const place = this.#getPlace(shard);
+    const from = place.find(isMeant);
+    const isPlanned = place !== this.#map.placement[shard];
+    if (from === undefined || isPlanned || this.#progress[shard] === 'unknown') return false;
+    if (place.length > this.#getSize(shard)) return this.#move(shard, from, undefined);
+    const [to] = this.#findTargets(place);
+    // A working replica stays until another broker can replace it.
+    if (to === undefined && (this.#isUp(from) || place.length === 1)) return false;
+    return this.#move(shard, from, to);
+  }
+
+  #resize(shard: number): boolean {
+    const place = this.#getPlace(shard);
+    if (place.length > this.#getSize(shard)) {
+      const loads = this.#countReplicas();
+      const [fullest] = place.slice(1).toSorted((a, b) => loads(b) - loads(a) || b - a);
+      return this.#move(shard, place.find((node) => !this.#isUp(node)) ?? fullest, undefined);
+    }
+    const [to] = place.length < this.#getSize(shard) ? this.#findTargets(place) : [];
+    return to !== undefined && this.#move(shard, undefined, to);
+  }
+
+  #move(shard: number, from: ReplicaId | undefined, to: ReplicaId | undefined): true {
+    const kept = this.#getPlace(shard).filter((node) => node !== from);
+    this.placement[shard] = to === undefined ? kept : [...kept, to];
+    this.#progress[shard] = 'moving';
+    return true;
+  }
+
+  /** Returns the brokers that can receive a replica, emptiest first. */
+  #findTargets(place: Placement): readonly ReplicaId[] {
+    const loads = this.#countReplicas();
+    return this.#active
+      .filter((node) => this.#isUp(node) && !place.includes(node))
+      .sort((a, b) => loads(a) - loads(b) || a - b);
+  }
+
+  #countReplicas(): (node: ReplicaId) => number {
+    return count(this.placement.slice(1).flat());
+  }
+
+  #getSize(shard: number): number {
+    return Math.min(shard === 0 ? FIRST_SHARD_REPLICAS : this.#map.replicas, this.#active.length);
+  }
+
+  #getPlace(shard: number): Placement {
+    return this.placement[shard] ?? [];
+  }
+
+  #isSettled(shard: number): boolean {
+    return this.#progress[shard] === 'settled';
+  }
+}
+
+function count(nodes: readonly ReplicaId[]): (node: ReplicaId) => number {
+  const counts = new Map<ReplicaId, number>();
+  for (const node of nodes) counts.set(node, (counts.get(node) ?? 0) + 1);
+  return (node) => counts.get(node) ?? 0;
+}

@@ -1,0 +1,61 @@
+/**
+ * Makes the automatic changes to the cluster map while this store leads the first shard: it creates the first map,
+ * applies edits to the configured node list and moves replicas. It keeps no state, so any leader can take over.
+ */
+import { findMember, getBrokers, type ClusterMap } from '../../placement/cluster-map.ts';
+import { applyListEdits, seedClusterMap } from '../../placement/node-list.ts';
+import { rebalance } from '../../placement/rebalance.ts';
+import { isConfigured } from '../../placement/shard-settings.ts';
+import type { StoreOptions } from '../store-options.ts';
+import { getListChecksum, type Announcements } from './announcements.ts';
+import type { MapReplica } from './map-replica.ts';
+
+interface CoordinatorInputs {
+  readonly options: StoreOptions;
+  readonly maps: MapReplica;
+  readonly heard: Announcements;
+  /** The checksum that this store announces. */
+  readonly checksum: number;
+  /** The first shard's settings. */
+  readonly settings: ClusterMap['settings'];
+}
+
+/** Called once per second. Commits at most one new version. */
+export function coordinate(inputs: CoordinatorInputs): void {
+  const { options, maps, heard, checksum } = inputs;
+  const { cluster, limits, nodes, log } = options;
+  if (cluster === undefined || !maps.canCommit) return;
+  const { membersMax, editWindowMs, editsMax } = inputs.settings;
+  const settings = { membersMax, editWindowMs, editsMax };
+  const map = maps.readStored();
+  if (map === undefined) {
+    if (!heard.isAccepted(nodes, checksum)) return;
+    const { epoch } = options.settings;
+    const seed = seedClusterMap({ epoch, list: cluster.list, settings, shards: limits.shards });
+    return maps.commit(seed, (isDone) => isDone && log.info('created the cluster map'));
+  }
+  const next = isConfigured(settings, map.settings)
+    ? (findListEdits(map, inputs) ?? findMoves(map, heard))
+    : { ...map, settings };
+  if (next !== map) maps.commit({ ...next, version: map.version + 1 });
+}
+
+/** An edit takes effect once all listed brokers have restarted with it. */
+function findListEdits(
+  map: ClusterMap,
+  { options: { cluster, replica }, heard, checksum }: CoordinatorInputs,
+): ClusterMap | undefined {
+  if (cluster === undefined || getListChecksum(map.list) === checksum) return undefined;
+  const edited = applyListEdits(map, cluster.list);
+  const staying = getBrokers(cluster.list.nodes).filter(
+    (node) => findMember(edited, node)?.state === 'active',
+  );
+  const isAccepted = staying.includes(replica) && heard.isAccepted(staying, checksum);
+  return isAccepted ? edited : undefined;
+}
+
+function findMoves(map: ClusterMap, heard: Announcements): ClusterMap {
+  const shards = map.placement.flatMap((_, shard) => heard.getProgress(shard, map.version) ?? []);
+  if (!heard.isComplete || shards.length < map.placement.length) return map;
+  return rebalance(map, { shards, isUp: (node) => heard.isUp(node) });
+}

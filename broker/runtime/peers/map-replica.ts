@@ -1,0 +1,198 @@
+/**
+ * This store's copy of the cluster map, and the path by which the map changes. Any store computes the next version and
+ * submits it to the leader of the first shard, which commits it only if it directly follows the stored version. Stores
+ * pass committed maps on to each other, so a store needs neither a replica of the first shard nor its leader to work.
+ */
+import { EMPTY } from '../../../core/bytes.ts';
+import { decodeCommand, encodeCommand } from '../../../core/command-codec.ts';
+import { COMMAND_KIND, NO_ID } from '../../../core/command.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import type { ReplicaId } from '../../../core/ids.ts';
+import { FEATURE_LEVEL } from '../../conversation/features.ts';
+import {
+  applyChange,
+  decodeClusterMap,
+  encodeClusterMap,
+  getBrokers,
+  isNewerMap,
+  type ClusterMap,
+  type MapChange,
+} from '../../placement/cluster-map.ts';
+import { resolveMembers } from '../../placement/node-list.ts';
+import { placeShards, type Placement } from '../../placement/replica-placement.ts';
+import { getSettingsKey } from '../../placement/shard-settings.ts';
+import type { ShardUnit } from '../shard/shard-unit.ts';
+import type { StoreOptions } from '../store-options.ts';
+
+type Callback = (isDone: boolean) => void;
+
+interface MapReplicaDependencies {
+  /** Undefined until the store has recovered. */
+  readonly getFirstShard: () => ShardUnit | undefined;
+  readonly sendToPeer: (peer: ReplicaId, map: Uint8Array) => void;
+  readonly sendToGateways: (map: ClusterMap) => void;
+  /** Submits a command to the store that leads the first shard. */
+  readonly submit: (leader: ReplicaId, command: Uint8Array, answered: Callback) => void;
+}
+
+const CHANGE_MS = 4000;
+const RETRY_MS = 50;
+
+export class MapReplica {
+  /** The placement that the configured list implies. */
+  readonly listPlacement: readonly Placement[];
+  readonly #options: StoreOptions;
+  readonly #deps: MapReplicaDependencies;
+  #map: ClusterMap | undefined;
+  #brokers: readonly ReplicaId[];
+  #stored: { readonly bytes: Uint8Array; readonly map?: ClusterMap } = { bytes: EMPTY };
+  #isProposing = false;
+
+  constructor(options: StoreOptions, deps: MapReplicaDependencies) {
+    this.#options = options;
+    this.#deps = deps;
+    this.listPlacement = placeShards({ ...options.limits, nodes: options.nodes });
+    this.#brokers = options.nodes;
+    const cached = options.cluster?.cached;
+    if (cached !== undefined && this.#isValid(cached)) this.#set(cached);
+  }
+
+  /** Undefined while the configured list defines the cluster. */
+  get map(): ClusterMap | undefined {
+    return this.#map;
+  }
+
+  get placement(): readonly Placement[] {
+    return this.#map?.placement ?? this.listPlacement;
+  }
+
+  /** All stores that this store communicates with. This includes itself, unless it has been removed. */
+  get brokers(): readonly ReplicaId[] {
+    return this.#brokers;
+  }
+
+  get peers(): readonly ReplicaId[] {
+    return this.#brokers.filter((node) => node !== this.#options.replica);
+  }
+
+  /** Whether this store leads the first shard and all replicas of that shard can apply a map. */
+  get canCommit(): boolean {
+    const first = this.#deps.getFirstShard();
+    return (
+      this.#options.cluster !== undefined &&
+      first?.shard.isServing === true &&
+      first.machine.settings.featureLevel >= FEATURE_LEVEL.hardening
+    );
+  }
+
+  /** Adopts the map in the local replica of the first shard if it is newer, and returns that map. */
+  readStored(): ClusterMap | undefined {
+    const bytes = this.#deps.getFirstShard()?.machine.settings.clusterMap ?? EMPTY;
+    if (bytes !== this.#stored.bytes && bytes.length > 0)
+      this.#stored = { bytes, map: decodeClusterMap(bytes) };
+    const { map } = this.#stored;
+    if (map === undefined || !this.#isValid(map)) return undefined;
+    this.adopt(map);
+    return map;
+  }
+
+  /** Adopts a committed map, unless this store already has that version or a later one. */
+  adopt(map: ClusterMap): void {
+    if (!this.#isValid(map) || !isNewerMap(map, this.#map)) return;
+    this.#set(map);
+    this.#options.cluster?.onChange(map);
+    this.#deps.sendToGateways(map);
+  }
+
+  /** Called when a peer announces its map version, or 0 if it has no map. */
+  onPeerVersion(peer: ReplicaId, version: number): void {
+    const map = this.#map;
+    if (map !== undefined && version < map.version && this.#brokers.includes(peer))
+      this.#deps.sendToPeer(peer, encodeClusterMap(map));
+  }
+
+  /** Resolves with the first map that includes the change. */
+  async change(change: MapChange): Promise<ClusterMap> {
+    const { clock, timers } = this.#options;
+    const untilMs = clock.monotonicMs() + CHANGE_MS;
+    do {
+      const map = this.#map;
+      if (map === undefined) throw noMapError();
+      // Commit even a change that has no effect here, because the local copy may be out of date.
+      const next = { ...applyChange(map, change), version: map.version + 1 };
+      if (await new Promise<boolean>((done) => this.#submit(next, done))) {
+        this.adopt(next);
+        return next;
+      }
+      await new Promise<void>((done) => timers.after(RETRY_MS, done));
+    } while (clock.monotonicMs() < untilMs);
+    throw new ParleyError(
+      'SHARD_UNAVAILABLE',
+      'the change was not confirmed, because most nodes that store the cluster map are unavailable: start them (parley node list) and repeat the command',
+    );
+  }
+
+  /** Handles a map that another store has submitted. */
+  handleCommand(command: Uint8Array, answered: Callback): void {
+    const decoded = decodeCommand(command);
+    if (decoded.kind === COMMAND_KIND.clusterMap)
+      this.commit(decodeClusterMap(decoded.map), answered);
+    else answered(false);
+  }
+
+  /**
+   * Proposes the map to the first shard. A leader has applied all earlier entries and has one map in flight at most, so
+   * no version is ever committed twice.
+   */
+  commit(next: ClusterMap, answered: Callback = () => undefined): void {
+    const first = this.#deps.getFirstShard();
+    const follows = next.version === (this.readStored()?.version ?? 0) + 1 && this.#isValid(next);
+    if (first === undefined || !this.canCommit || this.#isProposing || !follows)
+      return answered(false);
+    this.#isProposing = true;
+    const { peers } = this;
+    first.shard.propose(encodeMapCommand(next), {
+      onCommit: () => {
+        this.#isProposing = false;
+        this.adopt(next);
+        // The previous peers are included so that a dropped member learns of its removal.
+        const bytes = encodeClusterMap(next);
+        for (const peer of new Set([...peers, ...this.peers])) this.#deps.sendToPeer(peer, bytes);
+        answered(true);
+      },
+      refused: () => {
+        this.#isProposing = false;
+        answered(false);
+      },
+    });
+  }
+
+  #submit(next: ClusterMap, answered: Callback): void {
+    const leader = this.#deps.getFirstShard()?.log.leader ?? 0;
+    if (leader === 0 || leader === this.#options.replica) this.commit(next, answered);
+    else this.#deps.submit(leader as ReplicaId, encodeMapCommand(next), answered);
+  }
+
+  #set(map: ClusterMap): void {
+    const { cluster } = this.#options;
+    this.#map = map;
+    if (cluster !== undefined) this.#brokers = getBrokers(resolveMembers(map, cluster.list));
+  }
+
+  #isValid({ epoch, placement }: ClusterMap): boolean {
+    const { cluster, settings, limits } = this.#options;
+    return cluster !== undefined && epoch === settings.epoch && placement.length === limits.shards;
+  }
+}
+
+function encodeMapCommand(map: ClusterMap): Uint8Array {
+  const header = { timeMs: 0, key: getSettingsKey(0), caller: NO_ID };
+  return encodeCommand({ kind: COMMAND_KIND.clusterMap, ...header, map: encodeClusterMap(map) });
+}
+
+function noMapError(): ParleyError {
+  return new ParleyError(
+    'FEATURE_DISABLED',
+    'this cluster has no cluster map yet: start all nodes with this version, the same PARLEY_CLUSTER_NODES and without PARLEY_UPGRADE=hold, then try again',
+  );
+}
