@@ -46,6 +46,7 @@ import { isGuest } from './api/guests.ts';
 import type { ConnectionLimits } from './api/limits.ts';
 import { ClientProtocol } from './protocol/client-protocol.ts';
 import type { GatewayContext } from './api/contract.ts';
+import type { ClusterMapHandlers } from './store-links.ts';
 import { Stores } from './stores.ts';
 import {
   type Handshake,
@@ -60,6 +61,7 @@ interface GatewayOptions {
   /** One function per store, which creates a Link to that store. If the function throws, it is retried later. */
   readonly connectStores: readonly (() => Link)[];
   readonly storeNodes?: readonly number[];
+  readonly cluster?: ClusterMapHandlers | undefined;
   readonly identity: IdentityPort;
   readonly verifier: TokenVerifier;
   /** Absent if this server does not accept files. */
@@ -166,6 +168,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       quality: this.quality,
       connect: options.connectStores,
       nodes: options.storeNodes,
+      cluster: options.cluster,
       shardCount: options.shardCount,
       clock: options.clock,
       timers: options.timers,

@@ -12,12 +12,11 @@
 import { sameBytes } from '../core/bytes.ts';
 import { isGroupChange, appendChangeKey } from '../core/change-key.ts';
 import { COMMAND_OFFSET, COMMAND_KIND, commandKey } from '../core/command.ts';
-import type { Clock, Timer, Timers } from '../core/clock.ts';
+import type { Clock, Timer } from '../core/clock.ts';
 import { TRANSIENT_REASONS, ParleyError } from '../core/errors.ts';
 import { newRawId, getSlot } from '../core/ids.ts';
 import { decodeError } from '../core/link-payload.ts';
-import type { Link } from '../core/link.ts';
-import { counter, gauge, type Logger, type Metered, type MetricSample } from '../core/observe.ts';
+import { counter, gauge, type Metered, type MetricSample } from '../core/observe.ts';
 import { TransientMap } from '../core/transient-map.ts';
 import { QUERY_HEADER_BYTES } from '../core/query.ts';
 import {
@@ -40,17 +39,12 @@ import type { Commit } from './api/caller.ts';
 import type { QualityMetrics } from './quality/quality.ts';
 import { ShardLeaders } from './shard-leaders.ts';
 import { readCommit, getLaneKey, overloadedError, unavailableError } from './store-responses.ts';
-import { StoreLink, type Route } from './store-link.ts';
+import type { StoreLink, Route } from './store-link.ts';
+import { StoreLinks, type StoreLinksOptions } from './store-links.ts';
 
-interface StoresOptions {
-  /** One factory function per store, which creates a new Link to that store. If it throws, it is called again later. */
-  readonly connect: readonly (() => Link)[];
-  /** The stores' node numbers, for logging. */
-  readonly nodes?: readonly number[] | undefined;
+interface StoresOptions extends StoreLinksOptions {
   readonly shardCount: number;
   readonly clock: Clock;
-  readonly timers: Timers;
-  readonly log: Logger;
   /** Called for each record that is not a response to a request. The record's bytes are only valid until the callback returns. */
   readonly onPush: (kind: RecordKind, at: number, slab: Slab) => void;
   /** Called after all records in a slab have been handled. */
@@ -127,6 +121,7 @@ const NO_STORE = -1;
 
 export class Stores implements Metered {
   readonly #options: StoresOptions;
+  readonly #storeLinks: StoreLinks;
   readonly #links: readonly StoreLink[];
   readonly #leaders: ShardLeaders;
   /** Indexed by shard. 1 means that a command is waiting to be resent and later commands are queued behind it. */
@@ -149,24 +144,16 @@ export class Stores implements Metered {
 
   constructor(options: StoresOptions) {
     this.#options = options;
-    const { connect, shardCount, timers, log } = options;
-    this.#leaders = new ShardLeaders(shardCount, connect.length);
+    const { shardCount } = options;
     this.#isHeld = new Uint8Array(shardCount);
     this.#rounds = new Uint32Array(shardCount).fill(1);
-    this.#links = connect.map(
-      (connectOne, store) =>
-        new StoreLink({
-          to: connect.length === 1 ? 'the store' : `node ${options.nodes?.[store] ?? store}`,
-          connect: connectOne,
-          // In a cluster, a store receives requests only after it has announced that it leads a shard.
-          waitsForPeer: connect.length > 1,
-          timers,
-          log,
-          onSlab: (slab) => this.#onSlab(store, slab),
-          onConnect: (isFirst) => this.#onConnected(store, isFirst),
-          onDisconnect: () => this.#onStoreLost(store),
-        }),
-    );
+    this.#storeLinks = new StoreLinks(options, {
+      onSlab: (store, slab) => this.#onSlab(store, slab),
+      onConnect: (store, isFirst) => this.#onConnected(store, isFirst),
+      onDisconnect: (store) => this.#onStoreLost(store),
+    });
+    this.#links = this.#storeLinks.all;
+    this.#leaders = new ShardLeaders(shardCount, this.#storeLinks.isSingle ? 1 : Infinity);
   }
 
   start(): void {
@@ -384,6 +371,8 @@ export class Stores implements Metered {
     const kind = kindAt(slab, at) as RecordKind;
     if (kind === RECORD.leads)
       return this.#onLeadership(shardAt(slab, at), positionAt(slab, at), flagsAt(slab, at));
+    if (kind === RECORD.clusterMap)
+      return this.#isStopped ? undefined : this.#storeLinks.onMap(at, slab);
     if (this.#leaders.isStale(this.#currentStore, kind, at, slab)) return;
     if (kind > RECORD.error) return this.#options.onPush(kind, at, slab);
     const pending = this.#pending.get(requestAt(slab, at));

@@ -41,7 +41,10 @@ export const DEFAULT_SETTINGS: ShardSettings = {
 };
 
 /** A settings command does not include the holds or the cluster map, so both are preserved. */
-export function toShardSettings(command: ShardSettingsCommand, { held, clusterMap }: ShardSettings): ShardSettings {
+export function toShardSettings(
+  command: ShardSettingsCommand,
+  { held, clusterMap }: ShardSettings,
+): ShardSettings {
   invariant(command.hashKey.length === 32, 'shard-settings.key-length', {
     length: command.hashKey.length,
   });

@@ -170,7 +170,8 @@ export class InboundTransfers {
   leave(unit: ShardUnit): void {
     const { shard } = unit.shard;
     // A joining store may be waiting for a shard that the cluster map places elsewhere.
-    const isBusy = this.#transfers.has(shard) || this.#leaving.has(shard) || shard === this.#restoring;
+    const isBusy =
+      this.#transfers.has(shard) || this.#leaving.has(shard) || shard === this.#restoring;
     if (this.isAbsent(shard) || isBusy || unit.shard.isLeading) return;
     this.#options.log.info('a shard has moved from this node to other nodes', { shard });
     this.#drop(shard);

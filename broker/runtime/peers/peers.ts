@@ -179,7 +179,14 @@ export class Peers {
       restart,
     });
     const { arrivals } = this.#transfers;
-    this.#snapshots = createSnapshots(this.#options, { units, flusher, tasks, arrivals, engines, maps: this.maps });
+    this.#snapshots = createSnapshots(this.#options, {
+      units,
+      flusher,
+      tasks,
+      arrivals,
+      engines,
+      maps: this.maps,
+    });
     this.#comparison = new StateComparison({
       replica,
       units,

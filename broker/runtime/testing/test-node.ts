@@ -63,6 +63,8 @@ export interface TestNodeOptions {
   readonly walBytesMax?: number;
   /** True if the node's shards exist on other nodes and this node does not have any of their data. */
   isJoining?: boolean;
+  /** True if the cluster creates and follows a cluster map. */
+  readonly usesMap?: boolean;
   /** For a multi-node cluster: this replica's number, the replica count, and the transport for its messages. */
   readonly cluster?: {
     readonly replica: number;
@@ -94,6 +96,7 @@ export class TestNode {
   readonly #random: ReturnType<typeof seededRandom>;
   #keyNumber = 0;
   #life = 0;
+  #cachedMap: Store['clusterMap'];
   readonly #links: MemoryLink[] = [];
   #later: (() => void)[] | undefined;
   #stateLater: (() => void)[] | undefined;
@@ -195,6 +198,7 @@ export class TestNode {
     this.disk = new MemoryDisk({ random: this.#random });
     this.medium = new StateMedium();
     this.options.isJoining = true;
+    this.#cachedMap = undefined;
     this.crash();
   }
 
@@ -243,6 +247,7 @@ export class TestNode {
     const time = options.realTime ?? this.time;
     const { cluster } = options;
     const random = this.#random;
+    const nodes = Array.from({ length: cluster?.replicas ?? 1 }, (_, i) => (i + 1) as ReplicaId);
     return new Store({
       limits: { ...TEST_LIMITS, ...options.limits },
       newChunk: allocateSharedChunk,
@@ -253,7 +258,8 @@ export class TestNode {
       log: options.log ?? NOOP_LOGGER,
       replica: (cluster?.replica ?? 1) as ReplicaId,
       isJoining: options.isJoining ?? false,
-      nodes: Array.from({ length: cluster?.replicas ?? 1 }, (_, i) => (i + 1) as ReplicaId),
+      nodes,
+      cluster: options.usesMap === true ? this.#buildMapOptions(nodes) : undefined,
       engines: options.engines?.(this),
       connectPeer: cluster?.connect ?? throwNoPeers,
       settings: {
@@ -278,6 +284,12 @@ export class TestNode {
         if (life === this.#life) this.fatal = error;
       },
     });
+  }
+
+  #buildMapOptions(ids: readonly ReplicaId[]): StoreOptions['cluster'] {
+    const nodes = ids.map((id) => ({ id, address: `node-${id}:1`, role: 'broker' as const }));
+    const list = { nodes, replicas: this.options.limits?.replicas ?? TEST_LIMITS.replicas };
+    return { list, cached: this.#cachedMap, onChange: (map) => void (this.#cachedMap = map) };
   }
 
   #storage(): StoreStorage {

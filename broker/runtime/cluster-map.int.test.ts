@@ -1,0 +1,103 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { directConversationRaw, type ReplicaId } from '../../core/ids.ts';
+import { testId } from '../conversation/test-kit.ts';
+import { placeShards } from '../placement/replica-placement.ts';
+import { TestCluster } from './testing/test-cluster.ts';
+import { ALL_ROWS, ANA, buildMessage } from './testing/test-commands.ts';
+import type { TestNode } from './testing/test-node.ts';
+
+const LIMITS = { shards: 4 } as const;
+const PEERS = Array.from({ length: 8 }, (_, i) => testId(100 + i));
+const SETTLED_MS = 120_000;
+
+async function restart(cluster: TestCluster, replica: number, listed: number): Promise<void> {
+  const node = cluster.node(replica);
+  assert.ok(node.options.cluster !== undefined);
+  node.options.cluster.replicas = listed;
+  await node.restartStore();
+  await cluster.revive(replica);
+}
+
+async function findLeader(cluster: TestCluster, key: Uint8Array): Promise<TestNode> {
+  const shard = cluster.node(1).store.map.getShard(key);
+  await cluster.until(() => cluster.getLeaders()[shard] !== undefined);
+  return cluster.node(cluster.getLeaders()[shard] ?? 0);
+}
+
+/** Starts three of the nodes, waits for the first map and sends one message to each conversation. */
+async function createCluster(nodes: number): Promise<TestCluster> {
+  const cluster = new TestCluster(nodes, { limits: LIMITS, usesMap: true });
+  for (let replica = 1; replica <= nodes; replica++) cluster.away.add(replica);
+  for (const replica of [1, 2, 3]) await restart(cluster, replica, 3);
+  await cluster.until(() => [1, 2, 3].every((one) => cluster.node(one).store.clusterMap));
+  for (const peer of PEERS) {
+    const to = directConversationRaw(ANA, peer);
+    const gateway = (await findLeader(cluster, to)).connectGateway();
+    const request = gateway.command(buildMessage(1, { to, peer }));
+    await cluster.until(() => gateway.findResponse(request) !== undefined);
+    gateway.expectCommit(request);
+  }
+  return cluster;
+}
+
+/** Waits until exactly these nodes are members, then checks that each stores its shards and that no message is lost. */
+async function assertSettles(cluster: TestCluster, nodes: readonly number[]): Promise<void> {
+  const getMap = (one: number): typeof map => cluster.node(one).store.clusterMap;
+  const isSettled = (one: number): boolean =>
+    getMap(one)?.isRebalancing === false &&
+    String(getMap(one)?.members.map(({ id }) => id)) === String(nodes);
+  await cluster.until(() => nodes.every(isSettled), SETTLED_MS);
+  const map: TestNode['store']['clusterMap'] = cluster.node(nodes[0] ?? 0).store.clusterMap;
+  for (const node of nodes) {
+    const held = cluster.node(node).store.report().shards;
+    assert.deepEqual(
+      held.map(({ isAbsent }) => !isAbsent),
+      map?.placement.map((place) => place.includes(node as ReplicaId)),
+    );
+    assert.equal(cluster.node(node).fatal, undefined);
+  }
+  for (const peer of PEERS) {
+    const conversation = directConversationRaw(ANA, peer);
+    const { reads } = (await findLeader(cluster, conversation)).store;
+    assert.equal((await cluster.settle(reads.readRows(conversation, ALL_ROWS))).length, 1);
+  }
+}
+
+describe('a cluster with a cluster map', () => {
+  it('starts from the placement of its list, grows to six and removes a live and a dead node', async () => {
+    const cluster = await createCluster(6);
+    const listed = placeShards({ ...LIMITS, replicas: 3, nodes: [1, 2, 3] as ReplicaId[] });
+    assert.deepEqual(cluster.node(1).store.clusterMap?.placement, listed);
+    for (const id of [4, 5, 6]) {
+      const change = { kind: 'add', id, address: `node-${id}:1`, role: 'broker' } as const;
+      await cluster.settle(cluster.node(2).store.changeClusterMap(change));
+      cluster.node(id).wipe();
+      await restart(cluster, id, id);
+    }
+    await assertSettles(cluster, [1, 2, 3, 4, 5, 6]);
+    const sizes = cluster.node(6).store.clusterMap?.placement.map(({ length }) => length);
+    assert.deepEqual(sizes, [5, 3, 3, 3]);
+
+    cluster.kill(2);
+    for (const id of [2, 3])
+      await cluster.settle(cluster.node(6).store.changeClusterMap({ kind: 'remove', id }));
+    await assertSettles(cluster, [1, 4, 5, 6]);
+    await restart(cluster, 1, 3);
+    await cluster.advance(6000);
+    await assertSettles(cluster, [1, 4, 5, 6]);
+  });
+
+  it('applies an edited list after the last restart', async () => {
+    const cluster = await createCluster(4);
+    cluster.node(4).wipe();
+    for (const replica of [4, 1, 2]) {
+      await restart(cluster, replica, 4);
+      await cluster.advance(3000);
+    }
+    await cluster.advance(3000);
+    assert.equal(cluster.node(1).store.clusterMap?.members.length, 3);
+    await restart(cluster, 3, 4);
+    await assertSettles(cluster, [1, 2, 3, 4]);
+  });
+});
