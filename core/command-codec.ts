@@ -83,8 +83,7 @@ function encodeTail(command: Exclude<Command, SendCommand>, out: ByteWriter): vo
     case COMMAND_KIND.accountForgotten:
       return;
     case COMMAND_KIND.setMyState:
-      encodeMyState(command, out);
-      return;
+      return encodeMyState(command, out);
     case COMMAND_KIND.setBlock:
       out.raw(command.peer).u8(command.blocked ? 1 : 0);
       return;
@@ -96,8 +95,7 @@ function encodeTail(command: Exclude<Command, SendCommand>, out: ByteWriter): vo
       out.u53(command.sequence);
       return;
     case COMMAND_KIND.createInvite:
-      encodeInvite(command, out);
-      return;
+      return encodeInvite(command, out);
     case COMMAND_KIND.revokeInvite:
       out.raw(command.invite);
       return;
@@ -114,8 +112,7 @@ function encodeTail(command: Exclude<Command, SendCommand>, out: ByteWriter): vo
       out.raw(command.session);
       return;
     case COMMAND_KIND.shardSettings:
-      encodeShardSettings(command, out);
-      return;
+      return encodeShardSettings(command, out);
     case COMMAND_KIND.consumed:
       out.text(command.consumer).u16(command.cursors.length);
       for (const cursor of command.cursors) out.u53(cursor);

@@ -16,7 +16,7 @@ export interface ClusterHealth {
   readonly isUp: (node: ReplicaId) => boolean;
 }
 
-export const MOVING_SHARDS_MAX = 2;
+const MOVING_SHARDS_MAX = 2;
 /** The first shard holds the map, so it has more replicas than the others, but not so many that commits get slow. */
 const FIRST_SHARD_REPLICAS = 5;
 
