@@ -84,7 +84,7 @@ groups:
           summary: "{{ $labels.instance }} is overloaded and rejects requests"
           what_to_do: "Clients back off and retry. If the disk is healthy, CPU is the bottleneck: add a node or find the source of the traffic."
       - alert: ParleyNodesApart
-        expr: parley_store_peer_links_down > 0
+        expr: parley_store_peer_links_down > 0 or parley_node_peers_relayed > 0
         for: 5m
         labels: { severity: ticket }
         annotations:

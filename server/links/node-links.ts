@@ -5,6 +5,7 @@
  */
 import { X509Certificate } from 'node:crypto';
 import { connect, createServer, type Server as TlsServer, type TLSSocket } from 'node:tls';
+import type { ConnectionOptions } from 'node:tls';
 import {
   Client,
   Server,
@@ -19,20 +20,24 @@ import type { DescMethod } from '@bufbuild/protobuf';
 import { ParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { addMethods, callMethod, isUnknownMethod, type CallHandler } from './admin-wire.ts';
 import { NODE_METHODS } from './node-methods.ts';
 import { JOIN_PROTOCOL, handleJoin } from './join-protocol.ts';
 import type { RelayLink } from './credit-window.ts';
 import { KnownRuns, encodeRun, parseRun, type Run } from './known-runs.ts';
+import { DIRECT, LinkRouter, type Route } from './link-router.ts';
 import { parseHost, parsePort } from './node-address.ts';
 import { getIssuerFingerprint, explainTlsError, checkNodeName } from './node-trust.ts';
 import {
   LINK_PROTOCOL,
   acceptTlsLink,
   dialTlsLink,
+  probeSocket,
   rejectTlsLink,
   type Greeting,
 } from './tls-link.ts';
+import { TUNNEL_PROTOCOL, TunnelRelay, connectThroughRelay } from './tunnel.ts';
 
 /**
  * What a Link is used for: gateway requests to the store, Raft messages, state transfer to a lagging replica, or client
@@ -126,6 +131,10 @@ export class NodeLinks {
   readonly #untrusted = new Set<string>();
   #untrustedSinceMs = 0;
   readonly #runs: KnownRuns;
+  readonly #router: LinkRouter;
+  readonly #relay = new TunnelRelay((node) =>
+    node === this.#options.node ? undefined : this.#options.addresses.get(node),
+  );
   /**
    * Removed nodes that have already been logged. They are tracked separately from `refusals`, because entries there are
    * only cleared when a Link is accepted.
@@ -141,6 +150,13 @@ export class NodeLinks {
   constructor(options: NodeLinksOptions) {
     this.#options = options;
     this.#runs = new KnownRuns(options.dataDir, new Set(options.addresses.keys()));
+    this.#router = new LinkRouter({
+      getOthers: () => [...this.#options.addresses.keys()].filter((node) => node !== options.node),
+      probe: (route, timeoutMs, done) => probeSocket(this.#connect(route), timeoutMs, done),
+      clock: REAL_CLOCK,
+      timers: REAL_TIMERS,
+      log: options.log,
+    });
     this.#certificates = options.certificates;
     this.#credentials = this.#createCredentials(options.certificates);
     this.#server.addService(INTRODUCTIONS, {
@@ -161,7 +177,7 @@ export class NodeLinks {
         ...this.#certificates,
         requestCert: true,
         rejectUnauthorized: false,
-        ALPNProtocols: [LINK_PROTOCOL, 'h2', JOIN_PROTOCOL],
+        ALPNProtocols: [LINK_PROTOCOL, 'h2', JOIN_PROTOCOL, TUNNEL_PROTOCOL],
       },
       (socket) => {
         if (socket.alpnProtocol === JOIN_PROTOCOL) return this.#acceptJoining(socket);
@@ -171,6 +187,7 @@ export class NodeLinks {
         socket.on('close', () => this.#sockets.delete(socket));
         if (socket.alpnProtocol === LINK_PROTOCOL)
           acceptTlsLink(socket, (link, greeting) => this.#accept(link, greeting, socket));
+        else if (socket.alpnProtocol === TUNNEL_PROTOCOL) this.#relay.accept(socket);
         else calls.injectConnection(socket);
       },
     );
@@ -202,6 +219,7 @@ export class NodeLinks {
   }
 
   stop(): void {
+    this.#router.stop();
     this.#listener?.close();
     for (const socket of [...this.#sockets, ...this.#joiningSockets]) socket.destroy();
     this.#server.forceShutdown();
@@ -320,20 +338,38 @@ export class NodeLinks {
     if (address === undefined)
       throw new ParleyError('SHARD_UNAVAILABLE', `PARLEY_CLUSTER_NODES does not list node ${to}`);
     const greeting = { cluster: this.#clusterId, node: String(node), lane, ...encodeRun(run) };
-    const socket = connect({
+    return this.#router.dial(to, (via, { onData, onClose }) => {
+      const socket = this.#connect({ to, via });
+      socket.once('error', ({ message }) => {
+        const distrust = explainTlsError(message);
+        if (distrust !== undefined) this.#logUntrusted(`node ${to}`, distrust);
+      });
+      const link = dialTlsLink(socket, greeting);
+      socket.on('data', onData).once('close', onClose);
+      this.#trackLink(link, socket);
+      return link;
+    });
+  }
+
+  /** The routes to nodes that this node can only reach through another node. */
+  get relayed(): readonly Route[] {
+    return this.#router.relayed;
+  }
+
+  #connect({ to, via }: Route): TLSSocket {
+    const target = { ...this.#getConnectOptions(to), ALPNProtocols: [LINK_PROTOCOL] };
+    if (via === DIRECT) return connect(target);
+    return connectThroughRelay({ to, target, relay: this.#getConnectOptions(via) });
+  }
+
+  #getConnectOptions(node: number): ConnectionOptions {
+    const address = this.#options.addresses.get(node) ?? '';
+    return {
       ...this.#certificates,
       host: parseHost(address),
       port: parsePort(address),
-      ALPNProtocols: [LINK_PROTOCOL],
-      checkServerIdentity: (_, { raw }) => this.#checkIdentity(raw, this.#getHosts(to)),
-    });
-    socket.once('error', ({ message }) => {
-      const distrust = explainTlsError(message);
-      if (distrust !== undefined) this.#logUntrusted(`node ${to}`, distrust);
-    });
-    const link = dialTlsLink(socket, greeting);
-    this.#trackLink(link, socket);
-    return link;
+      checkServerIdentity: (_, { raw }) => this.#checkIdentity(raw, this.#getHosts(node)),
+    };
   }
 
   #trackLink(link: RelayLink, socket: TLSSocket): void {

@@ -6,8 +6,10 @@
 import type { TLSSocket } from 'node:tls';
 import { ParleyError } from '../../core/errors.ts';
 import { SLAB_BYTES, Slab } from '../../core/record.ts';
+import { REAL_TIMERS } from '../../services/system/real-time.ts';
 import type { RelayLink } from './credit-window.ts';
 import { FramedLink, type FrameTransport } from './framed-link.ts';
+import { HEARTBEAT_MS } from './link-router.ts';
 
 const FRAME_BYTES_MAX = 32 * 1024 * 1024;
 const LENGTH_BYTES = 4;
@@ -50,7 +52,29 @@ export function acceptTlsLink(
     if (greeting === undefined) return void socket.destroy();
     transport.pause();
     link = new FramedLink(transport);
+    // The other node's router uses these heartbeats to detect a broken route long before the Link times out.
+    const heartbeats = REAL_TIMERS.every(HEARTBEAT_MS, () => transport.write(PING));
+    socket.once('close', () => heartbeats.cancel());
     accept(link, greeting);
+  });
+}
+
+/** Reports whether the connecting socket completes its TLS handshake in time, and closes the socket. */
+export function probeSocket(
+  socket: TLSSocket,
+  timeoutMs: number,
+  done: (isAnswered: boolean) => void,
+): void {
+  let isAnswered = false;
+  const timeout = REAL_TIMERS.after(timeoutMs, () => socket.destroy());
+  socket.on('error', () => undefined);
+  socket.once('secureConnect', () => {
+    isAnswered = true;
+    REAL_TIMERS.soon(() => socket.destroy());
+  });
+  socket.once('close', () => {
+    timeout.cancel();
+    done(isAnswered);
   });
 }
 

@@ -6,7 +6,7 @@
 import { flushCompileCache } from 'node:module';
 import { MessageChannel, workerData, type MessagePort } from 'node:worker_threads';
 import { ParleyError } from '../../core/errors.ts';
-import { counter, type Logger, type MetricSample } from '../../core/observe.ts';
+import { counter, gauge, type Logger, type MetricSample } from '../../core/observe.ts';
 import { TlsCertificate, type PemBundle } from '../../gateways/http/tls-certificate.ts';
 import { findNodeMethod } from '../links/node-methods.ts';
 import { MessagePortLink } from '../links/message-port-link.ts';
@@ -169,6 +169,11 @@ class NodesThread implements NodesCalls {
         'parley_node_certificates_refused_total',
         'Peer connections rejected because the certificate does not identify a node of this cluster',
         distrusted,
+      ),
+      gauge(
+        'parley_node_peers_relayed',
+        'Nodes that this node can only reach through another node',
+        this.#links?.relayed.length ?? 0,
       ),
       ...(this.#certificate?.metrics() ?? []),
       ...sampleThreadTime('nodes'),

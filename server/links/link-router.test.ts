@@ -1,0 +1,117 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { NOOP_LOGGER } from '../../core/observe.ts';
+import { VirtualTime } from '../../core/testing/virtual-time.ts';
+import { DIRECT, HEARTBEAT_MS, LinkRouter, type Route } from './link-router.ts';
+
+const PEER = 2;
+const ROUND_TRIP_MS = 10;
+const REDIAL_MS = 50;
+
+type RouteState = 'up' | 'silent' | 'refused';
+
+/** Node 1's router, with one Link to the peer that is redialed whenever it closes. */
+function createFixture(others: readonly number[] = [PEER, 3]) {
+  const time = new VirtualTime();
+  const states = new Map<number, RouteState>();
+  const getState = (via: number): RouteState => states.get(via) ?? 'up';
+  const probes: Route[] = [];
+  /** The route of each Link on which the peer has answered. */
+  const answered: number[] = [];
+  const router = new LinkRouter({
+    getOthers: () => others,
+    probe: (route, timeoutMs, done) => {
+      probes.push(route);
+      const state = getState(route.via);
+      time.after(state === 'silent' ? timeoutMs : ROUND_TRIP_MS, () => done(state === 'up'));
+    },
+    clock: time,
+    timers: time,
+    log: NOOP_LOGGER,
+  });
+  const dial = (): void =>
+    void router.dial(PEER, (via, { onData, onClose }) => {
+      let isAnswered = false;
+      const poll = (): void => {
+        if (getState(via) === 'refused') return close();
+        timer = time.after(HEARTBEAT_MS, poll);
+        if (getState(via) === 'silent') return;
+        if (!isAnswered) answered.push(via);
+        isAnswered = true;
+        onData();
+      };
+      let timer = time.after(ROUND_TRIP_MS, poll);
+      const close = (): void => {
+        timer.cancel();
+        time.soon(onClose);
+        time.after(REDIAL_MS, dial);
+      };
+      return { close };
+    });
+  dial();
+  time.advanceSync(1000);
+  return { time, states, probes, answered, router };
+}
+
+describe('the link router', () => {
+  it('does not probe a peer that answers', () => {
+    const { time, probes, answered } = createFixture();
+    time.advanceSync(60_000);
+    assert.deepEqual([probes, answered], [[], [DIRECT]]);
+  });
+
+  for (const state of ['silent', 'refused'] as const)
+    it(`goes through another node within 1.3 s if the direct route is ${state}`, () => {
+      const { time, states, answered, router } = createFixture();
+      states.set(DIRECT, state);
+      time.advanceSync(1300);
+      assert.deepEqual(answered, [DIRECT, 3]);
+      assert.deepEqual(router.relayed, [{ to: PEER, via: 3 }]);
+    });
+
+  it('returns to the direct route only after it has been stable', () => {
+    const { time, states, answered, router } = createFixture();
+    for (let flap = 0; flap < 5; flap++) {
+      states.set(DIRECT, 'refused');
+      time.advanceSync(2000);
+      states.delete(DIRECT);
+      time.advanceSync(3000);
+    }
+    assert.deepEqual(answered, [DIRECT, 3]);
+    time.advanceSync(3000);
+    assert.deepEqual([answered, router.relayed], [[DIRECT, 3, DIRECT], []]);
+  });
+
+  it('leaves a failed relay for another relay, or at once for the direct route', () => {
+    const { time, states, answered } = createFixture([PEER, 3, 4]);
+    states.set(DIRECT, 'silent').set(4, 'refused');
+    time.advanceSync(1300);
+    states.set(3, 'silent').delete(4);
+    time.advanceSync(1300);
+    states.set(4, 'silent').delete(DIRECT);
+    time.advanceSync(1300);
+    assert.deepEqual(answered, [DIRECT, 3, 4, DIRECT]);
+  });
+
+  it('keeps the direct route to a dead peer, and limits its probes', () => {
+    const relays = [3, 4, 5, 6, 7, 8, 9];
+    const { time, states, probes, answered, router } = createFixture([PEER, ...relays]);
+    for (const via of [DIRECT, ...relays]) states.set(via, 'refused');
+    time.advanceSync(10_000);
+    assert.deepEqual([answered, router.relayed], [[DIRECT], []]);
+    assert.ok(probes.length <= 30, `${probes.length} probes`);
+    assert.deepEqual(new Set(probes.map(({ via }) => via)), new Set(relays));
+    states.clear();
+    time.advanceSync(3000);
+    assert.deepEqual(answered, [DIRECT, DIRECT]);
+  });
+
+  it('keeps the Link to a peer that resumes after a pause, even if a relay sees it first', () => {
+    const { time, states, probes, answered } = createFixture();
+    states.set(DIRECT, 'silent');
+    while (!probes.some(({ via }) => via === DIRECT)) time.advanceSync(1);
+    states.clear();
+    time.advanceSync(10_000);
+    assert.deepEqual(answered, [DIRECT]);
+  });
+});

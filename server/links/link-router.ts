@@ -1,0 +1,228 @@
+/**
+ * Chooses the route of this node's outbound Links: direct, or through one other node (the relay). The router changes a
+ * route only if the peer answers on another route and still does not answer on the current one, so a dead or slow peer
+ * never causes a change. A change closes the Links to that peer, and their owners reconnect on the new route.
+ */
+import type { Clock, Timer, Timers } from '../../core/clock.ts';
+import { ParleyError } from '../../core/errors.ts';
+import type { Link } from '../../core/link.ts';
+import type { Logger } from '../../core/observe.ts';
+
+/** The `via` of a route without a relay. Node IDs start at 1. */
+export const DIRECT = 0;
+/** A node sends something on every Link that it has accepted at least this often. */
+export const HEARTBEAT_MS = 200;
+
+export interface Route {
+  readonly to: number;
+  /** The relay's node ID, or DIRECT. */
+  readonly via: number;
+}
+
+/** The transport reports these events for each Link, but never synchronously. */
+export interface RouteEvents {
+  /** Data from the peer itself has arrived. Data from a relay does not count. */
+  readonly onData: () => void;
+  readonly onClose: () => void;
+}
+
+interface LinkRouterOptions {
+  /** Returns the IDs of all other nodes. */
+  readonly getOthers: () => readonly number[];
+  /** Checks whether the peer itself answers on the route. Calls `done` exactly once, and never synchronously. */
+  readonly probe: (route: Route, timeoutMs: number, done: (isAnswered: boolean) => void) => void;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly timers: Timers;
+  readonly log: Logger;
+}
+
+interface Peer {
+  readonly node: number;
+  via: number;
+  /** The open Links. All of them use the current route. */
+  readonly links: Set<Pick<Link, 'close'>>;
+  dialedMs: number;
+  heardMs: number;
+  /** True if a Link has closed before the peer answered, and the peer has not answered since. */
+  isFailing: boolean;
+  isSearching: boolean;
+  nextSearchMs: number;
+  /** The number of searches so far. It rotates the relays to try. */
+  searches: number;
+  nextDirectProbeMs: number;
+  /** The number of consecutive direct probes that the peer has answered since the relay was chosen. */
+  directAnswers: number;
+}
+
+/** After this much silence, the router searches for another route. */
+const SILENT_MS = 500;
+const PROBE_TIMEOUT_MS = 2000;
+/** The current route gets this long to answer, plus the time that the other route took (at most the same again). */
+const CONFIRM_MS = 400;
+const PROBE_INTERVAL_MS = 1000;
+const RELAYS_PER_SEARCH = 3;
+/** The direct route must answer this many probes in a row, so that an unstable network does not cause flapping. */
+const DIRECT_ANSWERS_MIN = 5;
+/** The router forgets a peer that has no Links and has not been dialed for this long. */
+const UNUSED_MS = 10_000;
+
+export class LinkRouter {
+  readonly #options: LinkRouterOptions;
+  readonly #peers = new Map<number, Peer>();
+  #timer: Timer | undefined;
+  #isStopped = false;
+
+  constructor(options: LinkRouterOptions) {
+    this.#options = options;
+  }
+
+  /** The routes that currently use a relay and on which the peer answers. */
+  get relayed(): readonly Route[] {
+    return [...this.#peers.values()]
+      .filter((peer) => peer.via !== DIRECT && !this.#isSilent(peer))
+      .map(({ node, via }) => ({ to: node, via }));
+  }
+
+  /** Calls `open` to create a Link on the current route to the node, and watches that Link until it closes. */
+  dial<L extends Pick<Link, 'close'>>(to: number, open: (via: number, on: RouteEvents) => L): L {
+    const peer = this.#getPeer(to);
+    peer.dialedMs = this.#nowMs;
+    if (peer.links.size === 0 && !peer.isFailing) peer.heardMs = peer.dialedMs;
+    let isAnswered = false;
+    const link = open(peer.via, {
+      onData: () => {
+        isAnswered = true;
+        if (peer.links.has(link)) this.#onHeard(peer);
+      },
+      onClose: () => {
+        if (!peer.links.delete(link) || isAnswered) return;
+        peer.isFailing = true;
+        this.#searchIfSilent(peer);
+      },
+    });
+    peer.links.add(link);
+    return link;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  get #nowMs(): number {
+    return this.#options.clock.monotonicMs();
+  }
+
+  #getPeer(node: number): Peer {
+    if (!this.#isStopped)
+      this.#timer ??= this.#options.timers.every(HEARTBEAT_MS, () => this.#checkPeers());
+    const peer = this.#peers.get(node) ?? createPeer(node);
+    this.#peers.set(node, peer);
+    return peer;
+  }
+
+  #onHeard(peer: Peer): void {
+    peer.heardMs = this.#nowMs;
+    peer.isFailing = false;
+  }
+
+  #isSilent({ links, isFailing, heardMs }: Peer): boolean {
+    return links.size === 0 ? isFailing : this.#nowMs - heardMs > SILENT_MS;
+  }
+
+  #checkPeers(): void {
+    for (const peer of this.#peers.values()) {
+      if (peer.links.size === 0 && this.#nowMs - peer.dialedMs > UNUSED_MS)
+        this.#peers.delete(peer.node);
+      else if (this.#isSilent(peer)) this.#searchIfSilent(peer);
+      else if (peer.via !== DIRECT) this.#probeDirect(peer);
+    }
+  }
+
+  /** Probes several other routes at once, and takes the first on which the peer answers. */
+  #searchIfSilent(peer: Peer): void {
+    const beganMs = this.#nowMs;
+    if (this.#isStopped || peer.isSearching || beganMs < peer.nextSearchMs) return;
+    if (!this.#isSilent(peer)) return;
+    const candidates = this.#listCandidates(peer);
+    let unanswered = candidates.length;
+    let isFound = false;
+    peer.isSearching = unanswered > 0;
+    for (const via of candidates)
+      this.#options.probe({ to: peer.node, via }, PROBE_TIMEOUT_MS, (isAnswered) => {
+        if (isFound) return;
+        isFound = isAnswered;
+        if (isAnswered) return this.#confirmAndSwitch(peer, { via, beganMs });
+        if (--unanswered > 0) return;
+        peer.isSearching = false;
+        peer.nextSearchMs = beganMs + PROBE_INTERVAL_MS;
+      });
+  }
+
+  /** A relay must be directly reachable, which limits every route to one hop. */
+  #listCandidates(peer: Peer): readonly number[] {
+    const relays = this.#options.getOthers().filter((node) => {
+      const relay = this.#peers.get(node);
+      if (node === peer.node || node === peer.via) return false;
+      return relay === undefined || (relay.via === DIRECT && !this.#isSilent(relay));
+    });
+    const first = (peer.node + peer.searches++ * RELAYS_PER_SEARCH) % Math.max(1, relays.length);
+    const chosen = [...relays.slice(first), ...relays.slice(0, first)].slice(0, RELAYS_PER_SEARCH);
+    return peer.via === DIRECT ? chosen : [DIRECT, ...chosen];
+  }
+
+  /** The peer may have just started or resumed after a pause, so the current route gets another chance. */
+  #confirmAndSwitch(peer: Peer, found: { readonly via: number; readonly beganMs: number }): void {
+    const current = { to: peer.node, via: peer.via };
+    const timeoutMs = CONFIRM_MS + Math.min(CONFIRM_MS, this.#nowMs - found.beganMs);
+    this.#options.probe(current, timeoutMs, (isAnswered) => {
+      peer.isSearching = false;
+      if (peer.via !== current.via) return;
+      if (isAnswered) this.#onHeard(peer);
+      else if (this.#isSilent(peer) || peer.heardMs < found.beganMs) this.#switch(peer, found.via);
+    });
+  }
+
+  #probeDirect(peer: Peer): void {
+    if (this.#nowMs < peer.nextDirectProbeMs) return;
+    peer.nextDirectProbeMs = this.#nowMs + PROBE_INTERVAL_MS;
+    this.#options.probe({ to: peer.node, via: DIRECT }, PROBE_TIMEOUT_MS, (isAnswered) => {
+      peer.directAnswers = isAnswered ? peer.directAnswers + 1 : 0;
+      if (peer.directAnswers >= DIRECT_ANSWERS_MIN) this.#switch(peer, DIRECT);
+    });
+  }
+
+  #switch(peer: Peer, via: number): void {
+    const { log } = this.#options;
+    if (this.#isStopped || via === peer.via) return;
+    if (via === DIRECT) log.info('a node is directly reachable again', { node: peer.node });
+    else
+      log.warn('a node is only reachable through another node: check the network', {
+        node: peer.node,
+        via,
+      });
+    peer.via = via;
+    peer.directAnswers = 0;
+    this.#onHeard(peer);
+    const links = [...peer.links];
+    peer.links.clear();
+    const reason = new ParleyError('SHARD_UNAVAILABLE', 'the route between the nodes changed');
+    for (const link of links) link.close(reason);
+  }
+}
+
+function createPeer(node: number): Peer {
+  return {
+    node,
+    via: DIRECT,
+    links: new Set(),
+    dialedMs: 0,
+    heardMs: 0,
+    isFailing: false,
+    isSearching: false,
+    nextSearchMs: -Infinity,
+    searches: 0,
+    nextDirectProbeMs: -Infinity,
+    directAnswers: 0,
+  };
+}
