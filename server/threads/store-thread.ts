@@ -281,11 +281,13 @@ class StoreThread implements StoreCalls {
   }
 
   async drain(isDrained: boolean): Promise<void> {
+    await this.#restarting;
     this.#requireStore().drain(isDrained);
     this.#isDrained = isDrained;
   }
 
   async changeClusterMap(change: MapChange): Promise<ClusterMap> {
+    await this.#restarting;
     return this.#requireStore().changeClusterMap(change);
   }
 
