@@ -76,6 +76,18 @@ export class Members {
     if (settings !== undefined) coordinate({ options, maps, heard, checksum, settings });
   }
 
+  /**
+   * Lists the leaderless shards that the map places on this store, each with another of its brokers. If logs are on an
+   * engine and all disks were lost, no leader contacts this store, so it must fetch these shards by itself.
+   */
+  *findLeaderless(units: readonly ShardUnit[]): Iterable<readonly [number, ReplicaId]> {
+    const { replica, engines } = this.#options;
+    if (engines?.url === undefined) return;
+    for (const [shard, place] of this.#maps.map?.placement.entries() ?? [])
+      if (place.includes(replica) && units[shard]?.log.leader === 0)
+        yield [shard, place.find((node) => node !== replica) ?? replica];
+  }
+
   /** Announces the shard's leader and its progress to all other stores, including those without a replica. */
   announceLeader({ shard: { shard }, log }: ShardUnit): void {
     const place = this.#getPlacement(shard);

@@ -206,6 +206,8 @@ export class Peers {
     this.#snapshots?.start();
     this.#reconcileTimer = this.#options.timers.every(ALIGN_MS, () => {
       this.#members.check(this.#units);
+      for (const [shard, source] of this.#members.findLeaderless(this.#units))
+        this.#transfers?.arrivals.onLeaderContact(shard, source);
       this.#compareClocks();
       this.#comparison?.check();
       // Decline leadership while the engine is unavailable. A shard handed to this store would wait forever for a
