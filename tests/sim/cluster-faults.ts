@@ -61,7 +61,7 @@ export class ClusterFaults {
         );
         return true;
       case 'node-silent':
-        return this.#vanish(node, random.between(200, 30_000));
+        return this.silence(node, random.between(200, 30_000));
       case 'disk-lost':
         return this.#loseDisk(node, random.between(200, 20_000));
       case 'drain':
@@ -101,10 +101,11 @@ export class ClusterFaults {
    * Makes the machine disappear, along with everything running on it. Peers only notice when it fails to respond or
    * when it comes back.
    */
-  #vanish(node: VirtualNode, ms: number): boolean {
+  silence(node: VirtualNode, ms: number): boolean {
     if (!node.isAlive) return false;
     const { here, cluster, gateways, startLater } = this.#options;
     node.crash('power');
+    node.isSilent = true;
     const links = gateways.flatMap((gateway) =>
       gateway.home === node ? gateway.failSilently() : [gateway.getLink(node.replica - 1)],
     );

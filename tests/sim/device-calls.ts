@@ -36,8 +36,8 @@ export class DeviceCalls {
   }
 
   /** Drops a call whose response is no longer needed. */
-  cancel(method: string): void {
-    const i = this.#calls.findIndex((one) => one.method === method);
+  cancel(request: Json | undefined): void {
+    const i = this.#calls.findIndex((one) => one.request === request);
     if (i >= 0) this.#calls.splice(i, 1);
   }
 

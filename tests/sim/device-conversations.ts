@@ -49,6 +49,7 @@ export class DeviceConversations {
   readonly #calls: DeviceCalls;
   #syncToken = '';
   #isListed = false;
+  #listRequest: Json | undefined;
   /** Conversations seen since the current listing began. */
   #seen = new Set<string>();
   #isReportDue = false;
@@ -179,13 +180,14 @@ export class DeviceConversations {
   #listAll(): void {
     this.#isListed = false;
     // Pushes from before this connection may be stale, so restart the listing.
-    this.#calls.cancel('Sync.ListConversations');
+    this.#calls.cancel(this.#listRequest);
     this.#seen = new Set();
     this.#listPage('');
   }
 
   #listPage(pageToken: string): void {
     const request = { pageSize: 20, ...(pageToken === '' ? {} : { pageToken }) };
+    this.#listRequest = request;
     this.#calls.call('Sync.ListConversations', request, (answer, reason) => {
       if (answer === undefined) {
         // The page token is from an earlier run, so restart the listing.

@@ -207,6 +207,11 @@ export class FaultInjector {
     this.#restartLater(restartMs, node);
   }
 
+  /** Turns the machine off for the given time, without closing its connections. */
+  silence(node: VirtualNode, ms: number): void {
+    this.#cluster.silence(node, ms);
+  }
+
   /** Handles a store that exited on its own, which is allowed only after an injected disk fault. */
   onStoreExit(node: VirtualNode, error: Error): void {
     this.#storeEnds++;

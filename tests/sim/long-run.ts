@@ -3,6 +3,7 @@
  * signal, it lets the running simulations finish and prints the seed to continue from.
  */
 import { Worker } from 'node:worker_threads';
+import { formatCounters } from './counters.ts';
 import type { Outcome } from './simulation.ts';
 
 export interface LongScenario {
@@ -120,6 +121,7 @@ export class LongRun {
       [
         `${this.#hours.toFixed(1)} virtual hours in ${seconds.toFixed(0)} s: ${of('worlds')} worlds (seeds ${this.#options.firstSeed} to ${this.#next - 1}), ${this.#failed.length} failed`,
         `${of('sends')} sends, ${of('commits')} committed; ${of('lives')} starts of stores, ${of('renewals')} with the state of others`,
+        formatCounters(this.#totals),
         `${faultCount} faults, ${(faultCount / this.#hours).toFixed(0)} an hour: ${faults.map(([kind, count]) => `${kind} ${count}`).join(', ')}`,
       ].join('\n  '),
     );

@@ -1,9 +1,12 @@
 /**
  * npm run sim -- --seed 42 [--acts N] [--nodes 1|3] [--engine] [--trace] | --seeds 1..200
  * npm run sim -- --nodes 3 --hours 200 [--seed 1] [--minutes 20] [--workers 2]
+ * npm run sim -- --case all|NAME [--seed 1] [--trace]
  */
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
+import { CASE_NAMES, formatFigure, isMissed, runCase } from './cases.ts';
+import { formatCounters } from './counters.ts';
 import { SimRandom } from './sim-random.ts';
 import { createLongSwarm } from './long-scenarios.ts';
 import { LongRun } from './long-run.ts';
@@ -23,6 +26,7 @@ const { values } = parseArgs({
     minutes: { type: 'string' },
     hours: { type: 'string' },
     workers: { type: 'string' },
+    case: { type: 'string' },
     engine: { type: 'boolean' },
     trace: { type: 'boolean' },
   },
@@ -42,6 +46,7 @@ process.on('unhandledRejection', (error) => {
   process.stderr.write(`a promise was rejected and nobody cared: ${String(error)}\n`);
   process.exitCode = 1;
 });
+if (values.case !== undefined) process.exit(await runCases(values.case));
 if (values.hours !== undefined) {
   const run = new LongRun({
     firstSeed: values.seed === undefined ? 1 : first,
@@ -79,10 +84,33 @@ for (let seed = first; seed <= last; seed++) {
   for (const violation of outcome.violations.slice(0, 8)) print(`    ${violation}`);
 }
 if (hasEngine && runCount > 1) print(JSON.stringify(Object.fromEntries(totals)));
+print(formatCounters(totals));
 const seconds = (performance.now() - started) / 1000;
 print(
   `${runCount} worlds, ${failed} failed, ${events} events, ${(virtualMs / 3_600_000).toFixed(2)} virtual hours in ${seconds.toFixed(1)} s`,
 );
+
+/** Returns the exit code: 1 if a case misses a target or violates a guarantee, and 2 if there is no such case. */
+async function runCases(wanted: string): Promise<number> {
+  const names = CASE_NAMES.filter((name) => wanted === 'all' || wanted === name);
+  if (names.length === 0) {
+    print(`There is no case "${wanted}". Use one of: all, ${CASE_NAMES.join(', ')}.`);
+    return 2;
+  }
+  const lastSeed = (values.seed ?? values.seeds) === undefined ? first : last;
+  let exitCode = 0;
+  for (const name of names)
+    for (let seed = first; seed <= lastSeed; seed++) {
+      const trace = values.trace === true ? print : undefined;
+      const { figures, violations } = await runCase(name, seed, trace);
+      const isMet = violations.length === 0 && !figures.some(isMissed);
+      print(`${name}, seed ${seed}: ${isMet ? 'met' : 'MISSED'}`);
+      for (const figure of figures) print(`    ${formatFigure(figure)}`);
+      for (const violation of violations.slice(0, 8)) print(`    violation: ${violation}`);
+      if (!isMet) exitCode = 1;
+    }
+  return Math.max(exitCode, Number(process.exitCode ?? 0));
+}
 
 function createShortSwarm(seed: number): Swarm {
   const swarm = createSwarm(seed, new SimRandom(seed).fork('swarm'), acts, nodes);

@@ -1,8 +1,11 @@
-/** Checks that all replicas end with the same state, regardless of which one was the last leader. */
-import { encodeId } from '../../core/ids.ts';
+/** Checks that all replicas of each shard end with the same state, regardless of which one was the last leader. */
+import type { StoreReads } from '../../broker/runtime/contract.ts';
+import { getSlot } from '../../core/ids.ts';
 import { readConversation, type ExpectedConversation } from './final-log.ts';
-import { createReplicaReads } from './virtual-cluster.ts';
+import { createReplicaReads, type VirtualCluster } from './virtual-cluster.ts';
 import type { Simulation } from './simulation.ts';
+
+type ReplicaRead = (reads: StoreReads) => Promise<string>;
 
 const LEVEL_MS = 60_000;
 const TRIES = 20;
@@ -17,34 +20,46 @@ export async function checkReplicas(
     await time.runUntil(time.nowMs + LEVEL_MS, () => cluster.isUp && cluster.isLevel);
     if (!cluster.isLevel || !cluster.isSettled) continue;
     const at = String(cluster.applied);
-    const held: string[][] = [];
+    const differences: string[] = [];
     await simulation.advanceUntilDone(async () => {
-      for (const { store } of cluster.members) {
-        const reads = store && createReplicaReads(store);
-        const all: string[] = [];
-        for (const { raw } of reads === undefined ? [] : logs)
-          all.push(serializeLog(await readConversation(reads as NonNullable<typeof reads>, raw)));
-        for (const { user } of reads === undefined ? [] : simulation.users)
-          all.push(
-            `${encodeId('usr', user)} ${String((await reads?.loadDirectory(user))?.open())}`,
-          );
-        held.push(all);
-      }
+      const compare = async (key: Uint8Array, read: ReplicaRead): Promise<void> => {
+        differences.push(...(await compareVoters(cluster, key, read)));
+      };
+      for (const { raw } of logs)
+        await compare(raw, async (reads) => serializeLog(await readConversation(reads, raw)));
+      for (const { user, userId } of simulation.users)
+        await compare(
+          user,
+          async (reads) => `${userId} ${String((await reads.loadDirectory(user))?.open())}`,
+        );
     });
     // A write happened in the meantime, so the responses are not a consistent snapshot.
     if (String(cluster.applied) !== at || !cluster.isLevel) continue;
-    const [first = []] = held;
-    for (const [n, other] of held.entries())
-      for (const [what, actual] of other.entries())
-        if (actual !== first[what])
-          simulation.reportViolation(
-            `replica ${cluster.members[n]?.replica} holds other than ${cluster.members[0]?.replica}: ${actual}, not ${first[what]}`,
-          );
+    for (const difference of differences) simulation.reportViolation(difference);
     return;
   }
   if (!cluster.isSettled)
-    simulation.reportViolation(`the voters are not the members: ${String(cluster.wanted)}`);
+    simulation.reportViolation(
+      `the voters do not match the placement on nodes ${String(cluster.wanted)}`,
+    );
   simulation.reportViolation(`the replicas are not level: ${JSON.stringify(cluster.applied)}`);
+}
+
+/** Reads a conversation or an account from every voter of its shard, and describes the differences. */
+async function compareVoters(
+  cluster: VirtualCluster,
+  key: Uint8Array,
+  read: ReplicaRead,
+): Promise<string[]> {
+  const voters = cluster.getVoters(getSlot(key) % cluster.shards.length);
+  const held: string[] = [];
+  for (const { store } of voters)
+    held.push(store === undefined ? 'nothing' : await read(createReplicaReads(store)));
+  return held.flatMap((actual, i) =>
+    actual === held[0]
+      ? []
+      : `replica ${voters[i]?.replica} holds other than ${voters[0]?.replica}: ${actual}, not ${held[0]}`,
+  );
 }
 
 function serializeLog(log: ExpectedConversation | undefined): string {

@@ -101,6 +101,11 @@ export class ScriptedDevice<S extends DeviceSocket = DeviceSocket> {
     this.#calls.call(method, request, done);
   }
 
+  /** Requests the first page of the conversation list, without applying it to the device's state. */
+  probeList(done: ResponseCallback): void {
+    this.#calls.call('Sync.ListConversations', { pageSize: 20 }, done);
+  }
+
   markRead(id: string): void {
     this.#known.markRead(id);
   }

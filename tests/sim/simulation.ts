@@ -11,6 +11,7 @@ import type { Logger } from '../../core/observe.ts';
 import { hex } from '../../core/bytes.ts';
 import type { HistoryEvent } from '../checker/history.ts';
 import { SimRandom } from './sim-random.ts';
+import { sumCounters } from './counters.ts';
 import { readDirectories, listConversations } from './evidence.ts';
 import { FaultInjector } from './faults.ts';
 import { hasPendingExpiry, readConversation, type ExpectedConversation } from './final-log.ts';
@@ -332,13 +333,9 @@ export class Simulation {
       delayMaxMs: this.swarm.socketDelayMaxMs,
       events,
       trace: (direction, message) => this.#traceMessage(name, direction, message),
+      onGatewayClose: () => gateway.counters.closedConnections++,
     });
-    socket.open((opened) => {
-      const running = gateway.gateway;
-      if (running === undefined) throw new TypeError('the gateway is gone');
-      gateway.adopt(opened);
-      return running.accept(opened, undefined);
-    });
+    socket.open((opened) => gateway.accept(opened));
     return socket;
   }
 
@@ -424,6 +421,7 @@ export class Simulation {
       lives: this.cluster.nodes.reduce((sum, { lives }) => sum + lives, 0),
       storeEnds: this.faults.storeEnds,
       renewals: this.faults.renewals,
+      ...sumCounters([this.cluster, ...this.gateways].map(({ counters }) => counters)),
       ...this.#engineCounts(),
     };
   }

@@ -217,6 +217,7 @@ function generateNodeSettings(random: SimRandom): NodeSettings {
     diskBytes: 2 ** 40,
     linkWindowBytes: random.chance(0.2) ? 32_768 : 16 << 20,
     linkDelayMaxMs: random.pick([0.5, 10, 60]),
+    latencyMaxMs: 0,
     syncMaxMs: random.pick([1, 5, 30]),
     stateMaxMs: random.pick([0.2, 3, 20]),
   };

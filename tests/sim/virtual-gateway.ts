@@ -3,6 +3,8 @@ import { FEATURES } from '../../gateways/api/features.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { Gateway } from '../../gateways/gateway.ts';
 import { Origins } from '../../gateways/origins.ts';
+import type { SocketEvents } from '../../gateways/websocket/socket.ts';
+import { createCounters, type Counters } from './counters.ts';
 import type { VirtualCluster } from './virtual-cluster.ts';
 import type { VirtualLink } from './virtual-link.ts';
 import type { VirtualNodeOptions, VirtualNode } from './virtual-node.ts';
@@ -14,6 +16,8 @@ export class VirtualGateway {
   readonly #cluster: VirtualCluster;
   /** The gateway may share a process with this node's store. */
   readonly home: VirtualNode;
+  /** The resyncs and closed connections on this gateway, across restarts. */
+  readonly counters: Counters = createCounters();
   readonly #name: string;
   readonly #sockets = new Set<VirtualSocket>();
   #scope: Scope;
@@ -103,8 +107,17 @@ export class VirtualGateway {
     return this.#links.splice(0);
   }
 
-  adopt(socket: VirtualSocket): void {
+  accept(socket: VirtualSocket): SocketEvents {
+    if (this.gateway === undefined) throw new TypeError('the gateway is gone');
     for (const known of this.#sockets) if (known.isOver) this.#sockets.delete(known);
     this.#sockets.add(socket);
+    const connection = this.gateway.accept(socket, undefined);
+    const { protocol } = connection;
+    const resync = protocol.resync.bind(protocol);
+    protocol.resync = (...args) => {
+      if (protocol.isLive) this.counters.resyncs++;
+      return resync(...args);
+    };
+    return connection;
   }
 }

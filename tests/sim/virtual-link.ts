@@ -2,18 +2,24 @@
 /**
  * A Link between a gateway and a store. Slabs arrive in order after a delay, credits are enforced, and buffers are
  * transferred just as they would be between threads, so the sender can no longer access them. Cutting the Link drops
- * in-flight data in both directions, and one end may notice later than the other.
+ * in-flight data in both directions, and one end may notice later than the other. Like a real Link, it accepts slabs
+ * while it is still being dialled, and reports a failed dial by closing.
  */
 import { ParleyError } from '../../core/errors.ts';
 import type { Link, LinkEvents } from '../../core/link.ts';
-import { Slab } from '../../core/record.ts';
+import { forEachRecord, Slab } from '../../core/record.ts';
 import type { SimRandom } from './sim-random.ts';
 import type { Scope } from './virtual-time.ts';
 
 export interface LinkSettings {
   readonly random: SimRandom;
   readonly windowBytes: number;
+  /** The fixed one-way delay. */
+  readonly latencyMs: number;
+  /** The maximum random delay that is added to the latency. */
   readonly delayMaxMs: number;
+  /** Called for each record that either end sends. */
+  readonly onRecord: () => void;
   /** If true, the Link is between machines, so consumed slabs are not returned for reuse. */
   readonly isRemote?: boolean;
 }
@@ -22,6 +28,8 @@ export class VirtualLink implements Link {
   readonly #scope: Scope;
   readonly #settings: LinkSettings;
   readonly #waiting: Slab[] = [];
+  /** Slabs that were sent before the dial was answered. */
+  readonly #unsent: { readonly buffer: ArrayBuffer; readonly size: number }[] = [];
   #other: VirtualLink | undefined;
   #events: LinkEvents | undefined;
   #isClosed = false;
@@ -32,18 +40,24 @@ export class VirtualLink implements Link {
   #lastAtMs = 0;
   #stalledUntilMs = 0;
 
-  private constructor(scope: Scope, settings: LinkSettings) {
+  /** Creates the dialling end. Follow up with `answer` or `close`. */
+  constructor(scope: Scope, settings: LinkSettings) {
     this.#scope = scope;
     this.#settings = settings;
   }
 
-  /** Returns the gateway's end and the store's end. */
-  static pair(gateway: Scope, store: Scope, settings: LinkSettings): [VirtualLink, VirtualLink] {
-    const a = new VirtualLink(gateway, settings);
-    const b = new VirtualLink(store, settings);
-    a.#other = b;
-    b.#other = a;
-    return [a, b];
+  /** Completes the dial and returns the store's end. */
+  answer(store: Scope): VirtualLink {
+    const other = new VirtualLink(store, this.#settings);
+    other.#other = this;
+    this.#other = other;
+    for (const { buffer, size } of this.#unsent.splice(0)) this.#transmit(other, buffer, size);
+    return other;
+  }
+
+  get isStalled(): boolean {
+    const untilMs = Math.max(this.#stalledUntilMs, this.#other ? this.#other.#stalledUntilMs : 0);
+    return !this.#isClosed && untilMs > this.#scope.globalMs;
   }
 
   get isOver(): boolean {
@@ -66,16 +80,21 @@ export class VirtualLink implements Link {
   }
 
   send(slab: Slab): void {
-    const other = this.#other;
-    if (this.#isClosed || other === undefined) return;
+    if (this.#isClosed) return;
     const size = slab.used;
     this.#inFlight += size;
     if (!this.isWritable) this.#wasFull = true;
-    const now = this.#scope.globalMs;
-    const { random, delayMaxMs, isRemote = false } = this.#settings;
+    const { onRecord, isRemote = false } = this.#settings;
+    forEachRecord(slab, onRecord);
     const buffer = slab.buffer.transfer(isRemote ? (size + 7) & ~7 : undefined);
+    if (this.#other === undefined) this.#unsent.push({ buffer, size });
+    else this.#transmit(this.#other, buffer, size);
+  }
+
+  #transmit(other: VirtualLink, buffer: ArrayBuffer, size: number): void {
+    const { random, latencyMs, delayMaxMs } = this.#settings;
     const atMs = Math.max(
-      now + random.delay(0.01, delayMaxMs),
+      this.#scope.globalMs + latencyMs + random.delay(0.01, delayMaxMs),
       this.#stalledUntilMs,
       this.#lastAtMs,
     );
@@ -96,7 +115,11 @@ export class VirtualLink implements Link {
     const other = this.#other;
     this.#scope.soon(() => this.#events?.closed(reason));
     const now = this.#scope.globalMs;
-    const atMs = Math.max(now + 0.01, this.#lastAtMs, this.#stalledUntilMs);
+    const atMs = Math.max(
+      now + this.#settings.latencyMs + 0.01,
+      this.#lastAtMs,
+      this.#stalledUntilMs,
+    );
     if (other !== undefined) other.#scope.at(atMs, () => other.#ended(reason));
   }
 
@@ -126,8 +149,8 @@ export class VirtualLink implements Link {
     if (this.#events === undefined) this.#waiting.push(slab);
     else this.#events.onSlab(slab);
     if (from.#isClosed || from.#scope.isDead) return;
-    const { random, isRemote } = this.#settings;
-    const delayMs = random.delay(0.01, 1);
+    const { random, latencyMs, isRemote } = this.#settings;
+    const delayMs = latencyMs + random.delay(0.01, 1);
     if (isRemote === true) from.#credits.push({ atMs: this.#scope.globalMs + delayMs, size });
     else from.#scope.after(delayMs, () => from.#credit(size));
   }

@@ -28,7 +28,7 @@ import { WalWriter, type WalOptions } from '../../storage-engine/wal/wal-writer.
 import type { SimRandom } from './sim-random.ts';
 import type { VirtualAccounts } from './virtual-accounts.ts';
 import type { VirtualEngine } from './virtual-engine.ts';
-import { VirtualLink } from './virtual-link.ts';
+import type { VirtualLink } from './virtual-link.ts';
 import type { Scope, VirtualTime } from './virtual-time.ts';
 import type { Mutant } from './mutants.ts';
 
@@ -40,6 +40,8 @@ export interface NodeSettings {
   readonly diskBytes: number;
   readonly linkWindowBytes: number;
   readonly linkDelayMaxMs: number;
+  /** Each pair of nodes has its own one-way latency, between a quarter of this value and this value. */
+  readonly latencyMaxMs: number;
   readonly syncMaxMs: number;
   readonly stateMaxMs: number;
 }
@@ -85,6 +87,8 @@ export class VirtualNode {
   #isJoining = false;
   /** Syncs take at least this long. */
   stallMs = 0;
+  /** True while the machine is off, so that it neither accepts nor refuses connections. */
+  isSilent = false;
   onUp: () => void = () => undefined;
 
   constructor(options: VirtualNodeOptions, replica: ReplicaId, network: NodeNetwork) {
@@ -131,6 +135,7 @@ export class VirtualNode {
     scope.wallOffsetMs = this.wallOffsetMs;
     this.#scope = scope;
     this.#isUp = false;
+    this.isSilent = false;
     try {
       this.#begin(scope);
     } catch (error) {
@@ -220,20 +225,18 @@ export class VirtualNode {
     store.stop().then(done, done);
   }
 
-  /** Opens a Link to the running store and returns the caller's end. Throws if no store is running. */
-  connect(from: Scope, as: 'gateway' | 'peer' = 'gateway'): VirtualLink {
+  /** Hands a dialled Link to the running store. Returns false if no store is running. */
+  accept(link: VirtualLink, as: 'gateway' | 'peer'): boolean {
     const store = this.#store;
-    if (store === undefined || this.#scope.isDead) throw new TypeError('no store');
-    const { settings } = this.#options;
-    const [near, far] = VirtualLink.pair(from, this.#scope, {
-      random: this.#random.fork(`${from.name}-${this.#options.time.fired}`),
-      windowBytes: settings.linkWindowBytes,
-      delayMaxMs: settings.linkDelayMaxMs,
-      isRemote: as === 'peer',
-    });
-    if (as === 'peer') store.acceptPeer(far);
-    else store.attach(far);
-    return near;
+    if (store === undefined || this.#scope.isDead) return false;
+    if (as === 'peer') store.acceptPeer(link.answer(this.#scope));
+    else store.attach(link.answer(this.#scope));
+    return true;
+  }
+
+  /** Returns the random stream for a Link from this process to the node. */
+  forkLinkRandom(from: Scope): SimRandom {
+    return this.#random.fork(`${from.name}-${this.#options.time.fired}`);
   }
 
   get #weakness(): Mutant {

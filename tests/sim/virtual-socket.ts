@@ -22,6 +22,8 @@ export interface VirtualSocketOptions {
   readonly events: DeviceSocketEvents;
   /** Called with every message, so that it can be included in the run's digest. */
   readonly trace: (direction: 'up' | 'down', text: string) => void;
+  /** Called when the gateway closes a connection that the device is still using. */
+  readonly onGatewayClose: () => void;
 }
 
 export class VirtualSocket implements Socket {
@@ -111,7 +113,8 @@ export class VirtualSocket implements Socket {
   close(code: number, reason: string): void {
     if (this.#isServerDone) return;
     this.#isServerDone = true;
-    const { device } = this.#options;
+    const { device, onGatewayClose } = this.#options;
+    if (!this.#isBroken && !this.#isDeviceDone) onGatewayClose();
     const now = device.globalMs;
     device.at(Math.max(this.#downAtMs, now + 0.1), () => {
       if (!this.#isBroken) this.#endDevice(code, reason);

@@ -1,0 +1,189 @@
+/** The cluster and the load that the named cases in cases.ts run on. */
+import { directConversationRaw, getSlot } from '../../core/ids.ts';
+import { RETAINED_LOG_BYTES } from '../../broker/runtime/store-options.ts';
+import { DEFAULT_LIMITS } from '../../gateways/testing/default-limits.ts';
+import type { Counters } from './counters.ts';
+import type { ScriptedDevice } from './scripted-device.ts';
+import { SimRandom } from './sim-random.ts';
+import { Simulation } from './simulation.ts';
+import { createSwarm, type Swarm } from './swarm.ts';
+import type { Account } from './virtual-accounts.ts';
+import type { VirtualNode } from './virtual-node.ts';
+
+interface CaseWorldOptions {
+  readonly seed: number;
+  readonly nodes: number;
+  readonly shards: number;
+  readonly trace: ((line: string) => void) | undefined;
+}
+
+/** A send or a conversation list, including the device's retries. */
+export interface Operation {
+  /** The shard that a message was sent to. Undefined for a list. */
+  readonly shard: number | undefined;
+  /** Infinity until the operation succeeds. */
+  durationMs: number;
+}
+
+const USERS = 12;
+/** Each user writes to this many other users. */
+const CONTACTS = 3;
+const LIST_SHARE = 0.2;
+/** The time for leaders to move to their preferred nodes after startup. */
+const WARM_UP_MS = 5000;
+/** An operation counts as failed if it is still pending this long after the load has ended. */
+const PENDING_MS_MAX = 12_000;
+const BYTES_MAX = 64 << 20;
+
+export class CaseWorld {
+  readonly simulation: Simulation;
+  readonly #random: SimRandom;
+  /** Each gateway's counters at the end of the warm-up. */
+  #baseline: readonly Counters[] = [];
+
+  constructor(options: CaseWorldOptions) {
+    this.simulation = new Simulation(createCaseSwarm(options), options.trace);
+    this.#random = new SimRandom(options.seed).fork('load');
+  }
+
+  /** Starts the cluster, connects all users and creates their conversations. */
+  async start(): Promise<void> {
+    const { simulation } = this;
+    const { time, cluster, devices, gateways } = simulation;
+    simulation.start();
+    await time.runUntil(60_000, () => cluster.isUp && devices.every(({ isSettled }) => isSettled));
+    for (let user = 0; user < USERS; user++)
+      for (let contact = 1; contact <= CONTACTS; contact++) this.#send(user, contact);
+    await time.runUntil(time.nowMs + WARM_UP_MS);
+    if (!devices.every(({ isSettled }) => isSettled))
+      simulation.reportViolation('the devices had not settled before the fault');
+    this.#baseline = gateways.map(({ counters }) => ({ ...counters }));
+  }
+
+  stopNode(node: VirtualNode, how: 'kill' | 'silent', ms: number): void {
+    const { faults, devices, gateways } = this.simulation;
+    if (how === 'kill') return faults.crash('kill', ms, node);
+    const sockets = gateways.flatMap(({ home, sockets: open }) => (home === node ? [...open] : []));
+    faults.silence(node, ms);
+    // The cases measure the cluster, so devices do not spend 40 seconds detecting that their own gateway is gone.
+    for (const device of devices)
+      if (device.socket !== undefined && sockets.includes(device.socket)) device.sleep(100);
+  }
+
+  /** Starts a send or a list every `periodMs`, for `ms` in total. */
+  async runLoad(ms: number, periodMs: number): Promise<Operation[]> {
+    const { time } = this.simulation;
+    const random = this.#random;
+    const operations: Operation[] = [];
+    for (let elapsedMs = 0; elapsedMs < ms; elapsedMs += periodMs) {
+      const user = random.between(0, USERS - 1);
+      operations.push(
+        random.chance(LIST_SHARE)
+          ? this.#list(user)
+          : this.#send(user, random.between(1, CONTACTS)),
+      );
+      await time.runUntil(time.nowMs + periodMs);
+    }
+    return operations;
+  }
+
+  /** Requests every user's conversation list. */
+  listAll(): Operation[] {
+    return this.simulation.users.map((_, user) => this.#list(user));
+  }
+
+  async waitFor(operations: readonly Operation[]): Promise<void> {
+    const { time } = this.simulation;
+    const untilMs = time.nowMs + PENDING_MS_MAX;
+    while (time.nowMs < untilMs && operations.some(({ durationMs }) => durationMs === Infinity))
+      await time.runUntil(time.nowMs + 100);
+  }
+
+  /** Returns the counts since the warm-up, for the gateways of all nodes except the given ones. */
+  countDisruption(except: readonly VirtualNode[]): Pick<Counters, 'resyncs' | 'closedConnections'> {
+    const sum = (name: keyof Counters): number =>
+      this.simulation.gateways
+        .map(({ home, counters }, i) =>
+          except.includes(home) ? 0 : counters[name] - (this.#baseline[i]?.[name] ?? 0),
+        )
+        .reduce((a, b) => a + b, 0);
+    return { resyncs: sum('resyncs'), closedConnections: sum('closedConnections') };
+  }
+
+  /** Heals the cluster and returns the violations that the usual checks find. */
+  async finish(): Promise<readonly string[]> {
+    this.simulation.faults.heal();
+    await this.simulation.converge();
+    return (await this.simulation.finish()).violations;
+  }
+
+  #send(user: number, contact: number): Operation {
+    const { users, devices, swarm } = this.simulation;
+    const [from, to] = [users[user], users[(user + contact) % USERS]] as [Account, Account];
+    const shard = getSlot(directConversationRaw(from.user, to.user)) % swarm.node.limits.shards;
+    const body = { message: { text: { body: `at ${this.simulation.time.nowMs}` } } };
+    return this.#measure(shard, (done) => devices[user]?.send(`direct:${to.userId}`, body, done));
+  }
+
+  #list(user: number): Operation {
+    const device = this.simulation.devices[user] as ScriptedDevice;
+    return this.#measure(undefined, (done) => device.probeList(done));
+  }
+
+  #measure(shard: number | undefined, begin: (done: (answer: unknown) => void) => void): Operation {
+    const { time } = this.simulation;
+    const startedMs = time.nowMs;
+    const operation = { shard, durationMs: Infinity };
+    begin((answer) => {
+      if (answer !== undefined) operation.durationMs = time.nowMs - startedMs;
+    });
+    return operation;
+  }
+}
+
+/** Returns Infinity if there are no operations, so that a case cannot meet a target without measuring anything. */
+export function findPercentileMs(operations: readonly Operation[], percent: number): number {
+  const sorted = Float64Array.from(operations, ({ durationMs }) => durationMs).sort();
+  return sorted[Math.ceil((sorted.length * percent) / 100) - 1] ?? Infinity;
+}
+
+/** One process per node, on a local network, with fast disks and none of the tight limits of random worlds. */
+function createCaseSwarm({ seed, nodes, shards }: CaseWorldOptions): Swarm {
+  const swarm = createSwarm(seed, new SimRandom(seed).fork('swarm'), 0, nodes);
+  const { node } = swarm;
+  return {
+    ...swarm,
+    users: USERS,
+    devicesEach: 1,
+    sdkShare: 0,
+    isAboutPhones: false,
+    spares: 0,
+    gateways: nodes,
+    publishBursts: 0,
+    socketDelayMaxMs: 2,
+    isOneProcess: true,
+    faults: [],
+    node: {
+      ...node,
+      limits: {
+        ...node.limits,
+        shards,
+        replicas: 3,
+        flushIntervalMs: 1000,
+        flushBytesMax: BYTES_MAX,
+        residentBytesMax: BYTES_MAX,
+        hotTailBytesMax: BYTES_MAX,
+        blockCacheBytesMax: BYTES_MAX,
+        uncommittedShardBytesMax: 16 << 20,
+        keptLogBytes: RETAINED_LOG_BYTES,
+      },
+      wal: { ...node.wal, segmentBytes: 1 << 20, rollMs: 3_600_000, retentionBytes: 1 << 30 },
+      connection: DEFAULT_LIMITS,
+      linkWindowBytes: 16 << 20,
+      linkDelayMaxMs: 0.5,
+      latencyMaxMs: 0.5,
+      syncMaxMs: 5,
+      stateMaxMs: 3,
+    },
+  };
+}

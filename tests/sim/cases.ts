@@ -1,0 +1,174 @@
+/**
+ * Named fault cases with availability targets, run by `npm run sim -- --case NAME`. Each case injects one fault into a
+ * busy cluster on a local network and measures what users experience. It then heals the cluster and runs the usual
+ * safety checks.
+ */
+import type { ReplicaId } from '../../core/ids.ts';
+import { CaseWorld, findPercentileMs, type Operation } from './case-world.ts';
+import type { VirtualNode } from './virtual-node.ts';
+
+export interface Figure {
+  readonly name: string;
+  readonly value: number;
+  /** The target. Absent if the figure is only informational. */
+  readonly max?: number;
+}
+
+export interface CaseResult {
+  readonly figures: readonly Figure[];
+  readonly violations: readonly string[];
+}
+
+interface FaultCase {
+  readonly nodes: number;
+  readonly shards: number;
+  run(world: CaseWorld): Promise<readonly Figure[]>;
+}
+
+/** Time for failure detection, elections and reconnects. */
+const FAILOVER_MS = 5000;
+
+const CASES = {
+  'leader-transfer': { nodes: 3, shards: 16, run: transferLeaders },
+  'node-dead': { nodes: 3, shards: 4, run: (world) => loseNode(world, 'kill', 300_000) },
+  'node-silent': { nodes: 5, shards: 8, run: (world) => loseNode(world, 'silent', 20_000) },
+  'two-of-five-dead': { nodes: 5, shards: 16, run: loseTwoNodes },
+  'link-cut': { nodes: 3, shards: 16, run: cutLink },
+} as const satisfies Record<string, FaultCase>;
+
+export type CaseName = keyof typeof CASES;
+export const CASE_NAMES = Object.keys(CASES) as readonly CaseName[];
+
+export async function runCase(
+  name: CaseName,
+  seed: number,
+  trace?: (line: string) => void,
+): Promise<CaseResult> {
+  const { run, ...size } = CASES[name];
+  const world = new CaseWorld({ ...size, seed, trace });
+  await world.start();
+  const figures = await run(world);
+  return { figures, violations: await world.finish() };
+}
+
+export function isMissed({ value, max = Infinity }: Figure): boolean {
+  return value > max;
+}
+
+export function formatFigure(figure: Figure): string {
+  const { name, value, max } = figure;
+  const target =
+    max === undefined ? '' : ` (at most ${max}: ${isMissed(figure) ? 'MISSED' : 'met'})`;
+  return `${name}: ${Number.isFinite(value) ? Math.ceil(value) : 'never'}${target}`;
+}
+
+/** Moves the leadership of four shards, one per second. */
+async function transferLeaders(world: CaseWorld): Promise<readonly Figure[]> {
+  const { cluster } = world.simulation;
+  const operations: Operation[] = [];
+  let transfers = 0;
+  for (let shard = 0; shard < 4; shard++) {
+    const leader = cluster.getLeader(shard) as VirtualNode;
+    const to = cluster.getVoters(shard).find((node) => node !== leader)?.replica as ReplicaId;
+    leader.store?.transferShard(shard, to).then(
+      () => transfers++,
+      (error: unknown) => world.simulation.reportViolation(`a transfer failed: ${String(error)}`),
+    );
+    operations.push(...(await world.runLoad(1000, 20)));
+  }
+  await world.waitFor(operations);
+  return [
+    { name: 'transfers', value: transfers },
+    ...measureDisruption(world),
+    { name: 'slowest send or list, ms', value: findPercentileMs(operations, 100) },
+  ];
+}
+
+/** A killed node refuses connections. A silent node does not respond at all. */
+async function loseNode(
+  world: CaseWorld,
+  how: 'kill' | 'silent',
+  ms: number,
+): Promise<readonly Figure[]> {
+  const node = world.simulation.cluster.getLeader(1) as VirtualNode;
+  world.stopNode(node, how, ms);
+  const operations = await world.runLoad(FAILOVER_MS, 20);
+  operations.push(...(await world.runLoad(ms - FAILOVER_MS, 1000)));
+  // The node returns now, and takes its shards back.
+  operations.push(...(await world.runLoad(10_000, 100)));
+  await world.waitFor(operations);
+  return [
+    ...measureDisruption(world, node),
+    { name: 'slowest send or list, ms', value: findPercentileMs(operations, 100) },
+  ];
+}
+
+/** Kills one node and silences another. Both hold replicas of shard 1, so at least that shard loses its majority. */
+async function loseTwoNodes(world: CaseWorld): Promise<readonly Figure[]> {
+  const { cluster } = world.simulation;
+  const [killed, silent] = cluster.getVoters(1) as [VirtualNode, VirtualNode];
+  const lost = cluster.shards.filter((shard) => {
+    const voters = cluster.getVoters(shard);
+    return voters.filter((node) => node !== killed && node !== silent).length * 2 <= voters.length;
+  });
+  world.stopNode(killed, 'kill', 3_600_000);
+  world.stopNode(silent, 'silent', 3_600_000);
+  const isHealthySend = ({ shard }: Operation): boolean =>
+    shard !== undefined && !lost.includes(shard);
+  const early = (await world.runLoad(FAILOVER_MS, 50)).filter(isHealthySend);
+  const lists = world.listAll();
+  const sends = (await world.runLoad(10_000, 25)).filter(isHealthySend);
+  await world.waitFor([...early, ...sends, ...lists]);
+  const unlisted = lists.filter(({ durationMs }) => durationMs === Infinity).length;
+  return [
+    { name: `shards without a majority, of ${cluster.shards.length}`, value: lost.length },
+    { name: `users without a conversation list, of ${lists.length}`, value: unlisted, max: 0 },
+    { name: 'slowest list, ms', value: findPercentileMs(lists, 100) },
+    {
+      name: `failed sends to healthy shards, of ${early.length + sends.length}`,
+      value: [...early, ...sends].filter(({ durationMs }) => durationMs === Infinity).length,
+      max: 0,
+    },
+    { name: 'slowest such send during failover, ms', value: findPercentileMs(early, 100) },
+    { name: 'P99 of such sends after failover, ms', value: findPercentileMs(sends, 99), max: 199 },
+    ...measureDisruption(world, killed, silent).map(({ name, value }) => ({ name, value })),
+  ];
+}
+
+/** Drops all packets between two nodes. Both can still reach the third node. */
+async function cutLink(world: CaseWorld): Promise<readonly Figure[]> {
+  const { cluster } = world.simulation;
+  const [a, b] = cluster.nodes as [VirtualNode, VirtualNode];
+  cluster.block(a, b, 3_600_000);
+  cluster.block(b, a, 3_600_000);
+  const early = await world.runLoad(FAILOVER_MS, 50);
+  const later = await world.runLoad(10_000, 50);
+  const all = [...early, ...later];
+  await world.waitFor(all);
+  const sends = all.filter(({ shard }) => shard !== undefined);
+  const lists = all.filter(({ shard }) => shard === undefined);
+  return [
+    {
+      name: `slowest of ${sends.length} sends, ms`,
+      value: findPercentileMs(sends, 100),
+      max: 2000,
+    },
+    {
+      name: `slowest of ${lists.length} lists, ms`,
+      value: findPercentileMs(lists, 100),
+      max: 2000,
+    },
+    { name: 'slowest send or list after failover, ms', value: findPercentileMs(later, 100) },
+    ...measureDisruption(world).map(({ name, value }) => ({ name, value })),
+  ];
+}
+
+/** Counts what happened to the connections on all nodes except the failed ones. */
+function measureDisruption(world: CaseWorld, ...failed: readonly VirtualNode[]): Figure[] {
+  const { resyncs, closedConnections } = world.countDisruption(failed);
+  const where = failed.length === 0 ? '' : ' on other nodes';
+  return [
+    { name: `resyncs${where}`, value: resyncs, max: 0 },
+    { name: `closed connections${where}`, value: closedConnections, max: 0 },
+  ];
+}
