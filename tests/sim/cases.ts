@@ -7,14 +7,14 @@ import type { ReplicaId } from '../../core/ids.ts';
 import { CaseWorld, findPercentileMs, type Operation } from './case-world.ts';
 import type { VirtualNode } from './virtual-node.ts';
 
-export interface Figure {
+interface Figure {
   readonly name: string;
   readonly value: number;
   /** The target. Absent if the figure is only informational. */
   readonly max?: number;
 }
 
-export interface CaseResult {
+interface CaseResult {
   readonly figures: readonly Figure[];
   readonly violations: readonly string[];
 }
@@ -36,7 +36,7 @@ const CASES = {
   'link-cut': { nodes: 3, shards: 16, run: cutLink },
 } as const satisfies Record<string, FaultCase>;
 
-export type CaseName = keyof typeof CASES;
+type CaseName = keyof typeof CASES;
 export const CASE_NAMES = Object.keys(CASES) as readonly CaseName[];
 
 export async function runCase(

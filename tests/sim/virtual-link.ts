@@ -55,11 +55,6 @@ export class VirtualLink implements Link {
     return other;
   }
 
-  get isStalled(): boolean {
-    const untilMs = Math.max(this.#stalledUntilMs, this.#other ? this.#other.#stalledUntilMs : 0);
-    return !this.#isClosed && untilMs > this.#scope.globalMs;
-  }
-
   get isOver(): boolean {
     return this.#isClosed;
   }
