@@ -28,15 +28,16 @@ interface FaultCase {
 /** Time for failure detection, elections and reconnects. */
 const FAILOVER_MS = 5000;
 
-const CASES = {
+type CaseName = 'leader-transfer' | 'node-dead' | 'node-silent' | 'two-of-five-dead' | 'link-cut';
+
+const CASES: Readonly<Record<CaseName, FaultCase>> = {
   'leader-transfer': { nodes: 3, shards: 16, run: transferLeaders },
   'node-dead': { nodes: 3, shards: 4, run: (world) => loseNode(world, 'kill', 300_000) },
   'node-silent': { nodes: 5, shards: 8, run: (world) => loseNode(world, 'silent', 20_000) },
   'two-of-five-dead': { nodes: 5, shards: 16, run: loseTwoNodes },
   'link-cut': { nodes: 3, shards: 16, run: cutLink },
-} as const satisfies Record<string, FaultCase>;
+};
 
-type CaseName = keyof typeof CASES;
 export const CASE_NAMES = Object.keys(CASES) as readonly CaseName[];
 
 export async function runCase(
