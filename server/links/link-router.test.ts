@@ -106,6 +106,29 @@ describe('the link router', () => {
     assert.deepEqual(answered, [DIRECT, DIRECT]);
   });
 
+  it('keeps the Link to an overloaded peer that answers during the search and stalls again', () => {
+    const time = new VirtualTime();
+    let [onData, closes] = [(): void => undefined, 0];
+    const router = new LinkRouter({
+      getOthers: () => [PEER, 3],
+      probe: ({ via }, timeoutMs, done) =>
+        void time.after(via === DIRECT ? timeoutMs : 300, () => {
+          // The peer wakes up just long enough to answer the relay and send a heartbeat.
+          if (via !== DIRECT) onData();
+          done(via !== DIRECT);
+        }),
+      clock: time,
+      timers: time,
+      log: NOOP_LOGGER,
+    });
+    router.dial(PEER, (_via, events) => {
+      ({ onData } = events);
+      return { close: () => void closes++ };
+    });
+    time.advanceSync(10_000);
+    assert.equal(closes, 0);
+  });
+
   it('keeps the Link to a peer that resumes after a pause, even if a relay sees it first', () => {
     const { time, states, probes, answered } = createFixture();
     states.set(DIRECT, 'silent');

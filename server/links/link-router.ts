@@ -179,7 +179,7 @@ export class LinkRouter {
       peer.isSearching = false;
       if (peer.via !== current.via) return;
       if (isAnswered) this.#onHeard(peer);
-      else if (this.#isSilent(peer) || peer.heardMs < found.beganMs) this.#switch(peer, found.via);
+      else if (peer.heardMs < found.beganMs) this.#switch(peer, found.via);
     });
   }
 
