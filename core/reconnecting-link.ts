@@ -18,6 +18,8 @@ interface ReconnectingLinkOptions {
    * dialed. Dialing a dead peer also returns a Link, which closes later.
    */
   readonly waitsForPeer?: boolean;
+  /** Called for each new Link before `onConnect`, to write the records that the peer must read first. */
+  readonly onDial?: () => void;
   /** Called on every connect and reconnect. `isFirst` is false if earlier writes may have been lost. */
   readonly onConnect: (isFirst: boolean) => void;
   readonly onDisconnect: () => void;
@@ -86,7 +88,9 @@ export class ReconnectingLink {
       onWritable: () => undefined,
       closed: (reason) => this.#onClose(link, reason?.message ?? 'closed'),
     });
-    if (!waitsForPeer) this.#onConnect(isFirst);
+    this.#options.onDial?.();
+    if (waitsForPeer) this.#writer.flush();
+    else this.#onConnect(isFirst);
   }
 
   /** Flushes pending writes and closes the Link. */

@@ -172,7 +172,9 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       log: options.log,
       onPush: (kind, at, slab) => this.#fanOut.handleRecord(kind, at, slab),
       onSlabDone: () => this.#armFlush(),
-      onConnected: (store) => this.#onStoreConnected(store),
+      onDial: (store) => this.#onStoreDial(store),
+      // Resync, because sync tokens must not advance past anything that the store sends before it has read our routes.
+      onConnected: () => this.#resync(),
     });
     this.#arrivals = new Arrivals({ ...options, stores: this.stores, nowMs: () => this.nowMs() });
     this.readsPrivacy = new ReadsPrivacy(options);
@@ -445,11 +447,9 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
 
   // ---- the Link
 
-  #onStoreConnected(store: number): void {
+  #onStoreDial(store: number): void {
     this.stores.syncRoutes(store, this.#routes.all());
     this.presence.onStoreConnect(store);
-    // Resync, because sync tokens must not advance past anything that the store sends before it has read our routes.
-    this.#resync();
   }
 
   #resync(): void {

@@ -93,6 +93,7 @@ class Fixture {
   readonly time = new VirtualTime();
   readonly links: ManualLink[] = [];
   readonly connects: boolean[] = [];
+  readonly dials: number[] = [];
   readonly rows: number[] = [];
   readonly stores: Stores;
   isReachable = true;
@@ -111,6 +112,7 @@ class Fixture {
       log: NOOP_LOGGER,
       onPush: (_, at, slab) => this.rows.push(positionAt(slab, at)),
       onSlabDone: () => undefined,
+      onDial: (store) => this.dials.push(store),
       onConnected: (_, isFirst) => this.connects.push(isFirst),
     });
     this.stores.start();
@@ -376,6 +378,12 @@ describe('a gateway’s stores', () => {
     now.answer(1);
     assert.equal(getReason(outcomes), 'commit');
   });
+
+  it('asks for the routes of a store that does not lead a shard yet', () => {
+    const { dials, connects } = new Fixture(2);
+    assert.deepEqual([dials, connects], [[0, 1], []]);
+  });
+
   it('does not report a dead node as connected until it responds', async () => {
     const fixture = new Fixture(2);
     for (let attempt = 0; attempt < 5; attempt++) {

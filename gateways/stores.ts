@@ -55,7 +55,9 @@ interface StoresOptions {
   readonly onPush: (kind: RecordKind, at: number, slab: Slab) => void;
   /** Called after all records in a slab have been handled. */
   readonly onSlabDone: () => void;
-  /** Called when a Link to the store is established or re-established. Routes must be sent before anything else. */
+  /** Called for each new Link. Routes must be sent now, so that the store has them before it starts to lead a shard. */
+  readonly onDial?: (store: number) => void;
+  /** Called when a Link is established or re-established. In a cluster, that is when the store first sends records. */
   readonly onConnected: (store: number, isFirst: boolean) => void;
   /** If absent, send latency is not measured. */
   readonly quality?: Pick<QualityMetrics, 'committed'>;
@@ -163,6 +165,7 @@ export class Stores implements Metered {
           timers,
           log,
           onSlab: (slab) => this.#onSlab(store, slab),
+          onDial: () => options.onDial?.(store),
           onConnect: (isFirst) => this.#onConnected(store, isFirst),
           onDisconnect: () => this.#onStoreLost(store),
         }),
@@ -488,7 +491,6 @@ export class Stores implements Metered {
 
   #onConnected(store: number, isFirst: boolean): void {
     this.#options.onConnected(store, isFirst);
-    // Resend only after `connected` has written the routes.
     this.#resend(({ shard }) => this.#leaders.get(shard) === store);
   }
 
