@@ -2,7 +2,7 @@
  * Tunnels a TLS connection between two nodes through a third node. The caller opens a TLS connection to the relay with
  * TUNNEL_PROTOCOL and names the target in the server name (SNI). The relay opens a TCP connection to the target's node
  * port and copies bytes in both directions. The caller and the target then run their usual handshake end to end, so the
- * relay can neither read the traffic nor vouch for the caller.
+ * target authorizes the caller exactly as it does on a direct connection.
  */
 import { connect as connectTcp, type Socket } from 'node:net';
 import { duplexPair } from 'node:stream';
