@@ -25,6 +25,7 @@ export interface StoreLinksOptions {
 
 interface StoreLinkEvents {
   readonly onSlab: (store: number, slab: Slab) => void;
+  readonly onDial: (store: number) => void;
   readonly onConnect: (store: number, isFirst: boolean) => void;
   readonly onDisconnect: (store: number) => void;
 }
@@ -85,6 +86,7 @@ export class StoreLinks {
       timers,
       log,
       onSlab: (slab) => events.onSlab(store, slab),
+      onDial: () => events.onDial(store),
       onConnect: (isFirst) => events.onConnect(store, isFirst && isInitial),
       onDisconnect: () => events.onDisconnect(store),
     });

@@ -49,7 +49,9 @@ interface StoresOptions extends StoreLinksOptions {
   readonly onPush: (kind: RecordKind, at: number, slab: Slab) => void;
   /** Called after all records in a slab have been handled. */
   readonly onSlabDone: () => void;
-  /** Called when a Link to the store is established or re-established. Routes must be sent before anything else. */
+  /** Called for each new Link. Routes must be sent now, so that the store has them before it starts to lead a shard. */
+  readonly onDial?: (store: number) => void;
+  /** Called when a Link is established or re-established. In a cluster, that is when the store first sends records. */
   readonly onConnected: (store: number, isFirst: boolean) => void;
   /** If absent, send latency is not measured. */
   readonly quality?: Pick<QualityMetrics, 'committed'>;
@@ -149,6 +151,7 @@ export class Stores implements Metered {
     this.#rounds = new Uint32Array(shardCount).fill(1);
     this.#storeLinks = new StoreLinks(options, {
       onSlab: (store, slab) => this.#onSlab(store, slab),
+      onDial: (store) => options.onDial?.(store),
       onConnect: (store, isFirst) => this.#onConnected(store, isFirst),
       onDisconnect: (store) => this.#onStoreLost(store),
     });
@@ -477,7 +480,6 @@ export class Stores implements Metered {
 
   #onConnected(store: number, isFirst: boolean): void {
     this.#options.onConnected(store, isFirst);
-    // Resend only after `connected` has written the routes.
     this.#resend(({ shard }) => this.#leaders.get(shard) === store);
   }
 
