@@ -436,6 +436,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       wallMs: () => clock.nowMs(),
       getGraceMs: (caller) => this.verifier.getGraceMs?.(caller) ?? 0,
       feedPositions: () => this.#feed.positions,
+      isShardUnavailable: (shard) => this.stores.isUnavailable(shard),
       encodeContent: (content) => encodeContent(content),
       hashPayload: (clientMessageId, body) => hashPayload(hashKey, clientMessageId, body),
       newUuid: () => newRawId(clock.nowMs(), (count) => random.bytes(count)),

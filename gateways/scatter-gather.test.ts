@@ -15,6 +15,7 @@ const CALLER = { user: USER, device: USER } as ScatterRequest['caller'];
 class Fixture {
   readonly time = new VirtualTime();
   readonly leaders = new Map<number, number>();
+  readonly unavailable = new Set<number>();
   readonly requests: ScatterRequest[] = [];
   readonly outcomes: unknown[] = [];
   answer: (scatter: ScatterRequest) => unknown = () => new ParleyError('INVARIANT', 'not told');
@@ -24,6 +25,7 @@ class Fixture {
     const stores = {
       count: this.count,
       getLeader: (key: Uint8Array) => this.leaders.get(key[0] ?? 0) ?? -1,
+      isKeyUnavailable: (key: Uint8Array) => this.unavailable.has(key[0] ?? 0),
     } as Stores;
     return scatterGather(
       { ask: 'query', read: 'whole', method, key: USER, caller: CALLER, request },
@@ -112,6 +114,18 @@ describe('a query for conversations led by several stores', () => {
     assert.deepEqual(
       fixture.outcomes.map((outcome) => (outcome as ParleyError).reason),
       ['OVERLOADED', 'NOT_LEADER'],
+    );
+  });
+
+  it('stops retrying once one of its shards is known to be unavailable', () => {
+    const fixture = new Fixture();
+    fixture.answer = () => new ParleyError('NOT_LEADER', 'another replica leads');
+    fixture.query('Link.Views', VIEWS);
+    fixture.unavailable.add(3);
+    fixture.time.advanceSync(50);
+    assert.deepEqual(
+      fixture.outcomes.map((outcome) => (outcome as ParleyError).reason),
+      ['SHARD_UNAVAILABLE'],
     );
   });
 

@@ -1,7 +1,7 @@
 /**
  * Scatter-gather for queries that span conversations in many shards. If those shards have different leaders, each store
  * is queried for its own part and the responses are merged. If a store is no longer the leader of a shard, it rejects
- * its part, and that part is split again.
+ * its part, and that part is split again. The query fails as soon as one of its shards is known to be unavailable.
  */
 import type { Clock, Timers } from '../core/clock.ts';
 import { TRANSIENT_REASONS, ParleyError } from '../core/errors.ts';
@@ -14,6 +14,7 @@ import type {
 } from '../proto/gen/parley/broker/v1/link_pb.ts';
 import type { RoutineRequest } from './api/routine.ts';
 import { splitIds, joinIds } from './api/changes.ts';
+import { unavailableError } from './store-responses.ts';
 import { QUERY_DEADLINE_MS, type Stores } from './stores.ts';
 
 export type ScatterRequest = Extract<RoutineRequest, { ask: 'query' }>;
@@ -89,9 +90,13 @@ class ScatterQuery {
   }
 
   #scatter(places: readonly number[]): void {
+    if (this.#isSettled) return;
+    const { stores } = this.#deps;
+    if (places.some((place) => stores.isKeyUnavailable(this.#getKey(place))))
+      return this.#settle(unavailableError(stores));
     const byLeader = new Map<number, number[]>();
     for (const place of places) {
-      const leader = this.#deps.stores.getLeader(this.#getKey(place));
+      const leader = stores.getLeader(this.#getKey(place));
       const own = byLeader.get(leader);
       if (own === undefined) byLeader.set(leader, [place]);
       else own.push(place);

@@ -196,6 +196,15 @@ export class Stores implements Metered {
     return this.#leaders.get(this.#getShard(key));
   }
 
+  /** Whether the shard has been without a leader for longer than an election takes, or has lost its log engine. */
+  isUnavailable(shard: number): boolean {
+    return this.#leaders.isUnavailable(shard);
+  }
+
+  isKeyUnavailable(key: Uint8Array): boolean {
+    return this.isUnavailable(this.#getShard(key));
+  }
+
   getShardLeader(shard: number): number {
     return this.#leaders.get(shard);
   }
@@ -455,8 +464,9 @@ export class Stores implements Metered {
     const nowMs = this.#options.clock.monotonicMs();
     this.#leaders.check();
     for (const pending of this.#pending.values()) {
-      const isInVain = pending.attempts === 0 && this.#leaders.isUnavailable(pending.shard);
-      if (isInVain) this.#fail(pending, unavailableError(this));
+      // A command that was sent may still commit, so it waits for its deadline.
+      const canFail = pending.attempts === 0 || pending.onCommit === undefined;
+      if (canFail && this.isUnavailable(pending.shard)) this.#fail(pending, unavailableError(this));
       else if (pending.deadlineMs <= nowMs) this.#fail(pending, this.#createTimeoutError(pending));
     }
   }

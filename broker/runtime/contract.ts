@@ -114,6 +114,8 @@ export interface StoreReads {
    * before requesting the directory's read index.
    */
   waitForDelivery(user: Uint8Array): Promise<void>;
+  /** Like `waitForDelivery`, but returns the `skipped` shards and the shards that timed out instead of rejecting. */
+  waitForAvailableDelivery(user: Uint8Array, skipped: readonly number[]): Promise<number[]>;
   loadDirectory(user: Uint8Array): Promise<DirectoryView | undefined>;
   /** Returns the shard's conversations that changed after the given index, for readers that maintain their own cursor. */
   readChanges(shard: number, after: number): Promise<JournalChanges>;

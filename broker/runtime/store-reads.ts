@@ -67,7 +67,7 @@ export interface LocalStoreReadsDependencies {
   readonly residency: Residency;
   readonly reads: BlockReads;
   readonly planner: Planner;
-  readonly waits: Pick<DeliveryBarrier, 'wait'>;
+  readonly waits: Pick<DeliveryBarrier, 'wait' | 'waitForAvailable'>;
   readonly budget: StoreBudget;
 }
 
@@ -286,6 +286,10 @@ export class LocalStoreReads implements StoreReads {
 
   waitForDelivery(user: Uint8Array): Promise<void> {
     return this.#deps.waits.wait(user);
+  }
+
+  waitForAvailableDelivery(user: Uint8Array, skipped: readonly number[]): Promise<number[]> {
+    return this.#deps.waits.waitForAvailable(user, skipped);
   }
 
   async loadDirectory(user: Uint8Array): Promise<DirectoryView | undefined> {

@@ -146,7 +146,10 @@ export async function readDirectory(
   request: Plain<DirectoryQuery>,
 ): Promise<ReadResult<DirectoryAnswer>> {
   const { reads, caller } = context;
-  await reads.waitForDelivery(caller.user);
+  let unconfirmedShards: number[] = [];
+  if (request.allowPartial)
+    unconfirmedShards = await reads.waitForAvailableDelivery(caller.user, request.skipShards);
+  else if (!request.skipDeliveryWait) await reads.waitForDelivery(caller.user);
   const index = await reads.readIndex(reads.getShard(caller.user));
   const view = await reads.loadDirectory(caller.user);
   const since = request.sinceAccountSequence;
@@ -157,6 +160,7 @@ export async function readDirectory(
     accountSequence: view?.accountSequence ?? 0,
     epoch: reads.epoch,
     revokedSessions: view?.revokedSessions().slice() ?? new Uint8Array(0),
+    unconfirmedShards,
   };
   return { response, index };
 }

@@ -6,11 +6,15 @@
 import { compareBytes } from '../../core/bytes.ts';
 import { encodeId, getSlot } from '../../core/ids.ts';
 import type { Shallow, Plain } from '../../proto/codec.ts';
-import type {
-  ChangedAnswer,
-  DirectoryAnswer,
-  ViewsAnswer,
-} from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { ChangedAnswer, ViewsAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import {
+  allUnavailable,
+  getShard,
+  isShardFailure,
+  listUnavailableShards,
+  type Unavailable,
+} from './availability.ts';
+import { readDirectory, type Directory } from './directory.ts';
 import { shallowQuery, query, type Query, type Routine } from './routine.ts';
 import type { Caller } from './caller.ts';
 import type { GatewayContext } from './contract.ts';
@@ -33,6 +37,8 @@ interface Changes {
   readonly left: readonly Uint8Array[];
   /** The lists above include every change at or below this position. */
   readonly position: SyncPosition;
+  /** The part that could not be read. `position` does not advance for that part. */
+  readonly unavailable: Unavailable | undefined;
 }
 
 type Views = Plain<ViewsAnswer>;
@@ -40,25 +46,58 @@ type Views = Plain<ViewsAnswer>;
 /** The maximum number of conversations in one Link.Views response. */
 const VIEWS_MAX = 200;
 
+/** Returns all changes, or fails if any shard is unavailable. */
 export function* getChangesSince(
   caller: Caller,
   context: GatewayContext,
   since: SyncPosition = EMPTY_POSITION,
 ): Routine<Changes> {
-  const directory = yield* query<Plain<DirectoryAnswer>>({
-    method: 'Link.Directory',
-    key: caller.user,
-    caller,
-    request: { sinceAccountSequence: since.accountSequence },
-  });
+  const directory = yield* readDirectory(caller, since.accountSequence);
+  return yield* findChanges(caller, context, since, directory);
+}
+
+/** Returns the changes in the available shards, and reports the rest in `unavailable`. */
+export function* getAvailableChangesSince(
+  caller: Caller,
+  context: GatewayContext,
+  since: SyncPosition = EMPTY_POSITION,
+): Routine<Changes> {
+  let skipShards = listUnavailableShards(context);
+  // Each retry skips more shards than the previous attempt, so the loop ends.
+  while (!skipShards.includes(getShard(caller.user, context))) {
+    try {
+      const options = { allowPartial: true, skipShards };
+      const directory = yield* readDirectory(caller, since.accountSequence, options);
+      return yield* findChanges(caller, context, since, directory);
+    } catch (error) {
+      const known = new Set([...skipShards, ...listUnavailableShards(context)]);
+      if (!isShardFailure(error) || known.size === skipShards.length) throw error;
+      skipShards = [...known];
+    }
+  }
+  return { changed: [], left: [], position: since, unavailable: allUnavailable(caller, context) };
+}
+
+function* findChanges(
+  caller: Caller,
+  context: GatewayContext,
+  since: SyncPosition,
+  directory: Directory,
+): Routine<Changes> {
+  const skipped = new Set(directory.unconfirmedShards);
   const joined = new Set(
     since.accountSequence === 0
       ? []
       : splitIds(directory.joined).map((raw) => encodeId('cnv', raw)),
   );
-  const questions = buildShardQueries(directory, { since, joined }, context.shardCount);
+  const isSkipped = (raw: Uint8Array): boolean => skipped.has(getShard(raw, context));
+  const questions = buildShardQueries(directory, { since, joined }, context.shardCount).filter(
+    ({ shard }) => !skipped.has(shard),
+  );
   const left = since === EMPTY_POSITION ? [] : splitIds(directory.left);
+  const unread = skipped.size === 0 ? [] : [...splitIds(directory.open), ...left].filter(isSkipped);
   const indexes: number[] = [];
+  for (const shard of skipped) indexes[shard] = since.indexes[shard] ?? 0;
   const changed: ChangedConversation[] = [];
   if (questions.length > 0) {
     const answer = yield* query<Plain<ChangedAnswer>>({
@@ -84,11 +123,16 @@ export function* getChangesSince(
   changed.sort(newestFirst);
   return {
     changed,
-    left,
+    left: left.filter((raw) => !isSkipped(raw)),
     position: {
-      accountSequence: directory.accountSequence,
+      // The user may have joined or left a skipped conversation, and a later call must still see that entry.
+      accountSequence: unread.length > 0 ? since.accountSequence : directory.accountSequence,
       indexes: Array.from(indexes, (index) => index ?? 0),
     },
+    unavailable:
+      skipped.size === 0
+        ? undefined
+        : { shards: [...skipped], conversations: unread, isAll: false },
   };
 }
 
@@ -169,7 +213,7 @@ interface ShardQuery {
 
 /** Builds one query per shard. Newly joined conversations count as changed, regardless of the shard's index. */
 function buildShardQueries(
-  directory: Plain<DirectoryAnswer>,
+  directory: Directory,
   { since, joined }: { readonly since: SyncPosition; readonly joined: ReadonlySet<string> },
   shardCount: number,
 ): ShardQuery[] {

@@ -27,6 +27,8 @@ export interface GatewayContext {
   getGraceMs(caller: Caller): number;
   /** For each shard, the index up to which this gateway has received all data addressed to it. */
   feedPositions(): readonly number[];
+  /** Whether requests to the shard are known to fail, for example because a majority of its replicas is down. */
+  isShardUnavailable(shard: number): boolean;
   encodeContent(content: Content): Uint8Array;
   hashPayload(clientMessageId: Uint8Array, body: Uint8Array): Uint8Array;
   /** Returns 16 unpredictable bytes formatted as a UUID. */

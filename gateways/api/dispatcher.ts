@@ -50,6 +50,7 @@ import {
   type RoutineRequest,
   type Routine,
 } from './routine.ts';
+import { listUnavailableShards } from './availability.ts';
 import { searchMessages, type SearchRequest } from './search-calls.ts';
 import { prepareSend, type PreparedSend, type SendRequest } from './send.ts';
 import type { Caller, Commit } from './caller.ts';
@@ -101,7 +102,7 @@ function dispatchWrite(
     case 'Messages.Report':
       return handleReport(request as Plain<ReportRequest>, caller, context);
     case 'Messages.Search':
-      return searchMessages(request as SearchRequest, caller);
+      return searchMessages(request as SearchRequest, caller, listUnavailableShards(context));
     case 'Sync.ListConversations':
       return handleList(request as ListRequest, caller, context);
     case 'Conversations.Create':

@@ -3,12 +3,17 @@
  * keep any state between pages. Each page runs a new query that continues after the last conversation of the previous
  * page. A conversation that changes in the meantime moves to the top and is missing from the remaining pages. The next
  * listing includes it, because the sync token comes from the first page.
+ *
+ * With `allowPartial`, a page omits the conversations in unavailable shards. That page and all later pages are marked as
+ * incomplete, and the list ends without a sync token.
  */
 import { ByteReader, ByteWriter } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { ListConversationsRequest } from '../../proto/gen/parley/client/v1/sync_pb.ts';
+import { renderUnavailable } from './availability.ts';
 import {
+  getAvailableChangesSince,
   getChangesSince,
   filterStillLeft,
   newestFirst,
@@ -34,17 +39,21 @@ export type ListRequest = Plain<ListConversationsRequest>;
 
 export interface ListResult {
   readonly response: object;
-  /** The sync position of a device that has stored all pages. Set only on the last page. */
+  /** The sync position of a device that has stored all pages. Set only on the last page of a complete list. */
   readonly position: SyncPosition | undefined;
 }
 
 const PAGE_TOKEN_VERSION = 1;
+/** Marks a token that follows an incomplete page. The layout is the same. */
+const PARTIAL_PAGE_TOKEN_VERSION = 2;
 const PAGE_TOKEN_TTL_MS = 24 * 3_600_000;
 const MESSAGES_MAX = 50;
 
 interface PageCursor {
   readonly position: SyncPosition;
   readonly last: Pick<ChangedConversation, 'conversation' | 'timeMs'>;
+  /** True if an earlier page was incomplete. */
+  readonly isPartial: boolean;
 }
 
 export function* listConversations(
@@ -56,7 +65,9 @@ export function* listConversations(
   if (request.messages < 0) throw badField('messages', 'must not be negative');
   const page =
     request.pageToken === '' ? undefined : decodePageToken(request, caller, context.wallMs());
-  const changes = yield* getChangesSince(caller, context, since);
+  const getChanges = request.allowPartial ? getAvailableChangesSince : getChangesSince;
+  const changes = yield* getChanges(caller, context, since);
+  const isPartial = page?.isPartial === true || changes.unavailable !== undefined;
   const position = page?.position ?? changes.position;
   const after = page?.last;
   const rest =
@@ -72,21 +83,23 @@ export function* listConversations(
   const shown = batch.slice(0, views.answered);
   const removed = after === undefined ? yield* filterStillLeft(caller, changes.left) : [];
   const isLast = shown.length === rest.length;
+  const isComplete = isLast && !isPartial;
   const last = shown.at(-1);
   const response = {
     conversations: views.conversations,
     recent: views.recent,
     removed,
     total: changes.changed.length,
-    syncToken: isLast
+    syncToken: isComplete
       ? encodeSyncToken({ epoch: context.epoch(), timeMs: context.wallMs(), position }, caller.user)
       : '',
     nextPageToken:
       isLast || last === undefined
         ? ''
-        : encodePageToken({ position, last }, request, caller, context.wallMs()),
+        : encodePageToken({ position, last, isPartial }, request, caller, context.wallMs()),
+    ...(isPartial ? { unavailable: renderUnavailable(changes.unavailable) } : {}),
   };
-  return { response, position: isLast ? position : undefined };
+  return { response, position: isComplete ? position : undefined };
 }
 
 function clampPageSize(pageSize: number): number {
@@ -118,7 +131,7 @@ function encodePageToken(
 ): string {
   const out = new ByteWriter(128);
   out
-    .u8(PAGE_TOKEN_VERSION)
+    .u8(page.isPartial ? PARTIAL_PAGE_TOKEN_VERSION : PAGE_TOKEN_VERSION)
     .u53(nowMs)
     .raw(caller.user.subarray(8, 16))
     .u32(hashArguments(request));
@@ -134,7 +147,9 @@ function decodePageToken(request: ListRequest, caller: Caller, nowMs: number): P
     { field: 'pageToken' },
   );
   const bytes = fromBase64Url(request.pageToken);
-  if (bytes === undefined || bytes.length < 55 || bytes[0] !== PAGE_TOKEN_VERSION) throw refused;
+  if (bytes === undefined || bytes.length < 55) throw refused;
+  const isPartial = request.allowPartial && bytes[0] === PARTIAL_PAGE_TOKEN_VERSION;
+  if (bytes[0] !== PAGE_TOKEN_VERSION && !isPartial) throw refused;
   const input = new ByteReader(bytes, 1);
   const isFresh = nowMs - input.u53() <= PAGE_TOKEN_TTL_MS;
   const isOwn = input.raw(8).every((byte, i) => byte === caller.user[8 + i]);
@@ -145,7 +160,7 @@ function decodePageToken(request: ListRequest, caller: Caller, nowMs: number): P
   const isWhole = indexes !== undefined && input.remaining === 0;
   const isCounted = Number.isSafeInteger(accountSequence) && Number.isSafeInteger(last.timeMs);
   if (!isFresh || !isOwn || !isSame || !isWhole || !isCounted) throw refused;
-  return { position: { accountSequence, indexes }, last };
+  return { position: { accountSequence, indexes }, last, isPartial };
 }
 
 /** Hashes the arguments that a page token is bound to. */

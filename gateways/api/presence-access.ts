@@ -7,6 +7,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { decodeId, directConversationRaw, encodeId, parseId, getSlot } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { ChangedAnswer, MembersAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import { getShard } from './availability.ts';
 import type { Caller } from './caller.ts';
 import { splitIds, joinIds } from './changes.ts';
 import type { GatewayContext } from './contract.ts';
@@ -18,6 +19,8 @@ interface PresenceScope {
   readonly users: readonly Uint8Array[];
   /** Conversation IDs. */
   readonly conversations: readonly string[];
+  /** Conversations in these shards are not read, so they do not make any user visible. */
+  readonly skipShards?: readonly number[];
 }
 
 /** Parses and deduplicates user IDs. Throws BAD_ID or BAD_FIELD. */
@@ -30,16 +33,23 @@ export function parseUsers(ids: readonly string[], field: string): readonly Uint
 
 /** Filters the given users down to those whose presence the caller is allowed to see. */
 export function* findVisibleUsers(
-  { users, conversations }: PresenceScope,
+  { users, conversations, skipShards = [] }: PresenceScope,
   caller: Caller,
   context: GatewayContext,
 ): Routine<readonly Uint8Array[]> {
   if (users.length === 0) return [];
-  const known = yield* findDirectPeers(users, caller, context.shardCount);
+  const isReadable = (conversation: Uint8Array): boolean =>
+    !skipShards.includes(getShard(conversation, context));
+  const peers =
+    skipShards.length === 0
+      ? users
+      : users.filter((user) => isReadable(directConversationRaw(caller.user, user)));
+  const known = yield* findDirectPeers(peers, caller, context.shardCount);
   for (const friend of yield* findFriends(users, known, caller)) known.add(friend);
   for (const conversationId of conversations) {
     const strangers = users.filter((user) => !known.has(hex(user)));
     if (strangers.length === 0) break;
+    if (!isReadable(parseId('cnv', conversationId, 'conversationId'))) continue;
     for (const member of yield* findMembers(strangers, conversationId, caller)) known.add(member);
   }
   return users.filter((user) => known.has(hex(user)));
@@ -63,6 +73,8 @@ function* findDirectPeers(
   caller: Caller,
   shardCount: number,
 ): Routine<Set<string>> {
+  const known = new Set([hex(caller.user)]);
+  if (users.length === 0) return known;
   const directs = new Map<string, string>();
   const byShard = new Map<number, Uint8Array[]>();
   for (const user of users) {
@@ -83,7 +95,6 @@ function* findDirectPeers(
     caller,
     request: { shards },
   });
-  const known = new Set([hex(caller.user)]);
   // A conversation that does not exist will not have a change time.
   for (const { changed, changeTimeMs } of answer.shards)
     for (const [i, direct] of splitIds(changed).entries())

@@ -22,7 +22,6 @@ import {
   type SearchKind,
 } from '../../core/search-normalization.ts';
 import type { Plain } from '../../proto/codec.ts';
-import type { DirectoryAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type {
   ListMessagesResponse,
   SearchHit,
@@ -32,10 +31,11 @@ import type { SearchPart } from './search-parts.ts';
 import { parseAddress } from './address.ts';
 import type { Caller } from './caller.ts';
 import { splitIds } from './changes.ts';
+import { readDirectory } from './directory.ts';
 import { readConversation } from './encryption-rules.ts';
 import { hashText } from './listing.ts';
 import { badField, checkCount, oneOf } from './field-errors.ts';
-import { query, type RoutineRequest, type Routine } from './routine.ts';
+import type { RoutineRequest, Routine } from './routine.ts';
 import { toBase64Url, fromBase64Url } from './sync-token.ts';
 
 export type SearchRequest = Plain<SearchMessagesRequest>;
@@ -91,13 +91,22 @@ const UNREADABLE: ReadonlySet<string> = new Set(['NOT_A_MEMBER', 'CONVERSATION_U
 const TOKEN_VERSION = 1;
 const TOKEN_BYTES = 1 + 8 + 4 + ID_BYTES + 4 * 8;
 
-export function* searchMessages(request: SearchRequest, caller: Caller): Routine<SearchResult> {
+/** The unavailable shards in `skipShards` fail the search only if the index returns a part that is stored in them. */
+export function* searchMessages(
+  request: SearchRequest,
+  caller: Caller,
+  skipShards: readonly number[] = [],
+): Routine<SearchResult> {
   const wanted = parseCriteria(request);
   const order = oneOf(request.order, ORDERS, 'order');
   const pageSize = request.pageSize <= 0 ? PAGE_DEFAULT : Math.min(request.pageSize, PAGE_MAX);
   const { conversationId, pageToken } = request;
   let reached = pageToken === '' ? undefined : decodePageToken(request, caller);
-  const own = yield* listConversationIds(caller);
+  const directory = yield* readDirectory(caller, 0, {
+    allowPartial: true,
+    skipShards: [...skipShards],
+  });
+  const own = directory.open.slice();
   const named =
     conversationId === ''
       ? undefined
@@ -204,17 +213,6 @@ function parseCriteria(request: SearchRequest): SearchCriteria {
   ];
   if (terms.length + labels.length === 0) throw badField('query', 'must contain a word');
   return { text, terms, labels, senderUserId, kind, fromTimeMs, untilTimeMs };
-}
-
-/** Returns the raw IDs of the caller's conversations, concatenated. */
-function* listConversationIds(caller: Caller): Routine<Uint8Array> {
-  const { open } = yield* query<Plain<DirectoryAnswer>>({
-    method: 'Link.Directory',
-    key: caller.user,
-    caller,
-    request: {},
-  });
-  return open.slice();
 }
 
 /** The parts that the index returns for a search, newest first. */

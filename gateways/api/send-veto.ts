@@ -6,13 +6,12 @@
 import { sameBytes } from '../../core/bytes.ts';
 import type { Reason } from '../../core/errors.ts';
 import { ID_BYTES, messageIdRaw, readMessageId, SEQUENCE_MAX } from '../../core/ids.ts';
-import type { Plain } from '../../proto/codec.ts';
-import type { DirectoryAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Caller } from './caller.ts';
+import { readDirectory } from './directory.ts';
 import { findNonRegularUsers } from './encryption-rules.ts';
 import { retainMedia, type MediaSend } from './media-calls.ts';
 import { readMessageAt } from './read-message.ts';
-import { query, findUnknownUsers, type Routine } from './routine.ts';
+import { findUnknownUsers, type Routine } from './routine.ts';
 import type { PreparedSend } from './send.ts';
 
 /** Returns undefined if there is no veto. Fails if the forwarded message cannot be looked up right now. */
@@ -52,18 +51,25 @@ function* hasConfirmedNonHuman(users: readonly Uint8Array[], caller: Caller): Ro
   }
 }
 
+function* findForwardVeto(message: Uint8Array, caller: Caller): Routine<Reason | undefined> {
+  // Waiting for recent joins needs every shard, so wait only if the message is not found without them.
+  const known = yield* readDirectory(caller, SEQUENCE_MAX, { skipDeliveryWait: true });
+  const veto = yield* checkForwardSource(message, known.open, caller);
+  if (veto !== 'MESSAGE_UNKNOWN') return veto;
+  const { open } = yield* readDirectory(caller, SEQUENCE_MAX);
+  return sameBytes(open, known.open) ? veto : yield* checkForwardSource(message, open, caller);
+}
+
 /**
  * A message ID contains the message's sequence number and a suffix of the conversation ID, so only a few of the
  * caller's conversations can match.
  */
-function* findForwardVeto(message: Uint8Array, caller: Caller): Routine<Reason | undefined> {
+function* checkForwardSource(
+  message: Uint8Array,
+  open: Uint8Array,
+  caller: Caller,
+): Routine<Reason | undefined> {
   const { timeMs, sequence } = readMessageId(message);
-  const { open } = yield* query<Plain<DirectoryAnswer>>({
-    method: 'Link.Directory',
-    key: caller.user,
-    caller,
-    request: { sinceAccountSequence: SEQUENCE_MAX },
-  });
   for (let at = 0; at < open.length; at += ID_BYTES) {
     const key = open.slice(at, at + ID_BYTES);
     if (!sameBytes(messageIdRaw(timeMs, sequence, key), message)) continue;

@@ -311,12 +311,14 @@ export class ClientProtocol {
     } catch (error) {
       return this.#rejectHello(id, toParleyError(error));
     }
-    const { progress } = this.#admit(outcome, nowMs);
+    const partialSync = hello.features.includes('partialSync');
+    const { progress } = this.#admit(outcome, partialSync, nowMs);
     const since = getUsablePosition(hello.resume?.syncToken ?? '', outcome.user, this.#context);
     this.push(
       readyFrame(id, this.#context, outcome, {
         connectionId: this.connectionId,
         resumed: since !== undefined,
+        ...(partialSync ? { partialSync } : {}),
       }),
     );
     if (since !== undefined) progress.resume(since, cursors);
@@ -337,7 +339,7 @@ export class ClientProtocol {
     this.close(isFault ? 'MALFORMED' : error.reason);
   }
 
-  #admit(caller: Caller, nowMs: number): AdmittedState {
+  #admit(caller: Caller, isPartialSync: boolean, nowMs: number): AdmittedState {
     this.#phase = 'live';
     this.#deadlines.onAdmitted(caller.expiresAtMs - this.#context.wallMs(), nowMs);
     const emit = (effect: Effect): void => this.#emit(effect);
@@ -345,6 +347,7 @@ export class ClientProtocol {
       surroundings: this.#context,
       caller,
       nowMs,
+      isPartialSync,
       emit,
       isCongested: () => this.#isCongested,
       // If catch-up fails, close the connection so that the client reconnects with its current token.

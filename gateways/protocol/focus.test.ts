@@ -11,7 +11,11 @@ const ANN = newRawId(1);
 
 function createFixture(): { focus: Focus; answer(outcome: unknown): void; effects: Effect[] } {
   const effects: Effect[] = [];
-  const context = { features: ['presence'], shardCount: 4 } as unknown as GatewayContext;
+  const context = {
+    features: ['presence'],
+    shardCount: 4,
+    isShardUnavailable: () => false,
+  } as unknown as GatewayContext;
   const emit = (effect: Effect): void => void effects.push(effect);
   const focus = new Focus({ surroundings: context, caller: createCaller(), emit });
   const answer = (outcome: unknown): void => {

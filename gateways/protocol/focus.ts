@@ -5,6 +5,7 @@
 import { ParleyError } from '../../core/errors.ts';
 import { findVisibleUsers, parseUsers } from '../api/presence-access.ts';
 import { parseConversations } from '../api/address.ts';
+import { listUnavailableShards } from '../api/availability.ts';
 import type { Caller } from '../api/caller.ts';
 import type { ClientFrame, GatewayContext } from '../api/contract.ts';
 import type { Effect } from './contract.ts';
@@ -26,6 +27,8 @@ export class Focus {
   /** True if the users, or the client's permission to see them, changed during a check. */
   #isStale = false;
   #hasFailed = false;
+  /** True if the latest check ignored the conversations in unavailable shards. */
+  #hasSkipped = false;
   /** True if the client missed changes and must be sent everyone's presence again. */
   #hasMissed = false;
 
@@ -60,7 +63,9 @@ export class Focus {
     }
     this.#isChecking = true;
     const { caller, surroundings: context, emit } = this.#options;
-    const among = { users: this.#users, conversations: [...this.#conversations] };
+    const skipShards = listUnavailableShards(context);
+    this.#hasSkipped = skipShards.length > 0;
+    const among = { users: this.#users, conversations: [...this.#conversations], skipShards };
     emit({
       is: 'run',
       routine: findVisibleUsers(among, caller, context),
@@ -70,7 +75,7 @@ export class Focus {
 
   /** Called when a shard has a leader again. The shard may have been leaderless when the users were checked. */
   resync(): void {
-    if (this.#hasFailed) this.check();
+    if (this.#hasFailed || this.#hasSkipped) this.check();
   }
 
   /** Called when changes were dropped because the client is not reading from its socket. */

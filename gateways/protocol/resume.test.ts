@@ -10,6 +10,7 @@ import {
   ScriptedProtocol,
 } from '../testing/scripted-protocol.ts';
 import { decodeSyncToken } from '../api/sync-token.ts';
+import { getCloseCode } from './close-codes.ts';
 import { CONVERSATION, ID } from '../testing/one-conversation.ts';
 
 describe('client protocol: resume', () => {
@@ -392,8 +393,8 @@ describe('client protocol: resume', () => {
   it('closes the connection with a reason if it cannot finish, so that the client can resume again', () => {
     const script = new ScriptedProtocol();
     script.connect({ resume: { syncToken: script.createResumeToken() } });
-    script.running[0]?.reject(new ParleyError('SHARD_UNAVAILABLE', 'away'));
-    const close = { code: 4000, reason: 'SHARD_UNAVAILABLE' };
+    script.running[0]?.reject(new ParleyError('OVERLOADED', 'too many requests'));
+    const close = { code: getCloseCode('OVERLOADED'), reason: 'OVERLOADED' };
     assert.deepEqual([script.closed, script.frames.at(-1)], [close.code, { close }]);
   });
 });

@@ -1,11 +1,12 @@
 /**
  * Brings a live connection up to date. It runs after a hello with a sync token, after a gap in a shard's feed, and
- * every five minutes to detect lost pushes.
+ * every five minutes to detect lost pushes. It skips unavailable shards and reports them in its result.
  */
 import { encodeId } from '../../core/ids.ts';
 import { parseAddress } from '../api/address.ts';
+import { affectsShard, getShard, type Unavailable } from '../api/availability.ts';
 import {
-  getChangesSince,
+  getAvailableChangesSince,
   filterStillLeft,
   fetchViews,
   type ChangedConversation,
@@ -40,6 +41,11 @@ export interface ResumeSink {
   release(conversationId: string): void;
 }
 
+export interface SyncResult {
+  readonly position: SyncPosition;
+  readonly unavailable: Unavailable | undefined;
+}
+
 type HelloResume = NonNullable<NonNullable<ClientFrame['hello']>['resume']>;
 
 /** The per-row overhead counted against the byte budget, in addition to the content. */
@@ -59,45 +65,57 @@ export function parseCursors(resume: HelloResume, caller: Caller): ResumeCursor[
   });
 }
 
-/** Pushes all changes since the given position and returns the device's new position. */
+/** Pushes all changes since the given position and returns the device's new position. Skipped cursors are not released. */
 export function* resume(
   sink: ResumeSink,
   caller: Caller,
   context: GatewayContext,
   from: { readonly since: SyncPosition; readonly cursors: readonly ResumeCursor[] },
-): Routine<SyncPosition> {
-  const changes = yield* getChangesSince(caller, context, from.since);
+): Routine<SyncResult> {
+  const changes = yield* getAvailableChangesSince(caller, context, from.since);
   yield* pushDepartures(sink, caller, changes.left);
   yield* pushViews(sink, caller, changes.changed);
   const changed = new Set(changes.changed.map((entry) => encodeId('cnv', entry.conversation)));
   const budget = { rows: RESUME_ROWS_MAX, bytes: RESUME_BYTES_MAX };
+  const { position, unavailable } = changes;
+  // Without the account log, the changes are unknown, but the cursors still name conversations in other shards.
+  const isUnknown = unavailable?.isAll === true;
   for (const cursor of from.cursors) {
     const { conversationId } = cursor;
-    if (changed.has(conversationId) || sink.heldThrough(conversationId) > 0) {
+    const shard = getShard(cursor.conversation, context);
+    if (isUnknown ? context.isShardUnavailable(shard) : affectsShard(unavailable, shard)) continue;
+    if (isUnknown || changed.has(conversationId) || sink.heldThrough(conversationId) > 0) {
       if (budget.bytes < RESUME_BYTES_MAX) yield* waitForSpace();
       yield* catchUp(sink, caller, context, { cursor, budget });
     }
     sink.release(conversationId);
   }
-  return changes.position;
+  return { position, unavailable };
 }
 
 /**
  * Finds conversation changes that this connection was not notified of. If `isTrusted` is set, no pushes have been lost
- * so far, so only changes after the latest push can be missing. Otherwise, every change is reported.
+ * so far, so only changes after the latest push can be missing. Otherwise, every change is reported. The same applies to
+ * the shards that the previous run `skipped`.
  */
 export function* verify(
   sink: ResumeSink,
   caller: Caller,
   context: GatewayContext,
-  from: { readonly since: SyncPosition; readonly isTrusted: boolean },
-): Routine<SyncPosition> {
-  const changes = yield* getChangesSince(caller, context, from.since);
+  from: {
+    readonly since: SyncPosition;
+    readonly isTrusted: boolean;
+    readonly skipped: Unavailable | undefined;
+  },
+): Routine<SyncResult> {
+  const changes = yield* getAvailableChangesSince(caller, context, from.since);
   const isMissed = ({ conversation, timeMs }: ChangedConversation): boolean =>
-    !from.isTrusted || timeMs > context.lastSeenMs(conversation);
+    !from.isTrusted ||
+    affectsShard(from.skipped, getShard(conversation, context)) ||
+    timeMs > context.lastSeenMs(conversation);
   const toPush = changes.changed.filter((entry) => entry.isJoined || isMissed(entry));
   const missed = toPush.filter(isMissed);
-  if (from.isTrusted) context.quality.onMissedPushes(missed.length);
+  if (from.isTrusted && from.skipped === undefined) context.quality.onMissedPushes(missed.length);
   // Resend joins and leaves, because a lagging dispatcher may have delivered a join after the device listed its
   // conversations.
   yield* pushDepartures(sink, caller, changes.left);
@@ -111,7 +129,7 @@ export function* verify(
         epoch: context.epoch(),
       },
     });
-  return changes.position;
+  return { position: changes.position, unavailable: changes.unavailable };
 }
 
 function* pushDepartures(

@@ -13,7 +13,11 @@ export function readyFrame(
   id: number,
   context: GatewayContext,
   caller: Caller,
-  start: { readonly connectionId: string; readonly resumed: boolean },
+  start: {
+    readonly connectionId: string;
+    readonly resumed: boolean;
+    readonly partialSync?: boolean;
+  },
 ): ServerFrame {
   return {
     id,

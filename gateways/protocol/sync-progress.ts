@@ -2,10 +2,20 @@
  * Tracks a connection's sync position. The base position comes from a resume, a listing or a check. Pushes advance the
  * position from there, unless there is a gap in the feed, which must be filled first. Invariant: a sync token only
  * covers frames that were sent before it, and tokens are not sent while the feed has a gap.
+ *
+ * An unavailable shard does not close the connection. Tokens keep the base position for that shard, and a check runs
+ * again once the shard is back.
  */
 import { ParleyError } from '../../core/errors.ts';
+import {
+  affectsShard,
+  allUnavailable,
+  isShardFailure,
+  renderUnavailable,
+  type Unavailable,
+} from '../api/availability.ts';
 import { CHECK_INTERVAL_MS, TOKEN_INTERVAL_MS } from '../api/limits.ts';
-import { resume, verify, type ResumeCursor, type ResumeSink } from './resume.ts';
+import { resume, verify, type ResumeCursor, type ResumeSink, type SyncResult } from './resume.ts';
 import type { Caller } from '../api/caller.ts';
 import type { ServerFrame, GatewayContext } from '../api/contract.ts';
 import type { Effect } from './contract.ts';
@@ -20,12 +30,19 @@ interface SyncProgressOptions {
   readonly surroundings: GatewayContext;
   readonly caller: Caller;
   readonly nowMs: number;
+  /** True if the client understands `unavailable` frames. Other clients take `caughtUp` to mean that nothing is missing. */
+  readonly isPartialSync: boolean;
   readonly emit: (effect: Effect) => void;
   /** Whether the socket is congested, in which case rows become gaps that are reported later. */
   readonly isCongested: () => boolean;
   /** Called when the connection cannot be brought up to date. It is closed, and the client resumes elsewhere. */
   readonly fail: (error: ParleyError) => void;
 }
+
+/** How often to test whether an unavailable shard is back. The test sends no request. */
+const RETRY_MS = 2000;
+/** The delay doubles up to this limit while a shard has a leader but checks still fail. */
+const RETRY_MS_MAX = 30_000;
 
 export class SyncProgress implements ResumeSink {
   readonly #context: GatewayContext;
@@ -34,6 +51,7 @@ export class SyncProgress implements ResumeSink {
   readonly #fail: (error: ParleyError) => void;
   readonly #isCongested: () => boolean;
   readonly #startedMs: number;
+  readonly #isPartialSync: boolean;
   /** Undefined until this device has either resumed or completed a full listing. */
   #base: SyncPosition | undefined;
   /**
@@ -50,6 +68,10 @@ export class SyncProgress implements ResumeSink {
   #lastTokenMs = -Infinity;
   #tokenDueMs = Infinity;
   #checkDueMs: number;
+  /** The part that the latest resume or check could not read. */
+  #unavailable: Unavailable | undefined;
+  #retryDueMs = Infinity;
+  #retryDelayMs = RETRY_MS;
 
   constructor(options: SyncProgressOptions) {
     this.#context = options.surroundings;
@@ -57,12 +79,13 @@ export class SyncProgress implements ResumeSink {
     this.#emit = options.emit;
     this.#fail = options.fail;
     this.#isCongested = options.isCongested;
+    this.#isPartialSync = options.isPartialSync;
     this.#startedMs = options.nowMs;
     this.#checkDueMs = options.nowMs + CHECK_INTERVAL_MS;
   }
 
   get nextMs(): number {
-    return Math.min(this.#tokenDueMs, this.#checkDueMs);
+    return Math.min(this.#tokenDueMs, this.#checkDueMs, this.#retryDueMs);
   }
 
   /** Brings a device up to date from its sync token. */
@@ -76,11 +99,22 @@ export class SyncProgress implements ResumeSink {
       routine: resume(this, this.#caller, this.#context, { since, cursors }),
       done: (outcome, nowMs) => {
         this.#isRunning = false;
+        const held = this.#held;
         this.#held = undefined;
-        if (outcome instanceof ParleyError) return this.#fail(outcome);
-        this.#base = outcome as SyncPosition;
-        this.#context.quality.onSynced(nowMs - this.#startedMs);
-        this.caughtUp(nowMs);
+        if (outcome instanceof ParleyError && !isShardFailure(outcome)) return this.#fail(outcome);
+        // The resume skipped these conversations, so the rows that were held back are never sent.
+        for (const [conversationId, head] of held ?? [])
+          if (head > 0)
+            this.push({
+              gap: {
+                scope: 'conversation',
+                conversationId,
+                head,
+                reason: 'RESYNC',
+                epoch: this.#context.epoch(),
+              },
+            });
+        this.#onResult(outcome, since, nowMs);
         if (this.#hasHole) this.#check(nowMs);
       },
     });
@@ -134,6 +168,7 @@ export class SyncProgress implements ResumeSink {
   tick(nowMs: number): void {
     if (nowMs >= this.#tokenDueMs) this.writeToken(nowMs);
     if (nowMs >= this.#checkDueMs) this.#check(nowMs);
+    if (nowMs >= this.#retryDueMs) this.#retry(nowMs);
   }
 
   writeToken(nowMs: number): void {
@@ -170,20 +205,52 @@ export class SyncProgress implements ResumeSink {
     const isTrusted = !this.#hasHole;
     this.#emit({
       is: 'run',
-      routine: verify(this, this.#caller, this.#context, { since, isTrusted }),
+      routine: verify(this, this.#caller, this.#context, {
+        since,
+        isTrusted,
+        skipped: this.#unavailable,
+      }),
       done: (outcome, endMs) => {
         this.#isRunning = false;
         if (outcome instanceof ParleyError) {
-          if (!isTrusted || this.#hasNewHole) this.#fail(outcome);
-          return;
+          if (isTrusted && !this.#hasNewHole) return;
+          if (!isShardFailure(outcome)) return this.#fail(outcome);
         }
-        this.#base = outcome as SyncPosition;
         this.#hasHole = this.#hasNewHole;
         this.#hasWritten = true;
         this.#scheduleToken();
+        this.#onResult(outcome, since, endMs);
         if (this.#hasHole) this.#check(endMs);
       },
     });
+  }
+
+  /** Applies the outcome of a resume or check that started at `since`. After an error, any change may be missing. */
+  #onResult(outcome: unknown, since: SyncPosition, nowMs: number): void {
+    const { position, unavailable } =
+      outcome instanceof ParleyError
+        ? { position: since, unavailable: allUnavailable(this.#caller, this.#context) }
+        : (outcome as SyncResult);
+    const before = renderUnavailable(this.#unavailable);
+    const report = renderUnavailable(unavailable);
+    this.#base = position;
+    this.#unavailable = unavailable;
+    if (unavailable === undefined) this.#retryDelayMs = RETRY_MS;
+    this.#retryDueMs = unavailable === undefined ? Infinity : nowMs + this.#retryDelayMs;
+    if (this.#isPartialSync && JSON.stringify(report) !== JSON.stringify(before))
+      this.push({ unavailable: report });
+    const isMissing = report.all === true || report.conversationIds !== undefined;
+    if (this.#isCaughtUp || (isMissing && !this.#isPartialSync)) return;
+    this.#context.quality.onSynced(nowMs - this.#startedMs);
+    this.caughtUp(nowMs);
+  }
+
+  #retry(nowMs: number): void {
+    this.#retryDueMs = nowMs + this.#retryDelayMs;
+    const shards = this.#unavailable?.shards ?? [];
+    if (this.#isRunning || shards.every((shard) => this.#context.isShardUnavailable(shard))) return;
+    this.#retryDelayMs = Math.min(2 * this.#retryDelayMs, RETRY_MS_MAX);
+    this.#check(nowMs);
   }
 
   #scheduleToken(): void {
@@ -192,7 +259,11 @@ export class SyncProgress implements ResumeSink {
 
   /** Without a base position, the token does not cover anything, so a device that uses it will receive everything again. */
   #buildToken(coversFeed: boolean): string {
-    const feed = { accountSequence: 0, indexes: this.#context.feedPositions() };
+    // The feed of a skipped shard may be past changes that this connection has not received.
+    const indexes = this.#context
+      .feedPositions()
+      .map((index, shard) => (affectsShard(this.#unavailable, shard) ? 0 : index));
+    const feed = { accountSequence: 0, indexes };
     const base = this.#base ?? EMPTY_POSITION;
     const position = coversFeed && this.#base !== undefined ? maxPosition(base, feed) : base;
     const token = {

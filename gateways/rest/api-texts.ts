@@ -40,6 +40,8 @@ Media.Get: Returns a file that you uploaded, or that is attached to a message th
 Media.Delete: Deletes a file that you uploaded. Messages that refer to it are kept, but the file is no longer available.
 Media.MakeLinkCard: Creates a link preview to send as a message's \`card\`. The server fetches only public addresses and times out after 3 seconds. Results are cached for a day and shared across users. The response is empty if the page is unavailable or has no title. The preview image is stored as one of your files and is deleted after a day unless a message refers to it. Never call this method for links in encrypted conversations.
 Notify.Send: Sends a push notification from a service. The call requires a service token with the \`notify\` scope. \`data\` is passed to the app.
+Sync.ListConversations: Lists your conversations, most recently changed first. Request pages until \`nextPageToken\` is absent, and then save \`syncToken\`. With \`messages=5\`, each of the first five conversations includes its five newest messages in \`recent\`.
+Sync.SyncConversation: Returns the changes in a conversation after a cursor. Without a cursor, it starts at the first message that you can read. \`limit\` sets how many of the newest messages are returned (default 50). Later pages contain only additional \`changed\` messages. For groups, the response also includes \`members\` and the receipt \`counts\` for your own messages.
 Session.Open: Starts a session whose frames are fetched with Poll.
 Session.Poll: Waits for frames. A new Poll ends any earlier one.
 Session.Submit: Submits frames, and returns once every frame that has an ID has received its reply.
@@ -77,8 +79,6 @@ SignIn.BeginFactor: Starts setting up a two-factor authentication (2FA) method. 
 SignIn.AddFactor: Finishes setting up a 2FA method. Send the authenticator app's first \`code\`, or the browser's response as \`passkey\`. Adding the first method returns ten single-use recovery codes.
 SignIn.RemoveFactor: Removes a 2FA method. Removing the last method also deletes the recovery codes.
 SignIn.RenewRecoveryCodes: Replaces all your recovery codes with new ones.
-Sync.ListConversations: Lists your conversations, most recently changed first. Request pages until \`nextPageToken\` is absent, and then save \`syncToken\`. With \`messages=5\`, each of the first five conversations includes its five newest messages in \`recent\`.
-Sync.SyncConversation: Returns the changes in a conversation after a cursor. Without a cursor, it starts at the first message that you can read. \`limit\` sets how many of the newest messages are returned (default 50). Later pages contain only additional \`changed\` messages. For groups, the response also includes \`members\` and the receipt \`counts\` for your own messages.
 Topics.List: Lists the event topics. The call requires a service token with the \`events:read\` scope.
 Topics.Read: Returns the events after the last commit of \`group\`, a consumer group name that you choose.
 Topics.Subscribe: Streams events as they occur. An empty response is sent every 20 s as a keepalive.
@@ -323,6 +323,23 @@ MakeLinkCardResponse.card: Absent if the page cannot be fetched or has no previe
 SendNotificationRequest.data: Passed to the app unchanged. At most 20 entries and 2 KiB in total.
 SendNotificationRequest.requestId: A UUID. Reusing the same UUID within a day does not send another notification.
 SendNotificationResponse.devices: The number of the user's devices that the notification is sent to.
+ListConversationsRequest.since: A sync token. If empty, all conversations are returned.
+ListConversationsRequest.messages: The number of messages to return for each of the first 5 conversations.
+ListConversationsRequest.allowPartial: If part of a cluster is down, return the available conversations instead of failing with \`SHARD_UNAVAILABLE\`.
+ListConversationsResponse.conversations: Most recently changed first, without duplicates.
+ListConversationsResponse.syncToken: Set on the last page. Store it only after you have stored all the preceding data.
+ListConversationsResponse.unavailable: Present, even if empty, when the list is incomplete. Requires \`allowPartial\`. An incomplete list has no \`syncToken\`. Keep the conversations that it omits, and list again later.
+Unavailable: The conversations that the server cannot read because part of the cluster is down.
+Unavailable.conversationIds: At most 1,000 IDs.
+Unavailable.all: True if the server cannot name the conversations, so any of them may be affected.
+RecentMessages: Forwarded from the broker without decoding, as parley.broker.v1.ViewMessages. The two messages have the same fields.
+SyncConversationRequest.cursor: If absent, starts at the first readable row.
+SyncConversationRequest.limit: The number of recent messages to return after the cursor. The default is 50, and the maximum is 200.
+SyncConversationResponse.changed: The current state of messages at or before the cursor that have changed since, without duplicates.
+SyncConversationResponse.messages: The latest messages after the cursor, oldest first.
+SyncConversationResponse.cursor: Store this cursor after the last page.
+SyncConversationResponse.counts: In groups, the receipt counts for the caller's own messages in \`messages\`.
+Hole: A gap that covers the sequence numbers between \`after\` and \`before\`, exclusive.
 OpenRequest: The field numbers match ClientFrame.
 OpenRequest.hello: If this has no token, the token in the request's Authorization header is used.
 OpenResponse: The field numbers match ServerFrame.
@@ -333,10 +350,13 @@ PollResponse.last: The number of the last frame, or \`after\` if there are no fr
 SubmitResponse.frames: The replies, in the order in which they were produced.
 ClientFrame.id: If this is greater than 0, the server sends exactly one reply.
 ServerFrame.id: The ID of the request, or 0 for a push.
+ServerFrame.unavailable: Replaces the previous \`unavailable\` frame. Empty once the connection has caught up. Requires \`partialSync\`.
 Hello.push: One of: full, heads.
+Hello.features: The optional protocol features that the client supports: partialSync. Unknown names are ignored.
 Resume.cursors: At most 50 cursors.
 Ready.epoch: The cluster's epoch, for use in cursors.
 Ready.takesOutage: True if the server accepts \`outage\` frames.
+Ready.partialSync: True if \`hello\` requested \`partialSync\`. The server then sends \`unavailable\` frames and accepts \`allowPartial\`.
 Call: Calls a unary method by its short name, such as \`Messages.List\`. \`request\` uses the frame's own encoding: inline for JSON, and bytes for protobuf.
 Receipts: Contains one of peer, counts or me.
 Typing.state: One of: typing, stopped.
@@ -399,18 +419,6 @@ RecoveryCodes.recoveryCodes: Each code can be used once in place of 2FA. If empt
 SetEmailRequest.email: If empty, the account's email address is removed.
 SetEmailRequest.password: The account's password. If the account has no password, the user must have signed in within the last 15 minutes.
 SetEmailResponse.ticket: Pass this to ConfirmEmail. Empty if no confirmation is needed.
-ListConversationsRequest.since: A sync token. If empty, all conversations are returned.
-ListConversationsRequest.messages: The number of messages to return for each of the first 5 conversations.
-ListConversationsResponse.conversations: Most recently changed first, without duplicates.
-ListConversationsResponse.syncToken: Set on the last page. Store it only after you have stored all the preceding data.
-RecentMessages: Forwarded from the broker without decoding, as parley.broker.v1.ViewMessages. The two messages have the same fields.
-SyncConversationRequest.cursor: If absent, starts at the first readable row.
-SyncConversationRequest.limit: The number of recent messages to return after the cursor. The default is 50, and the maximum is 200.
-SyncConversationResponse.changed: The current state of messages at or before the cursor that have changed since, without duplicates.
-SyncConversationResponse.messages: The latest messages after the cursor, oldest first.
-SyncConversationResponse.cursor: Store this cursor after the last page.
-SyncConversationResponse.counts: In groups, the receipt counts for the caller's own messages in \`messages\`.
-Hole: A gap that covers the sequence numbers between \`after\` and \`before\`, exclusive.
 ReadTopicRequest.group: The consumer group name: 1 to 50 characters from a-z 0-9 . _ -. A new group starts with the next new event.
 ReadTopicRequest.waitMs: How long to wait if no event is available, at most 25,000.
 ReadTopicRequest.after: Continues after this position from an earlier response, whether or not it was committed.

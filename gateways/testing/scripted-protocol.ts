@@ -51,6 +51,7 @@ export class ScriptedProtocol {
   readonly effects: Effect[] = [];
   readonly running: PendingRoutine[] = [];
   readonly positions: number[] = [0, 0, 0, 0];
+  readonly unavailableShards: Set<number> = new Set();
   readonly large: Set<string> = new Set();
   readonly seen: Map<string, number> = new Map();
   /** Running totals of the service quality events that the connection observed. */
@@ -76,6 +77,7 @@ export class ScriptedProtocol {
       wallMs: () => this.wallMs,
       getGraceMs: (expired) => this.getGraceMs(expired),
       feedPositions: () => this.positions,
+      isShardUnavailable: (shard) => this.unavailableShards.has(shard),
       encodeContent: (content) => contents.encode(content),
       hashPayload: () => new Uint8Array(16).fill(9),
       newUuid: () => newRawId(4),

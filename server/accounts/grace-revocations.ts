@@ -70,18 +70,25 @@ export class GraceRevocations {
   }
 }
 
-/** Returns the user's most recently revoked sessions from the account log. */
+/** Returns the user's most recently revoked sessions from the account log. Needs no other shard. */
 export async function listRevokedSessions(
   stores: Stores,
   user: Uint8Array,
 ): Promise<readonly Uint8Array[]> {
   const header = { number: QUERY['Link.Directory'], key: user, user, device: NO_ID };
-  const bytes = await new Promise<Uint8Array>((resolve, reject) =>
-    stores.query(header, getCodec(DirectoryQuerySchema).encode({}), (outcome) => {
-      if (outcome instanceof ParleyError) reject(outcome);
-      else resolve(outcome.bytes);
-    }),
-  );
+  const read = (skipDeliveryWait: boolean): Promise<Uint8Array> =>
+    new Promise((resolve, reject) => {
+      const request = getCodec(DirectoryQuerySchema).encode({ skipDeliveryWait });
+      stores.query(header, request, (outcome) => {
+        if (outcome instanceof ParleyError) reject(outcome);
+        else resolve(outcome.bytes);
+      });
+    });
+  const bytes = await read(true).catch((error: unknown) => {
+    // An older store rejects the field.
+    if (error instanceof ParleyError && error.reason === 'UNKNOWN_FIELD') return read(false);
+    throw error;
+  });
   return splitRawIds(getCodec(DirectoryAnswerSchema).decodeResponse(bytes).revokedSessions);
 }
 

@@ -23,6 +23,7 @@ export interface Operation {
   readonly shard: number | undefined;
   /** Infinity until the operation succeeds. */
   durationMs: number;
+  response?: unknown;
 }
 
 const USERS = 12;
@@ -87,9 +88,19 @@ export class CaseWorld {
     return operations;
   }
 
-  /** Requests every user's conversation list. */
+  /** Requests every user's conversation list, and accepts partial lists. */
   listAll(): Operation[] {
-    return this.simulation.users.map((_, user) => this.#list(user));
+    return this.simulation.users.map((_, user) => this.#list(user, true));
+  }
+
+  /** Returns the raw IDs of the user's conversations. */
+  getConversations(user: number): Uint8Array[] {
+    const { users } = this.simulation;
+    const getUser = (offset: number): Uint8Array =>
+      (users[(user + USERS + offset) % USERS] as Account).user;
+    return Array.from({ length: CONTACTS }, (_, i) => [i + 1, -i - 1])
+      .flat()
+      .map((offset) => directConversationRaw(getUser(0), getUser(offset)));
   }
 
   async waitFor(operations: readonly Operation[]): Promise<void> {
@@ -125,16 +136,17 @@ export class CaseWorld {
     return this.#measure(shard, (done) => devices[user]?.send(`direct:${to.userId}`, body, done));
   }
 
-  #list(user: number): Operation {
+  #list(user: number, allowPartial = false): Operation {
     const device = this.simulation.devices[user] as ScriptedDevice;
-    return this.#measure(undefined, (done) => device.probeList(done));
+    return this.#measure(undefined, (done) => device.probeList(done, allowPartial));
   }
 
   #measure(shard: number | undefined, begin: (done: (answer: unknown) => void) => void): Operation {
     const { time } = this.simulation;
     const startedMs = time.nowMs;
-    const operation = { shard, durationMs: Infinity };
+    const operation: Operation = { shard, durationMs: Infinity };
     begin((answer) => {
+      operation.response = answer;
       if (answer !== undefined) operation.durationMs = time.nowMs - startedMs;
     });
     return operation;

@@ -3,9 +3,10 @@
  * busy cluster on a local network and measures what users experience. It then heals the cluster and runs the usual
  * safety checks.
  */
-import type { ReplicaId } from '../../core/ids.ts';
+import { encodeId, getSlot, type ReplicaId } from '../../core/ids.ts';
 import { CaseWorld, findPercentileMs, type Operation } from './case-world.ts';
 import type { VirtualNode } from './virtual-node.ts';
+import { asList, asObject, asString, asStrings } from './wire.ts';
 
 interface Figure {
   readonly name: string;
@@ -120,10 +121,12 @@ async function loseTwoNodes(world: CaseWorld): Promise<readonly Figure[]> {
   const lists = world.listAll();
   const sends = (await world.runLoad(10_000, 25)).filter(isHealthySend);
   await world.waitFor([...early, ...sends, ...lists]);
+  const { resyncs, closedConnections } = world.countDisruption([killed, silent]);
   const unlisted = lists.filter(({ durationMs }) => durationMs === Infinity).length;
   return [
     { name: `shards without a majority, of ${cluster.shards.length}`, value: lost.length },
     { name: `users without a conversation list, of ${lists.length}`, value: unlisted, max: 0 },
+    ...checkPartialLists(world, lists, lost),
     { name: 'slowest list, ms', value: findPercentileMs(lists, 100) },
     {
       name: `failed sends to healthy shards, of ${early.length + sends.length}`,
@@ -132,7 +135,40 @@ async function loseTwoNodes(world: CaseWorld): Promise<readonly Figure[]> {
     },
     { name: 'slowest such send during failover, ms', value: findPercentileMs(early, 100) },
     { name: 'P99 of such sends after failover, ms', value: findPercentileMs(sends, 99), max: 199 },
-    ...measureDisruption(world, killed, silent).map(({ name, value }) => ({ name, value })),
+    { name: 'resyncs on other nodes', value: resyncs },
+    { name: 'closed connections on other nodes', value: closedConnections, max: 0 },
+  ];
+}
+
+/** A list must contain exactly the conversations in healthy shards, name the others, and have no sync token. */
+function checkPartialLists(
+  world: CaseWorld,
+  lists: readonly Operation[],
+  lost: readonly number[],
+): Figure[] {
+  const { users, cluster } = world.simulation;
+  const isLost = (raw: Uint8Array): boolean => lost.includes(getSlot(raw) % cluster.shards.length);
+  const join = (ids: readonly string[]): string => ids.toSorted().join();
+  const joinRaw = (raws: readonly Uint8Array[]): string =>
+    join(raws.map((raw) => encodeId('cnv', raw)));
+  const wrong = users.filter(({ user }, i) => {
+    const page = asObject(lists[i]?.response);
+    const unavailable = asObject(page['unavailable']);
+    if (!('unavailable' in page) || asString(page['syncToken']) !== '') return true;
+    if (isLost(user)) return unavailable['all'] !== true;
+    const own = world.getConversations(i);
+    const listed = asList(page['conversations']).map((one) => asString(one['conversationId']));
+    return (
+      join(listed) !== joinRaw(own.filter((raw) => !isLost(raw))) ||
+      join(asStrings(unavailable['conversationIds'])) !== joinRaw(own.filter(isLost))
+    );
+  });
+  return [
+    { name: 'lists with wrong contents', value: wrong.length, max: 0 },
+    {
+      name: 'lists that are empty because the account log is unavailable',
+      value: users.filter(({ user }) => isLost(user)).length,
+    },
   ];
 }
 

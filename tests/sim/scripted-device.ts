@@ -102,8 +102,8 @@ export class ScriptedDevice<S extends DeviceSocket = DeviceSocket> {
   }
 
   /** Requests the first page of the conversation list, without applying it to the device's state. */
-  probeList(done: ResponseCallback): void {
-    this.#calls.call('Sync.ListConversations', { pageSize: 20 }, done);
+  probeList(done: ResponseCallback, allowPartial = false): void {
+    this.#calls.call('Sync.ListConversations', { pageSize: 20, allowPartial }, done);
   }
 
   markRead(id: string): void {

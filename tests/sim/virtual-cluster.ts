@@ -267,7 +267,7 @@ export function createReplicaReads(store: Store): StoreReads {
     reads: blockReads,
     budget,
     // Everything has been delivered by now, and these queries do not need the planner.
-    waits: { wait: () => Promise.resolve() },
+    waits: { wait: () => Promise.resolve(), waitForAvailable: () => Promise.resolve([]) },
     planner: undefined as never,
     shards: units.map((unit) => ({
       shard: { isLeading: true, isStopped: unit.shard.isStopped } as typeof unit.shard,

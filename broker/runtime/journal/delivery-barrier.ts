@@ -1,8 +1,9 @@
 /**
  * Waits until every shard's dispatcher, on whichever node leads that shard, has delivered all committed changes for a
  * user. The conversation list is not read until then, because a client would mistake a partial list for a complete one.
+ * A caller that can handle a partial list receives the shards that did not confirm instead of an error.
  */
-import type { Clock, Timer, Timers } from '../../../core/clock.ts';
+import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
 import type { RaftShardLog } from '../log/raft-shard-log.ts';
@@ -32,6 +33,8 @@ interface DeliveryBarrierOptions {
 const WAIT_MS_MAX = 3000;
 /** The retry delay for shards that have no leader or whose leader has changed. */
 const AGAIN_MS = 50;
+/** Shards with the same leader share one request. After this time, each unconfirmed shard gets its own. */
+const SPLIT_AFTER_MS = 1000;
 const LATE = 'recently joined conversations are not in the list yet: retry';
 
 export class DeliveryBarrier {
@@ -43,21 +46,18 @@ export class DeliveryBarrier {
 
   /** Resolves once everything committed before the call is delivered. Rejects on timeout. */
   async wait(user: Uint8Array): Promise<void> {
-    const { shards, clock, timers } = this.#options;
+    const unconfirmed = await this.waitForAvailable(user, []);
+    if (unconfirmed.length > 0) throw new ParleyError('SHARD_UNAVAILABLE', LATE);
+  }
+
+  /** Like `wait`, but does not wait for the `skipped` shards, and returns them along with the shards that timed out. */
+  async waitForAvailable(user: Uint8Array, skipped: readonly number[]): Promise<number[]> {
     // Fast path for the common single-node case: with only one replica and no pending deliveries, there is nothing to
     // wait for.
-    const open = [...shards.keys()].filter((shard) => !this.#isSettled(shard, user));
-    if (open.length === 0) return;
-    const untilMs = clock.monotonicMs() + WAIT_MS_MAX;
-    let timer: Timer | undefined;
-    const late = new Promise<never>((_, reject) => {
-      timer = timers.after(WAIT_MS_MAX, () => reject(new ParleyError('SHARD_UNAVAILABLE', LATE)));
-    });
-    try {
-      await Promise.race([this.#waitForShards(user, open, untilMs), late]);
-    } finally {
-      timer?.cancel();
-    }
+    const open = [...this.#options.shards.keys()].filter(
+      (shard) => !skipped.includes(shard) && !this.#isSettled(shard, user),
+    );
+    return [...skipped, ...(open.length === 0 ? [] : await this.#waitForShards(user, open))];
   }
 
   /** Like `wait`, but for shards that this node leads. Returns false if it does not lead one of them. */
@@ -71,31 +71,50 @@ export class DeliveryBarrier {
     return one === undefined || (one.log.isAlone && !one.courier.hasPending(user));
   }
 
-  async #waitForShards(
-    user: Uint8Array,
-    shards: readonly number[],
-    untilMs: number,
-  ): Promise<void> {
+  /**
+   * Resolves to the shards that have not confirmed in time. A leader confirms all shards of a request or none, so
+   * retries name one shard each. Otherwise, a shard without a majority would fail its healthy neighbors.
+   */
+  #waitForShards(user: Uint8Array, shards: readonly number[]): Promise<number[]> {
     const { clock, timers } = this.#options;
-    let open = shards;
-    while (open.length > 0 && clock.monotonicMs() < untilMs) {
-      const requests = [...this.#groupByLeader(open)].map(async ([leader, led]) =>
-        (await this.#waitOnLeader(leader, user, led)) ? [] : led,
-      );
-      open = (await Promise.all(requests)).flat();
-      if (open.length > 0) await new Promise<void>((done) => timers.after(AGAIN_MS, done));
-    }
+    const startedMs = clock.monotonicMs();
+    const open = new Set(shards);
+    const inFlight = new Map<number, { readonly leader: ReplicaId; readonly isShared: boolean }>();
+    return new Promise((resolve, reject) => {
+      const finish = (): void => {
+        timer.cancel();
+        resolve([...open]);
+      };
+      const send = (leader: ReplicaId, led: readonly number[]): void => {
+        const request = { leader, isShared: led.length > 1 };
+        for (const shard of led) inFlight.set(shard, request);
+        this.#waitOnLeader(leader, user, led).then((isDelivered) => {
+          for (const shard of led)
+            if (isDelivered) open.delete(shard);
+            else if (inFlight.get(shard) === request) inFlight.delete(shard);
+          if (open.size === 0) finish();
+        }, reject);
+      };
+      const timer = timers.every(AGAIN_MS, () => {
+        const waitedMs = clock.monotonicMs() - startedMs;
+        if (waitedMs >= WAIT_MS_MAX) return finish();
+        for (const shard of open) {
+          const request = inFlight.get(shard);
+          const leader = this.#getLeader(shard);
+          if (request?.leader !== leader || (request.isShared && waitedMs >= SPLIT_AFTER_MS))
+            send(leader, [shard]);
+        }
+      });
+      for (const leader of new Set(shards.map((shard) => this.#getLeader(shard))))
+        send(
+          leader,
+          shards.filter((shard) => this.#getLeader(shard) === leader),
+        );
+    });
   }
 
-  #groupByLeader(shards: readonly number[]): Map<ReplicaId, number[]> {
-    const byLeader = new Map<ReplicaId, number[]>();
-    for (const shard of shards) {
-      const leader = this.#options.shards[shard]?.log.leader ?? this.#options.replica;
-      const led = byLeader.get(leader);
-      if (led === undefined) byLeader.set(leader, [shard]);
-      else led.push(shard);
-    }
-    return byLeader;
+  #getLeader(shard: number): ReplicaId {
+    return this.#options.shards[shard]?.log.leader ?? this.#options.replica;
   }
 
   #waitOnLeader(leader: ReplicaId, user: Uint8Array, shards: readonly number[]): Promise<boolean> {

@@ -15,7 +15,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/client/v1/sync.proto.
  */
 export const file_parley_client_v1_sync: GenFile = /*@__PURE__*/
-  fileDesc("ChtwYXJsZXkvY2xpZW50L3YxL3N5bmMucHJvdG8SEHBhcmxleS5jbGllbnQudjEiYgoYTGlzdENvbnZlcnNhdGlvbnNSZXF1ZXN0Eg0KBXNpbmNlGAEgASgJEhAKCG1lc3NhZ2VzGAIgASgFEhEKCXBhZ2Vfc2l6ZRgDIAEoBRISCgpwYWdlX3Rva2VuGAQgASgJIsoBChlMaXN0Q29udmVyc2F0aW9uc1Jlc3BvbnNlEi4KDWNvbnZlcnNhdGlvbnMYASADKAsyFy5wYXJsZXkudjEuQ29udmVyc2F0aW9uEjAKBnJlY2VudBgCIAMoCzIgLnBhcmxleS5jbGllbnQudjEuUmVjZW50TWVzc2FnZXMSDwoHcmVtb3ZlZBgDIAMoCRIXCg9uZXh0X3BhZ2VfdG9rZW4YBCABKAkSEgoKc3luY190b2tlbhgFIAEoCRINCgV0b3RhbBgGIAEoBSJPCg5SZWNlbnRNZXNzYWdlcxIXCg9jb252ZXJzYXRpb25faWQYASABKAkSJAoIbWVzc2FnZXMYAiADKAsyEi5wYXJsZXkudjEuTWVzc2FnZSJ4ChdTeW5jQ29udmVyc2F0aW9uUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSIQoGY3Vyc29yGAIgASgLMhEucGFybGV5LnYxLkN1cnNvchINCgVsaW1pdBgDIAEoBRISCgpwYWdlX3Rva2VuGAQgASgJIuoCChhTeW5jQ29udmVyc2F0aW9uUmVzcG9uc2USIwoHY2hhbmdlZBgBIAMoCzISLnBhcmxleS52MS5NZXNzYWdlEiQKCG1lc3NhZ2VzGAIgAygLMhIucGFybGV5LnYxLk1lc3NhZ2USJAoEaG9sZRgDIAEoCzIWLnBhcmxleS5jbGllbnQudjEuSG9sZRItCgxjb252ZXJzYXRpb24YBCABKAsyFy5wYXJsZXkudjEuQ29udmVyc2F0aW9uEiIKB21lbWJlcnMYBSADKAsyES5wYXJsZXkudjEuTWVtYmVyEiQKCHJlY2VpcHRzGAYgAygLMhIucGFybGV5LnYxLlJlY2VpcHQSIQoGY3Vyc29yGAcgASgLMhEucGFybGV5LnYxLkN1cnNvchIXCg9uZXh0X3BhZ2VfdG9rZW4YCCABKAkSKAoGY291bnRzGAkgAygLMhgucGFybGV5LnYxLlJlY2VpcHRDb3VudHMiJQoESG9sZRINCgVhZnRlchgBIAEoAxIOCgZiZWZvcmUYAiABKAMywgIKC1N5bmNTZXJ2aWNlEo0BChFMaXN0Q29udmVyc2F0aW9ucxIqLnBhcmxleS5jbGllbnQudjEuTGlzdENvbnZlcnNhdGlvbnNSZXF1ZXN0GisucGFybGV5LmNsaWVudC52MS5MaXN0Q29udmVyc2F0aW9uc1Jlc3BvbnNlIh+QAgGStRgYCgNHRVQSES92MS9jb252ZXJzYXRpb25zEqIBChBTeW5jQ29udmVyc2F0aW9uEikucGFybGV5LmNsaWVudC52MS5TeW5jQ29udmVyc2F0aW9uUmVxdWVzdBoqLnBhcmxleS5jbGllbnQudjEuU3luY0NvbnZlcnNhdGlvblJlc3BvbnNlIjeQAgGStRgwCgRQT1NUEigvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfTpzeW5jYgZwcm90bzM", [file_parley_v1_options, file_parley_v1_types]);
+  fileDesc("ChtwYXJsZXkvY2xpZW50L3YxL3N5bmMucHJvdG8SEHBhcmxleS5jbGllbnQudjEieQoYTGlzdENvbnZlcnNhdGlvbnNSZXF1ZXN0Eg0KBXNpbmNlGAEgASgJEhAKCG1lc3NhZ2VzGAIgASgFEhEKCXBhZ2Vfc2l6ZRgDIAEoBRISCgpwYWdlX3Rva2VuGAQgASgJEhUKDWFsbG93X3BhcnRpYWwYBSABKAgi/gEKGUxpc3RDb252ZXJzYXRpb25zUmVzcG9uc2USLgoNY29udmVyc2F0aW9ucxgBIAMoCzIXLnBhcmxleS52MS5Db252ZXJzYXRpb24SMAoGcmVjZW50GAIgAygLMiAucGFybGV5LmNsaWVudC52MS5SZWNlbnRNZXNzYWdlcxIPCgdyZW1vdmVkGAMgAygJEhcKD25leHRfcGFnZV90b2tlbhgEIAEoCRISCgpzeW5jX3Rva2VuGAUgASgJEg0KBXRvdGFsGAYgASgFEjIKC3VuYXZhaWxhYmxlGAcgASgLMh0ucGFybGV5LmNsaWVudC52MS5VbmF2YWlsYWJsZSI0CgtVbmF2YWlsYWJsZRIYChBjb252ZXJzYXRpb25faWRzGAEgAygJEgsKA2FsbBgCIAEoCCJPCg5SZWNlbnRNZXNzYWdlcxIXCg9jb252ZXJzYXRpb25faWQYASABKAkSJAoIbWVzc2FnZXMYAiADKAsyEi5wYXJsZXkudjEuTWVzc2FnZSJ4ChdTeW5jQ29udmVyc2F0aW9uUmVxdWVzdBIXCg9jb252ZXJzYXRpb25faWQYASABKAkSIQoGY3Vyc29yGAIgASgLMhEucGFybGV5LnYxLkN1cnNvchINCgVsaW1pdBgDIAEoBRISCgpwYWdlX3Rva2VuGAQgASgJIuoCChhTeW5jQ29udmVyc2F0aW9uUmVzcG9uc2USIwoHY2hhbmdlZBgBIAMoCzISLnBhcmxleS52MS5NZXNzYWdlEiQKCG1lc3NhZ2VzGAIgAygLMhIucGFybGV5LnYxLk1lc3NhZ2USJAoEaG9sZRgDIAEoCzIWLnBhcmxleS5jbGllbnQudjEuSG9sZRItCgxjb252ZXJzYXRpb24YBCABKAsyFy5wYXJsZXkudjEuQ29udmVyc2F0aW9uEiIKB21lbWJlcnMYBSADKAsyES5wYXJsZXkudjEuTWVtYmVyEiQKCHJlY2VpcHRzGAYgAygLMhIucGFybGV5LnYxLlJlY2VpcHQSIQoGY3Vyc29yGAcgASgLMhEucGFybGV5LnYxLkN1cnNvchIXCg9uZXh0X3BhZ2VfdG9rZW4YCCABKAkSKAoGY291bnRzGAkgAygLMhgucGFybGV5LnYxLlJlY2VpcHRDb3VudHMiJQoESG9sZRINCgVhZnRlchgBIAEoAxIOCgZiZWZvcmUYAiABKAMywgIKC1N5bmNTZXJ2aWNlEo0BChFMaXN0Q29udmVyc2F0aW9ucxIqLnBhcmxleS5jbGllbnQudjEuTGlzdENvbnZlcnNhdGlvbnNSZXF1ZXN0GisucGFybGV5LmNsaWVudC52MS5MaXN0Q29udmVyc2F0aW9uc1Jlc3BvbnNlIh+QAgGStRgYCgNHRVQSES92MS9jb252ZXJzYXRpb25zEqIBChBTeW5jQ29udmVyc2F0aW9uEikucGFybGV5LmNsaWVudC52MS5TeW5jQ29udmVyc2F0aW9uUmVxdWVzdBoqLnBhcmxleS5jbGllbnQudjEuU3luY0NvbnZlcnNhdGlvblJlc3BvbnNlIjeQAgGStRgwCgRQT1NUEigvdjEvY29udmVyc2F0aW9ucy97Y29udmVyc2F0aW9uX2lkfTpzeW5jYgZwcm90bzM", [file_parley_v1_options, file_parley_v1_types]);
 
 /**
  * @generated from message parley.client.v1.ListConversationsRequest
@@ -44,6 +44,13 @@ export type ListConversationsRequest = Message<"parley.client.v1.ListConversatio
    * @generated from field: string page_token = 4;
    */
   pageToken: string;
+
+  /**
+   * If part of a cluster is down, return the available conversations instead of failing with `SHARD_UNAVAILABLE`.
+   *
+   * @generated from field: bool allow_partial = 5;
+   */
+  allowPartial: boolean;
 };
 
 /**
@@ -90,6 +97,14 @@ export type ListConversationsResponse = Message<"parley.client.v1.ListConversati
    * @generated from field: int32 total = 6;
    */
   total: number;
+
+  /**
+   * Present, even if empty, when the list is incomplete. Requires `allowPartial`. An incomplete list has no
+   * `syncToken`. Keep the conversations that it omits, and list again later.
+   *
+   * @generated from field: parley.client.v1.Unavailable unavailable = 7;
+   */
+  unavailable?: Unavailable | undefined;
 };
 
 /**
@@ -98,6 +113,34 @@ export type ListConversationsResponse = Message<"parley.client.v1.ListConversati
  */
 export const ListConversationsResponseSchema: GenMessage<ListConversationsResponse> = /*@__PURE__*/
   messageDesc(file_parley_client_v1_sync, 1);
+
+/**
+ * The conversations that the server cannot read because part of the cluster is down.
+ *
+ * @generated from message parley.client.v1.Unavailable
+ */
+export type Unavailable = Message<"parley.client.v1.Unavailable"> & {
+  /**
+   * At most 1,000 IDs.
+   *
+   * @generated from field: repeated string conversation_ids = 1;
+   */
+  conversationIds: string[];
+
+  /**
+   * True if the server cannot name the conversations, so any of them may be affected.
+   *
+   * @generated from field: bool all = 2;
+   */
+  all: boolean;
+};
+
+/**
+ * Describes the message parley.client.v1.Unavailable.
+ * Use `create(UnavailableSchema)` to create a new message.
+ */
+export const UnavailableSchema: GenMessage<Unavailable> = /*@__PURE__*/
+  messageDesc(file_parley_client_v1_sync, 2);
 
 /**
  * Forwarded from the broker without decoding, as parley.broker.v1.ViewMessages. The two messages have the same fields.
@@ -121,7 +164,7 @@ export type RecentMessages = Message<"parley.client.v1.RecentMessages"> & {
  * Use `create(RecentMessagesSchema)` to create a new message.
  */
 export const RecentMessagesSchema: GenMessage<RecentMessages> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_sync, 2);
+  messageDesc(file_parley_client_v1_sync, 3);
 
 /**
  * @generated from message parley.client.v1.SyncConversationRequest
@@ -157,7 +200,7 @@ export type SyncConversationRequest = Message<"parley.client.v1.SyncConversation
  * Use `create(SyncConversationRequestSchema)` to create a new message.
  */
 export const SyncConversationRequestSchema: GenMessage<SyncConversationRequest> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_sync, 3);
+  messageDesc(file_parley_client_v1_sync, 4);
 
 /**
  * @generated from message parley.client.v1.SyncConversationResponse
@@ -222,7 +265,7 @@ export type SyncConversationResponse = Message<"parley.client.v1.SyncConversatio
  * Use `create(SyncConversationResponseSchema)` to create a new message.
  */
 export const SyncConversationResponseSchema: GenMessage<SyncConversationResponse> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_sync, 4);
+  messageDesc(file_parley_client_v1_sync, 5);
 
 /**
  * A gap that covers the sequence numbers between `after` and `before`, exclusive.
@@ -246,7 +289,7 @@ export type Hole = Message<"parley.client.v1.Hole"> & {
  * Use `create(HoleSchema)` to create a new message.
  */
 export const HoleSchema: GenMessage<Hole> = /*@__PURE__*/
-  messageDesc(file_parley_client_v1_sync, 5);
+  messageDesc(file_parley_client_v1_sync, 6);
 
 /**
  * Lets a device catch up on changes after it has been offline.
