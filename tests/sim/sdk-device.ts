@@ -151,6 +151,7 @@ export class SdkDevice {
   get isSettled(): boolean {
     const client = this.client;
     if (client === undefined || client.connection.get().phase !== 'live') return false;
+    if (client.connection.get().unavailable !== undefined) return false;
     const all = client.conversations({ filter: 'all' });
     all.show(0, 200);
     const { rows, freshness } = all.get();

@@ -12,7 +12,12 @@ import type { HostPort } from './host.ts';
 import type { MediaPort } from './media/media-interface.ts';
 import type { Key, MessageRow } from './message-interface.ts';
 import type { Presence } from './local/presence.ts';
-import type { ConversationId, Sequence, UserId } from './protocol/contract.ts';
+import type {
+  ConversationId,
+  Sequence,
+  UnavailableConversations,
+  UserId,
+} from './protocol/contract.ts';
 import type { Reason } from './protocol/reasons.ts';
 import type { StorePort } from './storage/store-port.ts';
 import type { Store } from './store.ts';
@@ -32,6 +37,11 @@ export interface ConnectionState {
   readonly passive: boolean;
   /** @deprecated Renamed to `passive`, which has the same value. */
   readonly follower: boolean;
+  /**
+   * Present while the client is connected but part of the server is down. These conversations show cached data and
+   * catch up automatically.
+   */
+  readonly unavailable?: UnavailableConversations;
   readonly transport?: 'websocket' | 'long-poll' | 'connect';
   /** The time of the next connection attempt, according to the device's clock. */
   readonly nextTryAt?: number;

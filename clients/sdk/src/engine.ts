@@ -427,6 +427,7 @@ export class Engine implements ViewContext {
       if (log !== undefined) this.#own.confirmRead(id, log.receipts.reported.read);
     }
     this.#views.onSynced(outcome, messages);
+    this.connection.setUnavailable(this.#sync.machine.unavailable);
   }
 
   #onSyncStored(outcome: SyncOutcome): void {

@@ -42,6 +42,7 @@ export class FakeServer {
   timeMs = 1_000;
   /** The features listed in `ready`. */
   features: readonly string[] = [];
+  partialSync = false;
   #changes = 0;
 
   createTransport(userId: UserId, deviceId: string): Transport {
@@ -334,6 +335,7 @@ export class FakeConnection implements TransportConnection {
         deviceId: this.deviceId,
         features: this.#server.features,
         epoch: 7,
+        partialSync: this.#server.partialSync && hello.features?.includes('partialSync') === true,
       },
     });
     if (hello.resume !== undefined) this.#resume(hello.resume.syncToken, hello.resume.cursors);

@@ -77,6 +77,7 @@ export class Connection {
   #nextId = 1;
   #calls = 0;
   #wasReady = false;
+  #unavailable: ConnectionState['unavailable'];
   /**
    * When the current outage started, or 0 if there is no outage. An outage is a period in which the device was not
    * connected even though its network may have been up.
@@ -136,6 +137,12 @@ export class Connection {
 
   caughtUp(): void {
     this.#step({ is: 'caught-up' });
+  }
+
+  setUnavailable(unavailable: ConnectionState['unavailable']): void {
+    if (unavailable === this.#unavailable) return;
+    this.#unavailable = unavailable;
+    this.#publishState();
   }
 
   /** Updates the ownership and storage fields of the state, which are managed by other parts of the client. */
@@ -278,7 +285,12 @@ export class Connection {
   #sendHello(token: string): void {
     const resume = this.#listener.resume();
     this.#helloId = this.#nextId++;
-    const hello = { token, push: 'full' as const, ...(resume && { resume }) };
+    const hello = {
+      token,
+      push: 'full' as const,
+      features: ['partialSync'],
+      ...(resume && { resume }),
+    };
     this.#socket?.send([{ id: this.#helloId, hello }]);
   }
 
@@ -397,6 +409,7 @@ export class Connection {
       readOnly,
       saved,
       ...toOwnership(passive),
+      ...(machine.isReady && this.#unavailable && { unavailable: this.#unavailable }),
       ...(machine.isReady && transport !== undefined ? { transport: transport.name } : {}),
       ...(machine.nextTryAtMs === undefined ? {} : { nextTryAt: machine.nextTryAtMs }),
       ...(machine.reason === undefined ? {} : { reason: machine.reason }),

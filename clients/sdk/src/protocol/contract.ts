@@ -478,6 +478,7 @@ export interface Ready {
   readonly deviceId?: DeviceId;
   readonly epoch?: number;
   readonly takesOutage?: boolean;
+  readonly partialSync?: boolean;
 }
 
 export interface WireError {
@@ -555,6 +556,7 @@ export interface ServerFrame {
   };
   readonly caughtUp?: { readonly syncToken?: string };
   readonly gap?: Gap;
+  readonly unavailable?: UnavailableConversations;
   readonly flow?: { readonly scope?: string; readonly retryAfterMs?: number };
   readonly drain?: { readonly reconnectAfterMs?: number };
   readonly auth?: { readonly expiresInMs?: number };
@@ -564,7 +566,16 @@ export interface ServerFrame {
   readonly pong?: unknown;
 }
 
+/** The conversations that the server cannot read because part of its cluster is down. */
+export interface UnavailableConversations {
+  readonly conversationIds?: readonly ConversationId[];
+  /** True if the server cannot name the conversations, so any of them may be affected. */
+  readonly all?: boolean;
+}
+
 export interface ListConversationsAnswer {
+  /** Present, even if empty, when the list is incomplete. */
+  readonly unavailable?: UnavailableConversations;
   readonly conversations?: readonly ConversationResource[];
   readonly recent?: readonly {
     readonly conversationId: ConversationId;

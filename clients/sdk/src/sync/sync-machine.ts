@@ -16,6 +16,7 @@ import type {
   Sequence,
   ServerFrame,
   SyncConversationAnswer,
+  UnavailableConversations,
   UserId,
 } from '../protocol/contract.ts';
 import { collectRemoved, applyHide, type PendingHide } from '../log/hidden-messages.ts';
@@ -145,6 +146,11 @@ export class SyncMachine {
   #needsList = false;
   /** Incremented each time a full list becomes necessary, so that a fetch that started earlier is ignored. */
   #listRound = 0;
+  #canListPartially = false;
+  /** Set if the latest list was incomplete. The full list is then still needed. */
+  #unlisted: UnavailableConversations | undefined;
+  /** The latest `unavailable` frame. The server catches up on these conversations by itself. */
+  #unsynced: UnavailableConversations | undefined;
 
   constructor(ports: SyncPorts) {
     this.#ports = ports;
@@ -187,6 +193,18 @@ export class SyncMachine {
 
   get isListOwed(): boolean {
     return this.#needsList;
+  }
+
+  /** Whether the server accepts `allowPartial`. Older servers reject the field. */
+  get canListPartially(): boolean {
+    return this.#canListPartially;
+  }
+
+  /** Undefined if no conversation is known to be unavailable. */
+  get unavailable(): UnavailableConversations | undefined {
+    return [this.#unlisted, this.#unsynced].find(
+      (part) => part?.all === true || (part?.conversationIds?.length ?? 0) > 0,
+    );
   }
 
   get listRound(): number {
@@ -286,6 +304,9 @@ export class SyncMachine {
     this.#listRound += 1;
     this.#needsList = false;
     this.#listed = undefined;
+    this.#canListPartially = ready.partialSync === true;
+    this.#unlisted = undefined;
+    this.#unsynced = undefined;
     if (ready.resumed !== true) this.#requestList(outcome);
   }
 
@@ -324,6 +345,7 @@ export class SyncMachine {
       outcome.touched.add(frame.receipts.conversationId);
     }
     if (frame.gap !== undefined) this.#onGap(frame.gap, outcome);
+    this.#unsynced = frame.unavailable ?? this.#unsynced;
     if (frame.typing?.userId !== undefined)
       outcome.typing.push({
         conversationId: frame.typing.conversationId,
@@ -394,6 +416,9 @@ export class SyncMachine {
     // Ignore a fetch that started before the current round, because it does not include changes that we missed after it
     // started.
     if ((answer.nextPageToken ?? '') !== '' || event.round !== this.#listRound) return;
+    this.#unlisted = answer.unavailable;
+    // A partial list does not show that the user has left the conversations that it omits.
+    if (this.#unlisted !== undefined) return;
     for (const log of this.logs.values()) {
       const isNamed = this.#listed?.has(log.id) === true;
       if (isNamed || !log.isOnServer || log.resource.me?.role === '') continue;

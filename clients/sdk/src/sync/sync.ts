@@ -39,6 +39,8 @@ const SYNCS_AT_ONCE = 6;
 /** The maximum number of pages fetched but not yet stored. Above this, fetching pauses until they are stored. */
 const PAGES_WAITING_MAX = 8;
 const SYNC_RETRY_MS = 2_000;
+/** The delay between partial lists doubles up to this limit. */
+const RELIST_MS_MAX = 30_000;
 /** How long a sync waits for rows, which usually arrive right after their resource. */
 const GRACE_MS = 150;
 /** After the server is restored from a backup, the maximum number of this user's messages to check per conversation. */
@@ -86,6 +88,8 @@ export class Sync {
   /** Conversations with a delayed sync, each with its cancel function. */
   readonly #delayed = new Map<ConversationId, () => void>();
   #isListing = false;
+  #relistMs = SYNC_RETRY_MS;
+  #cancelRelist: (() => void) | undefined;
   #isCaughtUp = false;
   #isStopped = false;
   /** Incremented on each connection, so that work started on an earlier connection stops making requests. */
@@ -418,32 +422,44 @@ export class Sync {
   async #fetchList(): Promise<void> {
     if (this.#isListing) return;
     this.#isListing = true;
+    this.#cancelRelist?.();
     const generation = this.#generation;
     try {
-      do await this.#fetchListOnce(generation);
-      while (
+      let round: number;
+      do {
+        round = this.machine.listRound;
+        await this.#fetchListOnce(generation, round);
         // Fetch the list again if we missed any changes after the server read it.
+      } while (
         this.machine.isListOwed &&
+        round !== this.machine.listRound &&
         generation === this.#generation
       );
     } catch (error) {
       if (generation !== this.#generation) return;
       this.#isListing = false;
-      if (this.#hooks.client.isReady())
-        this.#setTimer(getRetryDelay(error), () => {
-          this.#fetchList().catch(() => undefined);
-        });
+      if (this.#hooks.client.isReady()) this.#relistAfter(getRetryDelay(error));
       return;
     }
     if (generation !== this.#generation) return;
     this.#isListing = false;
+    // The client goes live with a partial list, so that the available conversations work in the meantime.
+    if (this.machine.isListOwed) {
+      this.#relistAfter(this.#relistMs);
+      this.#relistMs = Math.min(2 * this.#relistMs, RELIST_MS_MAX);
+    } else this.#relistMs = SYNC_RETRY_MS;
     this.#hooks.listed();
     for (const log of this.machine.logs.values()) if (log.owesSync) this.#pending.add(log.id);
     this.#pumpSyncs();
   }
 
-  async #fetchListOnce(generation: number): Promise<void> {
-    const round = this.machine.listRound;
+  #relistAfter(ms: number): void {
+    this.#cancelRelist = this.#setTimer(ms, () => {
+      this.#fetchList().catch(() => undefined);
+    });
+  }
+
+  async #fetchListOnce(generation: number, round: number): Promise<void> {
     await readPages(async (pageToken) => {
       // The next connection will start its own list fetch.
       if (generation !== this.#generation) return '';
@@ -452,6 +468,7 @@ export class Sync {
         {
           // The first page only needs to fill one screen.
           ...(pageToken === '' ? { pageSize: 30 } : { pageSize: 200, pageToken }),
+          ...(this.machine.canListPartially && { allowPartial: true }),
         },
       );
       this.push({ is: 'listed', answer, round });

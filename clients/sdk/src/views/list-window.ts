@@ -158,7 +158,8 @@ export function createListSource(
     },
     shouldList: (id) => own.drafts.has(id) || own.groups.has(id),
     freshness: () => {
-      const { phase } = connection.get();
+      const { phase, unavailable } = connection.get();
+      if (unavailable?.all === true) return 'cached';
       return phase === 'live' || phase === 'catching-up' ? phase : 'cached';
     },
   };
