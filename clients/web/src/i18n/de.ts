@@ -388,6 +388,7 @@ export const de: Strings = {
   webSocketsStopped: 'Möglicherweise blockiert ein Proxy oder eine Firewall WebSockets.',
   notConnected: 'Nicht verbunden.',
   catchingUp: 'Wird synchronisiert…',
+  partlyUnavailable: 'Einige Chats sind vorübergehend nicht verfügbar. Neuer Versuch läuft…',
   readOnly: 'Vorübergehend nur Lesezugriff.',
 
   reasons: {

@@ -356,5 +356,6 @@ export const enChat = {
   webSocketsStopped: 'A proxy or firewall may be blocking WebSockets.',
   notConnected: 'Not connected.',
   catchingUp: 'Syncing…',
+  partlyUnavailable: 'Some chats are temporarily unavailable. Retrying…',
   readOnly: 'Temporarily read-only.',
 };

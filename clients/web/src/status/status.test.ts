@@ -38,6 +38,11 @@ describe('status', () => {
     assert.equal(computeStatus(LIVE, createInputs(0, true)), undefined);
   });
 
+  it('reports unavailable conversations', () => {
+    const status = computeStatus({ ...LIVE, unavailable: { all: true } }, createInputs(0, false));
+    assert.equal(status && statusText(status), 'Some chats are temporarily unavailable. Retrying…');
+  });
+
   it('shows the number of waiting messages while offline', () => {
     const status = computeStatus({ ...LIVE, phase: 'offline' }, createInputs(2, true));
     assert.deepEqual(status, { is: 'offline', waiting: 2 });

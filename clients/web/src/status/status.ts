@@ -15,6 +15,8 @@ export type Status =
   /** The client will not retry automatically. */
   | { readonly is: 'refused'; readonly reason: Reason }
   | { readonly is: 'catching-up' }
+  /** Part of the server is down, so some conversations show cached data. */
+  | { readonly is: 'partly-unavailable' }
   | { readonly is: 'read-only' };
 
 export const STATUS_AFTER_MS = 5_000;
@@ -47,6 +49,7 @@ export function computeStatus(connection: ConnectionState, seen: StatusInputs): 
   if (isLate && connection.phase === 'catching-up') return { is: 'catching-up' };
   if (!connection.saved) return { is: 'not-saved' };
   if (connection.readOnly) return { is: 'read-only' };
+  if (connection.unavailable !== undefined) return { is: 'partly-unavailable' };
   return undefined;
 }
 
@@ -76,6 +79,8 @@ export function statusText(status: Status): string {
       return `${strings.notConnected} ${describeReason(status.reason)}`;
     case 'catching-up':
       return strings.catchingUp;
+    case 'partly-unavailable':
+      return strings.partlyUnavailable;
     case 'read-only':
       return strings.readOnly;
   }
