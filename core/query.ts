@@ -38,3 +38,8 @@ export type QueryMethod = keyof typeof QUERY;
 export type QueryNumber = (typeof QUERY)[QueryMethod];
 
 export const QUERY_HEADER_BYTES = 32;
+
+/** Whether the method's result advances a connection's position. Such a result must not overtake a feed. */
+export function advancesSyncPosition(method: number): boolean {
+  return method === QUERY['Link.Changed'] || method === QUERY['Link.CatchUp'];
+}

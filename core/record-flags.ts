@@ -23,6 +23,24 @@ export const LEADS_FLAG = {
   engineAway: 2,
 } as const;
 
+/** The bits in `extra` of a `leads` record. Older stores set none. */
+export const LEADS_FEATURE = {
+  /** The store accepts `resume`. */
+  resume: 1,
+} as const;
+
+export const RESUME_FLAG = {
+  /** The gateway also has the row of the entry after `position`. */
+  hasNextRow: 1,
+} as const;
+
+export const RESUMED_FLAG = {
+  /** The feed continues from the requested position after this record. */
+  begin: 1,
+  /** The feed has caught up. */
+  end: 2,
+} as const;
+
 export const CONVERSATION_FLAG = {
   /** The user can no longer see the conversation. The payload is empty. */
   removed: 1,

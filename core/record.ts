@@ -57,6 +57,12 @@ export const RECORD = {
   /** From a gateway to a store. Payload: a list of 16-byte conversation IDs. */
   unsubscribe: 7,
   /**
+   * From a gateway to a store that announced LEADS_FEATURE.resume. Requests the feed of `shard` after log index
+   * `position`, where 0 means unknown. `extra` is the epoch, and `flags` is a set of RESUME_FLAG bits. The leader
+   * responds with `resumed`.
+   */
+  resume: 8,
+  /**
    * From a store to a gateway. `id` is the conversation ID, `position` is the sequence number, and `count` is the
    * number of queued recipients (capped at 65,535). Flag 1 marks a replayed response. Payload: u53 timestamp, u53 log
    * index, u53 conversation head.
@@ -73,7 +79,8 @@ export const RECORD = {
    * From a store to a gateway. `id` is the conversation ID, `position` is its head, and `extra` is the epoch. `count`
    * is the number of handles, capped at 65,535. Flag 1 marks a large group (100 or more members by default), and flag 2
    * means that this Link is subscribed to the conversation. Payload: u32 handle count, the u32 handles, then the row
-   * (row.ts).
+   * (row.ts). `request` and `handle` hold the low and high words of the entry's log index. The index is 0 if the store
+   * is older, or if a second record may follow for the same row.
    */
   row: 19,
   /**
@@ -108,7 +115,7 @@ export const RECORD = {
   typingOut: 25,
   /**
    * From a store to a gateway. `position` is the term. Flag 1 is set if the store now leads `shard`, and clear if it no
-   * longer does.
+   * longer does. `extra` is a set of LEADS_FEATURE bits.
    */
   leads: 26,
   /**
@@ -116,6 +123,11 @@ export const RECORD = {
    * any gateway (link-payload.ts). Only gateways that have requested these positions receive this record.
    */
   arrival: 27,
+  /**
+   * From a store to a gateway. Two of these records respond to the `resume` with number `request`, and enclose the
+   * missed pushes or a `resync`. `flags` is a RESUMED_FLAG value.
+   */
+  resumed: 28,
   /**
    * From a store to a gateway or another store. The payload is a committed cluster map (broker/placement). For a
    * gateway, `position` is its version, and the map is preceded by `count` bytes with the node numbers of its brokers.
@@ -241,6 +253,9 @@ export const countAt = (slab: Slab, at: number): number => slab.view.getUint16(a
 export const extraAt = (slab: Slab, at: number): number => slab.words[(at >>> 2) + 5] ?? 0;
 export const positionAt = (slab: Slab, at: number): number =>
   (slab.words[(at >>> 2) + 6] ?? 0) + (slab.words[(at >>> 2) + 7] ?? 0) * 2 ** 32;
+/** Returns the log index of a `row` record. */
+export const rowIndexAt = (slab: Slab, at: number): number =>
+  requestAt(slab, at) + handleAt(slab, at) * 2 ** 32;
 /** Returns a view of the 16 bytes at offset 32, valid while the slab is held. */
 export const idAt = (slab: Slab, at: number): Uint8Array => slab.bytes.subarray(at + 32, at + 48);
 /** Returns a view of the payload without padding, valid while the slab is held. */

@@ -17,6 +17,7 @@ import { Arrivals } from './arrivals.ts';
 import { Connection, type ConnectionHost } from './connection.ts';
 import { FanOut } from './fan-out.ts';
 import { Feed } from './feed.ts';
+import { FeedResumer } from './feed-resumer.ts';
 import { createConnectionId, type GatewayLocation } from './gateway-location.ts';
 import { KnownUsers } from './known-users.ts';
 import { LastSeen } from './last-seen.ts';
@@ -150,10 +151,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       feed: this.#feed,
       log: options.log,
       nowMs: () => this.nowMs(),
-      resync: (shard) => {
-        this.#resync();
-        this.#arrivals.onResync(shard, this.#connections);
-      },
+      resync: (shard) => this.#recover(shard, 'resync'),
       onArrival: (device, arrival) => {
         const connection = this.#routes.getByDevice(device);
         if (connection !== undefined && this.#arrivals.isOlder(connection, arrival))
@@ -173,6 +171,11 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       clock: options.clock,
       timers: options.timers,
       log: options.log,
+      feeds: new FeedResumer({
+        ...options,
+        onResumed: (shard) => this.#recover(shard, 'resumed'),
+        onResync: (shard) => this.#recover(shard, 'resync'),
+      }),
       onPush: (kind, at, slab) => this.#fanOut.handleRecord(kind, at, slab),
       onSlabDone: () => this.#armFlush(),
       onDial: (store) => this.#onStoreDial(store),
@@ -456,12 +459,15 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     this.presence.onStoreConnect(store);
   }
 
-  #resync(): void {
+  /** Repeats what an interruption of the shard's feed may have lost. After a gap, connections also check for missed data. */
+  #recover(shard: number, feed: 'resumed' | 'resync'): void {
     const nowMs = this.nowMs();
     for (const connection of this.#connections) {
-      connection.protocol.resync(nowMs);
+      if (feed === 'resync') connection.protocol.resync(nowMs);
+      else connection.protocol.onFeedResumed();
       connection.perform();
     }
+    this.#arrivals.onResync(shard, this.#connections);
   }
 
   // ---- the event loop iteration

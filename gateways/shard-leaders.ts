@@ -7,6 +7,8 @@ const LEADERS_OWN: ReadonlySet<RecordKind> = new Set([
   RECORD.conversation,
   RECORD.receipts,
   RECORD.progress,
+  RECORD.resync,
+  RECORD.resumed,
 ]);
 const NO_STORE = -1;
 /**
@@ -90,7 +92,7 @@ export class ShardLeaders {
 
   /**
    * A stalled store may send its last rows long after another store has taken over the shard, so they would arrive
-   * after newer rows. They are safe to drop because the new leader has already announced a gap.
+   * after newer rows. They are safe to drop because the new leader replays them or announces a gap.
    */
   isStale(store: number, kind: RecordKind, at: number, slab: Slab): boolean {
     return !this.#isSingle && LEADERS_OWN.has(kind) && this.get(shardAt(slab, at)) !== store;

@@ -34,3 +34,7 @@ export function unavailableError({
 export function overloadedError(why: string): ParleyError {
   return new ParleyError('OVERLOADED', why, {}, { retryAfterMs: 200 });
 }
+
+export function leaderChangedError(): ParleyError {
+  return new ParleyError('NOT_LEADER', 'a shard changed its leader during the query; retry it');
+}

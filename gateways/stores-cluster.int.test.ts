@@ -174,6 +174,9 @@ describe('a gateway with three stores', () => {
       },
       onTyping: () => undefined,
       getLeaderTerm: () => 0,
+      getSource: () => undefined,
+      replay: () => 'lost',
+      onResume: () => undefined,
       onClose: () => undefined,
       countRejection: () => undefined,
     });

@@ -20,6 +20,7 @@ import { counter, gauge, type Metered, type MetricSample } from '../core/observe
 import { TransientMap } from '../core/transient-map.ts';
 import { QUERY_HEADER_BYTES } from '../core/query.ts';
 import {
+  extraAt,
   forEachRecord,
   flagsAt,
   holdPayload,
@@ -36,9 +37,16 @@ import {
 } from '../core/record.ts';
 import { LEADS_FLAG, ROUTES_FLAG } from '../core/record-flags.ts';
 import type { Commit } from './api/caller.ts';
+import type { FeedResumer } from './feed-resumer.ts';
 import type { QualityMetrics } from './quality/quality.ts';
 import { ShardLeaders } from './shard-leaders.ts';
-import { readCommit, getLaneKey, overloadedError, unavailableError } from './store-responses.ts';
+import {
+  readCommit,
+  getLaneKey,
+  leaderChangedError,
+  overloadedError,
+  unavailableError,
+} from './store-responses.ts';
 import type { StoreLink, Route } from './store-link.ts';
 import { StoreLinks, type StoreLinksOptions } from './store-links.ts';
 
@@ -53,6 +61,8 @@ interface StoresOptions extends StoreLinksOptions {
   readonly onDial?: (store: number) => void;
   /** Called when a Link is established or re-established. In a cluster, that is when the store first sends records. */
   readonly onConnected: (store: number, isFirst: boolean) => void;
+  /** If absent, each leader change and each new Link causes a `resync`. */
+  readonly feeds?: FeedResumer;
   /** If absent, send latency is not measured. */
   readonly quality?: Pick<QualityMetrics, 'committed'>;
 }
@@ -102,6 +112,8 @@ interface PendingRequest {
   readonly onCommit: Callback<Commit> | undefined;
   readonly onResult: Callback<QueryResponse> | undefined;
   attempts: number;
+  /** The generation of the feeds when the request was last sent. */
+  generation: number;
   /** The store that the request was last sent to, and the number of responses still expected from that store. */
   store: number;
   owed: number;
@@ -325,6 +337,7 @@ export class Stores implements Metered {
       onCommit,
       onResult,
       attempts: 0,
+      generation: 0,
       store: NO_STORE,
       owed: 0,
       waits: onCommit !== undefined && this.#isHeld[shard] === 1,
@@ -359,6 +372,7 @@ export class Stores implements Metered {
     if (link === undefined) return;
     pending.attempts++;
     if (pending.onCommit !== undefined) pending.header.extra = this.#rounds[pending.shard] ?? 0;
+    else pending.generation = this.#options.feeds?.generation ?? 0;
     const store = this.#leaders.get(pending.shard);
     pending.owed = pending.store === store ? pending.owed + 1 : 1;
     pending.store = store;
@@ -381,18 +395,23 @@ export class Stores implements Metered {
 
   #handleRecord(at: number, slab: Slab): void {
     const kind = kindAt(slab, at) as RecordKind;
-    if (kind === RECORD.leads)
-      return this.#onLeadership(shardAt(slab, at), positionAt(slab, at), flagsAt(slab, at));
+    if (kind === RECORD.leads) return this.#onLeadership(at, slab);
     if (kind === RECORD.clusterMap)
       return this.#isStopped ? undefined : this.#storeLinks.onMap(at, slab);
     if (this.#leaders.isStale(this.#currentStore, kind, at, slab)) return;
-    if (kind > RECORD.error) return this.#options.onPush(kind, at, slab);
+    const { feeds, onPush } = this.#options;
+    if (kind > RECORD.error)
+      return feeds?.accept(kind, at, slab) === false ? undefined : onPush(kind, at, slab);
     const pending = this.#pending.get(requestAt(slab, at));
     if (pending === undefined) return;
-    if (kind === RECORD.error) {
+    const isEarly =
+      kind === RECORD.result &&
+      feeds?.isResultUsable(pending.header.extra, pending.generation) === false;
+    if (kind === RECORD.error || isEarly) {
       // An error is final only if no other responses to the request are outstanding. A commit is always final.
       if (pending.store !== this.#currentStore || --pending.owed > 0) return;
-      return this.#onRejected(pending, decodeError(payloadAt(slab, at)));
+      const error = isEarly ? leaderChangedError() : decodeError(payloadAt(slab, at));
+      return this.#onRejected(pending, error);
     }
     this.#pending.delete(pending.request);
     if (kind === RECORD.commit) this.#onCommitted(pending, readCommit(at, slab));
@@ -494,6 +513,8 @@ export class Stores implements Metered {
   }
 
   #onStoreLost(store: number): void {
+    for (let shard = 0; shard < this.#options.shardCount; shard++)
+      if (this.#leaders.get(shard) === store) this.#options.feeds?.onLeaderLost(shard);
     this.#leaders.onStoreLost(store);
     for (const pending of this.#pending.values()) {
       if (pending.store === store) pending.owed = 0;
@@ -502,10 +523,20 @@ export class Stores implements Metered {
   }
 
   /** Handles a store's announcement that it has gained or lost leadership of the shard. */
-  #onLeadership(shard: number, term: number, flags: number): void {
+  #onLeadership(at: number, slab: Slab): void {
+    const [shard, flags, store] = [shardAt(slab, at), flagsAt(slab, at), this.#currentStore];
+    const { feeds } = this.#options;
     if (flags === LEADS_FLAG.engineAway) return this.#leaders.engineAway(shard);
-    if ((flags & LEADS_FLAG.now) === 0) return this.#leaders.clearLeader(shard, this.#currentStore);
-    if (!this.#leaders.setLeader(shard, this.#currentStore, term)) return;
+    if ((flags & LEADS_FLAG.now) === 0) {
+      if (this.#leaders.get(shard) === store) feeds?.onLeaderLost(shard);
+      return this.#leaders.clearLeader(shard, store);
+    }
+    const isNew = this.#leaders.setLeader(shard, store, positionAt(slab, at));
+    const link = this.#links[store];
+    // Resume the feed before resending requests, so that their results follow the replay.
+    if (link !== undefined && this.#leaders.get(shard) === store)
+      feeds?.onLeader(shard, link, extraAt(slab, at));
+    if (!isNew) return;
     this.#isHeld[shard] = 0;
     this.#rounds[shard]! += 1;
     // Also resend requests that are still pending on the previous leader, because that store may be down.

@@ -1,60 +1,145 @@
 /**
- * The feed for one gateway. For each shard, it tracks how far the data has been sent without gaps and whether any data
- * was skipped. A new or lagging gateway receives `resync`, and its clients catch up from the log.
- *
- * Limitation: a feed does not retain the data that it has sent, so a new Link starts with a resync of every shard. This is
- * cheap on a single node, because a Link only disconnects when one side restarts.
+ * The feed for one gateway. For each shard, it is either live, paused at a cursor, or has a gap. A feed pauses when the
+ * Link is full or the gateway resumes from an earlier position, and then catches up from the shard's history. If that
+ * is impossible, or the gateway does not resume feeds, the gateway receives `resync`, and its clients catch up from the
+ * log.
  */
 import { invariant } from '../../core/invariant.ts';
+import { RESUMED_FLAG } from '../../core/record-flags.ts';
 import { RECORD, type SlabWriter } from '../../core/record.ts';
+import type { FeedCursor, FeedSource, Replay, ReplayBudget } from './replay.ts';
+
+interface FeedOptions {
+  readonly out: SlabWriter;
+  readonly shards: number;
+  readonly link: {
+    /** False while the Link's window is full. */
+    readonly isWritable: boolean;
+    /** Whether the Link can queue pushes that cannot wait, even if its window is full. */
+    readonly hasQueueRoom: boolean;
+  };
+  readonly isLeading: (shard: number) => boolean;
+  /** Returns undefined unless this store serves the shard as its leader. */
+  readonly getSource: (shard: number) => FeedSource | undefined;
+  readonly replay: Replay['run'];
+}
+
+interface ResumeRequest extends FeedCursor {
+  /** Identifies the request in the responses. */
+  readonly request: number;
+  readonly epoch: number;
+}
+
+interface Pause extends FeedCursor {
+  /** The `resume` request that caused the pause, or 0 if the Link was full. */
+  readonly request: number;
+}
+
+/** Limits the replay work (see ReplayBudget) in one event loop iteration. */
+const CATCH_UP_WORK_MAX = 50_000;
+/** Limits the replay work that a query result waits for. A larger backlog becomes a gap. */
+const SETTLE_WORK_MAX = 500_000;
 
 export class Feed {
-  readonly #out: SlabWriter;
+  readonly #options: FeedOptions;
   /** The last index reported to the gateway for each shard. */
   readonly #reported: Float64Array;
+  /** The index of the last entry whose pushes were admitted, for each shard. */
+  readonly #admitted: Float64Array;
   readonly #missed: Uint8Array;
-  readonly #isLeader: (shard: number) => boolean;
-  #hasMissed = false;
+  /** Keyed by shard, longest wait first. */
+  readonly #pauses = new Map<number, Pause>();
+  /** True once the gateway has sent `resume`. Older gateways and internal services never do. */
+  #isResumable = false;
 
-  /** `leads` returns true if this store is the leader of the given shard. The feed only sends announcements for those shards. */
-  constructor(out: SlabWriter, shards: number, leads: (shard: number) => boolean) {
-    this.#out = out;
-    this.#isLeader = leads;
-    this.#reported = new Float64Array(shards);
-    this.#missed = new Uint8Array(shards);
+  constructor(options: FeedOptions) {
+    this.#options = options;
+    this.#reported = new Float64Array(options.shards);
+    this.#admitted = new Float64Array(options.shards);
+    this.#missed = new Uint8Array(options.shards);
+  }
+
+  /** Implements `Outlet.admit`. The pushes of one entry are admitted together or not at all. */
+  admit(shard: number, index: number): boolean {
+    if (index === 0) return this.#admitUnlogged(shard);
+    if (this.#admitted[shard] === index) return true;
+    if (this.#pauses.size > 0 && this.#pauses.has(shard)) return false;
+    if (!this.#options.link.isWritable) {
+      if (!this.#isResumable) this.#missed[shard] = 1;
+      else this.#pauses.set(shard, { index: index - 1, hasNextRow: false, request: 0 });
+      return false;
+    }
+    // A row advances the gateway's position, so it must not overtake the announcement of a gap.
+    if (this.#missed[shard] === 1) this.#sendResync(shard);
+    this.#admitted[shard] = index;
+    return true;
+  }
+
+  /** Entries applied by a follower were not pushed. This leaves a gap, unless the gateway responds with `resume`. */
+  onLeadershipChange(shard: number): void {
+    this.#pauses.delete(shard);
+    this.#missed[shard] = 1;
+  }
+
+  /** Called after the gateway resends all its routes. Each shard then has a gap, unless the gateway sends `resume`. */
+  markAllMissed(): void {
+    this.#missed.fill(1);
+  }
+
+  /** Restarts a shard's feed from the gateway's position, where index 0 means unknown. Call `catchUp` next. */
+  resume(shard: number, { request, epoch, index, hasNextRow }: ResumeRequest): void {
+    const { out, isLeading, getSource } = this.#options;
+    this.#isResumable = true;
+    // The gateway has been notified of the change, and sends a new request to the next leader.
+    if (!isLeading(shard)) return;
+    out.begin({ kind: RECORD.resumed, flags: RESUMED_FLAG.begin, request, shard }, 0);
+    this.#missed[shard] = 0;
+    this.#reported[shard] = 0;
+    const pause = { index, hasNextRow, request };
+    const source = getSource(shard);
+    const isKnown = index > 0 && source?.epoch === epoch;
+    if (isKnown && index + Number(hasNextRow) <= source.applied) this.#pauses.set(shard, pause);
+    else this.#endPause(shard, pause, 'lost');
+  }
+
+  /** Announces gaps and replays paused shards while the Link is writable. Returns true if it should be called again soon. */
+  catchUp(): boolean {
+    const { link } = this.#options;
+    if (!link.isWritable) return false;
+    this.#sendResyncs();
+    const budget = { work: CATCH_UP_WORK_MAX, hasRoom: () => link.isWritable };
+    for (const [shard, pause] of this.#pauses) {
+      const outcome = this.#replay(shard, pause, budget);
+      if (outcome !== 'paused') this.#endPause(shard, pause, outcome);
+      else {
+        // The other shards go first next time.
+        this.#pauses.delete(shard);
+        this.#pauses.set(shard, pause);
+        return link.isWritable;
+      }
+    }
+    return false;
   }
 
   /**
-   * Records that some of the shard's data was not sent. The shard's progress is not reported until `sendResyncs` has sent
-   * a resync.
+   * Sends everything that has been applied, or announces a gap, even if the Link is full. Call this before sending a
+   * result that advances a connection's position. Otherwise, a sync token could cover unsent frames, and a later replay
+   * could repeat rows from that result.
    */
-  markMissed(shard: number): void {
-    this.#missed[shard] = 1;
-    this.#hasMissed = true;
-  }
-
-  /** Called after the gateway resends all its routes, because there is no way to know which data it has already received. */
-  markAllMissed(): void {
-    this.#missed.fill(1);
-    this.#hasMissed = true;
-  }
-
-  /** Sends `resync` for each shard whose data the gateway missed, once the Link is writable again. */
-  sendResyncs(isWritable: boolean): void {
-    if (!this.#hasMissed || !isWritable) return;
-    this.#hasMissed = false;
-    for (let shard = 0; shard < this.#missed.length; shard++) {
-      if (this.#missed[shard] === 0) continue;
-      if (!this.#isLeader(shard)) {
-        this.#hasMissed = true;
-        continue;
-      }
-      this.#missed[shard] = 0;
-      this.#out.begin({ kind: RECORD.resync, shard }, 0);
+  settle(): void {
+    const { link, shards, getSource } = this.#options;
+    this.#sendResyncs();
+    if (!this.#isResumable) return;
+    const budget = { work: SETTLE_WORK_MAX, hasRoom: () => link.hasQueueRoom };
+    for (const [shard, pause] of this.#pauses)
+      this.#endPause(shard, pause, this.#replay(shard, pause, budget) === 'done' ? 'done' : 'lost');
+    for (let shard = 0; shard < shards; shard++) {
+      const source = getSource(shard);
+      if (source !== undefined) this.reportProgress(shard, source.applied);
     }
   }
 
-  /** Reports that all of the shard's data up to and including `index` has been sent to the gateway. */
+  /** Reports that all of the shard's data up to and including `index` has been sent, unless the feed is behind. */
   reportProgress(shard: number, index: number): void {
     const reported = this.#reported[shard] ?? 0;
     invariant(index >= reported, 'feed.progress-never-falls', () => ({
@@ -62,8 +147,43 @@ export class Feed {
       index,
       told: reported,
     }));
-    if (index === reported || this.#missed[shard] === 1) return;
+    if (index === reported || this.#missed[shard] === 1 || this.#pauses.has(shard)) return;
     this.#reported[shard] = index;
-    this.#out.begin({ kind: RECORD.progress, shard, position: index }, 0);
+    this.#options.out.begin({ kind: RECORD.progress, shard, position: index }, 0);
+  }
+
+  /** A push without a log entry cannot be replayed. It carries current state, so it may overtake a replay. */
+  #admitUnlogged(shard: number): boolean {
+    const { link } = this.#options;
+    if (link.isWritable || (this.#isResumable && link.hasQueueRoom)) return true;
+    this.#missed[shard] = 1;
+    return false;
+  }
+
+  #replay(shard: number, pause: Pause, budget: ReplayBudget): ReturnType<Replay['run']> {
+    const source = this.#options.getSource(shard);
+    return source === undefined ? 'lost' : this.#options.replay(source, pause, budget);
+  }
+
+  #endPause(shard: number, { request }: Pause, outcome: 'done' | 'lost'): void {
+    const { out, getSource } = this.#options;
+    this.#pauses.delete(shard);
+    if (outcome === 'lost') this.#sendResync(shard);
+    const source = getSource(shard);
+    if (source !== undefined) this.reportProgress(shard, source.applied);
+    if (request > 0)
+      out.begin({ kind: RECORD.resumed, flags: RESUMED_FLAG.end, request, shard }, 0);
+  }
+
+  #sendResyncs(): void {
+    for (let shard = 0; shard < this.#missed.length; shard++)
+      if (this.#missed[shard] === 1 && this.#options.isLeading(shard)) this.#sendResync(shard);
+  }
+
+  #sendResync(shard: number): void {
+    this.#missed[shard] = 0;
+    // The gateway forgets its position, so report the position again even if the shard is idle.
+    if (this.#isResumable) this.#reported[shard] = 0;
+    this.#options.out.begin({ kind: RECORD.resync, shard }, 0);
   }
 }

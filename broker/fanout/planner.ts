@@ -24,8 +24,10 @@ export type RenderConversation = (
   user: Uint8Array,
 ) => Uint8Array | undefined;
 
+type RouteLookup = Pick<Routes, 'get' | 'getFollowers'>;
+
 interface PlannerOptions {
-  readonly routes: Routes;
+  readonly routes: RouteLookup;
   readonly render: RenderConversation;
   /**
    * Groups with at least this many members are flagged as large. Clients that do not have a large group open only
@@ -34,16 +36,18 @@ interface PlannerOptions {
   readonly headsMembersMin: number;
 }
 
-/** The shard and epoch to include in each frame. */
-export interface ShardEpoch {
+/** The shard and epoch to include in each frame, and the log entry that causes the push. */
+export interface PushOrigin {
   readonly shard: number;
   readonly epoch: number;
+  /** 0 if the push does not result from applying an entry. */
+  readonly index: number;
 }
 
 const NO_OUTLETS: ReadonlySet<Outlet> = new Set();
 
 export class Planner {
-  readonly #routes: Routes;
+  readonly #routes: RouteLookup;
   readonly #render: RenderConversation;
   readonly #headsMembersMin: number;
   /** The gateways that will receive frames in the current plan. */
@@ -62,6 +66,11 @@ export class Planner {
     this.#countOne = this.#countMember.bind(this);
   }
 
+  /** Returns a planner with the same settings that sends to other routes. */
+  withRoutes(routes: RouteLookup): Planner {
+    return new Planner({ routes, render: this.#render, headsMembersMin: this.#headsMembersMin });
+  }
+
   /**
    * Collects the recipients of a row: all current members, plus the sender's own devices. Returns the number of
    * members, other than the sender, who are not connected to any gateway. The caller must call `deliver` next.
@@ -75,14 +84,19 @@ export class Planner {
     return this.#getQueuedCount(view);
   }
 
-  /** Sends the row to the collected recipients, using one frame per gateway. */
-  deliver(epoch: ShardEpoch, view: ConversationView, row: Uint8Array): void {
-    if (row[ROW_AT.bodyKind] === BODY_KIND.edit) this.#deliverEdit(epoch, view, row);
-    else this.#deliverRow(epoch, view, row);
+  /** Sends the row to the collected recipients, using one frame per gateway. `sequence` is the row's sequence number. */
+  deliver(origin: PushOrigin, view: ConversationView, row: Uint8Array, sequence: number): void {
+    if (row[ROW_AT.bodyKind] === BODY_KIND.edit) this.#deliverEdit(origin, view, row, sequence);
+    else this.#deliverRow(origin, view, row, { sequence, index: origin.index });
   }
 
   /** An edit contains the full new text, so members who cannot see the edited message receive the edit without a body. */
-  #deliverEdit(epoch: ShardEpoch, view: ConversationView, row: Uint8Array): void {
+  #deliverEdit(
+    origin: PushOrigin,
+    view: ConversationView,
+    row: Uint8Array,
+    sequence: number,
+  ): void {
     for (const outlet of this.#outlets.splice(0)) outlet.planned.length = 0;
     const { target } = new RowView(row);
     const excluded: (readonly Route[] | undefined)[] = [];
@@ -91,9 +105,11 @@ export class Planner {
       else excluded.push(this.#routes.get(user));
     });
     this.#gatherFollowers(view);
-    this.#deliverRow(epoch, view, row);
+    // A gateway cannot resume from between the two records, so the first one has no index.
+    const isSplit = excluded.some((routes) => routes !== undefined);
+    this.#deliverRow(origin, view, row, { sequence, index: isSplit ? 0 : origin.index });
     for (const routes of excluded) this.#gatherRoutes(routes);
-    this.#deliverRow(epoch, view, redactRow(row));
+    this.#deliverRow(origin, view, redactRow(row), { sequence, index: origin.index });
   }
 
   #gatherFollowers(view: ConversationView): void {
@@ -101,26 +117,33 @@ export class Planner {
       if (!this.#outlets.includes(outlet)) this.#outlets.push(outlet);
   }
 
-  #deliverRow(epoch: ShardEpoch, view: ConversationView, row: Uint8Array): void {
+  #deliverRow(
+    origin: PushOrigin,
+    view: ConversationView,
+    row: Uint8Array,
+    { sequence, index }: { readonly sequence: number; readonly index: number },
+  ): void {
     const size = view.memberCount >= this.#headsMembersMin ? ROW_RECORD_FLAG.largeGroup : 0;
     const followers = this.#routes.getFollowers(view.conversation);
     for (const outlet of this.#outlets) {
       const handles = outlet.planned;
       const flags = size | (followers?.has(outlet) === true ? ROW_RECORD_FLAG.subscribed : 0);
-      if (outlet.isWritable) {
+      if (outlet.admit(origin.shard, origin.index)) {
         const bytes = 4 + 4 * handles.length + row.length;
         const header = {
           kind: RECORD.row,
           flags,
-          shard: epoch.shard,
+          request: index >>> 0,
+          handle: Math.floor(index / 2 ** 32),
+          shard: origin.shard,
           count: Math.min(handles.length, RECORD_COUNT_MAX),
-          extra: epoch.epoch,
-          position: view.head,
+          extra: origin.epoch,
+          position: sequence,
           id: view.conversation,
         };
         const at = writeHandles(outlet, outlet.out.begin(header, bytes), handles);
         outlet.out.slab.bytes.set(row, at);
-      } else outlet.markMissed(epoch.shard);
+      }
       handles.length = 0;
     }
     this.#outlets.length = 0;
@@ -141,47 +164,47 @@ export class Planner {
 
   /** Sends the full conversation to new members and `removed` to removed members. Called before the row is delivered. */
   sendMemberships(
-    epoch: ShardEpoch,
+    origin: PushOrigin,
     view: ConversationView,
     changes: readonly MembershipChange[],
   ): void {
     for (const change of changes) {
-      if (change.joined) this.sendConversation(epoch, view, change.user);
-      else this.#sendRemoved(epoch, view.conversation, change.user);
+      if (change.joined) this.sendConversation(origin, view, change.user);
+      else this.sendRemoved(origin, view.conversation, change.user);
     }
   }
 
   /** Notifies users of mentions in large groups, where clients may not receive rows. Called before the row is delivered. */
-  sendMentions(epoch: ShardEpoch, view: ConversationView, row: Uint8Array): void {
+  sendMentions(origin: PushOrigin, view: ConversationView, row: Uint8Array): void {
     if (view.memberCount < this.#headsMembersMin) return;
     const read = new RowView(row);
     if (read.has(ROW_FLAG.mentionAll)) {
-      this.broadcastConversation(epoch, view);
+      this.broadcastConversation(origin, view);
       return;
     }
     const mentions = read.mentions;
     for (let at = 0; at < mentions.length; at += 16) {
       const user = mentions.subarray(at, at + 16);
-      if (view.getMembership(user) === 'member') this.sendConversation(epoch, view, user);
+      if (view.getMembership(user) === 'member') this.sendConversation(origin, view, user);
     }
   }
 
   /** Sends the full conversation to every current member. */
-  broadcastConversation(epoch: ShardEpoch, view: ConversationView): void {
+  broadcastConversation(origin: PushOrigin, view: ConversationView): void {
     view.forEachMember((user) => {
-      this.sendConversation(epoch, view, user);
+      this.sendConversation(origin, view, user);
       return true;
     });
   }
 
   /** Sends the full conversation to one user. */
-  sendConversation(epoch: ShardEpoch, view: ConversationView, user: Uint8Array): void {
+  sendConversation(origin: PushOrigin, view: ConversationView, user: Uint8Array): void {
     const routes = this.#routes.get(user);
     if (routes === undefined) return;
     const rendered = this.#render(view, user);
     if (rendered === undefined) return;
-    this.#forEachWritable(epoch, routes, ({ outlet, handle }) => {
-      const { shard, epoch: extra } = epoch;
+    this.#forEachAdmitted(origin, routes, ({ outlet, handle }) => {
+      const { shard, epoch: extra } = origin;
       outlet.out.write(
         { kind: RECORD.conversation, handle, shard, extra, id: view.conversation },
         rendered,
@@ -193,19 +216,19 @@ export class Planner {
    * Notifies a member's devices when the member's markers or settings change. In a direct conversation, also notifies
    * the other user.
    */
-  sendRegisterChange(epoch: ShardEpoch, view: ConversationView, change: RegisterChange): void {
+  sendRegisterChange(origin: PushOrigin, view: ConversationView, change: RegisterChange): void {
     const { user } = change;
     if (change.what === 'settings') {
-      this.sendConversation(epoch, view, user);
+      this.sendConversation(origin, view, user);
       return;
     }
-    if (this.#routes.get(user) !== undefined) this.sendOwnMarkers(epoch, view, user, 0);
-    if (view.kind === 'direct' && change.what === 'marks') this.#notifyPeer(epoch, view, user);
+    if (this.#routes.get(user) !== undefined) this.sendOwnMarkers(origin, view, user, 0);
+    if (view.kind === 'direct' && change.what === 'marks') this.#notifyPeer(origin, view, user);
   }
 
   /** Sends receipts to the given users, using one frame per gateway. */
   sendReceipts(
-    epoch: ShardEpoch,
+    origin: PushOrigin,
     conversation: Uint8Array,
     update: { readonly users: readonly Uint8Array[]; readonly payload: ReceiptsPayload },
   ): void {
@@ -214,7 +237,7 @@ export class Planner {
     if (this.#outlets.length === 0) return;
     const out = new ByteWriter(64);
     encodeReceipts(update.payload, out);
-    this.#send(RECORD.receipts, epoch, conversation, out.finish());
+    this.#send(RECORD.receipts, origin, conversation, out.finish());
   }
 
   /**
@@ -222,7 +245,7 @@ export class Planner {
    * the log.
    */
   sendTyping(
-    epoch: ShardEpoch,
+    origin: PushOrigin,
     view: ConversationView,
     typed: { readonly user: Uint8Array; readonly state: number },
   ): void {
@@ -234,14 +257,14 @@ export class Planner {
     const payload = new Uint8Array(17);
     payload.set(typed.user);
     payload[16] = typed.state;
-    this.#send(RECORD.typingOut, epoch, view.conversation, payload);
+    this.#send(RECORD.typingOut, origin, view.conversation, payload);
   }
 
   /** Sends an account log entry to the user's devices. */
-  sendAccountEntry(epoch: ShardEpoch, user: Uint8Array, payload: Uint8Array): void {
-    this.#forEachWritable(epoch, this.#routes.get(user) ?? [], ({ outlet, handle }) => {
+  sendAccountEntry(origin: PushOrigin, user: Uint8Array, payload: Uint8Array): void {
+    this.#forEachAdmitted(origin, this.#routes.get(user) ?? [], ({ outlet, handle }) => {
       outlet.out.write(
-        { kind: RECORD.account, handle, shard: epoch.shard, extra: epoch.epoch, id: user },
+        { kind: RECORD.account, handle, shard: origin.shard, extra: origin.epoch, id: user },
         payload,
       );
     });
@@ -253,17 +276,17 @@ export class Planner {
   }
 
   /** Tells the user's gateways the order in which a device's connection arrived relative to other connections. */
-  sendArrival(epoch: ShardEpoch, user: Uint8Array, payload: Uint8Array): void {
+  sendArrival(origin: PushOrigin, user: Uint8Array, payload: Uint8Array): void {
     if (!this.isShared(user)) return;
     const routes = (this.#routes.get(user) ?? []).filter(({ outlet }) => outlet.takesArrivals);
-    this.#forEachWritable(epoch, routes, ({ outlet, handle }) => {
-      outlet.out.write({ kind: RECORD.arrival, handle, shard: epoch.shard }, payload);
+    this.#forEachAdmitted(origin, routes, ({ outlet, handle }) => {
+      outlet.out.write({ kind: RECORD.arrival, handle, shard: origin.shard }, payload);
     });
   }
 
   /** Sends a user's markers and counts to their devices, unless the user has already read row `unlessRead`. */
   sendOwnMarkers(
-    epoch: ShardEpoch,
+    origin: PushOrigin,
     view: ConversationView,
     user: Uint8Array,
     unlessRead: number,
@@ -272,13 +295,13 @@ export class Planner {
     if (me === undefined || (unlessRead > 0 && me.readThrough >= unlessRead)) return;
     const { deliveredThrough, readThrough, unreadCount, mentionCount } = me;
     const { head } = view;
-    this.sendReceipts(epoch, view.conversation, {
+    this.sendReceipts(origin, view.conversation, {
       users: [user],
       payload: { is: 'me', deliveredThrough, readThrough, unreadCount, mentionCount, head },
     });
   }
 
-  #notifyPeer(epoch: ShardEpoch, view: ConversationView, user: Uint8Array): void {
+  #notifyPeer(origin: PushOrigin, view: ConversationView, user: Uint8Array): void {
     const peer = view.peer(user);
     if (peer === undefined || isSameId(peer, user)) return;
     const marks = view.member(user, peer);
@@ -286,15 +309,16 @@ export class Planner {
     if (this.#routes.get(peer) === undefined) return;
     const { deliveredThrough, readThrough } = marks;
     const timeMs = Math.max(marks.deliveredTimeMs, marks.readTimeMs);
-    this.sendReceipts(epoch, view.conversation, {
+    this.sendReceipts(origin, view.conversation, {
       users: [peer],
       payload: { is: 'peer', user, deliveredThrough, readThrough, timeMs },
     });
   }
 
-  #sendRemoved(epoch: ShardEpoch, conversation: Uint8Array, user: Uint8Array): void {
-    this.#forEachWritable(epoch, this.#routes.get(user) ?? [], ({ outlet, handle }) => {
-      const { shard, epoch: extra } = epoch;
+  /** Notifies a user who can no longer see the conversation. */
+  sendRemoved(origin: PushOrigin, conversation: Uint8Array, user: Uint8Array): void {
+    this.#forEachAdmitted(origin, this.#routes.get(user) ?? [], ({ outlet, handle }) => {
+      const { shard, epoch: extra } = origin;
       outlet.out.begin(
         {
           kind: RECORD.conversation,
@@ -309,26 +333,24 @@ export class Planner {
     });
   }
 
-  #forEachWritable(
-    epoch: ShardEpoch,
+  #forEachAdmitted(
+    origin: PushOrigin,
     routes: readonly Route[],
     send: (route: Route) => void,
   ): void {
-    for (const route of routes) {
-      if (route.outlet.isWritable) send(route);
-      else route.outlet.markMissed(epoch.shard);
-    }
+    for (const route of routes) if (route.outlet.admit(origin.shard, origin.index)) send(route);
   }
 
   /** Sends the payload to the collected recipients and clears the current plan. */
-  #send(kind: RecordKind, epoch: ShardEpoch, id: Uint8Array, payload: Uint8Array): void {
+  #send(kind: RecordKind, origin: PushOrigin, id: Uint8Array, payload: Uint8Array): void {
     for (const outlet of this.#outlets) {
       const handles = outlet.planned;
-      if (outlet.isWritable) {
-        const header = { kind, shard: epoch.shard, extra: epoch.epoch, id };
+      const isTyping = kind === RECORD.typingOut;
+      if (isTyping ? outlet.isWritable : outlet.admit(origin.shard, origin.index)) {
+        const header = { kind, shard: origin.shard, extra: origin.epoch, id };
         const start = outlet.out.begin(header, 4 + 4 * handles.length + payload.length);
         outlet.out.slab.bytes.set(payload, writeHandles(outlet, start, handles));
-      } else if (kind !== RECORD.typingOut) outlet.markMissed(epoch.shard);
+      }
       handles.length = 0;
     }
     this.#outlets.length = 0;

@@ -1,14 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import {
-  RECORD,
-  SlabWriter,
-  forEachRecord,
-  kindAt,
-  positionAt,
-  shardAt,
-} from '../../core/record.ts';
-import { Feed } from './feed.ts';
+import { SlabWriter } from '../../core/record.ts';
 import { Routes, type Outlet } from './routes.ts';
 
 function createId(n: number): Uint8Array {
@@ -22,7 +14,7 @@ function createOutlet(): Outlet {
       () => undefined,
     ),
     isWritable: true,
-    markMissed: () => undefined,
+    admit: () => true,
     planned: [],
     takesArrivals: true,
   };
@@ -65,53 +57,5 @@ describe('routes (R056)', () => {
     assert.equal(routes.userCount, 25);
     assert.equal(routes.get(createId(2)), undefined);
     assert.equal(routes.get(createId(3))?.[0]?.handle, 3);
-  });
-});
-
-describe('a feed', () => {
-  function createFeed(): { feed: Feed; getSent: () => [number, number, number][] } {
-    const sent: [number, number, number][] = [];
-    const out: SlabWriter = new SlabWriter(
-      (slab) =>
-        forEachRecord(slab, (at) =>
-          sent.push([kindAt(slab, at), shardAt(slab, at), positionAt(slab, at)]),
-        ),
-      () => undefined,
-    );
-    const feed = new Feed(out, 4, () => true);
-    return {
-      feed,
-      getSent: () => {
-        out.flush();
-        return sent.splice(0);
-      },
-    };
-  }
-
-  it('reports progress once per index and never backwards', () => {
-    const { feed, getSent } = createFeed();
-    feed.reportProgress(1, 5);
-    feed.reportProgress(1, 5);
-    feed.reportProgress(1, 9);
-    assert.deepEqual(getSent(), [
-      [RECORD.progress, 1, 5],
-      [RECORD.progress, 1, 9],
-    ]);
-    assert.throws(() => feed.reportProgress(1, 8), /progress-never-falls/);
-  });
-
-  it('reports no progress past a gap until the gap has been announced', () => {
-    const { feed, getSent } = createFeed();
-    feed.markMissed(2);
-    feed.reportProgress(2, 7);
-    feed.reportProgress(3, 7);
-    feed.sendResyncs(false);
-    assert.deepEqual(getSent(), [[RECORD.progress, 3, 7]]);
-    feed.sendResyncs(true);
-    feed.reportProgress(2, 7);
-    assert.deepEqual(getSent(), [
-      [RECORD.resync, 2, 0],
-      [RECORD.progress, 2, 7],
-    ]);
   });
 });

@@ -8,10 +8,13 @@ import type { SlabWriter } from '../../core/record.ts';
 /** The fan-out side of the Link to a gateway. */
 export interface Outlet {
   readonly out: SlabWriter;
-  /** False while the gateway is lagging. In that case, call `markMissed` instead of pushing. */
+  /** False while the gateway is lagging. */
   readonly isWritable: boolean;
-  /** Records that some of the shard's data was not sent. The feed notifies the gateway later. */
-  markMissed(shard: number): void;
+  /**
+   * Call this before each push, with the index of the log entry that causes it, or 0 if there is none. If it returns
+   * false, skip the push. The feed then replays the entry later or announces a gap.
+   */
+  admit(shard: number, index: number): boolean;
   /** The recipient handles collected for the current plan. Empty when no plan is in progress. */
   readonly planned: number[];
   /** False for older gateways that do not support `arrival`. */

@@ -362,7 +362,7 @@ export class LocalStoreReads implements StoreReads {
   }
 
   notifyArrival(user: Uint8Array, device: Uint8Array, arrival: Arrival): void {
-    const place = { shard: this.getShard(user), epoch: this.epoch };
+    const place = { shard: this.getShard(user), epoch: this.epoch, index: 0 };
     this.#deps.planner.sendArrival(place, user, encodeArrival(device, arrival));
   }
 

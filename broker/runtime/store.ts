@@ -380,7 +380,7 @@ export class Store implements Metered {
 
   #serve(deps: StoreDependencies, found: readonly StoredShard[]): void {
     const { storage, clock, timers, limits } = this.options;
-    const { residency, planner, hotTail, cache, tasks, budget } = deps;
+    const { residency, hotTail, cache, tasks, budget } = deps;
     const { state } = storage;
     const units = this.#units;
     const waits = new DeliveryBarrier({
@@ -390,7 +390,7 @@ export class Store implements Metered {
         this.#peers.awaitDelivery(replica, question, answered),
     });
     this.#reads = new LocalStoreReads({ ...deps, state, shards: units, waits });
-    this.gateways.serve({ units, planner, queries: this.options.createQueryHandler(this.#reads) });
+    this.gateways.serve({ ...deps, units, queries: this.options.createQueryHandler(this.#reads) });
     const settings = new SettingsReconciler({
       ...this.options,
       units,
@@ -461,7 +461,7 @@ export class Store implements Metered {
   #onLeadershipChange(shard: number, isLeading: boolean): void {
     const unit = this.#units[shard];
     if (unit === undefined) return;
-    this.gateways.onLeadershipChange(shard, isLeading);
+    this.gateways.onLeadershipChange(shard);
     if (!isLeading) {
       unit.courier.stop();
       return;

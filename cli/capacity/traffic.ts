@@ -53,7 +53,7 @@ const USERS = 10_000;
 /** The maximum number of member lookups. With large groups, fewer slots are sampled, with the same number from each shard. */
 const LOOKUPS_MAX = 200_000;
 const NOTHING = new Uint8Array(0);
-const PLACE = { shard: 0, epoch: 1 };
+const PLACE = { shard: 0, epoch: 1, index: 1 };
 const MARKS = {
   deliveredThrough: 1,
   readThrough: 1,
@@ -164,8 +164,8 @@ class SimulatedUsers {
       () => undefined,
     );
     const outlets = Array.from({ length: gateways }, (): Outlet => {
-      const markMissed = (): void => undefined;
-      return { out: this.#out, isWritable: true, takesArrivals: true, planned: [], markMissed };
+      const admit = (): boolean => true;
+      return { out: this.#out, isWritable: true, takesArrivals: true, planned: [], admit };
     });
     const routes = new Routes();
     for (const [i, id] of this.#ids.entries())
@@ -194,7 +194,7 @@ class SimulatedUsers {
     } as unknown as ConversationView;
     this.#counts = { rows: 0, deliveries: 0, receipts: 0 };
     this.#planner.gather(view, sender);
-    this.#planner.deliver(PLACE, view, NOTHING);
+    this.#planner.deliver(PLACE, view, NOTHING, view.head);
     this.#planner.sendRegisterChange(PLACE, view, { user: reader, what: 'marks' });
     this.#out.flush();
     return this.#counts;

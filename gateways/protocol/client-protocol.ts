@@ -232,6 +232,13 @@ export class ClientProtocol {
     this.#focus?.resync();
   }
 
+  /** Called when a shard's feed continues without a gap. Requests to its former leader may still have been lost. */
+  onFeedResumed(): void {
+    if (this.#phase !== 'live') return;
+    this.#parts().requests.resendMarkers();
+    this.#focus?.resync();
+  }
+
   /** Called when the server is shutting down. After `afterMs`, the client is instructed to connect to another server and then send `bye`. */
   drain(afterMs: number, nowMs: number): void {
     if (this.#phase === 'closed') return;

@@ -301,6 +301,25 @@ describe('client protocol: resume', () => {
     assert.ok(script.kinds.includes('gap'));
     assert.equal(script.noticed.missedPushes, 1);
   });
+  it('does not advance past a hole that is announced during the five-minute check', () => {
+    const script = new ScriptedProtocol({ pingIntervalMs: 1e9 }, createCaller(newRawId(1), 1e9));
+    script.connect({ resume: { syncToken: script.createResumeToken() } });
+    script.running[0]?.respond(directory([CONVERSATION]));
+    script.running[0]?.respond({
+      shards: [{ shard, askedAtIndex: 40, changed: new Uint8Array(0), changeTimeMs: [] }],
+    });
+    script.seen.set(ID, 9);
+    script.advance(301_000);
+    script.running[0]?.respond(directory([CONVERSATION]));
+    script.run((protocol) => protocol.resync(script.nowMs));
+    script.running[0]?.respond(changed(60));
+    script.running[0]?.respond(directory([CONVERSATION]));
+    const [request] = script.running[0]?.asks ?? [];
+    assert.ok(request?.ask === 'query' && request.method === 'Link.Changed');
+    const { shards } = request.request as { shards: { sinceIndex: number }[] };
+    assert.equal(shards[0]?.sinceIndex, 40);
+  });
+
   it('does not report an earlier removal to a user who was re-added during the resume', () => {
     const [gone, back] = [newRawId(21), newRawId(22)];
     const [goneId, backId] = [encodeId('cnv', gone), encodeId('cnv', back)];

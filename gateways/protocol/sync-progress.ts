@@ -212,6 +212,8 @@ export class SyncProgress implements ResumeSink {
       }),
       done: (outcome, endMs) => {
         this.#isRunning = false;
+        // This check assumed that no pushes were lost, so its position may be past changes that it did not report.
+        if (isTrusted && this.#hasNewHole) return this.#check(endMs);
         if (outcome instanceof ParleyError) {
           if (isTrusted && !this.#hasNewHole) return;
           if (!isShardFailure(outcome)) return this.#fail(outcome);

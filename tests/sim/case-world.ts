@@ -14,6 +14,8 @@ interface CaseWorldOptions {
   readonly seed: number;
   readonly nodes: number;
   readonly shards: number;
+  /** Defaults to the size of a real Link's window. */
+  readonly linkWindowBytes?: number;
   readonly trace: ((line: string) => void) | undefined;
 }
 
@@ -34,6 +36,8 @@ const LIST_SHARE = 0.2;
 const WARM_UP_MS = 5000;
 /** An operation counts as failed if it is still pending this long after the load has ended. */
 const PENDING_MS_MAX = 12_000;
+/** The time that the last message of the load has to reach its recipients. */
+const PUSH_MS_MAX = 1000;
 const BYTES_MAX = 64 << 20;
 
 export class CaseWorld {
@@ -41,6 +45,9 @@ export class CaseWorld {
   readonly #random: SimRandom;
   /** Each gateway's counters at the end of the warm-up. */
   #baseline: readonly Counters[] = [];
+  /** Each device's node at the end of the warm-up. */
+  #homes: readonly (VirtualNode | undefined)[] = [];
+  #warmUpEvents = 0;
 
   constructor(options: CaseWorldOptions) {
     this.simulation = new Simulation(createCaseSwarm(options), options.trace);
@@ -59,6 +66,11 @@ export class CaseWorld {
     if (!devices.every(({ isSettled }) => isSettled))
       simulation.reportViolation('the devices had not settled before the fault');
     this.#baseline = gateways.map(({ counters }) => ({ ...counters }));
+    this.#homes = devices.map(
+      ({ socket }) =>
+        gateways.find(({ sockets }) => socket !== undefined && sockets.has(socket))?.home,
+    );
+    this.#warmUpEvents = simulation.events.length;
   }
 
   stopNode(node: VirtualNode, how: 'kill' | 'silent', ms: number): void {
@@ -121,6 +133,30 @@ export class CaseWorld {
     return { resyncs: sum('resyncs'), closedConnections: sum('closedConnections') };
   }
 
+  /**
+   * Counts the messages since the warm-up that devices should have received as pushes, and those that they did not.
+   * Devices that were connected to the given nodes are skipped.
+   */
+  async countPushes(except: readonly VirtualNode[]): Promise<{ due: number; missed: number }> {
+    const { time, devices, events } = this.simulation;
+    await time.runUntil(time.nowMs + PUSH_MS_MAX);
+    const recent = events.slice(this.#warmUpEvents);
+    const pushed = new Set<string>();
+    const conversations = new Map<string, string>();
+    for (const event of recent)
+      if (event.is === 'invoked') conversations.set(event.op, event.conversation);
+      else if (event.is === 'seen' && event.from === 'push')
+        pushed.add(`${event.user} ${event.conversation} ${event.sequence}`);
+    const stayed = devices.filter((_, i) => !except.some((node) => node === this.#homes[i]));
+    const due = recent.flatMap((event) => {
+      if (event.is !== 'committed') return [];
+      const id = conversations.get(event.op) ?? '';
+      const members = stayed.filter((device) => device.conversations.has(id));
+      return members.map(({ userId }) => `${userId} ${id} ${event.sequence}`);
+    });
+    return { due: due.length, missed: due.filter((push) => !pushed.has(push)).length };
+  }
+
   /** Heals the cluster and returns the violations that the usual checks find. */
   async finish(): Promise<readonly string[]> {
     this.simulation.faults.heal();
@@ -160,7 +196,8 @@ export function findPercentileMs(operations: readonly Operation[], percent: numb
 }
 
 /** One process per node, on a local network, with fast disks and none of the tight limits of random worlds. */
-function createCaseSwarm({ seed, nodes, shards }: CaseWorldOptions): Swarm {
+function createCaseSwarm(options: CaseWorldOptions): Swarm {
+  const { seed, nodes, shards, linkWindowBytes = 16 << 20 } = options;
   const swarm = createSwarm(seed, new SimRandom(seed).fork('swarm'), 0, nodes);
   const { node } = swarm;
   return {
@@ -191,7 +228,7 @@ function createCaseSwarm({ seed, nodes, shards }: CaseWorldOptions): Swarm {
       },
       wal: { ...node.wal, segmentBytes: 1 << 20, rollMs: 3_600_000, retentionBytes: 1 << 30 },
       connection: DEFAULT_LIMITS,
-      linkWindowBytes: 16 << 20,
+      linkWindowBytes,
       linkDelayMaxMs: 0.5,
       latencyMaxMs: 0.5,
       syncMaxMs: 5,

@@ -23,13 +23,21 @@ interface CaseResult {
 interface FaultCase {
   readonly nodes: number;
   readonly shards: number;
+  readonly linkWindowBytes?: number;
   run(world: CaseWorld): Promise<readonly Figure[]>;
 }
 
 /** Time for failure detection, elections and reconnects. */
 const FAILOVER_MS = 5000;
 
-type CaseName = 'leader-transfer' | 'node-dead' | 'node-silent' | 'two-of-five-dead' | 'link-cut';
+type CaseName =
+  | 'leader-transfer'
+  | 'node-dead'
+  | 'node-silent'
+  | 'two-of-five-dead'
+  | 'link-cut'
+  | 'link-reconnect'
+  | 'link-full';
 
 const CASES: Readonly<Record<CaseName, FaultCase>> = {
   'leader-transfer': { nodes: 3, shards: 16, run: transferLeaders },
@@ -37,6 +45,13 @@ const CASES: Readonly<Record<CaseName, FaultCase>> = {
   'node-silent': { nodes: 5, shards: 8, run: (world) => loseNode(world, 'silent', 20_000) },
   'two-of-five-dead': { nodes: 5, shards: 16, run: loseTwoNodes },
   'link-cut': { nodes: 3, shards: 16, run: cutLink },
+  'link-reconnect': { nodes: 3, shards: 4, run: (world) => disturbLinks(world, 'cut') },
+  'link-full': {
+    nodes: 3,
+    shards: 4,
+    linkWindowBytes: 2048,
+    run: (world) => disturbLinks(world, 'stall'),
+  },
 };
 
 export const CASE_NAMES = Object.keys(CASES) as readonly CaseName[];
@@ -66,22 +81,17 @@ export function formatFigure(figure: Figure): string {
 
 /** Moves the leadership of four shards, one per second. */
 async function transferLeaders(world: CaseWorld): Promise<readonly Figure[]> {
-  const { cluster } = world.simulation;
   const operations: Operation[] = [];
   let transfers = 0;
   for (let shard = 0; shard < 4; shard++) {
-    const leader = cluster.getLeader(shard) as VirtualNode;
-    const to = cluster.getVoters(shard).find((node) => node !== leader)?.replica as ReplicaId;
-    leader.store?.transferShard(shard, to).then(
-      () => transfers++,
-      (error: unknown) => world.simulation.reportViolation(`a transfer failed: ${String(error)}`),
-    );
+    transferLeader(world, shard, () => transfers++);
     operations.push(...(await world.runLoad(1000, 20)));
   }
   await world.waitFor(operations);
   return [
     { name: 'transfers', value: transfers },
     ...measureDisruption(world),
+    await measurePushes(world),
     { name: 'slowest send or list, ms', value: findPercentileMs(operations, 100) },
   ];
 }
@@ -101,6 +111,7 @@ async function loseNode(
   await world.waitFor(operations);
   return [
     ...measureDisruption(world, node),
+    await measurePushes(world, node),
     { name: 'slowest send or list, ms', value: findPercentileMs(operations, 100) },
   ];
 }
@@ -198,6 +209,46 @@ async function cutLink(world: CaseWorld): Promise<readonly Figure[]> {
     { name: 'slowest send or list after failover, ms', value: findPercentileMs(later, 100) },
     ...measureDisruption(world).map(({ name, value }) => ({ name, value })),
   ];
+}
+
+/**
+ * Breaks the Links of one gateway after another, or stalls them until their windows are full. One shard also changes its
+ * leader during each disturbance.
+ */
+async function disturbLinks(world: CaseWorld, how: 'cut' | 'stall'): Promise<readonly Figure[]> {
+  const { cluster, gateways } = world.simulation;
+  const operations: Operation[] = [];
+  for (const [shard, gateway] of gateways.entries()) {
+    for (const node of cluster.nodes.keys())
+      if (how === 'cut') gateway.getLink(node)?.cut();
+      else gateway.getLink(node)?.stallInbound(800);
+    operations.push(...(await world.runLoad(100, 10)));
+    transferLeader(world, shard, () => undefined);
+    operations.push(...(await world.runLoad(1000, 10)));
+  }
+  await world.waitFor(operations);
+  return [
+    ...measureDisruption(world),
+    await measurePushes(world),
+    { name: 'slowest send or list, ms', value: findPercentileMs(operations, 100) },
+  ];
+}
+
+function transferLeader(world: CaseWorld, shard: number, done: () => void): void {
+  const { cluster } = world.simulation;
+  const leader = cluster.getLeader(shard) as VirtualNode;
+  const to = cluster.getVoters(shard).find((node) => node !== leader)?.replica as ReplicaId;
+  leader.store
+    ?.transferShard(shard, to)
+    .then(done, (error: unknown) =>
+      world.simulation.reportViolation(`a transfer failed: ${String(error)}`),
+    );
+}
+
+/** The value is Infinity if no push was due, so that a case cannot meet the target without measuring anything. */
+async function measurePushes(world: CaseWorld, ...failed: readonly VirtualNode[]): Promise<Figure> {
+  const { due, missed } = await world.countPushes(failed);
+  return { name: `missed pushes, of ${due}`, value: due === 0 ? Infinity : missed, max: 0 };
 }
 
 /** Counts what happened to the connections on all nodes except the failed ones. */

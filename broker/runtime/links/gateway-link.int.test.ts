@@ -41,6 +41,9 @@ describe('a gateway link on the store side', () => {
       onCommand: () => undefined,
       onTyping: () => undefined,
       getLeaderTerm: () => 0,
+      getSource: () => undefined,
+      replay: () => 'lost',
+      onResume: () => undefined,
       onClose: () => undefined,
       countRejection: () => undefined,
     });

@@ -7,11 +7,13 @@ import type { ParleyError } from '../../../core/errors.ts';
 import { encodeError, type ErrorFields } from '../../../core/link-payload.ts';
 import { LINK_QUEUE_BYTES_MAX, type Link } from '../../../core/link.ts';
 import type { Logger } from '../../../core/observe.ts';
-import { QUERY, QUERY_HEADER_BYTES } from '../../../core/query.ts';
+import { advancesSyncPosition, QUERY, QUERY_HEADER_BYTES } from '../../../core/query.ts';
 import {
   COMMIT_FLAG,
+  LEADS_FEATURE,
   LEADS_FLAG,
   RECORD_COUNT_MAX,
+  RESUME_FLAG,
   ROUTE_BYTES,
   ROUTES_FLAG,
 } from '../../../core/record-flags.ts';
@@ -24,11 +26,13 @@ import {
   idAt,
   kindAt,
   payloadAt,
+  positionAt,
   requestAt,
   shardAt,
   type Slab,
 } from '../../../core/record.ts';
 import { Feed } from '../../fanout/feed.ts';
+import type { FeedSource, Replay } from '../../fanout/replay.ts';
 import type { Outlet, Routes } from '../../fanout/routes.ts';
 import type { Responder, CommitResponse } from '../commands/pending-responses.ts';
 import { REJECTIONS, type RejectionKind } from '../commands/rejections.ts';
@@ -42,6 +46,8 @@ const QUERIES_PER_LINK_MAX = 4096;
  * queue overflows.
  */
 const RESULT_BYTES_MAX: number = LINK_QUEUE_BYTES_MAX / 2;
+/** Pushes that cannot wait may exceed the Link's window until this many bytes are in flight. */
+const PUSH_BYTES_MAX: number = LINK_QUEUE_BYTES_MAX / 4;
 
 const COMMIT_BYTES = 24;
 
@@ -58,6 +64,11 @@ interface GatewayLinkOptions {
   readonly onClose: (link: GatewayLink) => void;
   /** Returns the term in which the store leads the shard, or 0 if it is not the leader. */
   readonly getLeaderTerm: (shard: number) => number;
+  /** Returns undefined unless the store serves the shard as its leader. */
+  readonly getSource: (shard: number) => FeedSource | undefined;
+  readonly replay: Replay['run'];
+  /** Called when the gateway resumes a shard's feed. */
+  readonly onResume: (shard: number) => void;
   readonly countRejection: (kind: RejectionKind) => void;
 }
 
@@ -68,6 +79,7 @@ export class GatewayLink implements Outlet, Responder {
   readonly feed: Feed;
   readonly #options: GatewayLinkOptions;
   #isClosed = false;
+  #isCatchUpScheduled = false;
   #queries = 0;
   /** Indexed by shard. */
   readonly #rounds: CommandRound[] = [];
@@ -79,14 +91,15 @@ export class GatewayLink implements Outlet, Responder {
     this.out = new SlabWriter((slab) => {
       if (!this.#isClosed) link.send(slab);
     }, options.schedule);
-    this.feed = new Feed(this.out, options.shards, (shard) => options.getLeaderTerm(shard) > 0);
+    const isLeading = (shard: number): boolean => options.getLeaderTerm(shard) > 0;
+    this.feed = new Feed({ ...options, out: this.out, link: this, isLeading });
   }
 
   /** Notifies the gateway whether the store leads a shard, both initially and whenever leadership changes. */
   notifyLeadership(shard: number): void {
     const position = this.#options.getLeaderTerm(shard);
     const flags = position > 0 ? LEADS_FLAG.now : 0;
-    this.out.begin({ kind: RECORD.leads, shard, flags, position }, 0);
+    this.out.begin({ kind: RECORD.leads, shard, flags, position, extra: LEADS_FEATURE.resume }, 0);
   }
 
   notifyEngineUnavailable(shard: number): void {
@@ -98,7 +111,7 @@ export class GatewayLink implements Outlet, Responder {
       if (this.#options.getLeaderTerm(shard) > 0) this.notifyLeadership(shard);
     this.#options.link.listen({
       onSlab: (slab) => this.#onSlab(slab),
-      onWritable: () => this.feed.sendResyncs(this.isWritable),
+      onWritable: () => this.catchUp(),
       closed: (reason) => this.#onEnd(reason),
     });
   }
@@ -107,8 +120,22 @@ export class GatewayLink implements Outlet, Responder {
     return !this.#isClosed && this.#options.link.isWritable;
   }
 
-  markMissed(shard: number): void {
-    this.feed.markMissed(shard);
+  get hasQueueRoom(): boolean {
+    return !this.#isClosed && this.#options.link.bytesUnderWay <= PUSH_BYTES_MAX;
+  }
+
+  admit(shard: number, index: number): boolean {
+    return this.feed.admit(shard, index);
+  }
+
+  /** Sends what the gateway has missed, over several event loop iterations if necessary. */
+  catchUp(): void {
+    if (this.#isCatchUpScheduled || !this.feed.catchUp()) return;
+    this.#isCatchUpScheduled = true;
+    this.#options.schedule(() => {
+      this.#isCatchUpScheduled = false;
+      this.catchUp();
+    });
   }
 
   close(reason?: ParleyError): void {
@@ -168,6 +195,9 @@ export class GatewayLink implements Outlet, Responder {
       case RECORD.routes:
         this.#addRoutes(payloadAt(slab, at), flagsAt(slab, at) === ROUTES_FLAG.all);
         return;
+      case RECORD.resume:
+        this.#resumeFeed(at, slab);
+        return;
       case RECORD.unroutes:
         this.#removeRoutes(payloadAt(slab, at));
         return;
@@ -194,6 +224,18 @@ export class GatewayLink implements Outlet, Responder {
     this.refused(request, REJECTIONS.notLeader);
   }
 
+  #resumeFeed(at: number, slab: Slab): void {
+    const shard = shardAt(slab, at);
+    this.feed.resume(shard, {
+      request: requestAt(slab, at),
+      epoch: extraAt(slab, at),
+      index: positionAt(slab, at),
+      hasNextRow: (flagsAt(slab, at) & RESUME_FLAG.hasNextRow) !== 0,
+    });
+    this.#options.onResume(shard);
+    this.catchUp();
+  }
+
   #addRoutes(payload: Uint8Array, isAll: boolean): void {
     const { routes } = this.#options;
     if (isAll) {
@@ -203,7 +245,7 @@ export class GatewayLink implements Outlet, Responder {
     const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength);
     for (let at = 0; at + ROUTE_BYTES <= payload.length; at += ROUTE_BYTES)
       routes.add(this, view.getUint32(at, true), payload.subarray(at + 4, at + ROUTE_BYTES));
-    if (isAll) this.feed.sendResyncs(this.isWritable);
+    if (isAll) this.catchUp();
   }
 
   #removeRoutes(payload: Uint8Array): void {
@@ -228,16 +270,17 @@ export class GatewayLink implements Outlet, Responder {
       return;
     }
     this.#queries++;
-    if (extraAt(slab, at) === QUERY['Link.Arrivals']) this.takesArrivals = true;
+    const method = extraAt(slab, at);
+    if (method === QUERY['Link.Arrivals']) this.takesArrivals = true;
     const payload = payloadAt(slab, at).slice();
     this.#options.queries.query(
       {
-        method: extraAt(slab, at),
+        method,
         caller: payload.subarray(0, 16),
         device: payload.subarray(16, QUERY_HEADER_BYTES),
         request: payload.subarray(QUERY_HEADER_BYTES),
       },
-      this.#createReply(request),
+      this.#createReply(request, method),
     );
   }
 
@@ -246,7 +289,7 @@ export class GatewayLink implements Outlet, Responder {
     this.refused(request, REJECTIONS.queries);
   }
 
-  #createReply(request: number): QueryReply {
+  #createReply(request: number, method: number): QueryReply {
     let isOpen = true;
     const once = (): boolean => {
       const was = isOpen;
@@ -257,6 +300,7 @@ export class GatewayLink implements Outlet, Responder {
     return {
       result: (payload, position) => {
         if (!once()) return;
+        if (advancesSyncPosition(method)) this.feed.settle();
         if (this.#options.link.bytesUnderWay <= RESULT_BYTES_MAX)
           this.out.write({ kind: RECORD.result, request, position }, payload);
         else this.#rejectQuery(request);

@@ -3,6 +3,7 @@ import type { Link } from '../../../core/link.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { RECORD } from '../../../core/record.ts';
 import type { Planner } from '../../fanout/planner.ts';
+import { Replay } from '../../fanout/replay.ts';
 import { Routes } from '../../fanout/routes.ts';
 import { encodeClusterMap, getBrokers, type ClusterMap } from '../../placement/cluster-map.ts';
 import type { ShardMap } from '../../placement/shard-map.ts';
@@ -12,6 +13,7 @@ import type { StoreBudget } from '../commands/store-budget.ts';
 import type { QueryHandler } from '../contract.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import { GatewayLink } from './gateway-link.ts';
+import type { GroupCounts } from './group-counts.ts';
 
 interface GatewaysOptions {
   readonly map: ShardMap;
@@ -26,6 +28,7 @@ interface GatewaysOptions {
 interface RecoveredStore {
   readonly units: readonly ShardUnit[];
   readonly planner: Planner;
+  readonly counts: GroupCounts;
   readonly queries: QueryHandler;
 }
 
@@ -49,7 +52,8 @@ export class Gateways {
     // When the gateway retries, it will connect to this store's replacement.
     if (this.#isClosed) return link.close();
     const { map, budget, log, schedule, submit } = this.#options;
-    const gateway = new GatewayLink({
+    let replay: Replay | undefined;
+    const gateway: GatewayLink = new GatewayLink({
       link,
       shards: map.shards,
       routes: this.routes,
@@ -68,6 +72,13 @@ export class Gateways {
         const unit = this.#store?.units[shard];
         return unit?.shard.isLeading === true ? unit.log.leaderTerm : 0;
       },
+      getSource: (shard) => this.#store?.units[shard]?.feedSource,
+      replay: (source, cursor, replayBudget) => {
+        if (this.#store === undefined) return 'lost';
+        replay ??= new Replay({ planner: this.#store.planner, routes: this.routes, gateway });
+        return replay.run(source, cursor, replayBudget);
+      },
+      onResume: (shard) => this.#store?.counts.repeatUnreadCounts(shard),
       countRejection: (kind) => budget.countRejection(kind),
     });
     this.links.add(gateway);
@@ -83,11 +94,10 @@ export class Gateways {
   }
 
   /** Called when the store gains or loses leadership of the shard. */
-  onLeadershipChange(shard: number, isLeading: boolean): void {
+  onLeadershipChange(shard: number): void {
     for (const link of this.links) {
       link.notifyLeadership(shard);
-      // Entries applied before this store became leader were not pushed to any of these gateways.
-      if (isLeading) link.feed.markMissed(shard);
+      link.feed.onLeadershipChange(shard);
     }
   }
 
@@ -96,7 +106,7 @@ export class Gateways {
     for (const link of this.links) {
       const { isWritable, feed } = link;
       if (!isWritable) continue;
-      feed.sendResyncs(true);
+      link.catchUp();
       // Only a shard's leader knows what it has sent.
       for (const [shard, unit] of this.#store?.units.entries() ?? [])
         if (unit.shard.isLeading) feed.reportProgress(shard, unit.shard.applied);

@@ -86,7 +86,7 @@ describe('unread counts after messages are deleted', () => {
     shard.mark(id, READER, { read: sent.at(-1) ?? 0 });
     for (const [i, target] of sent.slice(1).entries()) {
       send(4 + i, { bodyKind: BODY_KIND.delete, target });
-      counts.onDelete(0, id, target);
+      counts.onDelete(0, id, target, true);
     }
     const swept = counts.sweep();
     assert.ok(notified.length <= 1);
@@ -95,5 +95,20 @@ describe('unread counts after messages are deleted', () => {
     // The author does not have any unread messages. The member who had already read the messages is not notified.
     const unread = notified.map((payload) => payload.is === 'me' && payload.unreadCount);
     assert.deepEqual(unread, [0, ...readers.slice(1).map(() => 1)]);
+  });
+
+  it('are sent by a former follower once a gateway resumes the feed', async () => {
+    const shard = new Shard();
+    const { id } = shard.createGroup(AUTHOR, [READER]);
+    const { counts, notified, time } = setUpCounts(shard);
+    const sent = { to: id, from: AUTHOR, outbox: testId(1, 7) };
+    const target = getSequence(shard.send({ ...sent, clientSeq: 1 }));
+    shard.send({ ...sent, clientSeq: 2, after: 1, bodyKind: BODY_KIND.delete, target });
+    counts.onDelete(0, id, target, false);
+    await counts.sweep();
+    assert.equal(notified.length, 0);
+    counts.repeatUnreadCounts(0);
+    await Promise.all([counts.sweep(), time.settle()]);
+    assert.ok(notified.some((payload) => payload.is === 'me'));
   });
 });

@@ -23,6 +23,8 @@ interface WatchedGroup {
   isMarked: boolean;
   /** The latest row deleted since the last sweep, or 0 if none. */
   deletedThrough: number;
+  /** The latest row deleted since the conversation has been watched, or 0 if none. */
+  lastDeleted: number;
   quietSweeps: number;
   /** Maps each sequence number to the counts that were last sent for it. */
   told: Map<number, string>;
@@ -41,6 +43,8 @@ export class GroupCounts {
   readonly #options: GroupCountsOptions;
   readonly #watched = new IdMap<WatchedGroup>();
   readonly #slices: TimeSlicer;
+  /** The shards whose recent unread counts must be sent again in the next sweep. */
+  #repeatedShards = new Set<number>();
   #reads: BlockReads | undefined;
   #isSweeping = false;
 
@@ -58,9 +62,17 @@ export class GroupCounts {
     this.#watch(shard, conversation).isMarked = true;
   }
 
-  onDelete(shard: number, conversation: Uint8Array, sequence: number): void {
+  /** A follower only remembers the delete, in case it becomes the leader. */
+  onDelete(shard: number, conversation: Uint8Array, sequence: number, isLeading: boolean): void {
     const watched = this.#watch(shard, conversation);
-    watched.deletedThrough = Math.max(watched.deletedThrough, sequence);
+    watched.quietSweeps = 0;
+    watched.lastDeleted = Math.max(watched.lastDeleted, sequence);
+    if (isLeading) watched.deletedThrough = Math.max(watched.deletedThrough, sequence);
+  }
+
+  /** Called when a gateway resumes the shard's feed. A replay does not include the unread counts that follow a delete. */
+  repeatUnreadCounts(shard: number): void {
+    this.#repeatedShards.add(shard);
   }
 
   /** Called once per second. Periodically yields to the event loop. Only one sweep runs at a time. */
@@ -69,7 +81,10 @@ export class GroupCounts {
     this.#isSweeping = true;
     const slices = this.#slices;
     slices.begin();
+    const repeated = this.#repeatedShards;
+    this.#repeatedShards = new Set();
     for (const watched of [...this.#watched.values()]) {
+      if (repeated.has(watched.shard)) watched.deletedThrough = watched.lastDeleted;
       if (watched.deletedThrough > 0) await this.#recount(watched);
       if (watched.isMarked) {
         watched.isMarked = false;
@@ -91,6 +106,7 @@ export class GroupCounts {
       shard,
       isMarked: false,
       deletedThrough: 0,
+      lastDeleted: 0,
       quietSweeps: 0,
       told: new Map(),
     };
@@ -111,7 +127,8 @@ export class GroupCounts {
       // A view is valid only during the current event loop iteration.
       const view = machines[shard]?.view(conversation);
       if (view === undefined) return;
-      planner.sendOwnMarkers({ shard, epoch: getEpoch(shard) }, view, user, deletedThrough);
+      const origin = { shard, epoch: getEpoch(shard), index: 0 };
+      planner.sendOwnMarkers(origin, view, user, deletedThrough);
       if (this.#slices.isOver) await this.#slices.yieldToLoop();
     }
   }
@@ -141,7 +158,7 @@ export class GroupCounts {
       else known.items.push(counts);
     }
     watched.told = reported;
-    const place = { shard: watched.shard, epoch: getEpoch(watched.shard) };
+    const place = { shard: watched.shard, epoch: getEpoch(watched.shard), index: 0 };
     for (const { user, items } of authors.values())
       planner.sendReceipts(place, watched.conversation, {
         users: [user],

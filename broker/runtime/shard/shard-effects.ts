@@ -15,7 +15,8 @@ import type {
   ConversationView,
   RegisterChange,
 } from '../../conversation/contract.ts';
-import type { ShardEpoch, Planner } from '../../fanout/planner.ts';
+import type { FeedHistory } from '../../fanout/feed-history.ts';
+import type { PushOrigin, Planner } from '../../fanout/planner.ts';
 import type { Responder, CommitResponse, PendingResponses } from '../commands/pending-responses.ts';
 import type { Erasures } from '../flush/erasures.ts';
 import type { HeldRows } from '../flush/held-rows.ts';
@@ -45,6 +46,7 @@ interface ShardEffectsOptions {
   readonly hotTail: HotTail;
   readonly cache: BlockCache;
   readonly planner: Planner;
+  readonly history: FeedHistory;
   readonly counts: GroupCounts;
 }
 
@@ -52,14 +54,13 @@ export class ShardEffects {
   readonly #options: ShardEffectsOptions;
   /** Reused for every response. This is safe because each `Responder` reads it synchronously. */
   readonly #response: CommitResponse;
-  #epoch: ShardEpoch;
-  /** Index of the entry whose effects are being performed. */
-  #index = 0;
+  /** `index` identifies the entry whose effects are being performed. */
+  readonly #origin: { shard: number; epoch: number; index: number };
   rows = 0;
 
   constructor(options: ShardEffectsOptions) {
     this.#options = options;
-    this.#epoch = { shard: options.shard, epoch: options.machine.settings.epoch };
+    this.#origin = { shard: options.shard, epoch: options.machine.settings.epoch, index: 0 };
     this.#response = {
       shard: options.shard,
       key: new Uint8Array(0),
@@ -74,29 +75,31 @@ export class ShardEffects {
 
   /**
    * Whether gateways are notified of applied entries. Only the leader notifies them. Entries replayed at startup have
-   * already been sent, and resending them would make it look to clients as if the log had gone backward. Clients that
-   * missed those entries receive them when they resume.
+   * already been sent, and resending them would make it look to clients as if the log had gone backward. A gateway
+   * that missed those entries receives them when it resumes the feed.
    */
   isPlanning = false;
 
-  get place(): ShardEpoch {
-    return this.#epoch;
+  /** The origin for pushes that do not result from applying an entry. */
+  get place(): PushOrigin {
+    return { ...this.#origin, index: 0 };
   }
 
   /** Called when the settings entry is applied. Subsequent frames carry its epoch. */
   applySettings(): void {
-    this.#epoch = { shard: this.#options.shard, epoch: this.#options.machine.settings.epoch };
+    this.#origin.epoch = this.#options.machine.settings.epoch;
   }
 
   /** `due` holds the pending response for this entry, if the entry was proposed locally. */
   applyConversation(index: number, applied: ApplyResult, due: PendingResponses | undefined): void {
-    const { machine, journal, planner } = this.#options;
-    this.#index = index;
+    const { machine, journal, planner, history } = this.#options;
+    this.#origin.index = index;
     journal.recordEntry(index);
     const { row, registers } = applied;
     const changesMore = registers !== undefined || applied.resourceChanged === true;
     const needsView = due !== undefined || changesMore || applied.overlay !== undefined;
     const read = row === undefined ? undefined : this.#appendRow(index, applied, row);
+    history.recordConversation(index, applied, read?.sequence ?? 0);
     const view = needsView || row !== undefined ? machine.view(applied.conversation) : undefined;
     if (applied.overlay !== undefined && view !== undefined) this.#applyOverlay(applied, view);
     if (applied.trimmed !== undefined && view !== undefined) this.#applyTrim(applied, view);
@@ -111,9 +114,9 @@ export class ShardEffects {
       this.#deliver(applied, view, read, due);
     }
     if (view === undefined || !this.isPlanning) return;
-    if (applied.resourceChanged === true) planner.broadcastConversation(this.#epoch, view);
+    if (applied.resourceChanged === true) planner.broadcastConversation(this.#origin, view);
     if (registers !== undefined)
-      for (const change of registers) planner.sendRegisterChange(this.#epoch, view, change);
+      for (const change of registers) planner.sendRegisterChange(this.#origin, view, change);
   }
 
   /**
@@ -126,31 +129,30 @@ export class ShardEffects {
     row: RowView,
     due: PendingResponses | undefined,
   ): void {
-    const { planner } = this.#options;
+    const { planner, counts, shard } = this.#options;
+    if (applied.overlay?.erased === true)
+      counts.onDelete(shard, applied.conversation, applied.overlay.sequence, this.isPlanning);
     if (!this.isPlanning) {
       this.#respond(applied, view, due, 0);
       return;
     }
-    if (applied.members !== undefined) planner.sendMemberships(this.#epoch, view, applied.members);
-    planner.sendMentions(this.#epoch, view, row.bytes);
+    if (applied.members !== undefined) planner.sendMemberships(this.#origin, view, applied.members);
+    planner.sendMentions(this.#origin, view, row.bytes);
     const queued = planner.gather(view, row.sender);
     this.#respond(applied, view, due, queued);
-    planner.deliver(this.#epoch, view, row.bytes);
-    if (applied.overlay?.erased === true)
-      this.#options.counts.onDelete(
-        this.#epoch.shard,
-        applied.conversation,
-        applied.overlay.sequence,
-      );
+    planner.deliver(this.#origin, view, row.bytes, view.head);
   }
 
   applyAccount(index: number, user: Uint8Array, applied: AccountApplyResult): void {
-    const { journal, planner } = this.#options;
+    const { journal, planner, history } = this.#options;
     journal.recordEntry(index);
-    if (applied.is !== 'session-revoked' || !this.isPlanning) return;
+    if (applied.is !== 'session-revoked') return;
     const { session } = applied;
+    history.recordRevocation(index, { user, session });
+    if (!this.isPlanning) return;
+    this.#origin.index = index;
     planner.sendAccountEntry(
-      this.#epoch,
+      this.#origin,
       user,
       encodeAccountEvent({ is: 'session-revoked', session }),
     );
@@ -222,7 +224,7 @@ export class ShardEffects {
     }
     const commit = this.#response;
     commit.key = applied.conversation;
-    commit.index = this.#index;
+    commit.index = this.#origin.index;
     commit.sequence = answer.sequence;
     commit.timeMs = answer.timeMs;
     commit.replayed = answer.replayed;

@@ -7,7 +7,9 @@ import type { Logger } from '../../../core/observe.ts';
 import type { Tasks } from '../../../core/tasks.ts';
 import type { AccountMachine } from '../../account/contract.ts';
 import type { ConversationMachine } from '../../conversation/contract.ts';
+import { FeedHistory, STORE_EVENTS_MAX } from '../../fanout/feed-history.ts';
 import type { Planner } from '../../fanout/planner.ts';
+import type { FeedSource } from '../../fanout/replay.ts';
 import { Owner } from '../../placement/owner.ts';
 import { getSettingsKey } from '../../placement/shard-settings.ts';
 import type { ShardMap } from '../../placement/shard-map.ts';
@@ -93,6 +95,7 @@ export class ShardUnit implements FlushableShard {
   readonly effects: ShardEffects;
   readonly log: EngineShardLog;
   readonly #journal = new JournalBuilder();
+  readonly #history: FeedHistory;
   readonly #stamps: StampClock;
   readonly #hotTail: HotTail;
   readonly #areCurrent: StoreDependencies['areCurrent'];
@@ -105,6 +108,8 @@ export class ShardUnit implements FlushableShard {
     this.machine = machine;
     this.accounts = accounts;
     this.heads = new Heads(floor);
+    const eventsMax = Math.ceil(STORE_EVENTS_MAX / store.map.shards);
+    this.#history = new FeedHistory({ floor, eventsMax });
     this.due = new ExpiryIndex(number);
     this.#flushedIndex = floor;
     this.#stamps = store.stamps;
@@ -123,6 +128,7 @@ export class ShardUnit implements FlushableShard {
       machine,
       heads: this.heads,
       journal: this.#journal,
+      history: this.#history,
       overlays: this.overlays,
       erasures: this.erasures,
       held: this.held,
@@ -141,6 +147,20 @@ export class ShardUnit implements FlushableShard {
 
   get flushedIndex(): number {
     return this.#flushedIndex;
+  }
+
+  /** Undefined unless the shard is serving as the leader. Only valid until the next entry is applied. */
+  get feedSource(): FeedSource | undefined {
+    const { shard, machine } = this;
+    if (!shard.isServing) return undefined;
+    return {
+      shard: shard.shard,
+      epoch: machine.settings.epoch,
+      applied: shard.applied,
+      history: this.#history,
+      getView: (conversation) => machine.view(conversation),
+      getRow: (conversation, sequence) => this.#hotTail.getRow(conversation, sequence),
+    };
   }
 
   /** Returns the changes after the given index that have not been written to the stored journal yet. */
