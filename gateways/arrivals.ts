@@ -5,7 +5,7 @@
  * connection from the same device has a later position.
  *
  * A position does not take effect until the connection's gateway has received it, so the gateway requests it again if
- * the response is lost. If the leader fails to deliver a notification, the shard is resynced. Every gateway then
+ * the response is lost. If the leader fails to deliver a notification, the feed is resumed or resynced. Every gateway then
  * announces its positions again, and a gateway that sees an older position replies with its own. Eventually only the
  * newest connection remains.
  *
@@ -67,7 +67,7 @@ export class Arrivals {
     this.#options.timers.soon(() => this.#flush());
   }
 
-  /** Called after a resync, when notifications from the shard's leader may have been lost. */
+  /** Called after a feed was interrupted, when notifications from the shard's leader may have been lost. */
   onResync(shard: number, connections: Iterable<Connection>): void {
     for (const connection of connections)
       if (connection.protocol.caller !== undefined && this.#getShard(connection) === shard)

@@ -145,7 +145,7 @@ describe('a feed that a gateway resumes', () => {
 
   it('announces a gap if a missed row is no longer in memory', async () => {
     const fixture = await FeedFixture.create();
-    const index = await fixture.commit(buildMessage(1));
+    const index = await fixture.commit(buildMessage(1), buildMessage(2));
     fixture.node.store.hotTail.getRow = () => undefined;
     assert.deepEqual(await fixture.resume(index - 1), ['resync', 'progress']);
   });

@@ -49,7 +49,7 @@ export class FaultInjector {
 
   constructor(options: FaultInjectorOptions) {
     this.#options = options;
-    // As with a new Link, a new leader only pushes the entries that it applies from then on.
+    // A feed that cannot be resumed after a full Link or a leader change leaves a gap.
     this.#haveLinksBroken =
       options.swarm.node.linkWindowBytes < 1 << 20 ||
       options.cluster.nodes.length > 1 ||

@@ -105,7 +105,7 @@ describe('unread counts after messages are deleted', () => {
     const target = getSequence(shard.send({ ...sent, clientSeq: 1 }));
     shard.send({ ...sent, clientSeq: 2, after: 1, bodyKind: BODY_KIND.delete, target });
     counts.onDelete(0, id, target, false);
-    await counts.sweep();
+    await Promise.all([counts.sweep(), time.settle()]);
     assert.equal(notified.length, 0);
     counts.repeatUnreadCounts(0);
     await Promise.all([counts.sweep(), time.settle()]);
