@@ -179,8 +179,6 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       onPush: (kind, at, slab) => this.#fanOut.handleRecord(kind, at, slab),
       onSlabDone: () => this.#armFlush(),
       onDial: (store) => this.#onStoreDial(store),
-      // Resync, because sync tokens must not advance past anything that the store sends before it has read our routes.
-      onConnected: () => this.#resync(),
     });
     this.#arrivals = new Arrivals({ ...options, stores: this.stores, nowMs: () => this.nowMs() });
     this.readsPrivacy = new ReadsPrivacy(options);

@@ -60,7 +60,7 @@ interface StoresOptions extends StoreLinksOptions {
   /** Called for each new Link. Routes must be sent now, so that the store has them before it starts to lead a shard. */
   readonly onDial?: (store: number) => void;
   /** Called when a Link is established or re-established. In a cluster, that is when the store first sends records. */
-  readonly onConnected: (store: number, isFirst: boolean) => void;
+  readonly onConnected?: (store: number, isFirst: boolean) => void;
   /** If absent, each leader change and each new Link causes a `resync`. */
   readonly feeds?: FeedResumer;
   /** If absent, send latency is not measured. */
@@ -508,7 +508,7 @@ export class Stores implements Metered {
   // ---- Link management
 
   #onConnected(store: number, isFirst: boolean): void {
-    this.#options.onConnected(store, isFirst);
+    this.#options.onConnected?.(store, isFirst);
     this.#resend(({ shard }) => this.#leaders.get(shard) === store);
   }
 
