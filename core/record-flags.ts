@@ -32,6 +32,8 @@ export const LEADS_FEATURE = {
 export const RESUME_FLAG = {
   /** The gateway also has the row of the entry after `position`. */
   hasNextRow: 1,
+  /** The gateway has no users, so the feed can start at the shard's latest entry. */
+  latest: 2,
 } as const;
 
 export const RESUMED_FLAG = {

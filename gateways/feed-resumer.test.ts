@@ -37,6 +37,7 @@ class ResumerFixture {
       feeds: new FeedResumer({
         shardCount: 1,
         epoch: 1,
+        hasUsers: () => true,
         onResumed: () => events.push('resumed'),
         onResync: () => events.push('resync'),
       }),

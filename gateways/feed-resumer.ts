@@ -21,6 +21,7 @@ import type { StoreLink } from './store-link.ts';
 interface FeedResumerOptions {
   readonly shardCount: number;
   readonly epoch: number;
+  readonly hasUsers: () => boolean;
   /** Called when the shard's feed has caught up with its leader. */
   readonly onResumed: (shard: number) => void;
   /** Called when the leader runs an older version that cannot resume feeds. */
@@ -64,7 +65,9 @@ export class FeedResumer {
     }
     const request = (this.#lastRequest = (this.#lastRequest % 0xffffffff) + 1);
     this.#requests.set(shard, request);
-    const flags = this.#hasNextRow[shard] === 1 ? RESUME_FLAG.hasNextRow : 0;
+    const flags =
+      (this.#hasNextRow[shard] === 1 ? RESUME_FLAG.hasNextRow : 0) |
+      (this.#options.hasUsers() ? 0 : RESUME_FLAG.latest);
     const position = this.#positions[shard] ?? 0;
     const { epoch: extra } = this.#options;
     link.write({ kind: RECORD.resume, flags, request, shard, extra, position }, EMPTY);

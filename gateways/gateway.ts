@@ -173,6 +173,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       log: options.log,
       feeds: new FeedResumer({
         ...options,
+        hasUsers: () => this.#routes.userCount > 0,
         onResumed: (shard) => this.#recover(shard, 'resumed'),
         onResync: (shard) => this.#recover(shard, 'resync'),
       }),

@@ -62,7 +62,7 @@ class FeedFixture {
   }
 
   resume(index: number): void {
-    this.feed.resume(0, { request: 1, epoch: 1, index, hasNextRow: false });
+    this.feed.resume(0, { request: 1, epoch: 1, index, hasNextRow: false, isLatest: false });
     this.feed.catchUp();
   }
 

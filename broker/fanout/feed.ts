@@ -28,6 +28,8 @@ interface ResumeRequest extends FeedCursor {
   /** Identifies the request in the responses. */
   readonly request: number;
   readonly epoch: number;
+  /** If true, the gateway needs no earlier pushes, and the cursor is ignored. */
+  readonly isLatest: boolean;
 }
 
 interface Pause extends FeedCursor {
@@ -87,7 +89,7 @@ export class Feed {
   }
 
   /** Restarts a shard's feed from the gateway's position, where index 0 means unknown. Call `catchUp` next. */
-  resume(shard: number, { request, epoch, index, hasNextRow }: ResumeRequest): void {
+  resume(shard: number, { request, epoch, index, hasNextRow, isLatest }: ResumeRequest): void {
     const { out, isLeading, getSource } = this.#options;
     this.#isResumable = true;
     // The gateway has been notified of the change, and sends a new request to the next leader.
@@ -96,6 +98,7 @@ export class Feed {
     this.#missed[shard] = 0;
     this.#reported[shard] = 0;
     const pause = { index, hasNextRow, request };
+    if (isLatest) return this.#endPause(shard, pause, 'done');
     const source = getSource(shard);
     const isKnown = index > 0 && source?.epoch === epoch;
     if (isKnown && index + Number(hasNextRow) <= source.applied) this.#pauses.set(shard, pause);

@@ -143,6 +143,12 @@ describe('a feed that a gateway resumes', () => {
     assert.deepEqual(await fixture.resume(index, { extra: 99 }), ['resync', 'progress']);
   });
 
+  it('starts at the latest entry for a gateway that has no users yet', async () => {
+    const fixture = await FeedFixture.create();
+    await fixture.commit(buildMessage(1));
+    assert.deepEqual(await fixture.resume(0, { flags: RESUME_FLAG.latest }), ['progress']);
+  });
+
   it('announces a gap if a missed row is no longer in memory', async () => {
     const fixture = await FeedFixture.create();
     const index = await fixture.commit(buildMessage(1), buildMessage(2));

@@ -231,6 +231,7 @@ export class GatewayLink implements Outlet, Responder {
       epoch: extraAt(slab, at),
       index: positionAt(slab, at),
       hasNextRow: (flagsAt(slab, at) & RESUME_FLAG.hasNextRow) !== 0,
+      isLatest: (flagsAt(slab, at) & RESUME_FLAG.latest) !== 0,
     });
     this.#options.onResume(shard);
     this.catchUp();
