@@ -215,7 +215,7 @@ export class SyncProgress implements ResumeSink {
         // This check assumed that no pushes were lost, so its position may be past changes that it did not report.
         if (isTrusted && this.#hasNewHole) return this.#check(endMs);
         if (outcome instanceof ParleyError) {
-          if (isTrusted && !this.#hasNewHole) return;
+          if (isTrusted) return;
           if (!isShardFailure(outcome)) return this.#fail(outcome);
         }
         this.#hasHole = this.#hasNewHole;

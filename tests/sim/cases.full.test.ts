@@ -7,7 +7,7 @@ const NAMES = [
   'leader-transfer',
   'node-dead',
   'node-silent',
-  'link-reconnect',
+
   'link-full',
 ] as const;
 
