@@ -7,7 +7,6 @@ const NAMES = [
   'leader-transfer',
   'node-dead',
   'node-silent',
-
   'link-full',
 ] as const;
 
