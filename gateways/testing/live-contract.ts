@@ -125,7 +125,7 @@ function defineConversationTests(fixture: TransportFixture): void {
     assert.deepEqual(order, ['ready', 'conversations', 'rows', 'caughtUp']);
   });
 
-  it('commits queued sends once and notifies connections after a store outage (case 25)', async () => {
+  it('commits queued sends once and pushes the missed rows after a store outage (case 25)', async () => {
     await fixture.open();
     const { identity, broker } = fixture.running;
     const [ann, bob] = [identity.person('ann'), identity.person('bob')];
@@ -141,7 +141,8 @@ function defineConversationTests(fixture: TransportFixture): void {
     broker.isSilent = false;
     assert.equal((await second).commit?.sequence, 2);
     assert.equal((await third).commit?.sequence, 3);
-    await b.waitFor((frame) => frame.gap?.scope === 'all');
+    await b.waitForRow(id, 2);
+    await b.waitForRow(id, 3);
     assert.equal((await a.sendText(id, '4')).commit?.sequence, 4);
     await b.waitForRow(id, 4);
   });
