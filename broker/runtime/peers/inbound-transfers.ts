@@ -212,10 +212,15 @@ export class InboundTransfers {
     }
   }
 
-  /** Called when a leader contacts this replica, which implies that the replica is a member. */
+  /**
+   * Called when a leader contacts this replica, which implies that the replica is a member. Only the leader sends state,
+   * and it may have joined the shard after this store last learned the members.
+   */
   onLeaderContact(shard: number, leader: ReplicaId): void {
-    if (this.isAbsent(shard) && !this.#leaving.has(shard))
-      this.#missing.set(shard, { members: [leader], from: 0 });
+    const missing = this.#missing.get(shard);
+    if (missing === undefined || missing.members.includes(leader) || this.#leaving.has(shard))
+      return;
+    this.#missing.set(shard, { ...missing, members: [...missing.members, leader] });
   }
 
   #drop(shard: number): void {

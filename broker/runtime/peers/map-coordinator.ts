@@ -50,8 +50,18 @@ function findListEdits(
   const staying = getBrokers(cluster.list.nodes).filter(
     (node) => findMember(edited, node)?.state === 'active',
   );
-  const isAccepted = staying.includes(replica) && heard.isAccepted(staying, checksum);
-  return isAccepted ? edited : undefined;
+  // The list of a node that joined later differs without any edit. If a majority of such nodes could make the map record
+  // their list, the older list of an absent node would later count as an edit that removes them.
+  const isAccepted = haveSameMembers(edited, map)
+    ? heard.countAgreeing(staying, checksum) === staying.length
+    : heard.isAccepted(staying, checksum);
+  return isAccepted && staying.includes(replica) ? edited : undefined;
+}
+
+function haveSameMembers(a: ClusterMap, b: ClusterMap): boolean {
+  const describe = ({ members, replicas }: ClusterMap): string =>
+    JSON.stringify([replicas, members.map(({ id, role, state }) => [id, role, state])]);
+  return describe(a) === describe(b);
 }
 
 function findMoves(map: ClusterMap, heard: Announcements): ClusterMap {

@@ -65,7 +65,11 @@ export class Members {
     maps.readStored();
     const checksum = this.#checksum;
     const own = { flags: LEADERS_FLAG.places, shard: 0, position: this.#version, extra: checksum };
-    for (const peer of maps.peers) this.#send({ ...own, peer });
+    for (const peer of maps.peers) {
+      this.#send({ ...own, peer });
+      // A peer whose map predates this store does not announce itself here, and the brokers that it knows may be gone.
+      if (heard.isComplete && !heard.isUp(peer)) maps.onPeerVersion(peer, 0);
+    }
     const isDisputed = maps.map === undefined && heard.isDisputed(maps.peers, checksum);
     for (const unit of units) {
       if (!unit.shard.isServing) continue;
