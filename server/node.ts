@@ -40,7 +40,7 @@ import type { Backups } from '../services/backup/backups.ts';
 import { settleBoth } from './settle-both.ts';
 import { lockDataDirectory, type DataDirectory } from './storage/data-directory.ts';
 import { releaseReserveIfFull } from './storage/disk-reserve.ts';
-import { DiskWatch } from './monitoring/disk-watch.ts';
+import { StoreWatch } from './monitoring/store-watch.ts';
 import { GatewayLinks } from './links/gateway-links.ts';
 import type { HealthPort } from './health-port.ts';
 import { Members } from './join/members.ts';
@@ -111,7 +111,7 @@ export class ParleyNode {
   #addresses: Addresses | undefined;
   readonly #startTimeMs = REAL_CLOCK.nowMs();
   #sweepTimer: Timer | undefined;
-  #diskWatch: DiskWatch | undefined;
+  #storeWatch: StoreWatch | undefined;
   #starting: Promise<unknown> | undefined;
   #isStopping = false;
 
@@ -204,6 +204,7 @@ export class ParleyNode {
     const store = hasRole(config, 'broker') ? this.#spawnStore(keyFile, cluster) : undefined;
     await store?.open();
     data.claim();
+    if (store !== undefined) await links?.startCheckpoints(store);
     saveFeatureLevel(data.path, cluster, wrap);
     this.#cluster = cluster;
     this.#admin = new AdminApi({
@@ -227,14 +228,13 @@ export class ParleyNode {
     );
     if (store !== undefined) void links?.finishBootstrap(store.waitForLeaders());
     recordUsedParts(data.path);
-    await this.#settings.start();
+    await Promise.all([this.#settings.start(), this.#storeWatch?.start()]);
     this.#addresses =
       keys !== undefined && isServing
         ? await this.#startEdge(cluster, await keys)
         : await this.#startHealth();
     if (keys !== undefined) this.#startWorkers(cluster, wrap, await this.#createStores(cluster));
     this.#backups?.start();
-    this.#diskWatch?.start();
     links?.followMap();
     return this.#addresses;
   }
@@ -261,7 +261,7 @@ export class ParleyNode {
       config,
       log,
       notReady: () => this.#getNotReadyReasons(),
-      warnings: () => this.#diskWatch?.warnings ?? [],
+      warnings: () => this.#storeWatch?.warnings ?? [],
       metrics: () => this.#metricsPage.render(),
     });
     return { url: await this.#health.start(), webSocketUrl: '', grpc: '' };
@@ -291,12 +291,15 @@ export class ParleyNode {
     this.#options.membership.stop();
     await this.#starting;
     this.#sweepTimer?.cancel();
-    this.#diskWatch?.stop();
+    this.#storeWatch?.stop();
     this.#clusterService.stop();
     this.#backups?.stop();
     const { config, log } = this.#options;
     const stopMs = config.drainDeadlineMs;
-    await this.#gateway?.calls.drainAndWait(stopMs * CLIENTS_SHARE);
+    await Promise.all([
+      this.#gateway?.calls.drainAndWait(stopMs * CLIENTS_SHARE),
+      this.#clusterService.announceGateway(),
+    ]);
     await Promise.all([
       stopWorkers(stopMs, log, [this.#settings.stop(), this.#workers?.stop(), this.#media?.stop()]),
       this.#grpc?.stop(),
@@ -312,6 +315,7 @@ export class ParleyNode {
       // Close the admin socket before releasing the kernel's lock, because once the lock is released, another server
       // may create a socket with the same name.
       await this.#admin?.stop();
+      await this.#links?.stopCheckpoints();
       // Stop the store last, because the next holder of the kernel's lock may start PostgreSQL on the same files.
       await this.#store?.calls.stop();
       this.#health?.stop();
@@ -351,7 +355,7 @@ export class ParleyNode {
   #getNotReadyReasons(): readonly string[] {
     if (this.#isStopping) return ['stopping'];
     if (this.#addresses === undefined) return ['starting'];
-    return this.#clusterService.isDrained ? ['draining'] : [];
+    return this.#clusterService.isDrained ? ['draining'] : (this.#storeWatch?.notReady ?? []);
   }
 
   readonly #metricsPage: MetricsPage = new MetricsPage(() => this.#collectMetrics());
@@ -385,6 +389,7 @@ export class ParleyNode {
         else await store.connectPeer(markTransferable(port));
       },
       onRequest: (method, request) => this.#clusterService.handle(method, request),
+      onGatewayChange: (node) => this.#clusterService.refreshGateway(node),
       redeem: async (proof) => {
         if (this.#members !== undefined) return this.#members.redeem(proof);
         throw new ParleyError('BACKEND_UNAVAILABLE', 'that node is starting: try again');
@@ -407,7 +412,8 @@ export class ParleyNode {
     const stores = (): Promise<Stores> => this.#createStores(cluster);
     this.#backups = createBackups({ ...this.#options, cluster, store: this.#store.calls, stores });
     const threads = { store: this.#store.calls, gateway: () => this.#gateway?.calls };
-    this.#diskWatch = new DiskWatch({ ...threads, config, timers: REAL_TIMERS });
+    const isClustered = this.#links !== undefined;
+    this.#storeWatch = new StoreWatch({ ...threads, isClustered, timers: REAL_TIMERS });
     return this.#store.calls;
   }
 

@@ -61,6 +61,7 @@ function createService(
     links: () => ({
       call: () =>
         answer instanceof ParleyError ? Promise.reject(answer) : Promise.resolve(answer),
+      notifyGatewayChange: () => Promise.resolve(),
       getRejections: () => Promise.resolve(new Map()),
     }),
     nowMs: () => 0,

@@ -39,6 +39,8 @@ import { getDiskSpace } from '../../services/system/disk-usage.ts';
 import { formatNodeList } from '../config/node-lists.ts';
 import type { Membership } from '../cluster/membership.ts';
 import { describeMember, syncClusterMap } from './map-service.ts';
+import { REAL_TIMERS } from '../../services/system/real-time.ts';
+import { GatewayDirectory } from '../cluster/gateway-directory.ts';
 import { clusterHint } from './local-nodes.ts';
 import { LogService, type AdminLogs } from './log-service.ts';
 import { findNodeMethod } from '../links/node-methods.ts';
@@ -81,6 +83,7 @@ type AdminGateway = Pick<GatewayCalls, 'drain' | 'undrain' | 'listLiveDevices' |
 export interface AdminLinks {
   /** Calls another node. Rejects with the error that the node returned, or with a connection error. */
   call(node: number, method: DescMethod, request: Uint8Array): Promise<Uint8Array>;
+  notifyGatewayChange(node: number): Promise<void>;
   getRejections(): Promise<ReadonlyMap<number, string>>;
 }
 
@@ -92,7 +95,6 @@ export interface AdminStore extends AdminLogs {
 
 /** If part of the response takes longer than this to collect, the response is sent without it. */
 const PART_MS = 1000;
-const GATEWAYS_MS = 3000;
 const DOES: Readonly<Record<'broker' | 'gateway', string>> = {
   broker: 'stores conversations',
   gateway: 'serves clients',
@@ -103,7 +105,7 @@ export class ClusterService implements ClusterHandlers {
   readonly #logs: LogService;
   readonly #checks: ServiceChecks;
   #isDrained = false;
-  #watchTimer: NodeJS.Timeout | undefined;
+  #gateways: GatewayDirectory | undefined;
 
   constructor(options: ClusterServiceOptions) {
     this.#options = options;
@@ -218,30 +220,42 @@ export class ClusterService implements ClusterHandlers {
   /** Periodically reports the client-facing addresses of the other nodes that serve clients, until `stop` is called. */
   watchGateways(onAddresses: (others: readonly GatewayAddress[]) => Promise<void>): void {
     if (this.#options.config.clusterNodes.length === 0) return;
-    const poll = (): void => {
-      // Ignore errors. If the gateway has stopped in the meantime, it no longer needs the list.
-      this.#listOtherGateways()
-        .then(onAddresses)
-        .catch(() => undefined);
-    };
-    this.#watchTimer = setInterval(poll, GATEWAYS_MS).unref();
+    this.#gateways = new GatewayDirectory({
+      listOtherNodes: () => this.#listOtherNodes(),
+      fetchAddress: (node) => this.#fetchGatewayAddress(node),
+      onAddresses,
+      timers: REAL_TIMERS,
+    });
+    this.#gateways.start();
+  }
+
+  async refreshGateway(node: number): Promise<void> {
+    await this.#gateways?.refresh(node);
+  }
+
+  /** Updates this node's entry in the other nodes' gateway lists. Any node that misses the notice catches up by polling. */
+  async announceGateway(): Promise<void> {
+    const links = this.#options.links();
+    if (links === undefined || this.#options.gateway() === undefined) return;
+    await Promise.allSettled(this.#listOtherNodes().map((node) => links.notifyGatewayChange(node)));
   }
 
   stop(): void {
-    clearInterval(this.#watchTimer);
+    this.#gateways?.stop();
   }
 
-  async #listOtherGateways(): Promise<readonly GatewayAddress[]> {
-    const results = await this.#queryAllNodes();
-    return results.flatMap(({ node, answer }) => {
-      if (node === this.#options.config.nodeId || typeof answer === 'string') return [];
-      const { state } = answer;
-      if (state === undefined || state.gatewayUrl === '' || !nodeHasRole(state, 'gateway'))
-        return [];
-      if (state.notReady.length > 0 && !state.drained) return [];
-      const { gatewayUrl: url, region, gatewayLoadPercent, drained: draining } = state;
-      return [{ url, region, load: gatewayLoadPercent / 100, draining }];
-    });
+  #listOtherNodes(): readonly number[] {
+    const { config, membership } = this.#options;
+    return membership.nodes.filter((node) => node !== config.nodeId);
+  }
+
+  async #fetchGatewayAddress(node: number): Promise<GatewayAddress | undefined> {
+    const { state } = await this.getCalls(node).getNode({});
+    if (state === undefined || state.gatewayUrl === '' || !nodeHasRole(state, 'gateway'))
+      return undefined;
+    if (state.notReady.length > 0 && !state.drained) return undefined;
+    const { gatewayUrl: url, region, gatewayLoadPercent, drained: draining } = state;
+    return { url, region, load: gatewayLoadPercent / 100, draining };
   }
 
   readonly drainNode: ClusterHandlers['drainNode'] = async ({ node }) => {
@@ -316,8 +330,7 @@ export class ClusterService implements ClusterHandlers {
 
   /** Fetches another node's view of the settings that were changed at runtime. Returns undefined if there is no response. */
   async fetchRemoteSettings(): Promise<readonly StoredSetting[] | undefined> {
-    const { config } = this.#options;
-    const others = this.#options.membership.nodes.filter((node) => node !== config.nodeId);
+    const others = this.#listOtherNodes();
     const node = others[randomInt(Math.max(1, others.length))];
     if (node === undefined) return undefined;
     try {
@@ -391,6 +404,7 @@ export class ClusterService implements ClusterHandlers {
     const gateway = this.#options.gateway();
     await (isDrained ? gateway?.drain() : gateway?.undrain());
     this.#isDrained = isDrained;
+    await this.announceGateway();
   }
 
   /** Rejects if no other node could take over this node's role. */

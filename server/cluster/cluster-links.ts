@@ -9,6 +9,7 @@ import {
   type Worker,
 } from 'node:worker_threads';
 import type { DescMethod } from '@bufbuild/protobuf';
+import type { Timer } from '../../core/clock.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';
 import { formatIdentity, type Cluster } from '../storage/cluster.ts';
 import { hasRole } from '../config/config.ts';
@@ -27,6 +28,8 @@ import { withPreviousNodes } from '../links/previous-nodes.ts';
 import { beginRun } from '../links/known-runs.ts';
 import type { NodeLane } from '../links/node-links.ts';
 import { REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
+import { EpochFence } from './epoch-fence.ts';
+import { PgEpochs } from './pg-epochs.ts';
 import { RecoveryWatch } from './recovery-watch.ts';
 import { createRpcClient, serveCalls, markTransferable } from '../links/rpc.ts';
 import { createClusterReader } from './restore-cluster.ts';
@@ -46,20 +49,25 @@ export interface ClusterLinksOptions {
   /** Called when another node opens a Link to this node's store. */
   readonly onLink: InboundHandlers['onLink'];
   readonly onRequest: InboundHandlers['onRequest'];
+  readonly onGatewayChange: InboundHandlers['onGatewayChange'];
   readonly redeem: InboundHandlers['redeem'];
 }
 
 /** EX_DATAERR from sysexits.h. */
 const EXIT_OLD_DATA = 65;
+const CHECKPOINT_MS = 1000;
 
 export class ClusterLinks {
   readonly #options: ClusterLinksOptions;
   readonly #calls: NodesCalls;
   readonly #worker: Worker;
   readonly #recoveries: RecoveryWatch;
+  #fence: EpochFence | undefined;
+  #checkpointTimer: Timer | undefined;
 
   constructor(deps: ClusterLinksOptions) {
-    const { config, membership, log, secret, spawn, onLink, onRequest, redeem } = deps;
+    const { config, membership, log, secret, spawn } = deps;
+    const { onLink, onRequest, onGatewayChange, redeem } = deps;
     this.#options = deps;
     membership.load();
     const listed = new Map(membership.list.nodes.map(({ id, address }) => [id, address]));
@@ -82,7 +90,8 @@ export class ClusterLinks {
       run: beginRun(config.dataDir, REAL_RANDOM),
       logLevel: config.logLevel,
     };
-    serveCalls(main.port1, log, { onLink, onRequest, redeem } satisfies InboundHandlers);
+    const handlers: InboundHandlers = { onLink, onRequest, onGatewayChange, redeem };
+    serveCalls(main.port1, log, handlers);
     reduceGcFrequency();
     this.#worker = spawn('nodes-thread', options, [options.control, options.main]);
     this.#calls = createRpcClient<NodesCalls>(control.port1);
@@ -124,6 +133,7 @@ export class ClusterLinks {
       assertSameBootstrap(config.dataDir, cluster, !config.logUrl.isEmpty());
     await this.#calls.setIntroduction(readIntroduction(config.dataDir));
     if (hasRole(config, 'broker')) await this.#recoveries.assertCurrentEpoch();
+    await this.#startFence(cluster);
     await this.#calls.setCluster(formatIdentity(cluster));
     await membership.join(hasMarker(config.dataDir, 'joining'));
   }
@@ -146,6 +156,42 @@ export class ClusterLinks {
       if (!isStopping())
         log.warn('could not update the addresses of the other nodes', { cause: String(error) });
     });
+  }
+
+  async #startFence(cluster: Cluster): Promise<void> {
+    const { config, log, onFatal } = this.#options;
+    if (config.postgresUrl.isEmpty()) return;
+    this.#fence = new EpochFence({
+      cluster,
+      isBroker: hasRole(config, 'broker'),
+      epochs: new PgEpochs(config.postgresUrl.reveal()),
+      timers: REAL_TIMERS,
+      log,
+      shutDown: () => onFatal(EXIT_OLD_DATA),
+    });
+    await this.#fence.start();
+  }
+
+  /** Call this after acquiring the store's lock and before the store starts, because its greetings include checkpoints. */
+  async startCheckpoints(store: { getSyncCount(): Promise<number> }): Promise<void> {
+    await this.#calls.advanceCheckpoint(0);
+    this.#checkpointTimer = REAL_TIMERS.every(CHECKPOINT_MS, () => {
+      store
+        .getSyncCount()
+        .then((syncCount) => this.#calls.advanceCheckpoint(syncCount))
+        // A call fails only while the store is starting or the disk is stalled. The next tick tries again.
+        .catch(() => undefined);
+    });
+  }
+
+  /** Call this before releasing the store's lock. */
+  async stopCheckpoints(): Promise<void> {
+    this.#checkpointTimer?.cancel();
+    await this.#calls.stopCheckpoints();
+  }
+
+  notifyGatewayChange(node: number): Promise<void> {
+    return this.#calls.notifyGatewayChange(node);
   }
 
   /** Resolves once the store is allowed to open a log engine. */
@@ -198,6 +244,7 @@ export class ClusterLinks {
 
   async stop(): Promise<void> {
     this.#recoveries.stop();
+    this.#fence?.stop();
     await this.#calls.stop();
     await this.#worker.terminate();
   }

@@ -136,6 +136,11 @@ export class KnownRuns {
     };
   }
 
+  /** Whether this is the latest run from which a Link of this node was accepted. */
+  isAccepted(node: number, name: string): boolean {
+    return this.#known.get(node)?.name === name;
+  }
+
   /** Nodes with an open Link. */
   get linked(): readonly number[] {
     return [...this.#open.keys()];
@@ -156,7 +161,7 @@ export class KnownRuns {
  * An unreadable file is treated as missing. The node is then considered new, and the other nodes track its runs from
  * that point on.
  */
-function readJson(file: string): unknown {
+export function readJson(file: string): unknown {
   try {
     return JSON.parse(readFileSync(file, 'utf8'));
   } catch {

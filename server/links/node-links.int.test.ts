@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -14,8 +14,8 @@ import { RECORD, SlabWriter, forEachRecord, payloadAt } from '../../core/record.
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
 import { NODE_METHODS } from './node-methods.ts';
-import { REAL_CLOCK } from '../../services/system/real-time.ts';
-import type { Run } from './known-runs.ts';
+import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
+import { beginRun, type Run } from './known-runs.ts';
 import {
   issueCertificate,
   generateAuthority,
@@ -37,6 +37,7 @@ interface Identity {
   readonly log?: Logger;
   readonly dataDir?: string;
   readonly listed?: readonly number[];
+  readonly onGatewayChange?: (node: number) => Promise<void>;
 }
 
 async function createLinks(
@@ -60,6 +61,7 @@ async function createLinks(
       (await createNodeCertificates(new Uint8Array(32).fill(of.secret), REAL_CLOCK)),
     log: of.log ?? NOOP_LOGGER,
     redeem: () => Promise.reject(new ParleyError('BAD_FIELD', 'no code was made')),
+    onGatewayChange: of.onGatewayChange ?? (() => Promise.resolve()),
     accept,
   });
   links.setCluster(of.clusterId);
@@ -317,5 +319,69 @@ describe('links between nodes with certificates from the operator’s own author
     await waitFor(() => accepted.length > 0);
     server.setCertificates(await issueCertificate(authority, REAL_CLOCK));
     assert.equal((await ended)?.message, 'a certificate was renewed');
+  });
+});
+
+describe('notices between nodes', () => {
+  const OURS = { secret: 1, clusterId: 'ours' };
+  const started: NodeLinks[] = [];
+  const changed: number[] = [];
+  let peer: NodeLinks;
+
+  async function startRun(dataDir: string): Promise<{ node: NodeLinks; run: string }> {
+    const run = beginRun(dataDir, REAL_RANDOM);
+    const node = await createLinks(2, { ...OURS, dataDir }, (link) => void waitForClose(link), run);
+    started.push(node);
+    await node.checkpoints.advance(0);
+    return { node, run: run.name };
+  }
+
+  beforeEach(async () => {
+    await findPorts();
+    const onGatewayChange = async (node: number): Promise<void> => void changed.push(node);
+    peer = await createLinks(1, { ...OURS, onGatewayChange }, (link) => void waitForClose(link));
+    started.push(peer);
+    await peer.start();
+  });
+  afterEach(() => {
+    for (const node of started.splice(0)) node.stop();
+  });
+
+  it('report a drain, and resolve to false if the node is down', async () => {
+    const { node } = await startRun(mkdtempSync(join(root, 'node-')));
+    const notify = (): Promise<boolean> => node.notify(1, { kind: 'gateway', from: 2 });
+    await waitFor(notify, 'the notice to arrive');
+    assert.equal(changed.at(-1), 2);
+    peer.stop();
+    assert.equal(await notify(), false);
+  });
+
+  it('make a peer reject a disk that was rolled back within a run, but not the current disk', async () => {
+    const dataDir = mkdtempSync(join(root, 'node-'));
+    const { node } = await startRun(dataDir);
+    await node.start();
+    const links = [node.dial(1, 'raft'), peer.dial(2, 'raft')];
+    for (const link of links) void waitForClose(link);
+    await waitFor(() => peer.linked.includes(2) && node.linked.includes(1), 'both Links');
+    cpSync(dataDir, `${dataDir}-snapshot`, { recursive: true });
+    const { node: restored, run } = await startRun(`${dataDir}-snapshot`);
+    const isKnown = async (): Promise<boolean> => {
+      await node.checkpoints.advance(1);
+      return peer.checkpoints.getRejection(2, restored.checkpoints.greeting) !== undefined;
+    };
+    await waitFor(isKnown, 'the checkpoint to be announced');
+    for (const link of links) link.close();
+    node.stop();
+    await waitFor(() => peer.linked.length === 0, 'the Link to close');
+
+    const erasure = { kind: 'checkpoint', from: 2, run, checkpoint: 9 } as const;
+    assert.equal(await restored.notify(1, erasure), false);
+    assert.match((await waitForClose(restored.dial(1, 'raft')))?.message ?? '', /rolled back/);
+    assert.match(peer.refusals.get(2) ?? '', /rolled back/);
+
+    const link = (await startRun(dataDir)).node.dial(1, 'raft');
+    void waitForClose(link);
+    await waitFor(() => peer.linked.includes(2), 'the current disk to be accepted');
+    link.close();
   });
 });

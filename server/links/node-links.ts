@@ -28,6 +28,8 @@ import type { RelayLink } from './credit-window.ts';
 import { KnownRuns, encodeRun, parseRun, type Run } from './known-runs.ts';
 import { DIRECT, LinkRouter, type Route } from './link-router.ts';
 import { parseHost, parsePort } from './node-address.ts';
+import { NoticeSender, serveNotices, type Notice } from './node-notices.ts';
+import { RunCheckpoints } from './run-checkpoints.ts';
 import { getIssuerFingerprint, explainTlsError, checkNodeName } from './node-trust.ts';
 import {
   LINK_PROTOCOL,
@@ -55,6 +57,8 @@ interface NodeLinksOptions {
   readonly handleCall: CallHandler;
   /** Returns the data that a new machine receives after proving that it has a join code. */
   readonly redeem: (proof: string) => Promise<Uint8Array>;
+  /** Called when another node is drained or undrained, or shuts down. */
+  readonly onGatewayChange?: (node: number) => Promise<void>;
   readonly certificates: PemBundle;
   /** The directory where information about the other nodes is stored. */
   readonly dataDir: string;
@@ -135,6 +139,8 @@ export class NodeLinks {
   readonly #relay = new TunnelRelay((node) =>
     node === this.#options.node ? undefined : this.#options.addresses.get(node),
   );
+  readonly #notices = new NoticeSender(GRPC_OPTIONS);
+  readonly checkpoints: RunCheckpoints;
   /**
    * Removed nodes that have already been logged. They are tracked separately from `refusals`, because entries there are
    * only cleared when a Link is accepted.
@@ -164,6 +170,14 @@ export class NodeLinks {
         answer(null, Buffer.from(JSON.stringify(options.getIntroduction()))),
     });
     addMethods(this.#server, NODE_METHODS, options.handleCall);
+    serveNotices(this.#server, (notice) => this.#handleNotice(notice));
+    const own = { from: options.node, run: options.run.name };
+    this.checkpoints = new RunCheckpoints({
+      ...options,
+      run: own.run,
+      listPeers: () => this.linked,
+      announce: (to, checkpoint) => this.notify(to, { kind: 'checkpoint', ...own, checkpoint }),
+    });
   }
 
   /** Listens on the port of this node's cluster address. */
@@ -222,6 +236,7 @@ export class NodeLinks {
     this.#router.stop();
     this.#listener?.close();
     for (const socket of [...this.#sockets, ...this.#joiningSockets]) socket.destroy();
+    this.#notices.disconnect();
     this.#server.forceShutdown();
   }
 
@@ -232,6 +247,7 @@ export class NodeLinks {
   setCertificates(certificates: PemBundle): void {
     this.#certificates = certificates;
     this.#credentials = this.#createCredentials(certificates);
+    this.#notices.disconnect();
     this.#listener?.setSecureContext(certificates);
     const links = [...this.#open];
     const renewed = new ParleyError('SHARD_UNAVAILABLE', 'a certificate was renewed');
@@ -295,6 +311,7 @@ export class NodeLinks {
   setCluster(clusterId: string): void {
     this.#clusterId = clusterId;
     this.#runs.setCluster(clusterId);
+    this.checkpoints.setCluster(clusterId);
   }
 
   /** Follows the cluster map. A removed node keeps its address and is still trusted, so that it can learn why it is rejected. */
@@ -340,6 +357,19 @@ export class NodeLinks {
     }
   }
 
+  /** Resolves to true if the node accepted the notice. Never rejects. */
+  async notify(to: number, notice: Notice): Promise<boolean> {
+    const address = this.#options.addresses.get(to);
+    return address !== undefined && this.#notices.send(address, this.#credentials, notice);
+  }
+
+  async #handleNotice(notice: Notice): Promise<boolean> {
+    if (notice.kind === 'gateway') await this.#options.onGatewayChange?.(notice.from);
+    else if (!this.#runs.isAccepted(notice.from, notice.run)) return false;
+    else this.checkpoints.record(notice.from, notice.run, notice.checkpoint);
+    return true;
+  }
+
   dial(to: number, lane: NodeLane): RelayLink {
     const { addresses, node, run } = this.#options;
     const address = addresses.get(to);
@@ -352,7 +382,7 @@ export class NodeLinks {
         const distrust = explainTlsError(message);
         if (distrust !== undefined) this.#logUntrusted(`node ${to}`, distrust);
       });
-      const link = dialTlsLink(socket, greeting);
+      const link = dialTlsLink(socket, { ...greeting, checkpoints: this.checkpoints.greeting });
       socket.on('data', onData).once('close', onClose);
       this.#trackLink(link, socket);
       return link;
@@ -416,7 +446,8 @@ export class NodeLinks {
     }
     const run = parseRun(greeting);
     if (this.#runs.isRemoved(from, run)) return REMOVED;
-    return run === undefined ? undefined : this.#runs.getRejection(from, run);
+    const rollback = this.checkpoints.getRejection(from, greeting['checkpoints']);
+    return rollback ?? (run === undefined ? undefined : this.#runs.getRejection(from, run));
   }
 
   /** Logs once per reason, because a rejected node keeps retrying. */

@@ -139,8 +139,8 @@ export interface GatewayCalls {
   connectGateway(port: MessagePort): Promise<void>;
   /** Sets the gateways on other nodes, which are advertised to clients along with this one. */
   setRemoteGateways(gateways: readonly GatewayAddress[]): Promise<void>;
-  /** Sets the lines about this node's disk that /readyz lists below `ready`. */
-  setDiskWarnings(warnings: readonly string[]): Promise<void>;
+  /** Sets the lines about this node's store that /readyz lists below `ready`. */
+  setStoreWarnings(warnings: readonly string[]): Promise<void>;
   /** Marks the gateway as not ready and starts asking clients to reconnect elsewhere. */
   drain(): Promise<void>;
   /** Drains before shutdown. Resolves when all clients have left or the deadline passes. */
@@ -172,7 +172,7 @@ class GatewayThread implements GatewayCalls {
   #cutOffWatch: Timer | undefined;
   #isDraining = false;
   #remoteGateways: readonly GatewayAddress[] = [];
-  #diskWarnings: readonly string[] = [];
+  #storeWarnings: readonly string[] = [];
 
   constructor(options: GatewayThreadOptions) {
     this.#options = options;
@@ -311,8 +311,8 @@ class GatewayThread implements GatewayCalls {
     return Promise.resolve();
   }
 
-  setDiskWarnings(warnings: readonly string[]): Promise<void> {
-    this.#diskWarnings = warnings;
+  setStoreWarnings(warnings: readonly string[]): Promise<void> {
+    this.#storeWarnings = warnings;
     return Promise.resolve();
   }
 
@@ -378,7 +378,7 @@ class GatewayThread implements GatewayCalls {
 
   /** Returns problems that are not a reason to send users elsewhere, because other nodes would serve them no better. */
   #getWarnings(): readonly string[] {
-    const amiss = [...this.#diskWarnings];
+    const amiss = [...this.#storeWarnings];
     if (this.#counts?.isUp === false)
       amiss.push('Redis is unavailable: rate limits apply per node');
     if (this.#gateway.stores.isEngineAway)

@@ -52,6 +52,11 @@ export interface NodesCalls {
   dial(node: number, lane: NodeLane, port: MessagePort): Promise<void>;
   /** Calls another node on behalf of an operator. `method` is one of NODE_METHODS. */
   callNode(node: number, method: string, request: Uint8Array): Promise<Uint8Array>;
+  /** Asks the node to refresh its record of this node's gateway. Resolves when it has, or after a short timeout. */
+  notifyGatewayChange(node: number): Promise<void>;
+  /** Writes and announces a checkpoint if the store's sync count has changed (run-checkpoints.ts). */
+  advanceCheckpoint(syncCount: number): Promise<void>;
+  stopCheckpoints(): Promise<void>;
   /** Returns the fingerprint of the CA that nodes use to authenticate each other. */
   getCaFingerprint(): Promise<Uint8Array>;
   /** Returns the nodes whose Links this node is rejecting, along with the reasons. */
@@ -65,6 +70,8 @@ export interface InboundHandlers {
   onLink(lane: NodeLane, port: MessagePort): Promise<void>;
   /** Handles a call that another node makes on behalf of an operator. */
   onRequest(method: string, request: Uint8Array): Promise<Uint8Array>;
+  /** Called when another node is drained or undrained, or shuts down. */
+  onGatewayChange(node: number): Promise<void>;
   /** Handles a join request from a new machine that presents proof of its join code. */
   redeem(proof: string): Promise<Uint8Array>;
 }
@@ -91,6 +98,7 @@ class NodesThread implements NodesCalls {
       certificates: await this.#loadCertificates(),
       log: this.log,
       handleCall: (method, request) => this.#main.onRequest(method.name, request),
+      onGatewayChange: (node) => this.#main.onGatewayChange(node),
       redeem: (proof) => this.#main.redeem(proof),
       accept: (link, lane) => {
         const { port1, port2 } = new MessageChannel();
@@ -151,6 +159,18 @@ class NodesThread implements NodesCalls {
     if (this.#links === undefined || method === undefined)
       return Promise.reject(new ParleyError('PROTOCOL_UNSUPPORTED', `unknown method ${name}`));
     return this.#links.call(node, method, request);
+  }
+
+  async notifyGatewayChange(node: number): Promise<void> {
+    await this.#links?.notify(node, { kind: 'gateway', from: this.#options.node });
+  }
+
+  async advanceCheckpoint(syncCount: number): Promise<void> {
+    await this.#links?.checkpoints.advance(syncCount);
+  }
+
+  async stopCheckpoints(): Promise<void> {
+    await this.#links?.checkpoints.stop();
   }
 
   getCaFingerprint(): Promise<Uint8Array> {

@@ -100,6 +100,8 @@ export interface StoreCalls {
   metrics(): Promise<readonly MetricSample[]>;
   /** Returns the number of rows that the store has appended to conversations since it started. */
   getRowCount(): Promise<number>;
+  /** Returns the number of log frames that the store has made durable since it started. */
+  getSyncCount(): Promise<number>;
   /** Applies settings that an operator changed. */
   configure(changed: StoreSettings): Promise<void>;
   report(): Promise<StoreReport>;
@@ -259,6 +261,11 @@ class StoreThread implements StoreCalls {
 
   async getRowCount(): Promise<number> {
     return this.#requireStore().units.reduce((sum, { effects }) => sum + effects.rows, 0);
+  }
+
+  async getSyncCount(): Promise<number> {
+    const { frames, isInFlight } = this.#requireStore().loop;
+    return frames - Number(isInFlight);
   }
 
   /** Update both objects in place, because the store reads them on every use. */

@@ -1,12 +1,13 @@
 /** Tests real processes that try to join a running cluster with the wrong data directory. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { cpSync, readFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { fetchMetric } from '../../bench/fleet.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
+import { BackupRunner } from '../system/backup-runner.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { ThreeBrokers, WAIT_MS, waitForLeaders } from './three-brokers.ts';
 
@@ -67,7 +68,51 @@ describe('a node with the wrong disk', function () {
     assert.equal(await fetchMetric(clone.url, 'parley_store_shards_led'), 0);
     await waitForLeaders(first, second, third);
   });
+
+  it('is rejected if the disk was rolled back to a snapshot of its last run, but not after a crash', async () => {
+    await clone.stop();
+    await first.kill();
+    await first.start({}, WAIT_MS);
+    rmSync(clone.dataDir, { recursive: true });
+    process.kill(first.pid, 'SIGSTOP');
+    try {
+      const filter = (path: string): boolean => !path.endsWith('.sock');
+      cpSync(first.dataDir, clone.dataDir, { recursive: true, filter });
+    } finally {
+      process.kill(first.pid, 'SIGCONT');
+    }
+    const [[run, atSnapshot]] = readCheckpoints(clone).own;
+    let transfers = 0;
+    const arePeersAhead = async (): Promise<boolean> => {
+      // Every change of leader makes all replicas write.
+      await new BackupRunner(second).run(['shard', 'transfer', '0', String(2 + (transfers++ % 2))]);
+      const known = [second, third].map((node) => readCheckpoints(node).peers['1']);
+      return known.every((checkpoint) => checkpoint?.[0] === run && checkpoint[1] > atSnapshot);
+    };
+    await waitFor(arePeersAhead, 'a later checkpoint', { timeoutMs: WAIT_MS });
+    const hasLoggedReason = ({ log }: ServerUnderTest): boolean => log.includes('was rolled back');
+    assert.ok(![second, third].some(hasLoggedReason));
+    await first.kill();
+    await first.start({ PARLEY_DATA_DIR: clone.dataDir }, WAIT_MS);
+    await waitFor(() => [first, second, third].every(hasLoggedReason), 'all three to log why', {
+      timeoutMs: WAIT_MS,
+    });
+    await waitForLeaders(second, third);
+    assert.equal(await fetchMetric(first.url, 'parley_store_shards_led'), 0);
+    await first.stop();
+  });
 });
+
+type Checkpoint = readonly [run: string, checkpoint: number];
+
+interface Checkpoints {
+  readonly own: readonly [Checkpoint];
+  readonly peers: Readonly<Record<string, Checkpoint>>;
+}
+
+function readCheckpoints(node: ServerUnderTest): Checkpoints {
+  return JSON.parse(readNodeFile(node, 'checkpoints.json')) as Checkpoints;
+}
 
 function readNodeFile({ dataDir }: ServerUnderTest, name: string): string {
   return readFileSync(join(dataDir, name), 'utf8');
