@@ -258,9 +258,11 @@ async function openBackupStore(
 
 function describeTest(tested: Plain<pb.BackupTest> | undefined): string {
   if (tested === undefined) return 'not tested';
-  const { fault, timeMs, conversations, compared } = tested;
+  const { fault, timeMs, conversations, compared, skippedShards } = tested;
   if (fault !== '') return `FAILED on ${formatUtcTime(timeMs)}: ${fault}`;
-  return `passed on ${formatUtcTime(timeMs)}: ${pluralize(conversations, 'conversation')}, ${compared} compared`;
+  const passed = `passed on ${formatUtcTime(timeMs)}: ${pluralize(conversations, 'conversation')}, ${compared} compared`;
+  if (skippedShards === 0) return passed;
+  return `${passed}; not in this backup: ${pluralize(skippedShards, 'shard')} that only other nodes store`;
 }
 
 /** Formats a time in a form that `--at` accepts. */

@@ -203,7 +203,14 @@ describe('`parley doctor` findings', () => {
 
 describe('backup problems', () => {
   const HOUR = 3_600_000;
-  const test = { timeMs: 5, fault: '', conversations: 1, messages: 1, compared: 1 };
+  const test = {
+    timeMs: 5,
+    fault: '',
+    conversations: 1,
+    messages: 1,
+    compared: 1,
+    skippedShards: 0,
+  };
   const newest = {
     ...{ backupId: '', timeMs: 10 * HOUR, endTimeMs: 0, bytes: 0, newBytes: 0 },
     test,

@@ -7,7 +7,7 @@ import { printMessage } from './output.ts';
 interface RecoverOptions extends JsonOption {
   readonly force?: boolean;
   readonly survivors?: readonly number[];
-  readonly epoch?: number;
+  readonly epoch?: string;
 }
 
 export function recoverCommand(): Command {
@@ -31,23 +31,31 @@ export function recoverCommand(): Command {
     );
   return withJson(command).action(async (options: RecoverOptions) => {
     const config = loadSettings(command);
-    const { assertNoLogEngine, recoverNode } = await import('../server/cluster/recover.ts');
+    const { assertNoLogEngine, fenceOldNodes, recoverNode } = await import(
+      '../server/cluster/recover.ts'
+    );
     assertNoLogEngine(config);
-    const answer = await recoverNode(config, {
+    const log = createLogger(config.logLevel, 'recover');
+    const { epoch, left } = await recoverNode(config, {
       isForced: options.force === true,
       survivors: options.survivors ?? [],
       epoch: options.epoch,
-      log: createLogger(config.logLevel, 'recover'),
+      log,
     });
-    printResult(options, answer, () => {
+    const isUnfenced = left.length > 0 && !(await fenceOldNodes(config, log));
+    printResult(options, { epoch, left }, () => {
+      if (isUnfenced)
+        printMessage(
+          'Keep clients away from the old nodes. They are not fenced until a recovered node reaches the accounts database.',
+        );
       if (options.survivors !== undefined)
         return printMessage(
           'A new epoch has begun for the data that this node keeps. Repeat this with the same --epoch on the other surviving nodes, then start them all with a node list that includes them.',
         );
       printMessage(
-        answer.left.length === 0
+        left.length === 0
           ? 'A new epoch has begun. Start the server. Devices will resync and offer to resend lost messages.'
-          : `A new epoch has begun, and this node is the only leader. Start it, then start the others with empty data directories: node ${answer.left.join(' and node ')} cannot rejoin with the old data.`,
+          : `A new epoch has begun, and this node is the only leader. Start it, then start the others with empty data directories: node ${left.join(' and node ')} cannot rejoin with the old data.`,
       );
     });
   });
@@ -59,8 +67,8 @@ function parseNodeIds(given: string): readonly number[] {
   return given.split(',').map(Number);
 }
 
-function parseEpoch(given: string): number {
-  if (!/^\d{1,10}$/.test(given))
+function parseEpoch(given: string): string {
+  if (!/^\d{1,20}$/.test(given))
     throw new InvalidArgumentError('Expected the number that the command proposed.');
-  return Number(given);
+  return given;
 }

@@ -45,6 +45,8 @@ export interface NewEpochOptions {
   readonly epoch: number;
   /** True if the other replicas are permanently lost. Any data that existed only on those replicas is abandoned. */
   readonly isForced: boolean;
+  /** If true, a shard whose state is missing stays unavailable instead of failing the call. */
+  readonly skipsMissing?: boolean;
   readonly createMachine: () => ConversationMachine;
   /** Called before any changes are made. */
   readonly onBegin: () => void;
@@ -53,6 +55,8 @@ export interface NewEpochOptions {
 export interface NewEpochResult {
   /** The replicas that are no longer members of a shard. */
   readonly left: readonly ReplicaId[];
+  /** The shards that were left out because of `skipsMissing`. */
+  readonly skipped: readonly number[];
 }
 
 /**
@@ -70,9 +74,9 @@ export async function beginEpoch(options: NewEpochOptions): Promise<NewEpochResu
       places: beginners.map((beginner) => [beginner]),
       isJoining: false,
     });
-    const isOwn = (shard: number): boolean => beginners[shard] === replica;
-    const missing = [...lacking.keys()].filter(isOwn);
-    if (missing.length > 0) throw missingShardsError(missing);
+    const missing = [...lacking.keys()].filter((shard) => beginners[shard] === replica);
+    if (missing.length > 0 && options.skipsMissing !== true) throw missingShardsError(missing);
+    const isOwn = (shard: number): boolean => beginners[shard] === replica && !lacking.has(shard);
     const replicas = found.map((one, shard) => restoreShard(shard, one, recovery));
     const left = findOtherVoters(replicas, replica);
     if (left.length > 0 && !options.isForced) throw otherVotersError(left);
@@ -97,7 +101,7 @@ export async function beginEpoch(options: NewEpochOptions): Promise<NewEpochResu
       else batch.put(shardKey(shard, SHARD_PART.epochStart), encodeEpochStart(index));
     }
     await batch.write({ sync: true });
-    return { left };
+    return { left, skipped: missing };
   } finally {
     await storage.state.close();
   }

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { PackedConversationMachine } from '../../broker/conversation/machine.ts';
 import { beginEpoch } from '../../broker/runtime/new-epoch.ts';
-import { allocateSharedChunk } from '../../core/bytes.ts';
+import { allocateSharedChunk, hex } from '../../core/bytes.ts';
 import { placeShards, findSurvivors } from '../../broker/placement/replica-placement.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
@@ -21,23 +21,21 @@ import type { Config } from '../config/config-table.ts';
 import { lockDataDirectory } from '../storage/data-directory.ts';
 import { pinNodeNumber } from './cluster-discovery.ts';
 import { getBrokers, type ClusterMap } from '../../broker/placement/cluster-map.ts';
-import { MAP_FILE, readCachedMap } from './map-cache.ts';
+import { chooseEpoch } from './recovery-epoch.ts';
+import { readCachedMap } from './map-cache.ts';
 import { getConfiguredList } from '../config/node-lists.ts';
+import { PgEpochs } from './pg-epochs.ts';
 import { createSecretWrap } from '../storage/key-wrap.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
 import { createStoreFiles } from '../storage/store-storage.ts';
 import { checkUsedParts } from '../storage/used-parts.ts';
 
-/**
- * How far an operator-supplied epoch may be from the current time. This catches typos and epochs left over from an
- * earlier recovery.
- */
-const EPOCH_GOOD_S = 24 * 3600;
-
 export interface RecoverResult {
   readonly epoch: number;
   /** The nodes that are no longer voters. */
   readonly left: readonly number[];
+  /** The shards that were left out because of `skipsMissing`. */
+  readonly skipped: readonly number[];
 }
 
 interface RecoverOptions {
@@ -45,8 +43,10 @@ interface RecoverOptions {
   readonly isForced: boolean;
   /** The nodes to recover together, used when no single node has all the data. If empty, only this node is recovered. */
   readonly survivors: readonly number[];
-  /** The new epoch, which must be the same for all survivors. */
-  readonly epoch?: number | undefined;
+  /** The value of --epoch, which must be the same for all survivors (recovery-epoch.ts). */
+  readonly epoch?: string | undefined;
+  /** Leaves out the shards that this node does not store. Only for a temporary copy, because no node begins them. */
+  readonly skipsMissing?: boolean;
   readonly log: Logger;
 }
 
@@ -65,7 +65,7 @@ export function assertNoLogEngine({ logUrl }: Config): void {
 /** Fails if a server is currently using the data directory. */
 export async function recoverNode(
   config: Config,
-  { isForced, survivors, epoch: given, log }: RecoverOptions,
+  { isForced, survivors, epoch: given, skipsMissing = false, log }: RecoverOptions,
 ): Promise<RecoverResult> {
   const { dataDir } = config;
   if (!existsSync(join(dataDir, CLUSTER_FILE)))
@@ -89,15 +89,13 @@ export async function recoverNode(
     const cached = readCachedMap(dataDir);
     const map = isBegun || cached?.epoch === old.epoch ? cached : undefined;
     const beginners = assignShards(config, old.shards, survivors, map);
-    if (map !== undefined && survivors.length > 0)
-      log.warn(
-        `all survivors must report the same cluster map version: if they differ, copy the newest ${MAP_FILE} to the others before you pass --epoch`,
-        { version: map.version },
-      );
-    const epoch = chooseEpoch({ old: old.epoch, given, isShared: survivors.length > 0, isBegun });
+    const epoch = chooseEpoch({
+      ...{ old: old.epoch, given, isBegun, nowMs: REAL_CLOCK.nowMs() },
+      ...{ isShared: survivors.length > 0, beginners, mapVersion: map?.version },
+    });
     const directory = join(dataDir, 'store-0');
     const files = createStoreFiles({ ...config, directory, keyFile, log });
-    const { left } = await startNewEpoch({ dataDir, cluster: { ...old, epoch }, wrap }, (onBegin) =>
+    const begun = await startNewEpoch({ dataDir, cluster: { ...old, epoch }, wrap }, (onBegin) =>
       beginEpoch({
         storage: {
           ...files,
@@ -118,40 +116,38 @@ export async function recoverNode(
         replica: config.nodeId as ReplicaId,
         epoch,
         isForced,
+        skipsMissing,
         createMachine: () => new PackedConversationMachine({ newChunk: allocateSharedChunk }),
         onBegin,
       }),
     );
-    return { epoch, left };
+    return { epoch, ...begun };
   } finally {
     data.release();
   }
 }
 
-interface EpochOptions {
-  readonly old: number;
-  readonly given: number | undefined;
-  /** True if several nodes must agree on the same epoch. */
-  readonly isShared: boolean;
-  /** True if an earlier run of this command was interrupted, possibly just before it finished. */
-  readonly isBegun: boolean;
-}
-
 /**
- * Epochs are derived from the clock, because the same backup may be restored twice and the new epoch must be one that
- * devices have never seen.
+ * Records the node's new epoch in the accounts database, which stops the old nodes that can reach it (epoch-fence.ts).
+ * Returns false if the database is unavailable or not configured. Recovered nodes also do this when they start.
  */
-function chooseEpoch({ old, given, isShared, isBegun }: EpochOptions): number {
-  const fresh = Math.max(Math.floor(REAL_CLOCK.nowMs() / 1000), old + 1);
-  if (given === undefined && !isShared) return fresh;
-  if (given === old && isBegun) return old;
-  if (given === old)
-    throw new ParleyError('BAD_FIELD', `this node has already started epoch ${old}: nothing to do`);
-  if (given !== undefined && given > old && Math.abs(given - fresh) <= EPOCH_GOOD_S) return given;
-  throw new ParleyError(
-    'BAD_FIELD',
-    `all surviving nodes must use the same new epoch, unique to this recovery: add --epoch ${fresh} here and on the others. Each shard continues from one of them, so they should be nodes that were last running together`,
-  );
+export async function fenceOldNodes(config: Config, log: Logger): Promise<boolean> {
+  if (config.postgresUrl.isEmpty()) return false;
+  const { secret } = openKeyFile(config.keyFile, {
+    isDataDirectoryNew: false,
+    random: REAL_RANDOM,
+  });
+  const { clusterId, epoch } = readCluster(config.dataDir, createSecretWrap(secret));
+  const epochs = new PgEpochs(config.postgresUrl.reveal());
+  try {
+    await epochs.raise(hex(clusterId), epoch);
+    return true;
+  } catch (error) {
+    log.warn('could not record the new epoch in the accounts database', { cause: String(error) });
+    return false;
+  } finally {
+    await epochs.stop();
+  }
 }
 
 /** Returns the node that takes over each shard. Every survivor computes the same result from the same map or node list. */

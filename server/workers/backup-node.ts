@@ -41,6 +41,10 @@ export function createBackupNode(config: Config): BackupNode {
       recordUsedParts(config.dataDir);
       await recoverNode(config, { isForced: true, survivors: [], log });
     },
+    recoverStoredShards: async (log) => {
+      const options = { isForced: true, survivors: [], skipsMissing: true, log };
+      return (await recoverNode(config, options)).skipped;
+    },
     openStore: (log) => RestoredStore.open(config, log),
   };
 }

@@ -58,5 +58,7 @@ export interface BackupNode {
   mustNameNoEngine(): void;
   /** Starts a new epoch on restored data. Rejects with SHARD_UNAVAILABLE if some shards are stored only on other nodes. */
   recover(log: Logger): Promise<void>;
+  /** Like `recover`, but leaves out the shards that are stored only on other nodes, and returns them. For test copies only. */
+  recoverStoredShards(log: Logger): Promise<readonly number[]>;
   openStore(log: Logger): Promise<OpenedStore>;
 }

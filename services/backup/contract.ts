@@ -82,6 +82,8 @@ export interface BackupTest {
   readonly messages: number;
   /** The number of conversations that were compared against the running server. */
   readonly compared: number;
+  /** The number of shards that were not tested because only other nodes store them. Absent in results from 0.2.0. */
+  readonly skippedShards?: number;
 }
 
 export const PART_BYTES: number = 8 << 20;

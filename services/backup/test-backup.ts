@@ -1,6 +1,7 @@
 /**
  * Tests the newest backup: restores it next to the live data, opens it, and compares its conversations with those of
- * the running server. Uploaded files are only checked for existence.
+ * the running server. Uploaded files are only checked for existence. If a cluster node stores only some of the shards,
+ * the test covers those shards and counts the others as skipped.
  */
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -99,15 +100,15 @@ async function restoreAndCompare(
     ...{ node, backups, plan, log, onProgress, pace },
     mediaDir: '',
   });
-  // This node's conversations cannot be served without the data from the other nodes.
-  if (isPart) return NOTHING;
+  const skipped = isPart ? await node.recoverStoredShards(log) : [];
   const store = await node.openStore(log);
   try {
     return await options.node.withAdmin(async (admin) => {
       const { running } = await admin.getStatus({});
       const comparison = new Comparison(store, backup, running ? admin : undefined);
-      for (let shard = 0; shard < store.shards; shard++) await comparison.compare(shard);
-      return comparison.getFindings();
+      for (let shard = 0; shard < store.shards; shard++)
+        if (!skipped.includes(shard)) await comparison.compare(shard);
+      return { ...comparison.getFindings(), skippedShards: skipped.length };
     });
   } finally {
     await store.close();

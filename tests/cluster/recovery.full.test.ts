@@ -34,10 +34,14 @@ describe('cluster recovery', function () {
     const [, epoch = ''] =
       /add --epoch (\d+) here and on the others/.exec(firstAttempt.output) ?? [];
     assert.equal(firstAttempt.code, 1);
-    assert.ok(Math.abs(Number(epoch) - Date.now() / 1000) < 600, firstAttempt.output);
+    assert.ok(Math.abs(Number(epoch.slice(0, 10)) - Date.now() / 1000) < 600, firstAttempt.output);
     assert.match(
       (await recover(first, ...survivors, '--epoch', epoch.slice(1))).output,
       /add --epoch/,
+    );
+    assert.match(
+      (await recover(second, '--survivors', '2,3', '--epoch', epoch)).output,
+      /assigns the shards differently/,
     );
     for (const node of [first, second, third]) {
       const { code, output } = await recover(node, ...survivors, '--epoch', epoch);

@@ -10,9 +10,12 @@ import { after, afterEach, before, describe, it } from 'mocha';
 import { decodeId } from '../../core/ids.ts';
 import { ShardMap } from '../../broker/placement/shard-map.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
+import { CUT_OFF } from '../../server/monitoring/ops-page.ts';
+import { BackupRunner } from '../system/backup-runner.ts';
 import type { ServerUnderTest } from '../system/server-under-test.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import { SeparateNodes } from './separate-nodes.ts';
+import { WAIT_MS } from './three-brokers.ts';
 import { ChatTraffic } from './chat-traffic.ts';
 import { waitUntilHealthy } from './doctor-findings.ts';
 
@@ -99,7 +102,8 @@ describe('nodes with one role each', () => {
     assert.equal((await named(east, '?region=west'))[0]?.url, west.url);
     assert.equal((await parley(broker, 'node', 'drain', '5')).status, 0);
     const drains = async (): Promise<boolean> => (await named(east)).at(-1)?.draining === true;
-    await waitFor(drains, 'the other gateway to tell it');
+    // The drain waits only a second for the other nodes, which a busy machine can exceed.
+    await waitFor(drains, 'the other gateway to list the drain');
     assert.match(
       (await parley(broker, 'node', 'drain', '4')).output,
       /no other node currently serves clients/,
@@ -188,5 +192,31 @@ describe('nodes with one role each', () => {
     assert.equal(Math.max(...accepted.keys()), count, 'and nothing else has one');
     for (const { seen } of traffic.sides)
       for (const [sequence, text] of accepted) assert.equal(seen.get(sequence), text);
+  });
+
+  it('a broker is not ready without a quorum, and a recovery stops a gateway that cannot reach the recovered node', async () => {
+    const [, , west] = parts();
+    const [first, second, last] = nodes.brokers;
+    assert.ok(first !== undefined && second !== undefined && last !== undefined);
+    await Promise.all(nodes.brokers.map((broker) => broker.kill()));
+    await Promise.all([second, last].map((broker) => broker.start({}, WAIT_MS)));
+    const isAnswer = (status: number, text: string) => async (): Promise<boolean> => {
+      const answer = await fetch(`${last.url}/readyz`);
+      return (await answer.text()) === `${text}\n` && answer.status === status;
+    };
+    await waitFor(isAnswer(200, 'ready'), 'a quorum', { timeoutMs: WAIT_MS });
+    await second.kill();
+    await waitFor(isAnswer(503, CUT_OFF), 'the broker not to be ready', { timeoutMs: WAIT_MS });
+
+    const { PARLEY_POSTGRES_URL = '' } = west.settings;
+    const recovered = await new BackupRunner(first).run(['recover', '--force'], {
+      PARLEY_POSTGRES_URL,
+    });
+    assert.equal(recovered.code, 0, recovered.output);
+    assert.doesNotMatch(recovered.output, /not fenced/);
+    const isFenced = async (): Promise<boolean> =>
+      west.log.includes('the cluster was recovered without this node') &&
+      (await fetch(`${west.url}/livez`).catch(() => undefined)) === undefined;
+    await waitFor(isFenced, 'the gateway to exit', { timeoutMs: WAIT_MS });
   });
 });

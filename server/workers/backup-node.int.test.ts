@@ -1,0 +1,127 @@
+/** Backs up and tests a real store that holds only some shards, as each node of a large cluster does. */
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { MessageChannel, type MessagePort } from 'node:worker_threads';
+import { after, before, describe, it } from 'mocha';
+import { testId } from '../../broker/conversation/test-kit.ts';
+import { ANA, buildMessage } from '../../broker/runtime/testing/test-commands.ts';
+import { ParleyError } from '../../core/errors.ts';
+import { directConversationRaw, getSlot } from '../../core/ids.ts';
+import { NOOP_LOGGER as log } from '../../core/observe.ts';
+import { MIB } from '../../core/units.ts';
+import { getCodec } from '../../proto/codec.ts';
+import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
+import { createBackup } from '../../services/backup/create-backup.ts';
+import { openBackups } from '../../services/backup/open-backups.ts';
+import { testBackup } from '../../services/backup/test-backup.ts';
+import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
+import { openKeyFile } from '../../storage-engine/key-file.ts';
+import { MainStores } from '../broker-client/main-stores.ts';
+import { pinNodeNumber } from '../cluster/cluster-discovery.ts';
+import { recoverNode } from '../cluster/recover.ts';
+import { markTransferable } from '../links/rpc.ts';
+import { openCluster } from '../storage/cluster.ts';
+import { createSecretWrap } from '../storage/key-wrap.ts';
+import { defaultConfig } from '../testing/default-config.ts';
+import { buildStoreOptions } from '../threads/node-options.ts';
+import { spawnThread } from '../threads/spawn.ts';
+import { startStore } from '../threads/start-store.ts';
+import { createBackupNode } from './backup-node.ts';
+
+const SHARDS = 4;
+const PEERS = Array.from({ length: 12 }, (_, i) => testId(100 + i));
+
+describe('a node that stores only some shards', () => {
+  const root = mkdtempSync(join(tmpdir(), 'parley-part-'));
+  const standalone = defaultConfig({
+    dataDir: join(root, 'data'),
+    keyFile: join(root, 'key'),
+    nodeId: 2,
+    shards: SHARDS,
+    logLevel: 'error',
+    walSegmentBytes: MIB,
+    walReserveBytes: 0,
+    diskFreePercentMin: 0,
+  });
+  const { dataDir } = standalone;
+  // With these nodes as survivors, node 2 keeps shards 1 and 3.
+  const config = { ...standalone, roles: ['broker'] as const, clusterNodes: ['1=a:1', '2=b:1'] };
+
+  before('send a message to each peer', async () => {
+    mkdirSync(dataDir);
+    pinNodeNumber(dataDir, 2);
+    const random = REAL_RANDOM;
+    const keyFile = openKeyFile(config.keyFile, { isDataDirectoryNew: true, random });
+    const wrap = createSecretWrap(keyFile.secret);
+    const cluster = openCluster({
+      dataDir,
+      isNew: true,
+      shards: SHARDS,
+      wrap,
+      clock: REAL_CLOCK,
+      random,
+    });
+    const watch = { log, onFatal: () => assert.fail('the store failed'), onExit: () => undefined };
+    const { worker, calls } = startStore({
+      options: buildStoreOptions({ config: standalone, cluster, keyFile, isJoining: false }),
+      dialPeer: () => Promise.resolve(),
+      spawn: (name, workerData, transferList) =>
+        spawnThread({ name, workerData, transferList }, watch),
+      log,
+    });
+    await calls.open();
+    await calls.start();
+    const connectStore = (port: MessagePort): Promise<void> =>
+      calls.connect(markTransferable(port));
+    const { port1: port, port2 } = new MessageChannel();
+    await connectStore(port2);
+    const stores = new MainStores({ log, cluster, port, nodes: [2], connectStore });
+    stores.start();
+    const body = getCodec(ContentSchema).encode({ message: { text: { body: 'hello' } } });
+    for (const peer of PEERS) {
+      const message = buildMessage(1, { to: directConversationRaw(ANA, peer), peer, body });
+      assert.ifError(
+        await new Promise((done) =>
+          stores.command(message, (outcome) =>
+            done(outcome instanceof ParleyError ? outcome : undefined),
+          ),
+        ),
+      );
+    }
+    stores.stop();
+    await calls.stop();
+    await worker.terminate();
+  });
+  after(() => rmSync(root, { recursive: true, force: true }));
+
+  it('is recovered only with an epoch that was proposed for the same assignment of shards', async () => {
+    const recover = (survivors: readonly number[], epoch?: string): Promise<unknown> =>
+      recoverNode(config, { isForced: true, survivors, epoch, log });
+    const proposal = await recover([1, 2]).catch(String);
+    const [, epoch] = /add --epoch (\d+)/.exec(String(proposal)) ?? [];
+    const identity = readFileSync(join(dataDir, 'cluster.json'), 'utf8');
+    await assert.rejects(recover([2], epoch), /assigns the shards differently/);
+    assert.equal(readFileSync(join(dataDir, 'cluster.json'), 'utf8'), identity);
+    await recover([1, 2], epoch);
+    await assert.rejects(recover([]), /does not hold shards 0, 2/);
+  });
+
+  it('has the messages of those shards read by a backup test, which counts the other shards', async () => {
+    const node = createBackupNode(config);
+    const backups = await openBackups({ config, env: {} }, join(root, 'backups'));
+    await createBackup({ node, backups });
+    const { test } = await testBackup({ node, backups, log });
+    const kept = PEERS.filter((peer) => getSlot(directConversationRaw(ANA, peer)) % 2 === 1).length;
+    assert.ok(kept > 0 && kept < PEERS.length);
+    const expected = {
+      fault: '',
+      conversations: kept,
+      messages: kept,
+      compared: 0,
+      skippedShards: 2,
+    };
+    assert.deepEqual(test, { ...expected, timeMs: test.timeMs });
+  });
+});
