@@ -273,9 +273,8 @@ export class ParleyNode {
     this.#gateway = gateway;
     const ports = await gateway.calls.start();
     this.#grpc = await this.#startGrpc(cluster);
-    const { stores } = this.#grpc;
     this.#media = await startMedia(config, {
-      ...{ secret: this.#keyFile?.secret, stores, log },
+      ...{ secret: this.#keyFile?.secret, stores: this.#grpc.stores, log },
       areNodesUpgraded: () => this.#clusterService.haveAllReached(FEATURE_LEVEL.hardening),
     });
     this.#sweepTimer = REAL_TIMERS.every(SWEEP_MS, () => this.#accountWatcher.poll());
@@ -296,10 +295,8 @@ export class ParleyNode {
     this.#backups?.stop();
     const { config, log } = this.#options;
     const stopMs = config.drainDeadlineMs;
-    await Promise.all([
-      this.#gateway?.calls.drainAndWait(stopMs * CLIENTS_SHARE),
-      this.#clusterService.announceGateway(),
-    ]);
+    const drained = this.#gateway?.calls.drainAndWait(stopMs * CLIENTS_SHARE);
+    await Promise.all([drained, this.#clusterService.announceGateway()]);
     await Promise.all([
       stopWorkers(stopMs, log, [this.#settings.stop(), this.#workers?.stop(), this.#media?.stop()]),
       this.#grpc?.stop(),
@@ -526,8 +523,7 @@ export class ParleyNode {
   }
 
   #requireAccounts(): DeferredAccounts {
-    const accounts = this.#accounts;
-    invariant(accounts !== undefined, 'node.accounts-started');
-    return accounts;
+    invariant(this.#accounts !== undefined, 'node.accounts-started');
+    return this.#accounts;
   }
 }
