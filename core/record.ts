@@ -79,7 +79,7 @@ export const RECORD = {
    * From a store to a gateway. `id` is the conversation ID, `position` is its head, and `extra` is the epoch. `count`
    * is the number of handles, capped at 65,535. Flag 1 marks a large group (100 or more members by default), and flag 2
    * means that this Link is subscribed to the conversation. Payload: u32 handle count, the u32 handles, then the row
-   * (row.ts). `request` and `handle` hold the low and high words of the entry's log index. The index is 0 if the store
+   * (row.ts). `handle` and `request` hold the low and high words of the entry's log index. The index is 0 if the store
    * is older, or if a second record may follow for the same row.
    */
   row: 19,
@@ -255,7 +255,7 @@ export const positionAt = (slab: Slab, at: number): number =>
   (slab.words[(at >>> 2) + 6] ?? 0) + (slab.words[(at >>> 2) + 7] ?? 0) * 2 ** 32;
 /** Returns the log index of a `row` record. */
 export const rowIndexAt = (slab: Slab, at: number): number =>
-  requestAt(slab, at) + handleAt(slab, at) * 2 ** 32;
+  handleAt(slab, at) + requestAt(slab, at) * 2 ** 32;
 /** Returns a view of the 16 bytes at offset 32, valid while the slab is held. */
 export const idAt = (slab: Slab, at: number): Uint8Array => slab.bytes.subarray(at + 32, at + 48);
 /** Returns a view of the payload without padding, valid while the slab is held. */

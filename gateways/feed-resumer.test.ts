@@ -87,7 +87,7 @@ class ResumerFixture {
 }
 
 function createRow(index: number): RecordHeader {
-  return { kind: RECORD.row, request: index, position: index };
+  return { kind: RECORD.row, handle: index, position: index };
 }
 
 async function createLiveFixture(): Promise<ResumerFixture> {

@@ -133,8 +133,8 @@ export class Planner {
         const header = {
           kind: RECORD.row,
           flags,
-          request: index >>> 0,
-          handle: Math.floor(index / 2 ** 32),
+          handle: index >>> 0,
+          request: Math.floor(index / 2 ** 32),
           shard: origin.shard,
           count: Math.min(handles.length, RECORD_COUNT_MAX),
           extra: origin.epoch,

@@ -109,7 +109,7 @@ export class TestGateway {
   }
 
   findResponse(request: number): ReceivedRecord | undefined {
-    return this.got.find((record) => record.request === request);
+    return this.got.find((record) => record.kind <= RECORD.error && record.request === request);
   }
 
   expectCommit(request: number): Commit {
