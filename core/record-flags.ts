@@ -72,12 +72,19 @@ export const STATE_FLAG = {
   part: 3,
   /** `position` is the number of the last part. The payload is the same as for `begin`. */
   end: 4,
-  /** Notifies the sender that the parts up to `position` have been written. */
+  /**
+   * Notifies the sender that the parts up to `position` have been written. `end` counts as one more part. The payload
+   * is the byte 1 if the receiver understands `probe`, and empty otherwise.
+   */
   written: 5,
   /** Sent by either side to abort the transfer. */
   ended: 6,
   /** Notifies the sender that the receiver already has all of that state. */
   known: 7,
+  /** Reports that the sender has sent `position` parts. The receiver responds with `written` or `resend`. */
+  probe: 8,
+  /** Requests the parts after `position` again, because they were lost. */
+  resend: 9,
 } as const;
 
 export const SPANS_FLAG = {

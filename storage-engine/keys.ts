@@ -13,6 +13,7 @@
  *   j       journal                        u16 shard, u48 first index
  *   o       overlay                        the same fields as a block
  *   s       shard metadata                 u16 shard, u8 part
+ *   t       staged part of a transfer      u16 shard, u32 part number
  *   x       expiring message               u16 shard, u48 time, conversation ID, u48 sequence number
  */
 import { ID_BYTES, SEQUENCE_MAX, getSlot, type Sequence } from '../core/ids.ts';
@@ -28,6 +29,7 @@ export const PREFIX = {
   journal: 0x6a,
   overlay: 0x6f,
   shard: 0x73,
+  staged: 0x74,
   due: 0x78,
 } as const;
 
@@ -252,6 +254,19 @@ export function shardRange(): KeyRange {
 export function readShardKey(key: Uint8Array): { readonly shard: number; readonly part: number } {
   invariant(key.length === 4, 'keys.shard-key-length', { length: key.length });
   return { shard: readU16(key, 1), part: key[3] ?? 0 };
+}
+
+/** The key of one part of a shard's state that has been received but is not in use yet. */
+export function stagedKey(shard: number, number: number): Uint8Array {
+  const key = new Uint8Array(7);
+  key[0] = PREFIX.staged;
+  writeU16(key, 1, shard);
+  writeU32(key, 3, number);
+  return key;
+}
+
+export function stagedRange(shard: number): KeyRange {
+  return prefixRange(stagedKey(shard, 0).slice(0, 3));
 }
 
 export function ringKey(slot: number): Uint8Array {

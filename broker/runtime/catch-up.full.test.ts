@@ -54,7 +54,7 @@ async function assertConverged(cluster: TestCluster): Promise<void> {
     return others.every((other) => other === first);
   }, 20_000);
   await cluster.advance(3000);
-  assert.equal(cluster.restarts, 0);
+  assert.equal(cluster.transfers, 0);
   const [first, ...others] = cluster.nodes.map(getUserData);
   for (const other of others) assert.deepEqual(other, first);
 }

@@ -41,15 +41,16 @@ describe('a replica whose state differs from the others', () => {
     const wrong = (leader % 3) + 1;
     injectDivergence(cluster, wrong);
     await sendMessages(cluster, 6, MANY);
-    await cluster.until(() => cluster.restarts === 1, 20_000);
+    await cluster.until(() => cluster.transfers === 1, 20_000);
     const rows = await readRows(cluster, getDirectLeader(cluster));
     await cluster.advance(2000);
+    const differences = getDifferenceCounts(cluster);
     cluster.node(getDirectLeader(cluster)).store.units[0]?.log.transferLeader(wrong as never);
     await cluster.until(() => cluster.getLeaders()[0] === wrong);
     assert.deepEqual(await readRows(cluster, wrong), rows);
     await sendMessages(cluster, 6 + MANY, MANY);
     await cluster.advance(3000);
-    assert.deepEqual(getDifferenceCounts(cluster)[wrong - 1], 0);
+    assert.deepEqual(getDifferenceCounts(cluster), differences);
   });
 
   it('first transfers leadership if it is the leader', async () => {
@@ -62,7 +63,7 @@ describe('a replica whose state differs from the others', () => {
     await cluster.until(() => requests.every((one) => gateway.findResponse(one) !== undefined));
     const tookMs = await cluster.until(() => ![wrong, undefined].includes(cluster.getLeaders()[0]));
     assert.ok(tookMs < 3000, `${tookMs} ms`);
-    await cluster.until(() => cluster.restarts === 1, 20_000);
+    await cluster.until(() => cluster.transfers === 1, 20_000);
     await sendMessages(cluster, 6 + MANY, 5);
   });
 
@@ -77,7 +78,7 @@ describe('a replica whose state differs from the others', () => {
     await cluster.advance(3000);
     assert.ok((getDifferenceCounts(cluster)[wrong - 1] ?? 0) > 0);
     assert.ok((getDifferenceCounts(cluster)[leader - 1] ?? 0) > 0);
-    assert.equal(cluster.restarts, 0);
+    assert.equal(cluster.transfers, 0);
     await sendMessages(cluster, 6 + MANY, 5);
   });
 });
@@ -106,6 +107,6 @@ describe('replicas that behave identically', () => {
       await cluster.revive(replica);
       await cluster.advance(1500);
     }
-    assert.equal(cluster.restarts, 0);
+    assert.equal(cluster.transfers, 0);
   });
 });

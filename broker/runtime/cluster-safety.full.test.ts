@@ -9,7 +9,6 @@ import { WAL_DIRECTORY } from '../../storage-engine/wal/segment.ts';
 import { encodeMessage } from '../consensus/message-codec.ts';
 import type { Entry, Message } from '../consensus/message.ts';
 import { testId, buildSendCommand } from '../conversation/test-kit.ts';
-import { CLOSE_MS, REOPEN_CLOSE_MS, DRAIN_MS, FLUSH_AT_STOP_MS } from './store-bounds.ts';
 import { getDirectLeader, sendMessages } from './testing/cluster-messages.ts';
 import { ALL_ROWS, ANA, DIRECT, buildMessage } from './testing/test-commands.ts';
 import { TestCluster } from './testing/test-cluster.ts';
@@ -78,11 +77,11 @@ describe('state transfer between stores', () => {
   it('is requested again if the sending store exits', async () => {
     const { cluster, leader, late } = await createLaggingCluster();
     await cluster.revive(late);
-    await cluster.until(() => cluster.node(late).store.units.some(({ shard }) => shard.isStopped));
+    await cluster.until(() => cluster.node(late).store.peerCounts.receivedBytes > 0);
     cluster.kill(leader);
     await cluster.advance(2000);
     await cluster.revive(leader);
-    await cluster.until(() => cluster.restarts === 1, 60_000);
+    await cluster.until(() => cluster.transfers === 1, 60_000);
     await sendMessages(cluster, 126, 5);
   });
 
@@ -110,7 +109,7 @@ describe('state transfer between stores', () => {
     await cluster.advance(3000);
     assert.deepEqual(cluster.getLeaders(), [undefined]);
     await cluster.revive(leader);
-    await cluster.until(() => cluster.restarts === 1, 20_000);
+    await cluster.until(() => cluster.transfers === 1, 20_000);
     await cluster.until(() => cluster.getLeaders()[0] !== undefined);
     assert.equal(await countRows(cluster, getDirectLeader(cluster)), 15);
   });
@@ -211,20 +210,6 @@ describe('a follower whose state store hangs', () => {
     await cluster.advance(500);
     const applied = cluster.nodes.map(({ store }) => store.units[0]?.shard.applied);
     assert.equal(new Set(applied).size, 1, String(applied));
-  });
-
-  it('delays a stop until the state store closes if another store will start in the same process', async () => {
-    const cluster = await TestCluster.create(3, { limits: LIMITS });
-    const node = cluster.node(getOtherReplicas(getDirectLeader(cluster))[0]);
-    await sendMessages(cluster, 1, 5);
-    const release = node.holdState();
-    let hasStopped = false;
-    const stopped = node.store.stop(REOPEN_CLOSE_MS).then(() => (hasStopped = true));
-    await cluster.advance(DRAIN_MS + FLUSH_AT_STOP_MS + 2 * CLOSE_MS);
-    assert.equal(hasStopped, false);
-    release();
-    await node.until(stopped);
-    assert.equal(node.store.options.storage.state.health, 'closed');
   });
 });
 

@@ -108,7 +108,7 @@ describe('three stores', () => {
 
   it('send a snapshot to a store that is behind the retained log, which can then lead', async () => {
     const { cluster, late } = await createLaggingCluster();
-    await cluster.until(() => cluster.restarts === 1, 60_000);
+    await cluster.until(() => cluster.transfers === 1, 60_000);
     await assertCanLead(cluster, late);
   });
 
@@ -119,7 +119,7 @@ describe('three stores', () => {
     cluster.kill(late);
     cluster.node(late).wipe();
     await cluster.revive(late);
-    await cluster.until(() => cluster.restarts > 0, 60_000);
+    await cluster.until(() => cluster.transfers === LIMITS.shards, 60_000);
     await assertCanLead(cluster, late);
   });
 
@@ -141,7 +141,7 @@ describe('three stores', () => {
     const first = await publishAll();
     await cluster.advance(3000);
     await cluster.revive(late);
-    await cluster.until(() => cluster.restarts === 1, 60_000);
+    await cluster.until(() => cluster.transfers === 1, 60_000);
     await makeLeader(cluster, late);
     assert.deepEqual(
       await publishAll(),
@@ -206,13 +206,13 @@ describe('three stores', () => {
     const { cluster, late } = await createLaggingCluster();
     for (const steps of [0, 1, 3]) {
       const { store } = cluster.node(late);
-      await cluster.until(() => store.units.some(({ shard }) => shard.isStopped), 60_000);
+      await cluster.until(() => store.peerCounts.receivedBytes > 0, 60_000);
       assert.ok(!store.units.some(({ shard }) => shard.hasFailed));
       await cluster.advance(steps * 5);
       cluster.kill(late);
       await cluster.revive(late);
     }
-    await cluster.until(() => cluster.restarts === 1, 60_000);
+    await cluster.until(() => cluster.transfers === 1, 60_000);
     await assertCanLead(cluster, late);
   });
 

@@ -72,7 +72,7 @@ describe('stores whose logs are on an engine', () => {
     cluster.kill(wiped);
     cluster.node(wiped).wipe();
     await cluster.revive(wiped);
-    await cluster.until(() => cluster.restarts > 0, 60_000);
+    await cluster.until(() => cluster.transfers > 0, 60_000);
     await on.assertConverged();
     for (const other of [1, 2, 3]) if (other !== wiped) cluster.kill(other);
     await on.assertConverged();

@@ -99,14 +99,15 @@ function isPlaced(cluster: TestCluster, count: number): boolean {
     const wanted = String(place.toSorted((a, b) => a - b));
     const leading = leaders[shard];
     if (leading === undefined) return false;
-    const { status } = cluster.node(leading).store.units[shard]?.log ?? {};
+    // Until the last change is committed, the followers may still need the votes of the previous voters.
+    const configuration = cluster.node(leading).store.units[shard]?.log.appliedConfiguration;
     const holding = nodes.filter((node) => {
       const { shards, lacking } = cluster.node(node).store.report();
       return lacking === 0 && shards[shard]?.isAbsent === false;
     });
     return (
-      String(status?.configuration.voters) === wanted &&
-      status?.configuration.outgoing.length === 0 &&
+      String(configuration?.voters) === wanted &&
+      configuration?.outgoing.length === 0 &&
       String(holding) === wanted
     );
   });

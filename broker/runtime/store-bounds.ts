@@ -19,6 +19,4 @@ export const DRAIN_MS = 5000;
 export const FLUSH_AT_STOP_MS = 3000;
 /** How long shutdown waits for the state store to close after flushing. All essential data is durable by then. */
 export const CLOSE_MS = 1000;
-/** The close timeout used when the same process will reopen the state store. Reopening fails if the store is still closing. */
-export const REOPEN_CLOSE_MS = 30_000;
 export const POLL_MS = 5;

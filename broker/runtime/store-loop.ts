@@ -11,7 +11,9 @@ import { invariant } from '../../core/invariant.ts';
 import { SlowLog } from '../../core/slow-log.ts';
 import type { Wal, WalListener } from '../../storage-engine/contract.ts';
 import { FrameWriter } from '../../storage-engine/wal/frame.ts';
+import type { RestoredReplica } from '../consensus/contract.ts';
 import type { RaftShardLog } from './log/raft-shard-log.ts';
+import { packReset } from './log/wal-records.ts';
 import type { Shard } from './shard/shard.ts';
 
 interface LoopShard {
@@ -73,6 +75,12 @@ export class StoreLoop implements WalListener {
   stop(): void {
     this.#ticker?.cancel();
     this.#isStopped = true;
+  }
+
+  /** Restarts a replaced shard's log in the next frame, ahead of anything that the new replica writes. */
+  resetLog(shard: number, restored: RestoredReplica): void {
+    packReset(shard, restored, this.#frame);
+    this.arm();
   }
 
   get isInFlight(): boolean {

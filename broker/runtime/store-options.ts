@@ -113,11 +113,6 @@ export interface StoreOptions {
   readonly createAccounts: () => AccountMachine;
   readonly render: RenderConversation;
   readonly createQueryHandler: (reads: StoreReads) => QueryHandler;
-  /**
-   * Called once state has been received from other stores. The callback must stop this store and start a new one on the
-   * same storage.
-   */
-  readonly restart: () => void;
   /** Called once if the WAL or the state store fails. The process must exit. */
   readonly onFatal: (error: Error) => void;
 }

@@ -24,6 +24,8 @@ import {
   type ReplacedMeta,
 } from './flush/shard-meta.ts';
 import { restoreReplica } from './log/wal-records.ts';
+import type { ShardPartition } from './peers/shard-content.ts';
+import { StagedState } from './peers/staged-state.ts';
 import type { StoreOptions } from './store-options.ts';
 
 export interface StoredShard {
@@ -60,6 +62,8 @@ interface RecoveryOptions
 export async function recoverShards(options: RecoveryOptions): Promise<RecoveredShards> {
   const { storage, places } = options;
   const { state } = storage;
+  for (const shard of places.keys())
+    await new StagedState(state, { shard, shards: places.length }).recover();
   if (options.isJoining) await markMissing(options);
   const known = await readStoredShards(state, places);
   const recovery = await storage.recover(
@@ -118,6 +122,17 @@ async function markUnassigned(
   });
   if (batch.operations > 0) await batch.write({ sync: true });
   return all;
+}
+
+/** Reads the metadata of a shard that has stored state. */
+export async function readStoredShard(
+  state: StateStore,
+  { shard, shards }: ShardPartition,
+): Promise<StoredShard> {
+  const places = Array.from({ length: shards }, () => NO_SOURCES);
+  const found = (await readStoredShards(state, places))[shard];
+  invariant(found !== undefined && found.applied.at.index > 0, 'store.shard-is-stored', { shard });
+  return found;
 }
 
 /** Reads each shard's stored metadata. New shards start at index 0, with their assigned nodes as voters. */
@@ -218,12 +233,20 @@ export async function loadSettings(
   withRecentIds: (shard: number) => boolean,
 ): Promise<void> {
   await Promise.all(
-    machines.map(async (machine, shard) => {
-      const key = getSettingsKey(shard);
-      const units = await readUnits(state, key);
-      if (units[0]?.kind === 0) machine.load(key, withRecentIds(shard) ? units : units.slice(0, 1));
-    }),
+    machines.map((machine, shard) =>
+      loadShardSettings(state, machine, { shard, withRecentIds: withRecentIds(shard) }),
+    ),
   );
+}
+
+export async function loadShardSettings(
+  state: StateStore,
+  machine: ConversationMachine,
+  { shard, withRecentIds }: { readonly shard: number; readonly withRecentIds: boolean },
+): Promise<void> {
+  const key = getSettingsKey(shard);
+  const units = await readUnits(state, key);
+  if (units[0]?.kind === 0) machine.load(key, withRecentIds ? units : units.slice(0, 1));
 }
 
 function createShardMeta(voters: readonly ReplicaId[]): AppliedMeta {

@@ -37,6 +37,7 @@ import type { StoreReport } from './peers/store-report.ts';
 import { BlockCache } from './rows/block-cache.ts';
 import { BlockReads } from './rows/block-reads.ts';
 import { HotTail } from './rows/hot-tail.ts';
+import { ShardReloader, type ShardArrays } from './shard/shard-reloader.ts';
 import { ShardUnit, type StoreDependencies } from './shard/shard-unit.ts';
 import { RetentionScanner } from './trims/retention-scanner.ts';
 import { Trimmer } from './trims/trimmer.ts';
@@ -177,22 +178,13 @@ export class Store implements Metered {
     await loadSettings(state, machines, (shard) => !lacking.has(shard));
     const accounts = found.map(() => this.options.createAccounts());
     const deps = this.#assemble(machines, accounts);
-    this.#units = found.map((shard, number) => {
-      this.#stamps.observe(shard.applied.stampMs);
-      const unit = new ShardUnit({
-        number,
-        store: deps,
-        machine: machines[number] as (typeof machines)[number],
-        accounts: accounts[number] as (typeof accounts)[number],
-        floor: shard.applied.at.index,
-        raft: this.#buildRaftOptions(
-          restoreShard(number, shard, recovery, this.options.engines?.url),
-        ),
-      });
-      unit.courier.restore(shard);
-      return unit;
-    });
-    this.#serve(deps, found);
+    const arrays: ShardArrays = { units: [], machines, accounts };
+    for (const [number, shard] of found.entries()) {
+      const restored = restoreShard(number, shard, recovery, this.options.engines?.url);
+      arrays.units.push(this.#createUnit({ deps, ...arrays }, number, shard, restored));
+    }
+    this.#units = arrays.units;
+    this.#serve(deps, arrays, found);
     await this.#settings?.start(this.options.nodes.length === 1);
     this.#wal = await storage.openWal(recovery, this.loop);
     this.#transitions.start(found.length - lacking.size);
@@ -278,9 +270,9 @@ export class Store implements Metered {
 
   /**
    * Rejects new commands, completes in-flight commands, flushes and closes. Commands that are still pending at the
-   * deadline have an unknown outcome. Idempotent. `closeMs` is how long the state store may take to close.
+   * deadline have an unknown outcome. Idempotent.
    */
-  async stop(closeMs: number = CLOSE_MS): Promise<void> {
+  async stop(): Promise<void> {
     if (this.#isClosing) return;
     this.#isClosing = true;
     if (!this.#isFatal) await this.#peers.handOver();
@@ -305,7 +297,7 @@ export class Store implements Metered {
         await this.#wal?.close();
       }
     } finally {
-      await waitWithTimeout(this.options, closeMs, {
+      await waitWithTimeout(this.options, CLOSE_MS, {
         what: 'state store',
         work: storage.state.close(),
       });
@@ -378,9 +370,28 @@ export class Store implements Metered {
     };
   }
 
-  #serve(deps: StoreDependencies, found: readonly StoredShard[]): void {
+  #createUnit(
+    { deps, machines, accounts }: ShardArrays & { readonly deps: StoreDependencies },
+    number: number,
+    found: StoredShard,
+    restored: RestoredReplica,
+  ): ShardUnit {
+    this.#stamps.observe(found.applied.stampMs);
+    const unit = new ShardUnit({
+      number,
+      store: deps,
+      machine: machines[number] as ConversationMachine,
+      accounts: accounts[number] as AccountMachine,
+      floor: found.applied.at.index,
+      raft: this.#buildRaftOptions(restored),
+    });
+    unit.courier.restore(found);
+    return unit;
+  }
+
+  #serve(deps: StoreDependencies, arrays: ShardArrays, found: readonly StoredShard[]): void {
     const { storage, clock, timers, limits } = this.options;
-    const { residency, hotTail, cache, tasks, budget } = deps;
+    const { tasks, budget } = deps;
     const { state } = storage;
     const units = this.#units;
     const waits = new DeliveryBarrier({
@@ -403,16 +414,51 @@ export class Store implements Metered {
     this.#settings = settings;
     const erased = new ErasedShards();
     for (const [shard, { isErased }] of found.entries()) if (isErased) erased.add(shard);
+    const flusher = this.#createFlusher(deps, arrays, { erased, settings });
+    this.#flusher = flusher;
+    const reloader = new ShardReloader({
+      ...arrays,
+      options: this.options,
+      deps,
+      loop: this.loop,
+      flusher,
+      createUnit: (...shard) => this.#createUnit({ deps, ...arrays }, ...shard),
+      onErase: (shard) => void erased.add(shard),
+      onFatal: (error) => this.#onFatal('store.take-state', error),
+    });
+    this.#peers.serve({
+      units,
+      flusher,
+      reloader,
+      tasks,
+      waits,
+      settings,
+      stamps: this.#stamps,
+      budget,
+      engines: this.engines,
+    });
+    const old = new RetentionScanner({ limits, state, reads: this.#reads });
+    this.#trimmer = new Trimmer({ ...deps, units, state, clock, old });
+    this.#progressTimer = timers.every(PROGRESS_MS, () => this.#reportProgress());
+  }
+
+  #createFlusher(
+    { residency, hotTail, cache, tasks }: StoreDependencies,
+    { units, machines }: ShardArrays,
+    { erased, settings }: { readonly erased: ErasedShards; readonly settings: SettingsReconciler },
+  ): Flusher {
+    const { storage, clock, timers, limits } = this.options;
+    const { state } = storage;
+    const hasView = (): boolean => this.#peers.counts.isSending;
     const maintenance = new StoreMaintenance({
       state,
       clock,
-      compaction: new Compaction({ state, clock, tasks, erased }),
+      compaction: new Compaction({ state, clock, tasks, erased, hasView }),
       stamps: this.#stamps,
       getCourierFloors: () => units.map(({ courier }) => courier.floor),
     });
-    const machines = units.map(({ machine }) => machine);
     const held = new HeldRowPurger({ state, clock, machines, residency, erased });
-    this.#flusher = new Flusher({
+    return new Flusher({
       state,
       shards: units,
       hotTail,
@@ -432,19 +478,6 @@ export class Store implements Metered {
         await held.step();
       },
     });
-    this.#peers.serve({
-      units,
-      flusher: this.#flusher,
-      tasks,
-      waits,
-      settings,
-      stamps: this.#stamps,
-      budget,
-      engines: this.engines,
-    });
-    const old = new RetentionScanner({ limits, state, reads: this.#reads });
-    this.#trimmer = new Trimmer({ ...deps, units, state, clock, old });
-    this.#progressTimer = timers.every(PROGRESS_MS, () => this.#reportProgress());
   }
 
   #buildRaftOptions(restored: RestoredReplica): ConstructorParameters<typeof ShardUnit>[0]['raft'] {

@@ -20,7 +20,6 @@ import type { EngineOptions, EngineReport } from '../../broker/runtime/log/engin
 import type { PeerLane } from '../../broker/runtime/peers/peer-links.ts';
 import type { StoreReport } from '../../broker/runtime/peers/store-report.ts';
 import { Store } from '../../broker/runtime/store.ts';
-import { REOPEN_CLOSE_MS } from '../../broker/runtime/store-bounds.ts';
 import type { StoreLimits, StoreStorage } from '../../broker/runtime/store-options.ts';
 import { createQueryHandler } from '../../broker/service/query-service.ts';
 import { renderConversation } from '../../broker/service/render.ts';
@@ -109,7 +108,7 @@ export interface StoreCalls {
   isDiskLow(): Promise<boolean>;
   /** Returns the slow operations in this wall-clock time range. */
   getSlowOperations(fromMs: number, throughMs: number): Promise<readonly SlowOperation[]>;
-  /** Stays in effect until it is undone, even if the store restarts. */
+  /** Stays in effect until it is undone. */
   drain(isDrained: boolean): Promise<void>;
   changeClusterMap(change: MapChange): Promise<ClusterMap>;
   /** Transfers leadership of a shard from this store to another node's store. */
@@ -157,12 +156,9 @@ class StoreThread implements StoreCalls {
   #store: Store | undefined;
   #syncThread: Worker | undefined;
   #state: RocksStateStore | undefined;
-  #isDrained = false;
-  #newestMap: ClusterMap | undefined;
   readonly #main: PeerDialing;
-  #isStopping = false;
-  /** Set while this store is being replaced by a new one. */
-  #restarting: Promise<void> | undefined;
+  /** The number of shards that had been replaced when the current backup began. */
+  #replacedAtHold = 0;
 
   constructor(options: StoreThreadOptions) {
     this.#options = options;
@@ -191,9 +187,8 @@ class StoreThread implements StoreCalls {
       ...(cluster && {
         cluster: {
           list: cluster.list,
-          cached: this.#newestMap ?? cluster.cached,
+          cached: cluster.cached,
           onChange: (map: ClusterMap) => {
-            this.#newestMap = map;
             // The call fails only while the node is stopping.
             this.#main.onClusterMap(map).catch(() => undefined);
           },
@@ -210,8 +205,6 @@ class StoreThread implements StoreCalls {
       createAccounts: () => new DirectoryMachine(),
       render: renderConversation,
       createQueryHandler: (reads) => createQueryHandler(reads, this.#log, REAL_CLOCK),
-      // New state may arrive while the store is still restarting, in which case the restarts run sequentially.
-      restart: () => void (this.#restarting = this.#restartAfter(this.#restarting)),
       onFatal: (error) => this.#fatal('the store cannot continue; exiting', error),
     });
     await store.open();
@@ -224,13 +217,7 @@ class StoreThread implements StoreCalls {
   }
 
   async waitForLeaders(): Promise<boolean> {
-    for (;;) {
-      const store = this.#opened;
-      if ((await store?.waitForLeaders()) === true) return true;
-      if (this.#isStopping) return false;
-      // The store is being restarted with state received from other nodes.
-      await this.#restarting;
-    }
+    return (await this.#opened?.waitForLeaders()) === true;
   }
 
   async #recover(): Promise<Store> {
@@ -238,13 +225,10 @@ class StoreThread implements StoreCalls {
     invariant(store !== undefined, 'store-thread.opened-before-start');
     await store.recover();
     this.#store = store;
-    if (this.#isDrained) store.drain(true);
     return store;
   }
 
   async connect(port: MessagePort): Promise<void> {
-    // A closed port cannot be passed to a thread that is still starting.
-    if (this.#store === undefined) await this.#restarting;
     if (this.#store === undefined) port.close();
     else this.#store.attach(new MessagePortLink(port));
   }
@@ -288,13 +272,10 @@ class StoreThread implements StoreCalls {
   }
 
   async drain(isDrained: boolean): Promise<void> {
-    await this.#restarting;
     this.#requireStore().drain(isDrained);
-    this.#isDrained = isDrained;
   }
 
   async changeClusterMap(change: MapChange): Promise<ClusterMap> {
-    await this.#restarting;
     return this.#requireStore().changeClusterMap(change);
   }
 
@@ -316,7 +297,7 @@ class StoreThread implements StoreCalls {
   }
 
   async hold(to: string): Promise<void> {
-    this.#requireStore();
+    this.#replacedAtHold = this.#requireStore().peerCounts.replaced;
     const { directory } = this.#options;
     await pinFiles(join(directory, KEY_DIRECTORY), join(to, KEY_DIRECTORY));
     await pinFiles(join(directory, WAL_DIRECTORY), join(to, WAL_DIRECTORY), isSegment);
@@ -343,6 +324,12 @@ class StoreThread implements StoreCalls {
       }
     const { directory } = this.#options;
     await pinFiles(join(directory, WAL_DIRECTORY), join(to, WAL_DIRECTORY), isSegment);
+    // A replaced shard's log no longer continues the state in the checkpoint.
+    if (this.#requireStore().peerCounts.replaced !== this.#replacedAtHold)
+      throw new ParleyError(
+        'BACKEND_UNAVAILABLE',
+        'this node received a shard from another node during the backup: create the backup again',
+      );
   }
 
   #requireStore(): Store {
@@ -351,34 +338,10 @@ class StoreThread implements StoreCalls {
   }
 
   async stop(): Promise<void> {
-    this.#isStopping = true;
-    await this.#restarting;
-    await this.#closeStore();
-  }
-
-  async #closeStore(closeMs?: number): Promise<void> {
     const store = this.#store;
-    // Any Links that arrive from now on belong to the next store, if there is one.
     this.#store = undefined;
-    await store?.stop(closeMs);
+    await store?.stop();
     await this.#syncThread?.terminate();
-  }
-
-  async #restartAfter(before: Promise<void> | undefined): Promise<void> {
-    await before;
-    await this.#restart();
-  }
-
-  /** Restarts the store with state received from other nodes, as if the process had restarted. */
-  async #restart(): Promise<void> {
-    try {
-      await this.#closeStore(REOPEN_CLOSE_MS);
-      if (this.#isStopping) return;
-      await this.open();
-      await this.#recover();
-    } catch (error) {
-      this.#fatal('the store cannot start with the transferred state', toParleyError(error));
-    }
   }
 
   #buildEngineOptions(): EngineOptions {

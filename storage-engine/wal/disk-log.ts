@@ -46,6 +46,7 @@ interface ShardProgress {
   committed: number;
   /** Entries after `previous` that are not yet known to be committed. */
   pending: WalRecord[];
+  hasReturned: boolean;
 }
 
 const READ_BYTES: number = 1 << 20;
@@ -129,6 +130,7 @@ export class DiskLog implements CommittedLog {
         last: NOWHERE,
         committed: 0,
         pending: [],
+        hasReturned: false,
       });
     for (const record of getRecords(first)) this.#processCarryOver(record, true);
     const late = [...this.#shards].filter(([, { last, after: wanted }]) => last.index > wanted);
@@ -240,6 +242,14 @@ export class DiskLog implements CommittedLog {
       case RECORD_KIND.hardState:
         reading.committed = Math.max(reading.committed, index);
         return;
+      case RECORD_KIND.snapshot:
+        // The state was replaced. The log that follows is only useful to a reader that needs nothing before it.
+        if (index > reading.after || reading.hasReturned) return this.#markMissing(shard);
+        reading.previous = { term, index };
+        reading.last = reading.previous;
+        reading.committed = index;
+        reading.pending = [];
+        return;
       default:
         return this.#markMissing(shard);
     }
@@ -254,6 +264,7 @@ export class DiskLog implements CommittedLog {
         if (record.index > committed) break;
         count++;
         if (record.index > after) {
+          reading.hasReturned = true;
           const run = runs.get(shard);
           if (run === undefined) runs.set(shard, { previous: reading.previous, records: [record] });
           else run.records.push(record);

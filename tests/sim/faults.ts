@@ -41,7 +41,6 @@ export class FaultInjector {
   #isHealed = false;
   #haveLinksBroken: boolean;
   #storeEnds = 0;
-  #renewals = 0;
   readonly #cluster: ClusterFaults;
   readonly engine: EngineFaults | undefined;
   /** The number of injected faults of each kind. */
@@ -87,11 +86,6 @@ export class FaultInjector {
   /** The number of times the store exited on its own. */
   get storeEnds(): number {
     return this.#storeEnds;
-  }
-
-  /** The number of times a store restarted with state from another store. */
-  get renewals(): number {
-    return this.#renewals;
   }
 
   get isStoreHopeless(): boolean {
@@ -220,13 +214,6 @@ export class FaultInjector {
       this.#options.reportViolation(`the store ended by itself: ${error.message}`);
     this.#nodeDown(node);
     if (this.#storeEnds < STORE_ENDS_MAX) this.#restartLater(RESTART_MS, node);
-  }
-
-  /** Restarts a store that received state from its peers. Its process keeps running. */
-  restartStore(node: VirtualNode): void {
-    this.#renewals++;
-    this.#haveLinksBroken = true;
-    node.stop(() => node.start());
   }
 
   /** Clears all faults. */

@@ -120,7 +120,7 @@ export class LongRun {
     this.#options.print(
       [
         `${this.#hours.toFixed(1)} virtual hours in ${seconds.toFixed(0)} s: ${of('worlds')} worlds (seeds ${this.#options.firstSeed} to ${this.#next - 1}), ${this.#failed.length} failed`,
-        `${of('sends')} sends, ${of('commits')} committed; ${of('lives')} starts of stores, ${of('renewals')} with the state of others`,
+        `${of('sends')} sends, ${of('commits')} committed; ${of('lives')} starts of stores, ${of('transfers')} state transfers`,
         formatCounters(this.#totals),
         `${faultCount} faults, ${(faultCount / this.#hours).toFixed(0)} an hour: ${faults.map(([kind, count]) => `${kind} ${count}`).join(', ')}`,
       ].join('\n  '),

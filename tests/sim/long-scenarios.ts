@@ -39,8 +39,8 @@ function createNativeSwarm({ seed, nodes, minutes }: LongScenario): Swarm {
       limits: {
         ...limits,
         tickMs: draw.chance(0.2) ? limits.tickMs : SLOW_TICK_MS,
-        // With a lower limit, the retained log would be too small to hold the messages that are written while a store
-        // starts up after a state transfer.
+        // With a lower limit, the retained log would be too small to hold the messages that are written during a
+        // state transfer.
         keptLogBytes: Math.max(limits.keptLogBytes, KEPT_BYTES_MIN),
       },
     },

@@ -99,7 +99,6 @@ export class Simulation {
       log: this.#logger(),
       replicas: Array.from({ length: swarm.nodes }, (_, i) => (i + 1) as ReplicaId),
       onExit: (node, error) => this.faults.onStoreExit(node, error),
-      onRestartNeeded: (node) => this.faults.restartStore(node),
       weakness,
     };
     this.cluster = new VirtualCluster(options, this.#here, swarm.spares);
@@ -420,7 +419,7 @@ export class Simulation {
       nodes: this.swarm.nodes,
       lives: this.cluster.nodes.reduce((sum, { lives }) => sum + lives, 0),
       storeEnds: this.faults.storeEnds,
-      renewals: this.faults.renewals,
+      transfers: this.cluster.nodes.reduce((sum, { transfers }) => sum + transfers, 0),
       ...sumCounters([this.cluster, ...this.gateways].map(({ counters }) => counters)),
       ...this.#engineCounts(),
     };

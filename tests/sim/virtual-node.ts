@@ -56,8 +56,6 @@ export interface VirtualNodeOptions {
   readonly replicas: readonly ReplicaId[];
   /** Called when the store process exits by itself because of a disk failure. */
   readonly onExit: (node: VirtualNode, error: Error) => void;
-  /** Called when the store has received state from other nodes and must restart. */
-  readonly onRestartNeeded: (node: VirtualNode) => void;
   /** The components to replace with deliberately faulty versions. Empty in a normal run. */
   readonly weakness: Mutant;
   readonly engine: VirtualEngine | undefined;
@@ -79,6 +77,7 @@ export class VirtualNode {
   #store: Store | undefined;
   #isUp = false;
   #lives = 0;
+  #earlierTransfers = 0;
   /** The offset of this machine's wall clock from true time. */
   wallOffsetMs = 0;
   /** The replicas listed in the node's configuration. A running store keeps the list that it started with. */
@@ -122,6 +121,11 @@ export class VirtualNode {
 
   get lives(): number {
     return this.#lives;
+  }
+
+  /** The number of shards that this node has replaced with state from a peer or a snapshot. */
+  get transfers(): number {
+    return this.#earlierTransfers + (this.#store?.peerCounts.replaced ?? 0);
   }
 
   jumpClock(ms: number): void {
@@ -169,11 +173,9 @@ export class VirtualNode {
       createAccounts: () => new DirectoryMachine(),
       render: renderConversation,
       createQueryHandler: (reads) => createQueryHandler(reads, log, scope),
-      restart: () => {
-        if (!scope.isDead) this.#options.onRestartNeeded(this);
-      },
       onFatal: (error) => this.#ended(scope, error),
     });
+    this.#earlierTransfers = this.transfers;
     this.#store = store;
     store.start().then(
       () => {

@@ -63,6 +63,7 @@ export class Residency {
   readonly #options: ResidencyOptions;
   readonly #conversations = new IdMap<Load>();
   readonly #accounts = new IdMap<Load>();
+  readonly #retired = new WeakSet<ConversationMachine | AccountMachine>();
   #queue: Load[] = [];
   #isScheduled = false;
   #running = 0;
@@ -105,6 +106,21 @@ export class Residency {
 
   loadAccount(accounts: AccountMachine, user: Uint8Array, done: () => void): void {
     this.#enqueue(this.#accounts, user, { machine: undefined, accounts }, done);
+  }
+
+  /**
+   * Called before a shard's stored state is deleted. From then on, the old state machines find nothing instead of partial
+   * state, and their loads are not shared with the machines that replace them.
+   */
+  retire(machine: ConversationMachine, accounts: AccountMachine): void {
+    this.#retired.add(machine).add(accounts);
+    for (const loads of [this.#conversations, this.#accounts])
+      for (const load of [...loads.values()]) if (this.#isRetired(load)) loads.delete(load.id);
+  }
+
+  #isRetired({ machine, accounts }: Pick<Load, 'machine' | 'accounts'>): boolean {
+    const target = machine ?? accounts;
+    return target !== undefined && this.#retired.has(target);
   }
 
   /** Evicts flushed state in LRU order until usage is down to 90% of the limits. */
@@ -152,13 +168,14 @@ export class Residency {
     into: Pick<Load, 'machine' | 'accounts'>,
     done: () => void,
   ): void {
-    const known = loads.get(id);
+    const isRetired = this.#isRetired(into);
+    const known = isRetired ? undefined : loads.get(id);
     if (known !== undefined) {
       known.done.push(done);
       return;
     }
     const load: Load = { id: id.slice(), ...into, done: [done] };
-    loads.set(load.id, load);
+    if (!isRetired) loads.set(load.id, load);
     this.#queue.push(load);
     this.#schedule();
   }
@@ -190,12 +207,13 @@ export class Residency {
     this.#running--;
     this.loads += batch.length;
     for (const [i, load] of batch.entries()) {
-      const entries = units[i] ?? [];
+      const isRetired = this.#isRetired(load);
+      const entries = isRetired ? [] : (units[i] ?? []);
       if (load.machine !== undefined) {
-        this.#conversations.delete(load.id);
+        if (!isRetired) this.#conversations.delete(load.id);
         if (!load.machine.isResident(load.id)) load.machine.load(load.id, entries.map(toUnit));
       } else if (load.accounts !== undefined) {
-        this.#accounts.delete(load.id);
+        if (!isRetired) this.#accounts.delete(load.id);
         if (!load.accounts.isResident(load.id)) load.accounts.load(load.id, entries.map(toPage));
       }
     }

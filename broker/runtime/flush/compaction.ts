@@ -22,6 +22,8 @@ interface CompactionDependencies {
   readonly clock: Clock;
   readonly tasks: Tasks;
   readonly erased: ErasedShards;
+  /** Whether a long-lived view is open. A compaction would have to keep the erased data that the view can see. */
+  readonly hasView?: () => boolean;
 }
 
 /**
@@ -80,7 +82,7 @@ export class Compaction {
     const nowMs = clock.monotonicMs();
     if (this.#phase === 'ended') await this.#end(nowMs);
     if (erased.isEmpty) this.#idleSinceMs = nowMs;
-    if (nowMs - this.#idleSinceMs >= COMPACT_MS) this.#begin();
+    if (nowMs - this.#idleSinceMs >= COMPACT_MS && this.#deps.hasView?.() !== true) this.#begin();
   }
 
   #begin(): void {

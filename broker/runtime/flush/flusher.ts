@@ -69,6 +69,8 @@ export class Flusher {
   #flushed = new Map<number, number>();
   /** Shards whose writes are paused until they are released. */
   readonly #held = new Set<number>();
+  /** For some shards, the index after which the WAL must be kept even though it is flushed. */
+  #logFloors: ReadonlyMap<number, number> = new Map();
   flushes = 0;
   flushMs = 0;
   merges = 0;
@@ -119,8 +121,8 @@ export class Flusher {
   }
 
   /**
-   * Flushes the shard and then pauses its writes until `release` is called, so that its state can be read in multiple
-   * steps. In the meantime, only new rows are written for the other shards.
+   * Flushes the shard and then pauses its writes until `release` is called, so that its state can be replaced. In the
+   * meantime, only new rows are written for the other shards.
    */
   async hold(shard: number): Promise<void> {
     while (this.#isRunning) await this.#sleep();
@@ -151,10 +153,23 @@ export class Flusher {
     this.#held.delete(shard);
   }
 
-  /** Reports that the shard no longer has state on this node and no longer needs the log. */
-  dropShard(shard: number): void {
-    this.#flushed.set(shard, Infinity);
-    this.#options.trimWal(this.#flushed);
+  /** Reports that the shard's state was replaced by the state at this index. Infinity means that it was dropped. */
+  setFlushed(shard: number, index: number): void {
+    this.#flushed.set(shard, index);
+    this.#trimWal();
+  }
+
+  /** Keeps each listed shard's WAL entries after the given index, until the next call. */
+  keepLogAfter(floors: ReadonlyMap<number, number>): void {
+    this.#logFloors = floors;
+    if (!this.#isStopped) this.#trimWal();
+  }
+
+  #trimWal(): void {
+    const indexes = new Map(this.#flushed);
+    for (const [shard, floor] of this.#logFloors)
+      indexes.set(shard, Math.min(floor, indexes.get(shard) ?? 0));
+    this.#options.trimWal(indexes);
   }
 
   #sleep(): Promise<void> {
@@ -180,8 +195,7 @@ export class Flusher {
     this.#updateCachedOverlays(cut);
     hotTail.flushed(cut.rows);
     shard.onFlushed(cut);
-    this.#flushed.set(cut.shard, cut.applied.at.index);
-    this.#options.trimWal(this.#flushed);
+    this.setFlushed(cut.shard, cut.applied.at.index);
     this.flushes++;
     this.flushMs += clock.monotonicMs() - startedMs;
   }

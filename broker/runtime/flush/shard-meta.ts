@@ -87,6 +87,13 @@ export function encodeConfigured(settings: ShardSettings): Uint8Array {
   return new ByteWriter(24).u8(VERSION).u32(membersMax).u53(editWindowMs).u32(editsMax).finish();
 }
 
+/** A complete state that is stored as staged parts. */
+export interface StagedMeta {
+  readonly parts: number;
+  /** The encoded AppliedMeta of that state. */
+  readonly applied: Uint8Array;
+}
+
 /** Records that the shard's state comes from another store. */
 export interface ReplacedMeta {
   /**
@@ -96,11 +103,17 @@ export interface ReplacedMeta {
   readonly index: number;
   /** The stores that may have a copy of the state. */
   readonly members: readonly ReplicaId[];
+  /**
+   * Set while the staged state is being copied into place. Older versions ignore these trailing bytes and fetch the
+   * state again. They overwrite this value when they do, so a later upgrade never installs outdated parts.
+   */
+  readonly staged?: StagedMeta;
 }
 
-export function encodeReplaced({ index, members }: ReplacedMeta): Uint8Array {
+export function encodeReplaced({ index, members, staged }: ReplacedMeta): Uint8Array {
   const out = new ByteWriter(64).u8(VERSION).u53(index).u16(members.length);
   for (const id of members) out.u53(id);
+  if (staged !== undefined) out.u32(staged.parts).raw(staged.applied);
   return out.finish();
 }
 
@@ -108,7 +121,8 @@ export function decodeReplaced(bytes: Uint8Array): ReplacedMeta {
   const input = openReader(bytes);
   const index = input.u53();
   const members = Array.from({ length: input.u16() }, () => input.u53() as ReplicaId);
-  return { index, members };
+  if (input.remaining === 0) return { index, members };
+  return { index, members, staged: { parts: input.u32(), applied: input.rest() } };
 }
 
 function openReader(bytes: Uint8Array): ByteReader {

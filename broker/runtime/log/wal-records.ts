@@ -29,20 +29,32 @@ export function encodeClaim(id: ReplicaId): Uint8Array {
 
 /** Packs the writes in `effects` into the frame. */
 export function packEffects(shard: number, effects: Effects, frame: FrameWriter): void {
-  const { hard } = effects;
-  if (hard !== undefined) {
-    const vote = new Uint8Array(VOTE_BYTES);
-    writeU53(toDataView(vote), 0, hard.vote);
-    frame.add(RECORD_KIND.hardState, shard, { term: hard.term, index: hard.commit }, vote);
-  }
+  if (effects.hard !== undefined) packHardState(shard, effects.hard, frame);
   if (effects.truncateTo !== undefined)
     frame.add(RECORD_KIND.truncate, shard, effects.truncateTo, EMPTY);
-  // Limitation: snapshots from peers only occur with replication, so a standalone replica never installs one.
+  // State from a peer replaces the whole replica (shard-reloader.ts), so the Raft core never installs a snapshot.
   invariant(effects.installSnapshot === undefined, 'store.no-snapshot-yet', { shard });
   for (const entry of effects.append) {
     const kind = entry.kind === 'config' ? RECORD_KIND.config : RECORD_KIND.entry;
     frame.add(kind, shard, entry, entry.payload);
   }
+}
+
+/** Packs the records that discard the shard's log and restart it after newly received state. */
+export function packReset(
+  shard: number,
+  { hard, snapshot }: RestoredReplica,
+  frame: FrameWriter,
+): void {
+  frame.add(RECORD_KIND.truncate, shard, { term: 0, index: 0 }, EMPTY);
+  frame.add(RECORD_KIND.snapshot, shard, snapshot, EMPTY);
+  packHardState(shard, hard, frame);
+}
+
+function packHardState(shard: number, hard: HardState, frame: FrameWriter): void {
+  const vote = new Uint8Array(VOTE_BYTES);
+  writeU53(toDataView(vote), 0, hard.vote);
+  frame.add(RECORD_KIND.hardState, shard, { term: hard.term, index: hard.commit }, vote);
 }
 
 /** Restores a replica from the state store and the WAL. `at` is the last entry reflected in the stored state. */

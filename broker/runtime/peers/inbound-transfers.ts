@@ -1,75 +1,43 @@
 /**
- * Replaces local shard state with state received from other stores. Once the first record arrives, the shard's stored
- * data is invalid, so this store keeps requesting the state from the current leader until it has all of it. When all
- * transfers have finished, the store restarts with the new state.
+ * Replaces local shard state with state from other stores or from a snapshot. A replica keeps its old state, and keeps
+ * voting, until the new state is completely staged (staged-state.ts). The shard is then reloaded on its own
+ * (shard-reloader.ts). A shard that has no usable state requests it from the other members until it has all of it.
  */
+import { EMPTY } from '../../../core/bytes.ts';
 import type { Clock, Timer, Timers } from '../../../core/clock.ts';
-import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
+import type { ReplicaId } from '../../../core/ids.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { STATE_FLAG } from '../../../core/record-flags.ts';
 import type { Tasks } from '../../../core/tasks.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import { shardKey } from '../../../storage-engine/keys.ts';
-import type { EntryId } from '../../consensus/contract.ts';
 import { getMembers } from '../../consensus/configuration.ts';
 import {
   SHARD_PART,
   decodeApplied,
-  encodeApplied,
   encodeReplaced,
   type ReplacedMeta,
+  type StagedMeta,
 } from '../flush/shard-meta.ts';
 import type { Flusher } from '../flush/flusher.ts';
+import type { ShardReloader } from '../shard/shard-reloader.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
+import { StagedState } from './staged-state.ts';
+import { checkPart } from './state-parts.ts';
 import { StateReceiver } from './state-receiver.ts';
-import type { PeerStateRecord } from './state-sender.ts';
-
-/** A shard that has no local state. */
-interface MissingState {
-  /**
-   * The replicas that may have the state. If empty, the shard is not assigned to this store until a leader adds this
-   * replica as a member.
-   */
-  readonly members: readonly ReplicaId[];
-  /** State from this index or later includes everything that this replica has acknowledged. 0 if unknown. */
-  readonly from: number;
-}
+import { RESUME_MS, type PeerStateRecord } from './state-sender.ts';
 
 interface InboundTransfer {
-  readonly from: ReplicaId;
-  readonly transfer: number;
   readonly receiver: StateReceiver;
   heardMs: number;
-  /** The number of records from this transfer that are currently being written. */
-  working: number;
 }
 
 /** How often a replica that has no state requests a state transfer. */
 const REQUEST_MS = 500;
-/**
- * The delay between receiving a shard's last record and requesting the next shard. It is short so that the next
- * transfer starts promptly.
- */
+/** The delay between completing a shard and requesting the next one. The sender needs this time to end the transfer. */
 const REQUEST_NEXT_MS = 20;
-/** A sender that has not sent anything for this long is assumed to be down. */
+/** A sender that has not sent anything for this long may be down, so the state is requested from all members again. */
 const SILENT_MS = 5000;
-/** Shards arrive one at a time, so wait this long before restarting in case a shard has not been requested yet. */
-const LAST_MS = 1000;
-/**
- * How long to delay the restart for a shard that has already been requested. Waiting is worthwhile because every
- * restart interrupts all shards.
- */
-const NEXT_MS = 10_000;
-const NOTHING = new Uint8Array(0);
-/** The placeholder that is stored for a shard when this store should not request its state from anywhere. */
-const NO_STATE = encodeApplied({
-  at: {
-    index: 0 as Index,
-    term: 0 as Term,
-    configuration: { voters: [], outgoing: [], learners: [] },
-  },
-  stampMs: 0,
-});
 
 export interface StateTransfersOptions {
   /** This store's replica ID. */
@@ -77,30 +45,37 @@ export interface StateTransfersOptions {
   readonly state: StateStore;
   readonly units: readonly ShardUnit[];
   readonly flusher: Flusher;
+  readonly reloader: ShardReloader;
   readonly tasks: Tasks;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Logger;
+  readonly isDiskLow: () => boolean;
   readonly send: (record: PeerStateRecord) => void;
-  /** Called when all state has arrived and the store must restart. */
-  readonly restart: () => void;
 }
 
 export class InboundTransfers {
   readonly #options: StateTransfersOptions;
-  readonly #missing = new Map<number, MissingState>();
+  /**
+   * The shards that have no usable state, and the replicas that may have it. If the list is empty, the shard is not
+   * assigned to this store until a leader adds this replica as a member.
+   */
+  readonly #missing = new Map<number, readonly ReplicaId[]>();
   readonly #transfers = new Map<number, InboundTransfer>();
-  /** Shards whose state is being dropped. */
-  readonly #leaving = new Set<number>();
-  /** The shard whose state is being restored from a snapshot. */
-  #restoring: number | undefined;
+  /** Each shard's last completed transfer. Its sender probes again if the final acknowledgement is lost. */
+  readonly #completed = new Map<number, StateReceiver>();
+  /** Shards whose state is being dropped, switched or restored from a snapshot. They accept no new transfer. */
+  readonly #busy = new Set<number>();
+  /** All writes run in order, one job at a time. A sender has a limited number of parts in flight, which bounds the queue. */
+  #queue: Promise<unknown> = Promise.resolve();
   #requestTimer: Timer | undefined;
   #nextTimer: Timer | undefined;
+  #isStopped = false;
   /** When data last arrived, or when the wait began if nothing has arrived yet. */
   #lastReceivedMs = 0;
-  /** The number of shards fully received since the store started. */
-  #completed = 0;
   bytes = 0;
+  /** The number of times that a shard has switched to received state. */
+  replaced = 0;
 
   constructor(options: StateTransfersOptions) {
     this.#options = options;
@@ -112,17 +87,17 @@ export class InboundTransfers {
   /** The number of shards waiting for their state. */
   get lacking(): number {
     let lacking = 0;
-    for (const { members } of this.#missing.values()) if (members.length > 0) lacking++;
+    for (const members of this.#missing.values()) if (members.length > 0) lacking++;
     return lacking;
   }
   /** True if the shard is not assigned to this store and there is no local state for it. */
   isAbsent(shard: number): boolean {
-    return this.#missing.get(shard)?.members.length === 0;
+    return this.#missing.get(shard)?.length === 0;
   }
-  /** Whether the shard is waiting for its state and no transfer is in progress. */
+  /** Whether the shard is waiting for its state and no transfer is making progress. */
   isAwaiting(shard: number): boolean {
-    const members = this.#missing.get(shard)?.members ?? [];
-    return members.length > 0 && !this.#transfers.has(shard) && !this.#leaving.has(shard);
+    const isIdle = !this.#isReceiving(shard) && !this.#busy.has(shard);
+    return (this.#missing.get(shard)?.length ?? 0) > 0 && isIdle;
   }
   /** The time since data was last received for any shard that is missing its state. */
   get silentMs(): number {
@@ -133,15 +108,21 @@ export class InboundTransfers {
   start(lacking: ReadonlyMap<number, ReplacedMeta>): void {
     const { log, timers } = this.#options;
     this.#lastReceivedMs = this.#nowMs;
-    for (const [shard, { members }] of lacking) this.#missing.set(shard, { members, from: 0 });
+    for (const [shard, { members }] of lacking) this.#missing.set(shard, members);
     if (this.lacking > 0)
       log.warn('shards are waiting for their state from other nodes', { shards: this.lacking });
     // The previous process may have exited before it finished dropping the state.
     for (const shard of lacking.keys()) if (this.isAbsent(shard)) this.#drop(shard);
     this.#requestTimer = timers.every(REQUEST_MS, () => {
+      this.#checkTransfers();
       this.#requestMissing();
-      this.#restartIfComplete();
     });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#requestTimer?.cancel();
+    this.#nextTimer?.cancel();
   }
 
   /** Called when the disk has lost acknowledged writes. There is no way to know what else is missing. */
@@ -159,7 +140,10 @@ export class InboundTransfers {
     if (this.#missing.has(shard) || unit.shard.isStopped) return;
     const { state, tasks } = this.#options;
     const members = getMembers(unit.log.status.configuration);
-    this.#missing.set(shard, { members, from: 0 });
+    // State that is already in flight may not include everything that this replica has acknowledged.
+    this.#abort(shard);
+    this.#missing.set(shard, members);
+    this.#lastReceivedMs = this.#nowMs;
     unit.retire();
     const batch = state.newBatch();
     batch.put(shardKey(shard, SHARD_PART.replaced), encodeReplaced({ index: 0, members }));
@@ -170,44 +154,35 @@ export class InboundTransfers {
   leave(unit: ShardUnit): void {
     const { shard } = unit.shard;
     // A joining store may be waiting for a shard that the cluster map places elsewhere.
-    const isBusy =
-      this.#transfers.has(shard) || this.#leaving.has(shard) || shard === this.#restoring;
+    const isBusy = this.#busy.has(shard) || this.#isReceiving(shard);
     if (this.isAbsent(shard) || isBusy || unit.shard.isLeading) return;
     this.#options.log.info('a shard has moved from this node to other nodes', { shard });
     this.#drop(shard);
   }
 
   /**
-   * Restores the state from the parts of a snapshot, one shard at a time. If the promise rejects, the shard is left
-   * without state.
+   * Restores the state from the parts of a snapshot. If the promise rejects, the old state is unchanged. Resolves to
+   * false if the replica no longer needs the snapshot.
    */
   async restore(
-    unit: ShardUnit,
+    shard: number,
     applied: Uint8Array,
     parts: AsyncIterable<Uint8Array>,
-  ): Promise<void> {
-    const { state, units, flusher } = this.#options;
-    const { shard } = unit.shard;
-    const members = getMembers(decodeApplied(applied).at.configuration);
-    const receiver = new StateReceiver({
-      state,
-      shard,
-      shards: units.length,
-      onWritten: () => undefined,
-    });
-    this.#restoring = shard;
-    this.#missing.set(shard, { members, from: 0 });
-    unit.retire();
+  ): Promise<boolean> {
+    if (this.#busy.has(shard)) return false;
+    this.#abort(shard);
+    this.#busy.add(shard);
     try {
-      await flusher.hold(shard);
-      await receiver.begin(applied);
-      let number = 0;
-      for await (const part of parts) await receiver.writePart(++number, part);
-      await receiver.end(number, applied);
-      this.#complete(shard);
+      let count = 0;
+      for await (const part of parts) {
+        checkPart(part);
+        const number = ++count;
+        await this.#enqueue(() => this.#getStaged(shard).stage(number, part));
+      }
+      return (await this.#enqueue(() => this.#install(shard, { parts: count, applied }))) === true;
     } finally {
-      flusher.release(shard);
-      this.#restoring = undefined;
+      this.#discard(shard);
+      this.#busy.delete(shard);
       this.#lastReceivedMs = this.#nowMs;
     }
   }
@@ -217,162 +192,206 @@ export class InboundTransfers {
    * and it may have joined the shard after this store last learned the members.
    */
   onLeaderContact(shard: number, leader: ReplicaId): void {
-    const missing = this.#missing.get(shard);
-    if (missing === undefined || missing.members.includes(leader) || this.#leaving.has(shard))
-      return;
-    this.#missing.set(shard, { ...missing, members: [...missing.members, leader] });
-  }
-
-  #drop(shard: number): void {
-    const { state, units, flusher, tasks } = this.#options;
-    const receiver = new StateReceiver({
-      state,
-      shard,
-      shards: units.length,
-      onWritten: () => undefined,
-    });
-    this.#leaving.add(shard);
-    tasks.run('store.drop-state', async () => {
-      try {
-        // After a flush, the shard has no pending data in memory.
-        await flusher.hold(shard);
-        units[shard]?.retire();
-        this.#missing.set(shard, { members: [], from: 0 });
-        await receiver.begin(NO_STATE);
-        flusher.dropShard(shard);
-      } finally {
-        flusher.release(shard);
-        this.#leaving.delete(shard);
-      }
-    });
-  }
-
-  stop(): void {
-    this.#requestTimer?.cancel();
-    this.#nextTimer?.cancel();
+    const members = this.#missing.get(shard);
+    if (members === undefined || members.includes(leader) || this.#busy.has(shard)) return;
+    this.#missing.set(shard, [...members, leader]);
   }
 
   receive(record: PeerStateRecord): void {
-    const { shard, peer, transfer, flags, position } = record;
-    const payload = record.payload.slice();
+    const { shard, flags } = record;
+    if (flags === STATE_FLAG.begin) return this.#begin(record);
+    const transfer = this.#transfers.get(shard);
+    if (transfer?.receiver.owns(record) !== true) {
+      const completed = this.#completed.get(shard);
+      if (flags === STATE_FLAG.ended) return;
+      if (completed?.owns(record) === true) completed.acknowledge();
+      else this.#respond(record, STATE_FLAG.ended);
+      return;
+    }
+    if (flags === STATE_FLAG.ended) return this.#abort(shard);
+    // A full disk would end the store, including the shards that are healthy.
+    if (flags === STATE_FLAG.part && this.#options.isDiskLow()) {
+      this.#options.log.warn('stopped receiving a shard: free up disk space', { shard });
+      return this.#abort(shard);
+    }
+    transfer.heardMs = this.#nowMs;
+    this.#lastReceivedMs = this.#nowMs;
+    this.bytes += record.payload.length;
+    try {
+      transfer.receiver.receive(record);
+    } catch (error) {
+      const cause = String(error);
+      this.#options.log.warn('failed to receive the state of a shard', { shard, cause });
+      this.#abort(shard);
+    }
+  }
+
+  #begin(record: PeerStateRecord): void {
+    const { shard, position } = record;
     const unit = this.#options.units[shard];
-    if (unit === undefined || unit.shard.isLeading || shard === this.#restoring)
-      return this.#reject(record);
-    if (flags === STATE_FLAG.begin && !this.#begin(unit, record)) return;
-    const arrival = this.#transfers.get(shard);
-    if (arrival?.from !== peer || arrival.transfer !== transfer) return this.#reject(record);
-    this.#recordProgress(arrival);
-    this.bytes += payload.length;
-    const { receiver } = arrival;
-    const work = async (): Promise<void> => {
-      if (flags === STATE_FLAG.part) return receiver.writePart(position, payload);
-      if (flags === STATE_FLAG.end) {
-        await receiver.end(position, payload);
-        return this.#complete(shard);
-      }
-      // An in-progress flush would write to the state that is being dropped.
-      await this.#options.flusher.hold(shard);
-      return receiver.begin(payload);
-    };
-    arrival.working++;
-    this.#options.tasks.run('store.take-state', () =>
-      work()
-        .catch((error: unknown) => {
-          const cause = String(error);
-          this.#options.log.warn('failed to receive the state of a shard', { shard, cause });
-          if (this.#transfers.get(shard) === arrival) this.#abort(shard, arrival);
-        })
-        .finally(() => {
-          arrival.working--;
-          this.#recordProgress(arrival);
+    // A replica without state does not know what it has acknowledged, so the sender must guarantee that nothing is lost.
+    const isUnsafe = this.#missing.has(shard) && position !== 1;
+    const isUnable = this.#busy.has(shard) || this.#options.isDiskLow();
+    if (unit === undefined || unit.shard.isLeading || isUnable || isUnsafe)
+      return this.#respond(record, STATE_FLAG.ended);
+    const applied = record.payload.slice();
+    if (!this.#needsState(shard, applied)) return this.#respond(record, STATE_FLAG.known);
+    this.#abort(shard);
+    this.#completed.delete(shard);
+    const isCurrent = (): boolean => this.#transfers.get(shard)?.receiver === receiver;
+    const receiver: StateReceiver = new StateReceiver({
+      begin: { ...record, payload: applied },
+      send: this.#options.send,
+      stage: (number, part, done) =>
+        void this.#enqueue(async () => {
+          if (isCurrent()) await this.#getStaged(shard).stage(number, part);
+          if (isCurrent()) done();
         }),
-    );
-  }
-
-  /** Returns false if the local state is at least as recent. */
-  #begin(unit: ShardUnit, record: PeerStateRecord): boolean {
-    const { shard, peer, transfer, position } = record;
-    const { at } = decodeApplied(record.payload);
-    const lacking = this.#missing.get(shard);
-    if (lacking === undefined && !unit.log.isBehind(at)) {
-      this.#respond(record, STATE_FLAG.known, 0);
-      return false;
-    }
-    if (lacking !== undefined && position !== 1 && !coversIndex(lacking, at)) {
-      this.#reject(record);
-      return false;
-    }
-    this.#missing.set(shard, { members: getMembers(at.configuration), from: at.index });
-    unit.retire();
-    const { state, units } = this.#options;
-    const receiver = new StateReceiver({
-      state,
-      shard,
-      shards: units.length,
-      onWritten: (through) => this.#respond({ shard, peer, transfer }, STATE_FLAG.written, through),
+      install: (staged) =>
+        void this.#enqueue(async () => {
+          if (isCurrent()) await this.#complete(shard, receiver, staged);
+        }),
     });
-    const lastSeenMs = this.#nowMs;
-    this.#transfers.set(shard, { from: peer, transfer, receiver, heardMs: lastSeenMs, working: 0 });
-    return true;
+    this.#lastReceivedMs = this.#nowMs;
+    this.#transfers.set(shard, { receiver, heardMs: this.#nowMs });
+    receiver.acknowledge();
   }
 
-  #complete(shard: number): void {
+  async #complete(shard: number, receiver: StateReceiver, staged: StagedMeta): Promise<void> {
+    this.#busy.add(shard);
+    const isInstalled = await this.#install(shard, staged);
+    this.#busy.delete(shard);
     this.#transfers.delete(shard);
-    this.#missing.delete(shard);
-    this.#completed++;
+    this.#discard(shard);
+    if (this.#isStopped) return;
+    if (!isInstalled) return receiver.respond(STATE_FLAG.known);
+    this.#options.log.info('received the state of a shard from another node', { shard });
+    this.#completed.set(shard, receiver);
+    this.#lastReceivedMs = this.#nowMs;
+    receiver.onWritten();
     this.#nextTimer?.cancel();
     this.#nextTimer = this.#options.timers.after(REQUEST_NEXT_MS, () => this.#requestMissing());
   }
 
-  #requestMissing(): void {
-    const { replica } = this.#options;
-    for (const [shard, { members, from }] of this.#missing) {
-      const arrival = this.#transfers.get(shard);
-      if (arrival !== undefined) {
-        if (arrival.working > 0 || this.#nowMs - arrival.heardMs < SILENT_MS) continue;
-        this.#abort(shard, arrival);
-      }
-      for (const peer of members)
-        if (peer !== replica) this.#respond({ shard, peer, transfer: 0 }, STATE_FLAG.wanted, from);
+  /** Returns false if the replica caught up during the transfer. The switch would then discard acknowledged entries. */
+  async #install(shard: number, staged: StagedMeta): Promise<boolean> {
+    if (!this.#needsState(shard, staged.applied)) return false;
+    const { flusher, reloader } = this.#options;
+    this.#missing.set(shard, getMembers(decodeApplied(staged.applied).at.configuration));
+    await this.#unload(shard);
+    await this.#getStaged(shard).install(staged);
+    reloader.onErase(shard);
+    if (this.#isStopped) return false;
+    await reloader.reload(shard, () => {
+      this.#missing.delete(shard);
+      this.replaced++;
+    });
+    flusher.release(shard);
+    return true;
+  }
+
+  #needsState(shard: number, applied: Uint8Array): boolean {
+    const { at } = decodeApplied(applied);
+    return this.#missing.has(shard) || this.#options.units[shard]?.log.isBehind(at) === true;
+  }
+
+  /** Stops the shard at once, and resolves when nothing else writes to its state. The caller must release the flusher. */
+  async #unload(shard: number): Promise<void> {
+    const { units, flusher, reloader } = this.#options;
+    units[shard]?.retire();
+    await flusher.hold(shard);
+    reloader.evict(shard);
+  }
+
+  #drop(shard: number): void {
+    const { units, flusher, reloader } = this.#options;
+    this.#abort(shard);
+    this.#busy.add(shard);
+    units[shard]?.retire();
+    this.#missing.set(shard, []);
+    void this.#enqueue(async () => {
+      await this.#unload(shard);
+      await this.#getStaged(shard).drop();
+      reloader.onErase(shard);
+      flusher.setFlushed(shard, Infinity);
+      flusher.release(shard);
+      this.#busy.delete(shard);
+    });
+  }
+
+  #checkTransfers(): void {
+    for (const [shard, transfer] of this.#transfers) {
+      const { receiver } = transfer;
+      if (receiver.isWriting) {
+        // The sender gives up on a silent receiver, and switching a large shard takes a long time.
+        transfer.heardMs = this.#nowMs;
+        this.#lastReceivedMs = this.#nowMs;
+        receiver.acknowledge();
+      } else if (this.#getSilentMs(transfer) >= (receiver.isResumable ? RESUME_MS : SILENT_MS))
+        this.#abort(shard);
     }
   }
 
-  #restartIfComplete(): void {
-    if (this.#completed === 0 || this.#transfers.size > 0 || this.#restoring !== undefined) return;
-    if (this.#nowMs - this.#lastReceivedMs < (this.lacking > 0 ? NEXT_MS : LAST_MS)) return;
-    this.#completed = 0;
-    this.#options.log.info('received state from other nodes: restarting the store with it');
-    this.#options.restart();
+  #requestMissing(): void {
+    const { replica, isDiskLow } = this.#options;
+    if (isDiskLow()) return;
+    for (const [shard, members] of this.#missing) {
+      if (!this.isAwaiting(shard)) continue;
+      for (const peer of members)
+        if (peer !== replica) this.#respond({ shard, peer, transfer: 0 }, STATE_FLAG.wanted);
+    }
   }
 
-  #abort(shard: number, { from: peer, transfer }: InboundTransfer): void {
+  /** Ends the shard's transfer, if there is one and its switch has not begun. */
+  #abort(shard: number): void {
+    const transfer = this.#transfers.get(shard);
+    if (transfer === undefined || this.#busy.has(shard)) return;
     this.#transfers.delete(shard);
-    this.#options.flusher.release(shard);
-    this.#reject({ shard, peer, transfer });
+    transfer.receiver.respond(STATE_FLAG.ended);
+    this.#discard(shard);
   }
 
-  #recordProgress(arrival: InboundTransfer): void {
-    arrival.heardMs = this.#nowMs;
-    this.#lastReceivedMs = this.#nowMs;
+  #discard(shard: number): void {
+    void this.#enqueue(async () => {
+      if (await this.#getStaged(shard).discard()) this.#options.reloader.onErase(shard);
+    });
+  }
+
+  /** Never rejects. A failed job is fatal, because it may leave a shard half replaced. Resolves to undefined after a stop. */
+  #enqueue<T>(job: () => Promise<T>): Promise<T | undefined> {
+    const result = this.#queue
+      .then(() => (this.#isStopped ? undefined : job()))
+      .catch((error: unknown) => {
+        this.stop();
+        this.#options.reloader.onFatal(error);
+        return undefined;
+      });
+    this.#queue = result;
+    return result;
+  }
+
+  #getStaged(shard: number): StagedState {
+    const { state, units } = this.#options;
+    return new StagedState(state, { shard, shards: units.length });
+  }
+
+  #isReceiving(shard: number): boolean {
+    const transfer = this.#transfers.get(shard);
+    return transfer !== undefined && this.#getSilentMs(transfer) < SILENT_MS;
+  }
+
+  #getSilentMs({ heardMs }: InboundTransfer): number {
+    return this.#nowMs - heardMs;
   }
 
   get #nowMs(): number {
     return this.#options.clock.monotonicMs();
   }
 
-  #reject(to: Pick<PeerStateRecord, 'shard' | 'peer' | 'transfer'>): void {
-    this.#respond(to, STATE_FLAG.ended, 0);
-  }
-
   #respond(
     { shard, peer, transfer }: Pick<PeerStateRecord, 'shard' | 'peer' | 'transfer'>,
     flags: number,
-    position: number,
   ): void {
-    this.#options.send({ shard, peer, transfer, flags, position, payload: NOTHING });
+    this.#options.send({ shard, peer, transfer, flags, position: 0, payload: EMPTY });
   }
-}
-
-function coversIndex({ from }: MissingState, { index }: EntryId): boolean {
-  return from > 0 && index >= from;
 }

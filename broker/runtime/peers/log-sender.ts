@@ -88,6 +88,11 @@ export class LogSender {
     return log.missing;
   }
 
+  /** Makes the replica report its commit index. */
+  probe(unit: ShardUnit): void {
+    this.#send(unit, NOWHERE, []);
+  }
+
   end(): void {
     this.#isEnded = true;
   }
@@ -97,7 +102,7 @@ export class LogSender {
    * index, and its log is known to match the leader's up to that point.
    */
   async #probePositions(): Promise<void> {
-    for (const [unit] of this.#getLaggingShards()) this.#send(unit, NOWHERE, []);
+    for (const [unit] of this.#getLaggingShards()) this.probe(unit);
     const untilMs = this.#nowMs + LEARN_MS;
     while (this.#nowMs < untilMs && this.#getLaggingShards().some(([, { match }]) => match === 0))
       await this.#sleep(POLL_MS);

@@ -70,6 +70,12 @@ export class LogTransfers {
     return true;
   }
 
+  /** Makes the replica report its position, without sending it anything. Raft then repeats its request. */
+  probe(unit: ShardUnit, to: ReplicaId): void {
+    new LogSender({ ...this.#deps, to, units: [], send: this.#deps.sendEntries }).probe(unit);
+    unit.log.onStateSent(to, false);
+  }
+
   #begin(to: ReplicaId): void {
     const { units, tasks } = this.#deps;
     const wanted = units.filter(({ shard }) => this.#shards.has(shard.shard));

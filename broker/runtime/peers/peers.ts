@@ -32,6 +32,7 @@ import type { ReplacedMeta } from '../flush/shard-meta.ts';
 import type { DeliveryBarrier } from '../journal/delivery-barrier.ts';
 import type { EngineManager } from '../log/engine-manager.ts';
 import type { StampClock } from '../log/stamp-clock.ts';
+import type { ShardReloader } from '../shard/shard-reloader.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import { createSnapshots, type SnapshotCounts, type Snapshots } from '../snapshots/snapshots.ts';
 import type { StoreOptions } from '../store-options.ts';
@@ -65,6 +66,7 @@ type PeerResponseCallback = (isDone: boolean) => void;
 interface ServeDependencies {
   readonly units: readonly ShardUnit[];
   readonly flusher: Flusher;
+  readonly reloader: ShardReloader;
   readonly tasks: Tasks;
   readonly waits: DeliveryBarrier;
   readonly settings: SettingsReconciler;
@@ -79,6 +81,9 @@ export interface PeerCounts {
   readonly sentBytes: number;
   readonly receivedBytes: number;
   readonly underWay: number;
+  /** The number of times that a shard has switched to state from another store or from a snapshot. */
+  readonly replaced: number;
+  readonly isSending: boolean;
   /** The number of shards that are still waiting for their state. */
   readonly lacking: number;
   readonly refusedFrames: number;
@@ -151,6 +156,7 @@ export class Peers {
   serve({
     units,
     flusher,
+    reloader,
     tasks,
     waits,
     settings,
@@ -158,7 +164,7 @@ export class Peers {
     budget,
     engines,
   }: ServeDependencies): void {
-    const { replica, storage, clock, timers, log, restart } = this.#options;
+    const { replica, storage, clock, timers, log } = this.#options;
     this.#units = units;
     this.#waits = waits;
     this.#settings = settings;
@@ -176,7 +182,8 @@ export class Peers {
       send: (record) => this.#links.state(record),
       openLog: (after) => storage.openLog(after),
       sendEntries: (shard, message) => this.#links.send(shard, [message], 'state'),
-      restart,
+      reloader,
+      isDiskLow: () => budget.isDiskLow,
     });
     const { arrivals } = this.#transfers;
     this.#snapshots = createSnapshots(this.#options, {
@@ -210,6 +217,7 @@ export class Peers {
         this.#transfers?.arrivals.onLeaderContact(shard, source);
       this.#compareClocks();
       this.#comparison?.check();
+      this.#transfers?.pins.check();
       // Decline leadership while the engine is unavailable. A shard handed to this store would wait forever for a
       // claim.
       if (this.#units.some(({ log }) => log.engineState === 'away')) this.#declineShards();
@@ -298,13 +306,20 @@ export class Peers {
   }
 
   get counts(): PeerCounts {
-    const { sentBytes = 0, underWay: inFlight = 0, arrivals } = this.#transfers ?? {};
-    const receivedBytes = arrivals?.bytes ?? 0;
-    const { lacking = 0 } = arrivals ?? {};
+    const { sentBytes = 0, underWay = 0, isSending = false, arrivals } = this.#transfers ?? {};
+    const { bytes: receivedBytes = 0, lacking = 0, replaced = 0 } = arrivals ?? {};
     const linksDown = this.#links.down;
     const refusedFrames = this.#rejectedFrames;
     const { differences = 0 } = this.#comparison ?? {};
-    const states = { differences, sentBytes, receivedBytes, underWay: inFlight, lacking };
+    const states = {
+      differences,
+      sentBytes,
+      receivedBytes,
+      underWay,
+      lacking,
+      replaced,
+      isSending,
+    };
     return { ...states, linksDown, refusedFrames, snapshots: this.#snapshots?.counts };
   }
 

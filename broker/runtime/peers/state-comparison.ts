@@ -112,8 +112,10 @@ export class StateComparison {
   }
 
   #replace(unit: ShardUnit): void {
-    if (unit.shard.isStopped) this.#diverged.delete(unit);
-    else if (unit.shard.isLeading) this.#options.handOver(unit);
+    if (unit.shard.isStopped) {
+      this.#diverged.delete(unit);
+      this.#mismatches.delete(unit.shard.shard);
+    } else if (unit.shard.isLeading) this.#options.handOver(unit);
     else this.#options.refetch(unit);
   }
 

@@ -5,6 +5,7 @@
  */
 import { ByteReader, ByteWriter } from '../../../core/bytes.ts';
 import type { StateEntry } from '../../../storage-engine/contract.ts';
+import { PREFIX, checkKey } from '../../../storage-engine/keys.ts';
 
 export function encodeEntries(entries: readonly StateEntry[]): Uint8Array {
   const bytes = entries.reduce((sum, { key, value }) => sum + key.length + value.length + 8, 0);
@@ -18,4 +19,13 @@ export function decodeEntries(bytes: Uint8Array): StateEntry[] {
   const entries: StateEntry[] = [];
   while (input.remaining > 0) entries.push({ key: input.bytes(), value: input.bytes() });
   return entries;
+}
+
+/** Throws if the part could not be copied into place. That must be known before the old state is deleted. */
+export function checkPart(bytes: Uint8Array): void {
+  for (const { key } of decodeEntries(bytes)) {
+    checkKey(key);
+    if (key[0] === PREFIX.ring || key[0] === PREFIX.staged)
+      throw new RangeError('a part contains a key that does not belong to a shard');
+  }
 }

@@ -1,94 +1,76 @@
 /**
- * Receives one shard's state from its leader and replaces the local copy. The stored data is unusable from the time the
- * first key is deleted until the last key is received. A durable marker is set during that time, and a replica that has
- * the marker does not vote or campaign. Once the transfer is complete, the store restarts with the new state.
+ * The receiving end of one state transfer. It stages the parts in order and acknowledges them. It ignores a part that
+ * follows a gap, and requests the missing parts when the sender probes after a disconnect.
  */
-import type { StateStore } from '../../../storage-engine/contract.ts';
-import { shardKey } from '../../../storage-engine/keys.ts';
-import { getMembers } from '../../consensus/configuration.ts';
-import { ERASED_MARKER } from '../flush/compaction.ts';
-import {
-  SHARD_PART,
-  decodeApplied,
-  encodeReplaced,
-  type ReplacedMeta,
-} from '../flush/shard-meta.ts';
-import { scanRanges, type ShardPartition } from './shard-content.ts';
-import { decodeEntries } from './state-parts.ts';
+import { sameBytes } from '../../../core/bytes.ts';
+import { STATE_FLAG } from '../../../core/record-flags.ts';
+import type { StagedMeta } from '../flush/shard-meta.ts';
+import { checkPart } from './state-parts.ts';
+import { CAN_RESUME, type PeerStateRecord } from './state-sender.ts';
 
-export interface StateReceiverOptions extends ShardPartition {
-  readonly state: StateStore;
-  /** Called when all parts up to and including this one are written. */
-  readonly onWritten: (through: number) => void;
+interface StateReceiverOptions {
+  /** The record that began the transfer. */
+  readonly begin: PeerStateRecord;
+  readonly send: (record: PeerStateRecord) => void;
+  /** Queues the part for writing and calls `done` when it is durable. */
+  readonly stage: (number: number, part: Uint8Array, done: () => void) => void;
+  /** Queues the switch to the staged state. */
+  readonly install: (staged: StagedMeta) => void;
 }
 
 export class StateReceiver {
   readonly #options: StateReceiverOptions;
-  #expected = 1;
-  #work: Promise<void> = Promise.resolve();
+  /** The number of records received in order after `begin`, and how many of those are durable. The last one is `end`. */
+  #received = 0;
+  #written = 0;
+  /** True once the sender has probed. Senders that run an older version never resend a part. */
+  isResumable = false;
 
   constructor(options: StateReceiverOptions) {
     this.#options = options;
   }
 
-  /** Drops the stored state. `applied` lists the members that have the state. */
-  begin(applied: Uint8Array): Promise<void> {
-    return this.#enqueue(async () => {
-      const { state, shard } = this.#options;
-      await this.#writeMeta(applied, false);
-      const batch = state.newBatch();
-      // Older files still contain the messages being dropped here, some of which other replicas have since erased.
-      batch.put(shardKey(shard, SHARD_PART.erased), ERASED_MARKER);
-      for (const part of [SHARD_PART.applied, SHARD_PART.couriers, SHARD_PART.epochStart])
-        batch.del(shardKey(shard, part));
-      await batch.write({ sync: true });
-      for await (const { gte, lt } of scanRanges(state, this.#options))
-        await state.clearRange(gte, lt);
-      this.#options.onWritten(0);
-    });
+  /** Whether the sender is waiting for this store's disk. */
+  get isWriting(): boolean {
+    return this.#written < this.#received;
   }
 
-  writePart(number: number, payload: Uint8Array): Promise<void> {
-    const entries = decodeEntries(payload);
-    return this.#enqueue(async () => {
-      this.#advancePart(number);
-      const batch = this.#options.state.newBatch();
-      for (const { key, value } of entries) batch.put(key, value);
-      // Every part must be durable before the completion marker is written, because an unsynced write can be lost even
-      // if later writes survive.
-      await batch.write({ sync: true });
-      this.#options.onWritten(number);
-    });
+  owns({ peer, transfer }: PeerStateRecord): boolean {
+    const { begin } = this.#options;
+    return begin.peer === peer && begin.transfer === transfer;
   }
 
-  /** Completes the transfer. `applied` is written last and synced. */
-  end(last: number, applied: Uint8Array): Promise<void> {
-    return this.#enqueue(async () => {
-      this.#advancePart(last + 1);
-      await this.#writeMeta(applied, true);
-      this.#options.onWritten(last + 1);
-    });
+  /** Throws if the record is invalid. */
+  receive({ flags, position, payload }: PeerStateRecord): void {
+    const { begin, stage, install } = this.#options;
+    if (flags === STATE_FLAG.probe) {
+      this.isResumable = true;
+      if (position > this.#received) this.respond(STATE_FLAG.resend, this.#received);
+      else this.acknowledge();
+    } else if (flags === STATE_FLAG.part && position === this.#received + 1) {
+      checkPart(payload);
+      this.#received++;
+      stage(position, payload.slice(), () => this.onWritten());
+    } else if (flags === STATE_FLAG.end && position === this.#received) {
+      if (!sameBytes(payload, begin.payload))
+        throw new RangeError('the transfer began and ended at different log positions');
+      this.#received++;
+      install({ parts: position, applied: begin.payload });
+    }
   }
 
-  async #writeMeta(applied: Uint8Array, isWhole: boolean): Promise<void> {
-    const { state, shard } = this.#options;
-    const { index, configuration } = decodeApplied(applied).at;
-    const meta: ReplacedMeta = { index: isWhole ? index : 0, members: getMembers(configuration) };
-    const batch = state.newBatch();
-    if (isWhole) batch.put(shardKey(shard, SHARD_PART.applied), applied);
-    batch.put(shardKey(shard, SHARD_PART.replaced), encodeReplaced(meta));
-    await batch.write({ sync: true });
+  /** Called when the next part is durable, and finally when the new state is in use. */
+  onWritten(): void {
+    this.#written++;
+    this.acknowledge();
   }
 
-  #advancePart(number: number): void {
-    if (number !== this.#expected)
-      throw new RangeError(`received part ${number}, expected ${this.#expected}`);
-    this.#expected++;
+  acknowledge(): void {
+    this.respond(STATE_FLAG.written, this.#written);
   }
 
-  /** Runs work sequentially and stops after the first failure. */
-  #enqueue(work: () => Promise<void>): Promise<void> {
-    this.#work = this.#work.then(work);
-    return this.#work;
+  respond(flags: number, position = 0): void {
+    const { begin, send } = this.#options;
+    send({ ...begin, flags, position, payload: CAN_RESUME });
   }
 }

@@ -7,25 +7,39 @@
 import { ParleyError } from '../../../core/errors.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
 import { STATE_FLAG } from '../../../core/record-flags.ts';
+import type { StateView } from '../../../storage-engine/contract.ts';
+import { shardKey } from '../../../storage-engine/keys.ts';
+import { SHARD_PART, decodeApplied } from '../flush/shard-meta.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
+import { LogPins, type LogPinsOptions } from './log-pins.ts';
 import { LogTransfers, type LogTransfersDependencies } from './log-transfers.ts';
 import { InboundTransfers, type StateTransfersOptions } from './inbound-transfers.ts';
 import { StateSender, type PeerStateRecord } from './state-sender.ts';
 
 /** How often a leader checks whether the other replicas have committed the entry that it is waiting for. */
 const COMMIT_POLL_MS = 5;
+/** A transfer whose receiver has been silent for this long is canceled if another replica is waiting for state. */
+const YIELD_MS = 30_000;
+/** The delay before state is offered again to a replica that rejected it, for example because its disk is nearly full. */
+const RETRY_MS = 5000;
 
 export class StateTransfers {
   readonly #options: StateTransfersOptions;
   readonly arrivals: InboundTransfers;
+  readonly pins: LogPins;
   readonly #logs: LogTransfers;
   #sending: { readonly to: ReplicaId; readonly shard: number; sender: StateSender } | undefined;
-  #transfers = 0;
+  /** The current transfer's ID. It starts from the clock, so that responses meant for an earlier process do not match. */
+  #transfers: number;
   #sentBytes = 0;
+  /** When each replica last rejected a transfer. */
+  readonly #rejectedMs = new Map<ReplicaId, number>();
 
-  constructor(options: StateTransfersOptions & LogTransfersDependencies) {
+  constructor(options: StateTransfersOptions & LogTransfersDependencies & LogPinsOptions) {
     this.#options = options;
     this.arrivals = new InboundTransfers(options);
+    this.#transfers = Math.floor(options.clock.nowMs()) % 2 ** 30;
+    this.pins = new LogPins(options);
     this.#logs = new LogTransfers(options);
   }
 
@@ -34,6 +48,10 @@ export class StateTransfers {
   }
   get underWay(): number {
     return this.#logs.underWay + this.arrivals.underWay + (this.#sending === undefined ? 0 : 1);
+  }
+
+  get isSending(): boolean {
+    return this.#sending !== undefined;
   }
 
   stop(): void {
@@ -45,7 +63,10 @@ export class StateTransfers {
   /** Called when a replica needs entries that are no longer in memory. */
   catchUp(shard: number, to: ReplicaId): void {
     const unit = this.#options.units[shard];
-    if (unit !== undefined && !this.#logs.request(unit, to)) this.onStateNeeded(shard, to);
+    if (unit === undefined) return;
+    // The position that this leader knows is from before the transfer, and would lead to another transfer.
+    if (this.pins.isAwaitingPosition(unit, to)) this.#logs.probe(unit, to);
+    else if (!this.#logs.request(unit, to)) this.onStateNeeded(shard, to);
   }
 
   /**
@@ -55,19 +76,22 @@ export class StateTransfers {
   onStateNeeded(shard: number, to: ReplicaId, hasLostLog = false): void {
     const unit = this.#options.units[shard];
     if (unit === undefined) return;
-    const mayServe = hasLostLog ? unit.shard.isServing : unit.log.leaderTerm !== 0;
-    if (this.#sending !== undefined || !mayServe) {
+    const { units, clock, timers, tasks } = this.#options;
+    const isDue = clock.monotonicMs() - (this.#rejectedMs.get(to) ?? -Infinity) >= RETRY_MS;
+    const mayServe = hasLostLog ? unit.shard.isServing : unit.log.leaderTerm !== 0 && isDue;
+    const sending = this.#sending;
+    if (mayServe && sending?.to !== to && (sending?.sender.silentMs ?? 0) > YIELD_MS)
+      sending?.sender.end();
+    if (sending !== undefined || !mayServe) {
       unit.log.onStateSent(to, false);
       return;
     }
-    const { state, units, clock, timers, tasks } = this.#options;
     const transfer = ++this.#transfers;
     const sender = new StateSender({
       shard,
       shards: units.length,
       transfer,
       isSettled: hasLostLog,
-      state,
       clock,
       timers,
       send: (record) => this.#options.send({ ...record, peer: to }),
@@ -88,13 +112,13 @@ export class StateTransfers {
         this.onStateNeeded(shard, peer, position === 0);
         return;
       case STATE_FLAG.written:
-        if (isOurs) sending.sender.acknowledge(position);
+      case STATE_FLAG.known:
+      case STATE_FLAG.resend:
+        if (isOurs) sending.sender.receive(record);
         return;
       case STATE_FLAG.ended:
-        if (isOurs) sending.sender.end();
-        return;
-      case STATE_FLAG.known:
-        if (isOurs) sending.sender.acknowledgeAll();
+        if (isOurs) sending.sender.receive(record);
+        else this.arrivals.receive(record);
         return;
       default:
         this.arrivals.receive(record);
@@ -105,23 +129,35 @@ export class StateTransfers {
     unit: ShardUnit,
     to: { readonly to: ReplicaId; readonly hasLostLog: boolean; readonly sender: StateSender },
   ): Promise<void> {
-    const { flusher, log, clock } = this.#options;
+    const { log, clock } = this.#options;
     const { shard } = unit.shard;
     const startedMs = clock.monotonicMs();
     let isSent = false;
+    let takenAt: number | undefined;
+    let view: StateView | undefined;
     try {
       if (to.hasLostLog) await this.#waitForCommit(unit, to.to);
-      await flusher.hold(shard);
-      await to.sender.run();
+      const indexMin = unit.shard.applied;
+      this.pins.add(unit, to.to);
+      view = await this.#openFlushedView(shard);
+      const gte = shardKey(shard, SHARD_PART.applied);
+      const [applied] = await view.range({ gte, lt: shardKey(shard, SHARD_PART.applied + 1) });
+      const index = applied === undefined ? 0 : decodeApplied(applied.value).at.index;
+      // A stopped shard is not flushed, and its state may be in the middle of being replaced.
+      if (applied === undefined || index < indexMin || unit.shard.isStopped)
+        throw new ParleyError('SHARD_UNAVAILABLE', 'the shard has stopped', { shard });
+      if (await to.sender.run(view, applied.value)) takenAt = index;
       isSent = true;
     } catch (error) {
       log.info('a replica did not accept the state of a shard', { shard, cause: String(error) });
+      if (to.sender.bytes === 0) this.#rejectedMs.set(to.to, clock.monotonicMs());
     } finally {
-      flusher.release(shard);
+      this.pins.onSent(unit, to.to, takenAt);
       this.#sentBytes += to.sender.bytes;
       this.#sending = undefined;
       unit.log.onStateSent(to.to, isSent);
     }
+    await view?.close();
     const ms = Math.round(clock.monotonicMs() - startedMs);
     if (isSent)
       log.info('sent the state of a shard to a replica', {
@@ -130,6 +166,17 @@ export class StateTransfers {
         bytes: to.sender.bytes,
         ms,
       });
+  }
+
+  async #openFlushedView(shard: number): Promise<StateView> {
+    const { flusher, state, reloader } = this.#options;
+    try {
+      await flusher.flushNow(shard);
+      return await state.openView();
+    } catch (error) {
+      reloader.onFatal(error);
+      throw error;
+    }
   }
 
   /**

@@ -120,6 +120,13 @@ export class BlockCache {
     if (cached !== undefined) this.#remove(cached);
   }
 
+  /** Invalidates the matching conversations after their shard's state is replaced. */
+  invalidateAll(isMatch: (conversation: Uint8Array) => boolean): void {
+    this.generation++;
+    for (const cached of [...this.#conversations.values()])
+      if (isMatch(cached.conversation)) this.#remove(cached);
+  }
+
   /**
    * Evicts the least recently read conversations, including this one if necessary. In-flight reads that still hold a
    * reference to an evicted conversation are unaffected.

@@ -142,6 +142,16 @@ export class HotTail {
     this.#shrink();
   }
 
+  /** Removes all of a shard's rows, including unflushed ones. The shard must not have a flush in progress. */
+  dropShard(shard: number, isOwn: (conversation: Uint8Array) => boolean): void {
+    this.cut(shard);
+    for (const tail of [...this.#tails.values()]) {
+      if (!isOwn(this.#ids.at(tail.id))) continue;
+      tail.durable = tail.first + tail.places.length - 1;
+      this.#drop(tail, tail.durable);
+    }
+  }
+
   #sliceRows(tail: InternalTail, from: number, end: number): Uint8Array[] {
     const rows: Uint8Array[] = [];
     for (let at = from - tail.first; at < end - tail.first; at++) {

@@ -1,8 +1,8 @@
 /**
  * Restores leaderless shards from their snapshots when this store is missing their state, either because its disk was
  * lost or because the engine has been trimmed past its position. If a shard has a leader, the leader sends its state
- * instead, just as it does when no engine is used. The store then restarts with the restored state and reads the
- * remaining records from the engine.
+ * instead, just as it does when no engine is used. The restored shard then reads the remaining records from the
+ * engine.
  */
 import { toErrorMessage, ParleyError } from '../../../core/errors.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
@@ -37,20 +37,15 @@ export class SnapshotFetcher {
     this.#store = store;
   }
 
-  /**
-   * Never rejects. Picks a snapshot for every shard before restoring any of them, because the store would restart if
-   * there were a pause between two restores.
-   */
+  /** Never rejects. */
   async poll(): Promise<void> {
-    const chosen: (readonly [ShardUnit, FetchState, Snapshot])[] = [];
-    const due = this.#deps.units.map((unit) => [unit, this.#findDueFetch(unit)] as const);
-    for (const [unit, want] of due)
-      if (want !== undefined)
-        await this.#attempt(unit, want, async () => {
-          chosen.push([unit, want, await this.#choose(unit, want)]);
-        });
-    for (const [unit, want, snapshot] of chosen)
-      await this.#attempt(unit, want, () => this.#restore(unit, want, snapshot));
+    for (const unit of this.#deps.units) {
+      const want = this.#findDueFetch(unit);
+      if (want === undefined) continue;
+      await this.#attempt(unit, want, async () =>
+        this.#restore(unit, want, await this.#choose(unit, want)),
+      );
+    }
   }
 
   #findDueFetch(unit: ShardUnit): FetchState | undefined {
@@ -142,10 +137,8 @@ export class SnapshotFetcher {
     const { shard, at, applied, name, bytes } = snapshot;
     const startedMs = clock.monotonicMs();
     try {
-      // The local state is old, but it is the only copy left if the snapshot turns out to be damaged.
-      if (!unit.shard.isStopped) for await (const part of this.#store.parts(snapshot)) void part;
       if (!this.#needsSnapshot(unit) || !(unit.shard.isStopped || unit.log.isBehind(at))) return;
-      await arrivals.restore(unit, applied, this.#store.parts(snapshot));
+      if (!(await arrivals.restore(shard, applied, this.#store.parts(snapshot)))) return;
     } catch (error) {
       if (!isCorruptionError(error)) throw error;
       // The next check will fall back to an older snapshot, use a newer one that has just replaced this one, or report

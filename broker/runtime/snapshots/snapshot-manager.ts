@@ -50,7 +50,7 @@ const OF_NO_USE = 'a snapshot is unusable: writing a new one';
 export class SnapshotManager {
   readonly #deps: SnapshotDependencies;
   readonly #store: SnapshotStore;
-  readonly #states = new Map<ShardUnit, SnapshotState>();
+  readonly #states = new Map<number, SnapshotState>();
   /** The number of shards that have been cleaned up after moving off an engine, but not yet reported in a log message. */
   #cleared = 0;
   written = 0;
@@ -70,7 +70,7 @@ export class SnapshotManager {
 
   /** Whether this store leads the shard and the shard has a snapshot that a node with an empty disk could start from. */
   hasSnapshot(unit: ShardUnit): boolean {
-    const known = this.#states.get(unit);
+    const known = this.#states.get(unit.shard.shard);
     return unit.shard.isServing && known?.newest?.keeper.era === unit.log.keeper.era;
   }
 
@@ -113,7 +113,7 @@ export class SnapshotManager {
     const { shard, log } = unit;
     const isLed = shard.isServing && getEra(log.leaderTerm) === log.keeper.era;
     const term = isLed ? log.leaderTerm : 0;
-    const old = this.#states.get(unit);
+    const old = this.#states.get(shard.shard);
     if (old?.term === term) return old;
     const state: SnapshotState = {
       term,
@@ -126,7 +126,7 @@ export class SnapshotManager {
       clearedEra: old?.clearedEra ?? 0,
       failedMs: 0,
     };
-    this.#states.set(unit, state);
+    this.#states.set(shard.shard, state);
     return state;
   }
 

@@ -126,7 +126,7 @@ describe('snapshots of logs on an engine', () => {
     for (const other of [1, 2]) cluster.kill(other);
     await cluster.revive(3);
     await site.on.assertConverged();
-    assert.ok(cluster.restarts > 0);
+    assert.ok(cluster.transfers > 0);
   });
 
   it('contain data written before a move, which the engine never had', async () => {

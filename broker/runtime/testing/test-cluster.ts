@@ -21,8 +21,6 @@ export class TestCluster {
   readonly old: Set<number> = new Set();
   /** The clocks of other machines, which advance together with the nodes' clocks. */
   readonly times: VirtualTime[] = [];
-  /** The number of store restarts caused by state transfers. */
-  restarts = 0;
   readonly #inFlight: (() => void)[] = [];
   /** Network paths on which all traffic is dropped or delayed. A path is one direction of one lane. */
   readonly #lost = new Set<string>();
@@ -69,6 +67,11 @@ export class TestCluster {
     });
   }
 
+  /** The number of shards that the running stores have replaced with state from a peer or a snapshot. */
+  get transfers(): number {
+    return this.nodes.reduce((sum, { store }) => sum + store.peerCounts.replaced, 0);
+  }
+
   node(replica: number): TestNode {
     const node = this.nodes[replica - 1];
     if (node === undefined) throw new RangeError(`replica ${replica}`);
@@ -86,6 +89,13 @@ export class TestCluster {
     const broken = this.#links.filter(({ to }) => to === replica);
     this.#links = this.#links.filter(({ from, to }) => to !== replica && from !== replica);
     for (const { from, link } of broken) if (!this.away.has(from)) link.break();
+  }
+
+  /** Closes the Links that `from` has opened to `to`, as a network error does. */
+  breakLinks(from: number, to: number): void {
+    const broken = this.#links.filter((one) => one.from === from && one.to === to);
+    this.#links = this.#links.filter((one) => !broken.includes(one));
+    for (const { link } of broken) link.break();
   }
 
   /** Drops messages from `from` to `to` until the returned function is called. */
@@ -130,8 +140,6 @@ export class TestCluster {
       for (const node of this.nodes) await node.time.advance(STEP_MS);
       for (const time of this.times) await time.advance(STEP_MS);
       this.#deliver();
-      for (const [i, node] of this.nodes.entries())
-        if (node.wantsRestart) await this.#restart(i + 1);
     }
   }
 
@@ -153,12 +161,6 @@ export class TestCluster {
     promise.then(settled, settled);
     await this.until(() => isSettled);
     return promise;
-  }
-
-  /** Restarts a store after a state transfer, as a real process does. */
-  async #restart(replica: number): Promise<void> {
-    this.restarts++;
-    await this.restartStore(replica);
   }
 
   /** Stops the store and all of its Links, then starts a new store in the same process. */

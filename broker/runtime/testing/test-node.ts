@@ -104,8 +104,6 @@ export class TestNode {
   fatal: Error | undefined;
   /** The member limit to use the next time the node starts. */
   membersMax = 500;
-  /** True if the store received a state transfer and must restart. */
-  wantsRestart = false;
   wal: LocalWal | undefined;
 
   constructor(options: TestNodeOptions = {}) {
@@ -206,7 +204,6 @@ export class TestNode {
   async restartStore(): Promise<void> {
     await this.stop();
     this.time.clear();
-    this.wantsRestart = false;
     this.store = this.#make();
   }
 
@@ -276,9 +273,6 @@ export class TestNode {
       createAccounts: () => new DirectoryMachine(),
       render: options.render ?? renderSummary,
       createQueryHandler: options.queries ?? (() => NO_QUERIES),
-      restart: () => {
-        if (life === this.#life) this.wantsRestart = true;
-      },
       onFatal: (error) => {
         // Ignore errors from callbacks left over from a crashed process.
         if (life === this.#life) this.fatal = error;

@@ -1,0 +1,102 @@
+/**
+ * Replaces one shard's in-memory state and log with its newly stored state, while the store's other shards keep
+ * running. The new unit takes the old one's place in the arrays that all of the store's components share.
+ */
+import type { ReplicaId } from '../../../core/ids.ts';
+import { invariant } from '../../../core/invariant.ts';
+import type { AccountMachine } from '../../account/contract.ts';
+import type { RestoredReplica } from '../../consensus/contract.ts';
+import type { ConversationMachine } from '../../conversation/contract.ts';
+import type { Flusher } from '../flush/flusher.ts';
+import { refillHeads, resumeCourier } from '../journal/journal-scan.ts';
+import type { StoreLoop } from '../store-loop.ts';
+import type { StoreOptions } from '../store-options.ts';
+import { loadShardSettings, readStoredShard, type StoredShard } from '../store-recovery.ts';
+import type { ShardUnit, StoreDependencies } from './shard-unit.ts';
+
+/** The per-shard arrays that a store's components share. Read an element again after each `await`. */
+export interface ShardArrays {
+  readonly units: ShardUnit[];
+  readonly machines: ConversationMachine[];
+  readonly accounts: AccountMachine[];
+}
+
+interface ShardReloaderOptions extends ShardArrays {
+  readonly options: StoreOptions;
+  readonly deps: StoreDependencies;
+  readonly loop: StoreLoop;
+  readonly flusher: Flusher;
+  /** Creates the unit from the shard's current elements of `machines` and `accounts`. */
+  readonly createUnit: (shard: number, found: StoredShard, restored: RestoredReplica) => ShardUnit;
+  readonly onErase: (shard: number) => void;
+  readonly onFatal: (error: unknown) => void;
+}
+
+export class ShardReloader {
+  readonly #options: ShardReloaderOptions;
+  /** Schedules a compaction, because older files still contain the shard's deleted keys. */
+  readonly onErase: (shard: number) => void;
+  /** Ends the store after a storage error. */
+  readonly onFatal: (error: unknown) => void;
+
+  constructor(options: ShardReloaderOptions) {
+    this.#options = options;
+    this.onErase = options.onErase;
+    this.onFatal = options.onFatal;
+  }
+
+  /** Removes a retired shard's data from the shared caches. The shard must not have a flush in progress. */
+  evict(shard: number): void {
+    const { hotTail, cache, residency, map } = this.#options.deps;
+    const unit = this.#getUnit(shard);
+    const isOwn = (id: Uint8Array): boolean => map.getShard(id) === shard;
+    residency.retire(unit.machine, unit.accounts);
+    hotTail.dropShard(shard, isOwn);
+    cache.invalidateAll(isOwn);
+  }
+
+  /** Starts the shard from its stored state. Calls `onStart` in the same event loop iteration as the shard starts. */
+  async reload(shard: number, onStart: () => void): Promise<void> {
+    const { options, deps, units, machines, accounts, loop, flusher, createUnit } = this.#options;
+    const { state } = options.storage;
+    const found = await readStoredShard(state, { shard, shards: units.length });
+    const machine = options.createMachine();
+    await loadShardSettings(state, machine, { shard, withRecentIds: true });
+    // A read that began before the switch may have cached old blocks since the first eviction.
+    this.evict(shard);
+    const old = this.#getUnit(shard);
+    old.shard.onLeadershipChange(0);
+    const restored = restartLog(old, found);
+    machines[shard] = machine;
+    accounts[shard] = options.createAccounts();
+    const unit = createUnit(shard, found, restored);
+    unit.effects.rows = old.effects.rows;
+    units[shard] = unit;
+    flusher.setFlushed(shard, restored.applied);
+    loop.resetLog(shard, restored);
+    onStart();
+    deps.tasks.run('store.resume-shard', async () => {
+      await resumeCourier(state, { shard, applied: restored.applied }, unit.courier);
+      await refillHeads(state, shard, unit.heads);
+    });
+  }
+
+  #getUnit(shard: number): ShardUnit {
+    const unit = this.#options.units[shard];
+    invariant(unit !== undefined, 'shard-reloader.shard-exists', { shard });
+    return unit;
+  }
+}
+
+/** Returns an empty log that follows the stored state. The term and vote survive, so the replica never votes twice. */
+function restartLog({ log }: ShardUnit, { applied: { at } }: StoredShard): RestoredReplica {
+  const { term, vote } = log.status;
+  const hard = term < at.term ? { term: at.term, vote: 0 as ReplicaId } : { term, vote };
+  return {
+    hard: { ...hard, commit: at.index },
+    snapshot: at,
+    entries: [],
+    applied: at.index,
+    isSuspect: false,
+  };
+}
