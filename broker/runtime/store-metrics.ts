@@ -5,7 +5,7 @@ import type { StoreBudget } from './commands/store-budget.ts';
 import type { Flusher } from './flush/flusher.ts';
 import type { Gateways } from './links/gateways.ts';
 import type { EngineManager } from './log/engine-manager.ts';
-import type { PeerCounts } from './peers/peers.ts';
+import type { PeerCounts } from './peers/peer-counts.ts';
 import type { ShardReport, StoreReport } from './peers/store-report.ts';
 import type { BlockCache } from './rows/block-cache.ts';
 import type { HotTail } from './rows/hot-tail.ts';

@@ -21,10 +21,8 @@ import { Residency } from './commands/residency.ts';
 import { StoreBudget } from './commands/store-budget.ts';
 import { SettingsReconciler } from './settings-reconciler.ts';
 import type { StoreReads } from './contract.ts';
-import { Compaction, ErasedShards } from './flush/compaction.ts';
-import { Flusher } from './flush/flusher.ts';
-import { HeldRowPurger } from './flush/held-rows.ts';
-import { StoreMaintenance } from './flush/store-maintenance.ts';
+import { ErasedShards } from './flush/compaction.ts';
+import type { Flusher } from './flush/flusher.ts';
 import { DeliveryBarrier } from './journal/delivery-barrier.ts';
 import { refillHeads, resumeCourier } from './journal/journal-scan.ts';
 import { Gateways } from './links/gateways.ts';
@@ -32,7 +30,8 @@ import { GroupCounts } from './links/group-counts.ts';
 import { EngineManager } from './log/engine-manager.ts';
 import { StampClock } from './log/stamp-clock.ts';
 import { TransitionLog } from './log/transition-log.ts';
-import { Peers, type PeerCounts } from './peers/peers.ts';
+import type { PeerCounts } from './peers/peer-counts.ts';
+import { Peers } from './peers/peers.ts';
 import type { StoreReport } from './peers/store-report.ts';
 import { BlockCache } from './rows/block-cache.ts';
 import { BlockReads } from './rows/block-reads.ts';
@@ -43,6 +42,7 @@ import { RetentionScanner } from './trims/retention-scanner.ts';
 import { Trimmer } from './trims/trimmer.ts';
 import { CLOSE_MS, DRAIN_MS, FLUSH_AT_STOP_MS, POLL_MS, PROGRESS_MS } from './store-bounds.ts';
 import { COUNTS_EVERY_PROGRESS, TASKS_MAX, UNFLUSHED_FACTOR_MAX } from './store-bounds.ts';
+import { createFlusher } from './store-flusher.ts';
 import { StoreLoop } from './store-loop.ts';
 import { collectStoreMetrics } from './store-metrics.ts';
 import { getLogSettings, type StoreOptions } from './store-options.ts';
@@ -414,7 +414,14 @@ export class Store implements Metered {
     this.#settings = settings;
     const erased = new ErasedShards();
     for (const [shard, { isErased }] of found.entries()) if (isErased) erased.add(shard);
-    const flusher = this.#createFlusher(deps, arrays, { erased, settings });
+    const flusher = createFlusher(this.options, {
+      ...deps,
+      ...arrays,
+      erased,
+      recordSettings: () => settings.recordAdopted(),
+      hasView: () => this.#peers.counts.isSending,
+      trimWal: (flushed) => this.#wal?.trim(flushed as Parameters<Wal['trim']>[0]),
+    });
     this.#flusher = flusher;
     const reloader = new ShardReloader({
       ...arrays,
@@ -440,44 +447,6 @@ export class Store implements Metered {
     const old = new RetentionScanner({ limits, state, reads: this.#reads });
     this.#trimmer = new Trimmer({ ...deps, units, state, clock, old });
     this.#progressTimer = timers.every(PROGRESS_MS, () => this.#reportProgress());
-  }
-
-  #createFlusher(
-    { residency, hotTail, cache, tasks }: StoreDependencies,
-    { units, machines }: ShardArrays,
-    { erased, settings }: { readonly erased: ErasedShards; readonly settings: SettingsReconciler },
-  ): Flusher {
-    const { storage, clock, timers, limits } = this.options;
-    const { state } = storage;
-    const hasView = (): boolean => this.#peers.counts.isSending;
-    const maintenance = new StoreMaintenance({
-      state,
-      clock,
-      compaction: new Compaction({ state, clock, tasks, erased, hasView }),
-      stamps: this.#stamps,
-      getCourierFloors: () => units.map(({ courier }) => courier.floor),
-    });
-    const held = new HeldRowPurger({ state, clock, machines, residency, erased });
-    return new Flusher({
-      state,
-      shards: units,
-      hotTail,
-      cache,
-      clock,
-      timers,
-      tasks,
-      intervalMs: limits.flushIntervalMs,
-      bytesMax: limits.flushBytesMax,
-      trimWal: (flushed) => this.#wal?.trim(flushed as Parameters<Wal['trim']>[0]),
-      onErase: (shard) => erased.add(shard),
-      maintain: async (mayWrite) => {
-        residency.shrink();
-        if (!mayWrite) return;
-        await settings.recordAdopted();
-        await maintenance.step();
-        await held.step();
-      },
-    });
   }
 
   #buildRaftOptions(restored: RestoredReplica): ConstructorParameters<typeof ShardUnit>[0]['raft'] {

@@ -43,7 +43,7 @@ describe('the directory of other gateways', () => {
   });
 
   it('does not let a slow response from before a drain undo the drain', async () => {
-    let finish = (_: GatewayAddress): void => undefined;
+    let finish: (address: GatewayAddress) => void = () => undefined;
     respond = () => new Promise((done) => (finish = done));
     const slow = directory.refresh(3);
     respond = async (node) => createAddress(node, true);

@@ -34,7 +34,7 @@ import type { EngineManager } from '../log/engine-manager.ts';
 import type { StampClock } from '../log/stamp-clock.ts';
 import type { ShardReloader } from '../shard/shard-reloader.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
-import { createSnapshots, type SnapshotCounts, type Snapshots } from '../snapshots/snapshots.ts';
+import { createSnapshots, type Snapshots } from '../snapshots/snapshots.ts';
 import type { StoreOptions } from '../store-options.ts';
 import type { PlacementRecord } from './announcements.ts';
 import { LeaderBalancer, handOverLeadership, isHealthy } from './leaders.ts';
@@ -42,6 +42,7 @@ import { LeaderPreferences } from './leader-preferences.ts';
 import { MapReplica } from './map-replica.ts';
 import { Members } from './members.ts';
 import { PeerClocks } from './peer-clocks.ts';
+import { countTransfers, type PeerCounts } from './peer-counts.ts';
 import { PeerLinks } from './peer-links.ts';
 import { decodePeerMessage } from './peer-message.ts';
 import { PeerResponder } from './peer-requests.ts';
@@ -73,24 +74,6 @@ interface ServeDependencies {
   readonly stamps: StampClock;
   readonly budget: StoreBudget;
   readonly engines: EngineManager;
-}
-
-/** Counters for metrics. */
-export interface PeerCounts {
-  /** Statistics for shard state transfers to and from other stores. */
-  readonly sentBytes: number;
-  readonly receivedBytes: number;
-  readonly underWay: number;
-  /** The number of times that a shard has switched to state from another store or from a snapshot. */
-  readonly replaced: number;
-  readonly isSending: boolean;
-  /** The number of shards that are still waiting for their state. */
-  readonly lacking: number;
-  readonly refusedFrames: number;
-  /** The number of log spans for which this replica's effects differed from another replica's. */
-  readonly differences: number;
-  readonly linksDown: number;
-  readonly snapshots: SnapshotCounts | undefined;
 }
 
 export class Peers {
@@ -306,21 +289,13 @@ export class Peers {
   }
 
   get counts(): PeerCounts {
-    const { sentBytes = 0, underWay = 0, isSending = false, arrivals } = this.#transfers ?? {};
-    const { bytes: receivedBytes = 0, lacking = 0, replaced = 0 } = arrivals ?? {};
-    const linksDown = this.#links.down;
-    const refusedFrames = this.#rejectedFrames;
-    const { differences = 0 } = this.#comparison ?? {};
-    const states = {
-      differences,
-      sentBytes,
-      receivedBytes,
-      underWay,
-      lacking,
-      replaced,
-      isSending,
+    return {
+      ...countTransfers(this.#transfers),
+      differences: this.#comparison?.differences ?? 0,
+      linksDown: this.#links.down,
+      refusedFrames: this.#rejectedFrames,
+      snapshots: this.#snapshots?.counts,
     };
-    return { ...states, linksDown, refusedFrames, snapshots: this.#snapshots?.counts };
   }
 
   /** Before shutdown, waits until other stores have taken over leadership of this store's shards or the timeout expires. */
