@@ -44,6 +44,11 @@ export interface ClusterMap {
   readonly isRebalancing: boolean;
   /** The node list that the map already reflects. Only differences from this list count as edits (node-list.ts). */
   readonly list: NodeList;
+  /**
+   * The nodes that a `remove` change has removed. Nodes that joined after them still have them in their lists, so only
+   * an `add` change brings them back. Absent if there are none.
+   */
+  readonly removed?: readonly ListedNode[];
   /** A copy of the first shard's settings, for brokers that have no replica of that shard. */
   readonly settings: ConfiguredSettings;
 }
@@ -92,8 +97,9 @@ function addMember(map: ClusterMap, change: ListedNode & Labels): ClusterMap {
   const { region = known?.region ?? '', zone = known?.zone ?? '' } = change;
   const added = putMember(map, { id, address, role, region, zone, state: 'active' });
   if (known?.state === 'active') return added;
+  const removed = (map.removed ?? []).filter((node) => node.id !== id || node.role !== role);
   // A node list that lacks this node must not count as an edit that removes it.
-  return { ...added, list: { ...map.list, nodes: withoutNode(map.list.nodes, id) } };
+  return { ...added, removed, list: { ...map.list, nodes: withoutNode(map.list.nodes, id) } };
 }
 
 function updateMember(map: ClusterMap, change: MapChange & { kind: 'update' }): ClusterMap {
@@ -116,10 +122,13 @@ function removeMember(map: ClusterMap, id: number): ClusterMap {
       'BAD_FIELD',
       `node ${id} is the last node that stores conversations: add another node first`,
     );
-  // A node list that still has this node must not count as an edit that adds it.
   const { address, role } = known;
-  const list = { ...map.list, nodes: withNode(map.list.nodes, { id, address, role }) };
-  return { ...retireMember(map, known), list };
+  return { ...retireMember(map, known), removed: [...(map.removed ?? []), { id, address, role }] };
+}
+
+/** A list that gives a removed node another role has been edited, so the role must match too. */
+export function isRemoved(map: ClusterMap | undefined, { id, role }: ListedNode): boolean {
+  return map?.removed?.some((node) => node.id === id && node.role === role) === true;
 }
 
 /** Drops a gateway at once, and marks a broker as leaving. */

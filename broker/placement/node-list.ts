@@ -5,6 +5,7 @@
 import {
   findMember,
   getBrokers,
+  isRemoved,
   putMember,
   retireMember,
   type ClusterMap,
@@ -46,7 +47,7 @@ export function resolveMembers(
     const before = map?.list.nodes.find(({ id }) => id === node.id);
     const member = members.get(node.id);
     if (member === undefined) {
-      if (before?.role !== node.role) members.set(node.id, toMember(node));
+      if (before?.role !== node.role && !isRemoved(map, node)) members.set(node.id, toMember(node));
     } else if (before !== undefined && before.address !== node.address)
       members.set(node.id, { ...member, address: node.address });
   }
@@ -61,6 +62,7 @@ export function applyListEdits(map: ClusterMap, list: NodeList): ClusterMap {
   for (const member of map.members)
     if (has(map.list, member) && !has(list, member)) next = retireMember(next, member);
   for (const node of list.nodes) {
+    if (isRemoved(map, node)) continue;
     const known = findMember(next, node.id);
     // A broker becomes a gateway only after it has handed over its replicas.
     if (has(map.list, node) || (known?.role === 'broker' && node.role === 'gateway')) continue;

@@ -70,6 +70,14 @@ function createService(
 }
 
 describe('cluster admin service', () => {
+  it('rejects a map change with an invalid address or label', async () => {
+    const service = createService(new Uint8Array());
+    for (const fields of [{ address: 'b' }, { region: 'a\nb' }, { zone: 'a b' }]) {
+      const change = JSON.stringify({ kind: 'update', id: 2, address: 'b:1', ...fields });
+      await assert.rejects(async () => service.syncClusterMap({ change }), /change is not valid/);
+    }
+  });
+
   it('uses the known fields when a newer node reports fields that this node cannot read', async () => {
     const unreachable = async (answer: number[]): Promise<string | undefined> => {
       const { nodes = [] } = await createService(Uint8Array.from(answer)).getCluster({});

@@ -9,6 +9,7 @@ import { ParleyError } from '../../core/errors.ts';
 import type { Fields } from '../../proto/codec.ts';
 import type { ClusterNode } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { Membership } from '../cluster/membership.ts';
+import { CLUSTER_NODE, NODE_LABEL } from '../config/config-table.ts';
 
 /** Adds the node's labels and its rebalancing progress. */
 export function describeMember(
@@ -65,7 +66,10 @@ function parseChange(text: string): MapChange {
       typeof id === 'number' &&
       typeof address === 'string' &&
       typeof region === 'string' &&
-      typeof zone === 'string'
+      typeof zone === 'string' &&
+      CLUSTER_NODE.test(`${id}=${address}`) &&
+      NODE_LABEL.test(region) &&
+      NODE_LABEL.test(zone)
     ) {
       if (kind === 'update') return { kind, id, address, region, zone };
       if (kind === 'add' && (role === 'broker' || role === 'gateway'))

@@ -23,7 +23,6 @@ import {
   removeMarker,
 } from './cluster-discovery.ts';
 import type { Membership } from './membership.ts';
-import { getBrokers } from '../../broker/placement/cluster-map.ts';
 import { withPreviousNodes } from '../links/previous-nodes.ts';
 import { beginRun } from '../links/known-runs.ts';
 import type { NodeLane } from '../links/node-links.ts';
@@ -118,7 +117,7 @@ export class ClusterLinks {
     await discoverCluster({
       dataDir,
       node: config.nodeId,
-      nodes: getBrokers(membership.map?.members ?? membership.list.nodes),
+      nodes: membership.knownBrokers,
       fetchIntroduction: (node) => this.#calls.fetchIntroduction(node),
       readStoredCopy,
       isStopping,
@@ -140,14 +139,7 @@ export class ClusterLinks {
 
   /** Keeps the node's map and its own entry up to date from now on. */
   followMap(): void {
-    const { config, membership } = this.#options;
-    // A broker receives every new map over its Links, unless it is dropped before the last map reaches it.
-    void membership.follow(async () => {
-      const own = membership.members.find(({ id }) => id === config.nodeId);
-      return (
-        own?.role === 'broker' && own.state === 'active' && (await this.getLinkedNodes()).length > 0
-      );
-    });
+    void this.#options.membership.follow(() => this.getLinkedNodes());
   }
 
   updateMembers(): void {

@@ -9,7 +9,8 @@ import {
   type ClusterMap,
   type MapChange,
 } from '../../broker/placement/cluster-map.ts';
-import { seedClusterMap } from '../../broker/placement/node-list.ts';
+import { applyListEdits, seedClusterMap } from '../../broker/placement/node-list.ts';
+import { waitFor } from '../../core/testing/wait-for.ts';
 import type { Config } from '../config/config-table.ts';
 import { defaultConfig } from '../testing/default-config.ts';
 import { getConfiguredList } from '../config/node-lists.ts';
@@ -71,6 +72,54 @@ describe('a node’s view of the cluster members', () => {
     membership.accept(apply(map, { kind: 'remove', id: 4 }));
     assert.equal(stops, 1);
     assert.throws(() => start(config), /was removed from the cluster/);
+  });
+
+  it('does not take a removed node from the list of a node that joined later', () => {
+    const later = {
+      nodeId: 5,
+      clusterNodes: [...clusterNodes, '5=e:1'],
+      clusterGateways: ['4=d:1'],
+    };
+    const added = apply(apply(first, ADD), { kind: 'add', id: 5, address: 'e:1', role: 'broker' });
+    // The first three nodes agree on their list, so the map records it.
+    const map = applyListEdits(apply(added, { kind: 'remove', id: 4 }), first.list);
+    const membership = start(later);
+    membership.accept(map);
+    assert.deepEqual(membership.nodes, [1, 2, 3, 5]);
+    assert.deepEqual(applyListEdits(map, membership.list).members, map.members);
+    membership.accept(apply(map, ADD));
+    assert.deepEqual([membership.nodes, membership.map?.removed], [[1, 2, 3, 4, 5], []]);
+  });
+
+  it('starts once it has been added again, although its cached map lacks it', async () => {
+    let map = apply(apply(first, ADD), { kind: 'remove', id: 4 });
+    const config: Partial<Config> = { nodeId: 4, clusterGateways: ['4=d:1'], roles: ['gateway'] };
+    const join = (): Promise<void> =>
+      start(config, { callBroker: async () => encodeClusterMap(map) }).join(true);
+    await assert.rejects(join(), /node 4 was removed/);
+    map = apply(map, ADD);
+    await join();
+  });
+
+  it('finds out that it was removed while it is linked only to another removed node', async () => {
+    start().accept(first);
+    const members = first.members.filter(({ id }) => id === 3);
+    let isRemoved = false;
+    const membership = start(
+      {},
+      {
+        callBroker: async () => encodeClusterMap({ ...first, members, version: 2 }),
+        onRemoved: () => void (isRemoved = true),
+      },
+    );
+    void membership.follow(async () => [2]);
+    await waitFor(() => isRemoved).finally(() => membership.stop());
+  });
+
+  it('discovers its cluster through an updated list as well as an old map', () => {
+    start().accept(first);
+    const moved = start({ nodeId: 9, clusterNodes: ['7=g:1'], roles: ['gateway'] });
+    assert.deepEqual(moved.knownBrokers, [1, 2, 3, 7]);
   });
 
   it('keeps all nodes when a full list is replaced by seeds', () => {

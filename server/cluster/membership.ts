@@ -36,7 +36,7 @@ export interface MembershipOptions {
 const JOIN_RETRY_MS = 1000;
 const SYNC_MS = 3000;
 const REMOVED =
-  'this node was removed from the cluster: you can switch off the machine. To use it again, empty its data directory and add it as a new node';
+  'this node was removed from the cluster: you can switch off the machine. To use it again, empty its data directory and run parley node add with the same address';
 
 export class Membership {
   readonly #options: MembershipOptions;
@@ -88,6 +88,11 @@ export class Membership {
     return getBrokers(members).toSorted((a, b) => Number(b === nodeId) - Number(a === nodeId));
   }
 
+  /** The brokers to query during cluster discovery. A node that has yet to add itself is not among them. */
+  get knownBrokers(): readonly number[] {
+    return getBrokers(resolveMembers(this.#map, this.list));
+  }
+
   /** Settings take precedence over the map, because each node owns its entry. */
   get #own(): ClusterMember {
     const { config } = this.#options;
@@ -129,14 +134,15 @@ export class Membership {
   /** Resolves once this node may start its store. A node that is in neither its list nor the map first adds itself. */
   async join(isNew: boolean): Promise<void> {
     const { id } = this.#own;
-    if (this.#map === undefined && isNew) await this.#fetchMap();
     const isMember = (): boolean =>
       resolveMembers(this.#map, this.list).some((one) => one.id === id);
+    // The node may have been added since it cached a map without itself.
+    if (this.#map === undefined ? isNew : !isMember()) await this.#fetchMap();
     while (!isMember()) {
       if (this.#options.config.nodeAddress === '')
         throw new ParleyError(
           'BAD_FIELD',
-          `node ${id} was removed from the cluster: add the machine again with parley node add`,
+          `node ${id} was removed from the cluster: run parley node add with its address. If that command prints another node number, move this node's data directory, key file and settings file aside before you use the code`,
         );
       if (this.#isStopped)
         throw new ParleyError(
@@ -151,10 +157,10 @@ export class Membership {
   }
 
   /** Runs until `stop`. Polling lets a node find out that it was removed while it had no Links. */
-  async follow(isUpToDate: () => Promise<boolean>): Promise<void> {
+  async follow(getLinkedNodes: () => Promise<readonly number[]>): Promise<void> {
     while (!this.#isStopped) {
       try {
-        if (!(await isUpToDate())) await this.#fetchMap();
+        if (!this.#receivesMaps(await getLinkedNodes())) await this.#fetchMap();
         await this.#publishOwnEntry();
       } catch (error) {
         if (!this.#isStopped)
@@ -200,6 +206,17 @@ export class Membership {
 
   get #otherBrokers(): readonly number[] {
     return this.brokers.filter((node) => node !== this.#options.config.nodeId);
+  }
+
+  /**
+   * A broker receives every new map over its Links, unless it is dropped before the last map reaches it. A few Links are
+   * not enough, because removed nodes still accept each other.
+   */
+  #receivesMaps(linked: readonly number[]): boolean {
+    const { role, state } = this.#own;
+    const others = this.#otherBrokers;
+    const count = others.filter((node) => linked.includes(node)).length;
+    return role === 'broker' && state === 'active' && 2 * count > others.length;
   }
 
   async #fetchMap(): Promise<void> {

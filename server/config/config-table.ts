@@ -163,6 +163,7 @@ type ConfigTable = { readonly [N in keyof Config]: EntryForType<Config[N]> };
 
 /** Matches a node number followed by the address that other nodes use to reach that node. */
 export const CLUSTER_NODE: RegExp = /^(\d{1,3})=([A-Za-z0-9.:_-]+:\d{1,5})$/;
+export const NODE_LABEL: RegExp = /^[A-Za-z0-9._-]{0,64}$/;
 const HOST = /^[A-Za-z0-9.:_-]+$/;
 const ONE_LINE = /^[^\p{Cc}]{0,200}$/u;
 const DOMAIN = /^([\p{L}\p{N}_-]+\.)*[\p{L}\p{N}_-]+$/u;
@@ -270,7 +271,7 @@ export const CONFIG_TABLE: ConfigTable = {
     pattern: CLUSTER_NODE,
     expected: 'a node address; use the form 1=10.0.0.1:8082',
     reloadable: false,
-    doc: 'IDs and peer addresses of the initial nodes that store conversations: `1=10.0.0.1:8082,2=10.0.0.2:8082,3=10.0.0.3:8082`. Use the same list on all of them. Once the cluster is running, it keeps track of its members, so you do not need to update the list after `parley node add` or `parley node remove`. If you do edit it, the edit takes effect at the next start. If empty, the node runs standalone.',
+    doc: 'IDs and peer addresses of the initial nodes that store conversations: `1=10.0.0.1:8082,2=10.0.0.2:8082,3=10.0.0.3:8082`. Use the same list on all of them. Once the cluster is running, it keeps track of its members, so you do not need to update the list after `parley node add` or `parley node remove`. If you do edit it, the edit takes effect once all listed nodes have restarted with the same list. `parley recover` resets the members to this list. If empty, the node runs standalone.',
   },
   clusterGateways: {
     type: 'list',
@@ -307,13 +308,13 @@ export const CONFIG_TABLE: ConfigTable = {
   ),
   region: text(
     '',
-    /^[A-Za-z0-9._-]{0,64}$/,
+    NODE_LABEL,
     'name',
     'Free-form region label for this node, such as `eu-west`. `GET /v1/gateways?region=eu-west` lists the gateways in that region first.',
   ),
   zone: text(
     '',
-    /^[A-Za-z0-9._-]{0,64}$/,
+    NODE_LABEL,
     'name',
     'Free-form label for this node’s availability zone or rack, such as `eu-west-1a`. `parley node list` shows it.',
   ),

@@ -160,6 +160,22 @@ describe('adding and removing nodes', () => {
     assert.equal((await redeemCode(members, broker.code)).settings['PARLEY_NODE_ID'], '4');
   });
 
+  it('revokes the code of a broker as soon as its removal starts', async () => {
+    const { requests: members } = createMembers();
+    const { node, code } = await addNode(members, '10.0.0.4:8082');
+    await members.decommissionNode({ node });
+    await assert.rejects(redeemCode(members, code), /node 4 has since been removed/);
+  });
+
+  it('gives the number of a removed node only to a node at the same address', async () => {
+    const { requests: members } = createMembers();
+    const add = async (address: string): Promise<number | undefined> =>
+      (await members.addNode({ address, gateway: true, region: '', zone: '' })).node;
+    await add('10.0.0.4:8082');
+    await members.decommissionNode({ node: 4 });
+    assert.deepEqual([await add('10.0.0.5:8082'), await add('10.0.0.4:8082')], [5, 4]);
+  });
+
   it('drains a node that it decommissions, and does not decommission itself', async () => {
     const { requests: members, around } = createMembers();
     await members.decommissionNode({ node: 3 });

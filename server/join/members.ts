@@ -14,7 +14,7 @@ import { formatKey } from '../../storage-engine/key-file.ts';
 import type { AdminCalls } from '../../services/admin/admin-calls.ts';
 import type { MemberHandlers } from '../admin/admin-service.ts';
 import { toEnvName } from '../config/config.ts';
-import { CLUSTER_NODE, type Config } from '../config/config-table.ts';
+import { CLUSTER_NODE, NODE_LABEL, type Config } from '../config/config-table.ts';
 import { SECRET_BYTES, formatCode, deriveProof, deriveCipher } from '../links/join-code.ts';
 import { ActiveCode } from './active-code.ts';
 import { findSecretSettings, buildNodeSettings } from './shared-settings.ts';
@@ -44,7 +44,6 @@ export interface JoinPayload {
 type Node = Plain<pb.ClusterNode>;
 
 const NODE_MAX = 255;
-const LABEL = /^[A-Za-z0-9._-]{0,64}$/;
 /** Clients that are still connected after this many polls move when the node stops. */
 const DRAIN_POLLS_MAX = 30;
 const DRAIN_POLL_MS = 500;
@@ -64,16 +63,18 @@ export class Members implements MemberHandlers {
     const { address } = request;
     const { nodes } = await admin.getCluster({});
     const known = nodes.find((one) => one.address === address);
-    const node = known === undefined ? this.#chooseNodeNumber(address) : reuseNodeNumber(known);
+    const wanted = request.gateway ? 'gateway' : 'broker';
+    const node =
+      known === undefined ? this.#chooseNodeNumber(address, wanted) : reuseNodeNumber(known);
     const before = membership.members.find(({ id }) => id === node);
     if (request.gateway && before?.role === 'broker')
       throw badFieldError(
         `node ${node} stores conversations: remove it before you add a gateway at its address`,
       );
-    const role = before?.role ?? (request.gateway ? 'gateway' : 'broker');
+    const role = before?.role ?? wanted;
     const region = request.region || (before?.region ?? '');
     const zone = request.zone || (before?.zone ?? '');
-    if (!LABEL.test(region) || !LABEL.test(zone))
+    if (!NODE_LABEL.test(region) || !NODE_LABEL.test(zone))
       throw badFieldError(
         'a region or zone has at most 64 letters, digits, dots, hyphens and underscores',
       );
@@ -142,8 +143,8 @@ export class Members implements MemberHandlers {
   /** Returns the payload for a new machine that has proved it has the join code. */
   async redeem(proof: string): Promise<Uint8Array> {
     const { node, address, sealed } = this.#code.redeem(proof);
-    if (this.#options.membership.members.some((one) => one.id === node && one.address === address))
-      return sealed;
+    const member = this.#options.membership.members.find(({ id }) => id === node);
+    if (member?.address === address && member.state === 'active') return sealed;
     throw badFieldError(
       `node ${node} has since been removed: create a new code with parley node add`,
     );
@@ -171,14 +172,22 @@ export class Members implements MemberHandlers {
     );
   }
 
-  /** Prefers a number higher than all existing node numbers. */
-  #chooseNodeNumber(address: string): number {
-    const taken = this.#options.membership.members.map(({ id }) => id);
-    const highest = Math.max(...taken);
-    const free = Array.from({ length: NODE_MAX }, (_, i) => i + 1).filter(
-      (number) => !taken.includes(number),
+  /**
+   * A removed machine that is added again gets its number back, so that its settings stay valid. Other machines get a
+   * new number if possible, because a machine that was off during its removal still uses the old one.
+   */
+  #chooseNodeNumber(address: string, role: ListedNode['role']): number {
+    const { members, map } = this.#options.membership;
+    const removed = map?.removed ?? [];
+    const highest = Math.max(...[...members, ...removed].map(({ id }) => id));
+    const free = Array.from({ length: NODE_MAX }, (_, i) => i + 1).filter((number) =>
+      members.every(({ id }) => id !== number),
     );
-    const node = free.find((number) => number > highest) ?? free[0];
+    const former = removed.findLast((one) => one.address === address && one.role === role);
+    const node =
+      free.find((number) => number === former?.id) ??
+      free.find((number) => number > highest) ??
+      free[0];
     if (node === undefined) throw badFieldError(`a cluster can have at most ${NODE_MAX} nodes`);
     if (!CLUSTER_NODE.test(`${node}=${address}`))
       throw badFieldError(

@@ -136,8 +136,10 @@ export class NodeLinks {
   #untrustedSinceMs = 0;
   readonly #runs: KnownRuns;
   readonly #router: LinkRouter;
+  /** The other members. `addresses` also contains removed nodes. */
+  #others: readonly number[];
   readonly #relay = new TunnelRelay((node) =>
-    node === this.#options.node ? undefined : this.#options.addresses.get(node),
+    this.#others.includes(node) ? this.#options.addresses.get(node) : undefined,
   );
   readonly #notices = new NoticeSender(GRPC_OPTIONS);
   readonly checkpoints: RunCheckpoints;
@@ -155,9 +157,10 @@ export class NodeLinks {
 
   constructor(options: NodeLinksOptions) {
     this.#options = options;
+    this.#others = [...options.addresses.keys()].filter((node) => node !== options.node);
     this.#runs = new KnownRuns(options.dataDir, new Set(options.addresses.keys()));
     this.#router = new LinkRouter({
-      getOthers: () => [...this.#options.addresses.keys()].filter((node) => node !== options.node),
+      getOthers: () => this.#others,
       probe: (route, timeoutMs, done) => probeSocket(this.#connect(route), timeoutMs, done),
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,
@@ -318,6 +321,7 @@ export class NodeLinks {
   setMembers(members: ReadonlyMap<number, string>): void {
     const addresses = new Map([...this.#options.addresses, ...members]);
     this.#options = { ...this.#options, addresses };
+    this.#others = [...members.keys()].filter((node) => node !== this.#options.node);
     this.#runs.setListed(new Set(members.keys()));
     for (const node of this.refusals.keys()) if (!members.has(node)) this.refusals.delete(node);
   }

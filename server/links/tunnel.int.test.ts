@@ -157,6 +157,12 @@ describe('a tunnel through another node', () => {
     );
   });
 
+  it('is not opened to a removed node', async () => {
+    const { relay, probe, ports } = await createFixture();
+    relay.setMembers(new Map([CALLER, RELAY].map((node) => [node, `127.0.0.1:${ports[node]}`])));
+    assert.equal(await probe(TARGET), false);
+  });
+
   it('fails at a relay that runs an older version, before that node sees a connection', async () => {
     const { relay, probe, certificates, ports } = await createFixture();
     relay.stop();
