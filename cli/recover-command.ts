@@ -57,6 +57,10 @@ export function recoverCommand(): Command {
           ? 'A new epoch has begun. Start the server. Devices will resync and offer to resend lost messages.'
           : `A new epoch has begun, and this node is the only leader. Start it, then start the others with empty data directories: node ${left.join(' and node ')} cannot rejoin with the old data.`,
       );
+      if (config.clusterNodes.length > 0)
+        printMessage(
+          `Recovery resets the members to the node lists, here ${[...config.clusterNodes, ...config.clusterGateways].join(',')}. If nodes were added or removed, first set the same current lists on every node.`,
+        );
     });
   });
 }

@@ -76,7 +76,7 @@ export async function recoverNode(
   if (!hasRole(config, 'broker'))
     throw new ParleyError(
       'BAD_FIELD',
-      'this node stores no conversations: recover the nodes in PARLEY_CLUSTER_NODES, then restart this node',
+      'this node stores no conversations: recover the brokers, then restart this node',
     );
   const data = lockDataDirectory(dataDir);
   try {
@@ -164,7 +164,7 @@ function assignShards(
   if (unknown.length > 0 || !survivors.includes(nodeId))
     throw new ParleyError(
       'BAD_FIELD',
-      `--survivors must include this node (${nodeId}) and only nodes in PARLEY_CLUSTER_NODES, which must still list the lost nodes`,
+      `--survivors must include this node (${nodeId}) and only the cluster's brokers (${nodes.join(', ')})${map ? '' : ', so PARLEY_CLUSTER_NODES must still list the lost nodes'}`,
     );
   const places = map?.placement ?? placeShards({ shards, nodes, replicas });
   const beginners = findSurvivors(places, survivors as readonly ReplicaId[]);
