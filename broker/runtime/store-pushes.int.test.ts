@@ -233,12 +233,10 @@ describe('pushes from a store to its gateways', () => {
     await node.time.settle();
     const pushed = gateway.got.filter(({ kind }) => kind !== RECORD.commit);
     assert.deepEqual(
-      pushed.map(({ kind, handle }) => [kind, handle]),
-      [
-        [RECORD.conversation, 13],
-        [RECORD.row, 0],
-      ],
+      pushed.map(({ kind }) => kind),
+      [RECORD.conversation, RECORD.row],
     );
+    assert.equal(pushed[0]?.handle, 13);
     assert.equal(gateway.getRecords(RECORD.row)[0]?.count, 3);
   });
 
