@@ -1,5 +1,6 @@
 /** The cluster and the load that the named cases in cases.ts run on. */
 import { directConversationRaw, getSlot } from '../../core/ids.ts';
+import type { Placement } from '../../broker/placement/replica-placement.ts';
 import { RETAINED_LOG_BYTES } from '../../broker/runtime/store-options.ts';
 import { DEFAULT_LIMITS } from '../../gateways/testing/default-limits.ts';
 import type { Counters } from './counters.ts';
@@ -32,8 +33,8 @@ const USERS = 12;
 /** Each user writes to this many other users. */
 const CONTACTS = 3;
 const LIST_SHARE = 0.2;
-/** The time for leaders to move to their preferred nodes after startup. */
-const WARM_UP_MS = 5000;
+/** The time for the cluster to create its map and for the first messages to arrive. */
+const WARM_UP_MS = 4000;
 /** An operation counts as failed if it is still pending this long after the load has ended. */
 const PENDING_MS_MAX = 12_000;
 /** The time that the last message of the load has to reach its recipients. */
@@ -60,8 +61,8 @@ export class CaseWorld {
     const { time, cluster, devices, gateways } = simulation;
     simulation.start();
     await time.runUntil(60_000, () => cluster.isUp && devices.every(({ isSettled }) => isSettled));
-    for (let user = 0; user < USERS; user++)
-      for (let contact = 1; contact <= CONTACTS; contact++) this.#send(user, contact);
+    await this.#spreadLeaders();
+    this.sendAll();
     await time.runUntil(time.nowMs + WARM_UP_MS);
     if (!devices.every(({ isSettled }) => isSettled))
       simulation.reportViolation('the devices had not settled before the fault');
@@ -71,6 +72,27 @@ export class CaseWorld {
         gateways.find(({ sockets }) => socket !== undefined && sockets.has(socket))?.home,
     );
     this.#warmUpEvents = simulation.events.length;
+  }
+
+  /**
+   * In a new cluster, one node wins most elections and only starts to hand shards over after ten seconds. A fault on any
+   * other node would then affect no leader.
+   */
+  async #spreadLeaders(): Promise<void> {
+    const { cluster, time } = this.simulation;
+    const findMisplaced = (): readonly (readonly [number, Placement])[] =>
+      [...cluster.placement.entries()].filter(
+        ([shard, [preferred]]) => cluster.getLeader(shard)?.replica !== preferred,
+      );
+    const untilMs = time.nowMs + WARM_UP_MS;
+    while (findMisplaced().length > 0 && time.nowMs < untilMs) {
+      for (const [shard, [preferred]] of findMisplaced())
+        if (preferred !== undefined)
+          cluster.getLeader(shard)?.store?.units[shard]?.log.transferLeader(preferred);
+      await time.runUntil(time.nowMs + 200);
+    }
+    if (findMisplaced().length > 0)
+      this.simulation.reportViolation('the leaders were not spread before the fault');
   }
 
   stopNode(node: VirtualNode, how: 'kill' | 'silent', ms: number): void {
@@ -98,6 +120,13 @@ export class CaseWorld {
       await time.runUntil(time.nowMs + periodMs);
     }
     return operations;
+  }
+
+  /** Sends one message to every conversation. */
+  sendAll(): Operation[] {
+    return this.simulation.users.flatMap((_, user) =>
+      Array.from({ length: CONTACTS }, (_contact, i) => this.#send(user, i + 1)),
+    );
   }
 
   /** Requests every user's conversation list, and accepts partial lists. */
@@ -217,7 +246,6 @@ function createCaseSwarm(options: CaseWorldOptions): Swarm {
       limits: {
         ...node.limits,
         shards,
-        replicas: 3,
         flushIntervalMs: 1000,
         flushBytesMax: BYTES_MAX,
         residentBytesMax: BYTES_MAX,
@@ -228,6 +256,7 @@ function createCaseSwarm(options: CaseWorldOptions): Swarm {
       },
       wal: { ...node.wal, segmentBytes: 1 << 20, rollMs: 3_600_000, retentionBytes: 1 << 30 },
       connection: DEFAULT_LIMITS,
+      usesMap: true,
       linkWindowBytes,
       linkDelayMaxMs: 0.5,
       latencyMaxMs: 0.5,

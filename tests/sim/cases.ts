@@ -124,11 +124,18 @@ async function loseTwoNodes(world: CaseWorld): Promise<readonly Figure[]> {
     const voters = cluster.getVoters(shard);
     return voters.filter((node) => node !== killed && node !== silent).length * 2 <= voters.length;
   });
+  const orphaned = cluster.shards.filter(
+    (shard) =>
+      !lost.includes(shard) && [killed, silent].some((node) => node === cluster.getLeader(shard)),
+  );
   world.stopNode(killed, 'kill', 3_600_000);
   world.stopNode(silent, 'silent', 3_600_000);
   const isHealthySend = ({ shard }: Operation): boolean =>
     shard !== undefined && !lost.includes(shard);
-  const early = (await world.runLoad(FAILOVER_MS, 50)).filter(isHealthySend);
+  // An election is so short that the random load can miss it, so every conversation gets a message at once.
+  const early = [...world.sendAll(), ...(await world.runLoad(FAILOVER_MS, 50))].filter(
+    isHealthySend,
+  );
   const lists = world.listAll();
   const sends = (await world.runLoad(10_000, 25)).filter(isHealthySend);
   await world.waitFor([...early, ...sends, ...lists]);
@@ -136,6 +143,7 @@ async function loseTwoNodes(world: CaseWorld): Promise<readonly Figure[]> {
   const unlisted = lists.filter(({ durationMs }) => durationMs === Infinity).length;
   return [
     { name: `shards without a majority, of ${cluster.shards.length}`, value: lost.length },
+    { name: 'healthy shards that lost their leader', value: orphaned.length },
     { name: `users without a conversation list, of ${lists.length}`, value: unlisted, max: 0 },
     ...checkPartialLists(world, lists, lost),
     { name: 'slowest list, ms', value: findPercentileMs(lists, 100) },
@@ -187,9 +195,9 @@ function checkPartialLists(
 async function cutLink(world: CaseWorld): Promise<readonly Figure[]> {
   const { cluster } = world.simulation;
   const [a, b] = cluster.nodes as [VirtualNode, VirtualNode];
-  cluster.block(a, b, 3_600_000);
-  cluster.block(b, a, 3_600_000);
-  const early = await world.runLoad(FAILOVER_MS, 50);
+  cluster.network.block(a, b, 3_600_000);
+  cluster.network.block(b, a, 3_600_000);
+  const early = [...world.sendAll(), ...world.listAll(), ...(await world.runLoad(FAILOVER_MS, 50))];
   const later = await world.runLoad(10_000, 50);
   const all = [...early, ...later];
   await world.waitFor(all);

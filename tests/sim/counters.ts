@@ -7,6 +7,8 @@ export interface Counters {
   dials: number;
   /** Dials that were refused or timed out. */
   failedDials: number;
+  /** Dials through a third node. */
+  relayedDials: number;
   /** The number of times that a live connection had to check whether it had missed anything. */
   resyncs: number;
   /** Connections that a gateway closed. Sockets that a fault breaks are not included. */
@@ -19,6 +21,7 @@ export function createCounters(): Counters {
     peerRecords: 0,
     dials: 0,
     failedDials: 0,
+    relayedDials: 0,
     resyncs: 0,
     closedConnections: 0,
   };
@@ -37,8 +40,13 @@ export function formatCounters(counts: ReadonlyMap<string, number>): string {
   return [
     `${get('gatewayRecords')} gateway records`,
     `${get('peerRecords')} peer records`,
-    `${get('dials')} dials (${get('failedDials')} failed)`,
+    `${get('dials')} dials (${get('failedDials')} failed, ${get('relayedDials')} relayed)`,
     `${get('resyncs')} resyncs`,
     `${get('closedConnections')} closed connections`,
   ].join(', ');
+}
+
+/** Formats the number of operations that the availability check completed. */
+export function formatProbes(counts: ReadonlyMap<string, number>): string {
+  return `${counts.get('probes') ?? 0} availability probes (${counts.get('degradedProbes') ?? 0} with a node down)`;
 }

@@ -65,7 +65,7 @@ export class FaultInjector {
       new EngineFaults({
         ...options,
         engine,
-        isQuiet: () => this.#cluster.isQuiet,
+        isQuiet: () => this.#cluster.membership.isQuiet,
         crash: (how, restartMs, node) => this.crash(how, restartMs, node),
       });
   }
@@ -86,6 +86,10 @@ export class FaultInjector {
   /** The number of times the store exited on its own. */
   get storeEnds(): number {
     return this.#storeEnds;
+  }
+
+  get isCommandPending(): boolean {
+    return this.#cluster.membership.isCommandPending;
   }
 
   get isStoreHopeless(): boolean {
@@ -226,7 +230,7 @@ export class FaultInjector {
       node.disk.faults = {};
       node.medium.faults = {};
     }
-    cluster.heal();
+    cluster.network.heal();
     this.#options.engine?.heal();
     this.#cluster.heal();
     for (const gateway of gateways) {
@@ -275,7 +279,7 @@ export class FaultInjector {
   #cutLinks(node: VirtualNode): void {
     const { gateways, cluster } = this.#options;
     for (const gateway of gateways) gateway.getLink(node.replica - 1)?.cut();
-    cluster.cutLinks(node);
+    cluster.network.cutLinks(node);
   }
 
   #failSync({ disk }: VirtualNode): void {

@@ -3,7 +3,7 @@
  * signal, it lets the running simulations finish and prints the seed to continue from.
  */
 import { Worker } from 'node:worker_threads';
-import { formatCounters } from './counters.ts';
+import { formatCounters, formatProbes } from './counters.ts';
 import type { Outcome } from './simulation.ts';
 
 export interface LongScenario {
@@ -13,7 +13,9 @@ export interface LongScenario {
   readonly hasEngine?: boolean;
 }
 
-interface LongRunOptions extends Omit<LongScenario, 'seed'> {
+interface LongRunOptions extends Omit<LongScenario, 'seed' | 'nodes'> {
+  /** The lowest and highest node count. */
+  readonly nodes: readonly [number, number];
   readonly firstSeed: number;
   readonly hours: number;
   readonly workers: number;
@@ -58,7 +60,7 @@ export class LongRun {
     const { hours, nodes, minutes, print } = this.#options;
     if (this.#hours < hours)
       print(
-        `go on: npm run sim -- --nodes ${nodes} --minutes ${minutes} --hours ${(hours - this.#hours).toFixed(1)} --seed ${this.#next}${this.#flag}`,
+        `go on: npm run sim -- --nodes ${nodes.join('..')} --minutes ${minutes} --hours ${(hours - this.#hours).toFixed(1)} --seed ${this.#next}${this.#flag}`,
       );
     return this.#failed.length;
   }
@@ -67,7 +69,8 @@ export class LongRun {
     let worker: Worker | undefined;
     while (this.#mayBegin) {
       const { nodes, minutes, hasEngine = false } = this.#options;
-      const life = { seed: this.#next++, nodes, minutes, hasEngine };
+      const seed = this.#next++;
+      const life = { seed, nodes: pickNodeCount(seed, nodes), minutes, hasEngine };
       this.#running++;
       worker ??= new Worker(new URL('./long-run-thread.ts', import.meta.url));
       const outcome = await waitForOutcome(worker, life);
@@ -122,10 +125,16 @@ export class LongRun {
         `${this.#hours.toFixed(1)} virtual hours in ${seconds.toFixed(0)} s: ${of('worlds')} worlds (seeds ${this.#options.firstSeed} to ${this.#next - 1}), ${this.#failed.length} failed`,
         `${of('sends')} sends, ${of('commits')} committed; ${of('lives')} starts of stores, ${of('transfers')} state transfers`,
         formatCounters(this.#totals),
+        formatProbes(this.#totals),
         `${faultCount} faults, ${(faultCount / this.#hours).toFixed(0)} an hour: ${faults.map(([kind, count]) => `${kind} ${count}`).join(', ')}`,
       ].join('\n  '),
     );
   }
+}
+
+/** Consecutive seeds cycle through the range. */
+export function pickNodeCount(seed: number, [low, high]: readonly [number, number]): number {
+  return low + (seed % (high - low + 1));
 }
 
 /** If the run does not produce an outcome, resolves to a string that explains why. */

@@ -2,10 +2,17 @@
  * Long-running multi-node simulations that cover hours of active virtual time. Users act about once per second. Faults
  * occur singly or in small bursts, once per minute on average.
  */
-import { CLUSTER_FAULTS } from './cluster-faults.ts';
+import { CLUSTER_FAULTS, MAP_FAULTS } from './cluster-faults.ts';
 import { SimRandom } from './sim-random.ts';
 import type { LongScenario } from './long-run.ts';
-import { FAULTS, withEngine, createSwarm, type Fault, type Swarm } from './swarm.ts';
+import {
+  FAULTS,
+  withEngine,
+  createSwarm,
+  type Fault,
+  type FaultKind,
+  type Swarm,
+} from './swarm.ts';
 
 const MINUTE_MS = 60_000;
 /** An idle cluster spends most of its time on heartbeats, so slowing them down makes a run four times cheaper. */
@@ -32,8 +39,8 @@ function createNativeSwarm({ seed, nodes, minutes }: LongScenario): Swarm {
     ...short,
     chaosMs,
     acts: Math.round(chaosMs / draw.pick([700, 1500, 3000])),
-    spares: 1,
-    faults: generateFaults(draw, chaosMs),
+    spares: 2,
+    faults: generateFaults(draw, chaosMs, short.node.usesMap ? MAP_FAULTS : []),
     node: {
       ...short.node,
       limits: {
@@ -47,8 +54,8 @@ function createNativeSwarm({ seed, nodes, minutes }: LongScenario): Swarm {
   };
 }
 
-function generateFaults(random: SimRandom, chaosMs: number): Fault[] {
-  const kinds = [...FAULTS, ...CLUSTER_FAULTS].filter(() => random.chance(0.5));
+function generateFaults(random: SimRandom, chaosMs: number, always: readonly FaultKind[]): Fault[] {
+  const kinds = [...[...FAULTS, ...CLUSTER_FAULTS].filter(() => random.chance(0.5)), ...always];
   const pauseMs = random.pick([MINUTE_MS, 1.5 * MINUTE_MS, 2 * MINUTE_MS]);
   const faults: Fault[] = [];
   let atMs = random.unit() * pauseMs;

@@ -1,21 +1,23 @@
 /**
- * npm run sim -- --seed 42 [--acts N] [--nodes 1|3] [--engine] [--trace] | --seeds 1..200
- * npm run sim -- --nodes 3 --hours 200 [--seed 1] [--minutes 20] [--workers 2]
+ * npm run sim -- --seed 42 [--acts N] [--nodes N|5..9] [--engine] [--trace] | --seeds 1..200
+ * npm run sim -- --hours 200 [--nodes 5..9] [--seed 1] [--minutes 20] [--workers 2]
  * npm run sim -- --case all|NAME [--seed 1] [--trace]
  */
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { CASE_NAMES, formatFigure, isMissed, runCase } from './cases.ts';
-import { formatCounters } from './counters.ts';
+import { formatCounters, formatProbes } from './counters.ts';
 import { SimRandom } from './sim-random.ts';
 import { createLongSwarm } from './long-scenarios.ts';
-import { LongRun } from './long-run.ts';
+import { LongRun, pickNodeCount } from './long-run.ts';
 import { withEngine, createSwarm, type Swarm } from './swarm.ts';
 import { Simulation } from './simulation.ts';
 
 const ACTS = 150;
 /** The default duration of a long cluster run. */
 const MINUTES = '20';
+/** The default node counts of a long cluster run. */
+const LONG_NODES = '5..9';
 
 const { values } = parseArgs({
   options: {
@@ -34,7 +36,7 @@ const { values } = parseArgs({
 
 const [first, last] = parseRange(values.seed ?? values.seeds ?? '1..100');
 const acts = Number(values.acts ?? ACTS);
-const nodes = values.nodes === undefined ? undefined : Number(values.nodes);
+const nodeRange = parseRange(values.nodes ?? LONG_NODES);
 const hasEngine = values.engine === true;
 const totals = new Map<string, number>();
 const started = performance.now();
@@ -50,7 +52,7 @@ if (values.case !== undefined) process.exit(await runCases(values.case));
 if (values.hours !== undefined) {
   const run = new LongRun({
     firstSeed: values.seed === undefined ? 1 : first,
-    nodes: nodes ?? 3,
+    nodes: nodeRange,
     minutes: Number(values.minutes ?? MINUTES),
     hasEngine,
     hours: Number(values.hours),
@@ -61,10 +63,12 @@ if (values.hours !== undefined) {
 }
 for (let seed = first; seed <= last; seed++) {
   runCount++;
+  const count = pickNodeCount(seed, nodeRange);
+  const nodes = values.nodes === undefined ? undefined : count;
   const swarm =
     values.minutes === undefined
-      ? createShortSwarm(seed)
-      : createLongSwarm({ seed, nodes: nodes ?? 3, minutes: Number(values.minutes), hasEngine });
+      ? createShortSwarm(seed, nodes)
+      : createLongSwarm({ seed, nodes: count, minutes: Number(values.minutes), hasEngine });
   const trace = values.trace === true ? print : undefined;
   const outcome = await new Simulation(swarm, trace).run();
   events += outcome.counts['events'] ?? 0;
@@ -83,8 +87,10 @@ for (let seed = first; seed <= last; seed++) {
   );
   for (const violation of outcome.violations.slice(0, 8)) print(`    ${violation}`);
 }
-if (hasEngine && runCount > 1) print(JSON.stringify(Object.fromEntries(totals)));
+if ((hasEngine || values.nodes !== undefined) && runCount > 1)
+  print(JSON.stringify(Object.fromEntries(totals)));
 print(formatCounters(totals));
+print(formatProbes(totals));
 const seconds = (performance.now() - started) / 1000;
 print(
   `${runCount} worlds, ${failed} failed, ${events} events, ${(virtualMs / 3_600_000).toFixed(2)} virtual hours in ${seconds.toFixed(1)} s`,
@@ -112,7 +118,7 @@ async function runCases(wanted: string): Promise<number> {
   return Math.max(exitCode, Number(process.exitCode ?? 0));
 }
 
-function createShortSwarm(seed: number): Swarm {
+function createShortSwarm(seed: number, nodes: number | undefined): Swarm {
   const swarm = createSwarm(seed, new SimRandom(seed).fork('swarm'), acts, nodes);
   return hasEngine ? withEngine(swarm) : swarm;
 }

@@ -8,7 +8,7 @@ import { IS_SOAK } from '../../core/testing/soak.ts';
 import { SimRandom } from './sim-random.ts';
 import { createSwarm, type Swarm } from './swarm.ts';
 import * as twins from './mutants.ts';
-import { Simulation } from './simulation.ts';
+import { Simulation, type Outcome } from './simulation.ts';
 
 const RUNS_MAX = 12;
 const ACTS = 60;
@@ -85,6 +85,29 @@ describe('deliberately faulty components in the simulation', () => {
       ).run();
       assert.deepEqual(violations, [], `seed ${seed}`);
     }
+  });
+
+  it('a leader that needs all its replicas is detected by the availability check alone', async () => {
+    const run = async (mutant: twins.Mutant): Promise<Outcome> => {
+      const swarm = createPowerCutSwarm(1, 3);
+      const limits = { ...swarm.node.limits, shards: 1, tickMs: 100 };
+      const node = { ...swarm.node, limits };
+      const quiet = { ...swarm, node, users: 2, acts: 0, chaosMs: 30_000, faults: [] };
+      const simulation = new Simulation({ ...quiet, gateways: 1 }, undefined, mutant);
+      const third = simulation.cluster.nodes[2];
+      const operator = simulation.time.createScope('operator');
+      // By then the shard has moved to its preferred leader.
+      operator.after(13_000, () => simulation.faults.crash('kill', quiet.chaosMs, third));
+      return simulation.run();
+    };
+    const { violations } = await run(twins.needsAllReplicas());
+    assert.deepEqual(
+      violations.map((violation) => violation.split(' through')[0]),
+      ['unavailable: a send to shard 0'],
+    );
+    const correct = await run({});
+    assert.deepEqual(correct.violations, []);
+    assert.ok((correct.counts['degradedProbes'] ?? 0) > 0);
   });
 
   if (IS_SOAK)

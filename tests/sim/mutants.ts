@@ -8,6 +8,7 @@ import { COMMAND_KIND, SEND_OFFSET, SendView, commandKind } from '../../core/com
 import { BODY_KIND } from '../../core/row.ts';
 import type { ConversationView, MyView } from '../../broker/conversation/contract.ts';
 import { PackedConversationMachine } from '../../broker/conversation/machine.ts';
+import type { RaftShardLog } from '../../broker/runtime/log/raft-shard-log.ts';
 import type { AppendResult, ShardLogEntry, ShardLog } from '../../broker/runtime/log/shard-log.ts';
 import type { ShardId } from '../../core/ids.ts';
 import type {
@@ -58,6 +59,19 @@ export function appliesTwice(seed: number): Mutant {
 /** Applies proposals out of order, but responds as if they were applied in order. */
 export function reorders(): Mutant {
   return { log: (log) => new ReorderingLog(log, () => []) };
+}
+
+/** Rejects writes while any follower is down. No data is lost, and the writes succeed once the follower returns. */
+export function needsAllReplicas(): Mutant {
+  return {
+    log: (log) =>
+      withOverrides(log, {
+        append: (payloads) =>
+          (log as RaftShardLog).status.followers.every(({ isActive }) => isActive)
+            ? log.append(payloads)
+            : { ok: false, why: 'handing_over' },
+      }),
+  };
 }
 
 /** Acknowledges data that is not on disk, because half of its syncs are no-ops. */

@@ -7,7 +7,9 @@ import type { Simulation } from './simulation.ts';
 
 type ReplicaRead = (reads: StoreReads) => Promise<string>;
 
-const LEVEL_MS = 60_000;
+/** The time for the remaining moves, in which shards move two at a time. */
+const SETTLE_MS = 180_000;
+const POLL_MS = 100;
 const TRIES = 20;
 
 export async function checkReplicas(
@@ -16,9 +18,15 @@ export async function checkReplicas(
 ): Promise<void> {
   const { cluster, time } = simulation;
   if (cluster.nodes.length === 1) return;
+  const untilMs = time.nowMs + SETTLE_MS;
+  const isReady = (): boolean => cluster.isUp && cluster.isSettled && cluster.isLevel;
   for (let i = 0; i < TRIES; i++) {
-    await time.runUntil(time.nowMs + LEVEL_MS, () => cluster.isUp && cluster.isLevel);
-    if (!cluster.isLevel || !cluster.isSettled) continue;
+    while (!isReady() && time.nowMs < untilMs) {
+      // A node with a wrong clock declines leadership, so a shard cannot finish moving to such nodes.
+      if (time.nowMs > untilMs - SETTLE_MS / 2) simulation.faults.alignClocks();
+      await time.runUntil(time.nowMs + POLL_MS);
+    }
+    if (!isReady()) break;
     const at = String(cluster.applied);
     const differences: string[] = [];
     await simulation.advanceUntilDone(async () => {
@@ -40,9 +48,20 @@ export async function checkReplicas(
   }
   if (!cluster.isSettled)
     simulation.reportViolation(
-      `the voters do not match the placement on nodes ${String(cluster.wanted)}`,
+      `the voters do not match the placement on nodes ${String(cluster.wanted)}: ${describePlacement(cluster)}`,
     );
   simulation.reportViolation(`the replicas are not level: ${JSON.stringify(cluster.applied)}`);
+}
+
+function describePlacement(cluster: VirtualCluster): string {
+  const { map, placement, shards, members } = cluster;
+  return JSON.stringify({
+    placement,
+    voters: shards.map((shard) => cluster.getVoters(shard).map(({ replica }) => replica)),
+    members: map?.members.map(({ id, state }) => `${id} ${state}`),
+    versions: members.map((node) => node.map?.version),
+    isRebalancing: map?.isRebalancing,
+  });
 }
 
 /** Reads a conversation or an account from every voter of its shard, and describes the differences. */

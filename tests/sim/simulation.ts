@@ -10,6 +10,7 @@ import { decodeId, directConversationRaw, type ReplicaId } from '../../core/ids.
 import type { Logger } from '../../core/observe.ts';
 import { hex } from '../../core/bytes.ts';
 import type { HistoryEvent } from '../checker/history.ts';
+import { AvailabilityCheck } from './availability.ts';
 import { SimRandom } from './sim-random.ts';
 import { sumCounters } from './counters.ts';
 import { readDirectories, listConversations } from './evidence.ts';
@@ -72,6 +73,7 @@ export class Simulation {
   readonly trace: ((line: string) => void) | undefined;
   readonly #here: Scope;
   #publisher: ServicePublisher | undefined;
+  #availability: AvailabilityCheck | undefined;
   readonly #hash: Hash = createHash('sha256');
   #messages = 0;
   #lastDisksLost = false;
@@ -109,7 +111,7 @@ export class Simulation {
     }
     for (let i = 0; i < swarm.users; i++) this.users.push(this.accounts.signUp(`user${i}`));
     for (const account of this.users) {
-      for (let i = 0; i < swarm.devicesEach; i++) this.#addDevice(account, i);
+      for (let i = 0; i < swarm.devicesEach; i++) this.devices.push(this.createDevice(account, i));
       if (this.random.chance(swarm.sdkShare)) this.#addSdk(account);
     }
     this.faults = new FaultInjector({
@@ -147,6 +149,7 @@ export class Simulation {
   async run(): Promise<Outcome> {
     const { swarm } = this;
     this.start();
+    if (swarm.nodes > 1) this.#availability = new AvailabilityCheck(this);
     for (let i = 0; i < swarm.acts; i++)
       this.#here.after(this.random.unit() * swarm.chaosMs, () => this.act());
     this.#schedulePublishes();
@@ -154,6 +157,7 @@ export class Simulation {
     await this.time.runUntil(swarm.chaosMs, () => this.violations.length > 20);
     this.faults.heal();
     await this.converge();
+    this.#availability?.stop();
     return this.finish();
   }
 
@@ -206,7 +210,7 @@ export class Simulation {
     this.engine?.storage.crash();
     if (areDisksLost) for (const node of members) node.replaceDisk();
     this.#lastDisksLost = areDisksLost;
-    for (const node of members) this.cluster.cutLinks(node);
+    for (const node of members) this.cluster.network.cutLinks(node);
     for (const node of members) node.start();
     for (const gateway of this.gateways) gateway.start();
     await this.time.runUntil(this.time.nowMs + 60_000, () => this.cluster.isUp);
@@ -273,12 +277,17 @@ export class Simulation {
 
   // ---- devices
 
-  #addDevice(account: Account, i: number): void {
+  /** The device connects to one of `gateways` and records its history in `events`. */
+  createDevice(
+    account: Account,
+    i: number,
+    { gateways, events: history }: Pick<Simulation, 'gateways' | 'events'> = this,
+  ): ScriptedDevice<VirtualSocket> {
     const name = `${account.name}.${i}`;
     const scope = this.time.createScope(name);
     const random = this.random.fork(name);
     const { token } = this.accounts.signIn(account);
-    const device = new ScriptedDevice({
+    return new ScriptedDevice({
       name,
       userId: account.userId,
       token,
@@ -286,12 +295,11 @@ export class Simulation {
       random,
       world: {
         nowMs: () => this.time.nowMs,
-        events: this.events,
+        events: history,
         reportViolation: (what) => this.reportViolation(what),
-        open: (events) => this.#openSocket({ name, scope, random }, events),
+        open: (events) => this.#openSocket({ name, scope, random }, events, gateways),
       },
     });
-    this.devices.push(device);
   }
 
   #addSdk(account: Account): void {
@@ -320,9 +328,10 @@ export class Simulation {
   #openSocket(
     from: { readonly name: string; readonly scope: Scope; readonly random: SimRandom },
     events: DeviceSocketEvents,
+    gateways: readonly VirtualGateway[] = this.gateways,
   ): VirtualSocket | undefined {
     const { name, scope, random } = from;
-    const alive = this.gateways.filter(({ isAlive }) => isAlive);
+    const alive = gateways.filter(({ isAlive }) => isAlive);
     if (alive.length === 0) return undefined;
     const gateway = random.pick(alive);
     const socket = new VirtualSocket({
@@ -348,6 +357,7 @@ export class Simulation {
 
   #laggards(): string[] {
     const late = this.faults.engine?.isMoving === true ? ['the move of the logs'] : [];
+    if (this.faults.isCommandPending) late.push('the command to add or remove a node');
     const heads = new Map<string, number>();
     for (const device of this.devices)
       for (const c of device.conversations.values())
@@ -417,6 +427,9 @@ export class Simulation {
       commits: this.events.filter(({ is }) => is === 'committed').length,
       publishBreaks: this.#publisher?.breaks ?? 0,
       nodes: this.swarm.nodes,
+      mapVersions: this.cluster.map?.version ?? 0,
+      probes: this.#availability?.succeeded ?? 0,
+      degradedProbes: this.#availability?.succeededDegraded ?? 0,
       lives: this.cluster.nodes.reduce((sum, { lives }) => sum + lives, 0),
       storeEnds: this.faults.storeEnds,
       transfers: this.cluster.nodes.reduce((sum, { transfers }) => sum + transfers, 0),

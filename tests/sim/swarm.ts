@@ -5,7 +5,7 @@
 import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import { RETAINED_LOG_BYTES, LAN_TICKS } from '../../broker/runtime/store-options.ts';
 import { DEFAULT_LIMITS } from '../../gateways/testing/default-limits.ts';
-import { CLUSTER_FAULTS, type ClusterFaultKind } from './cluster-faults.ts';
+import { CLUSTER_FAULTS, MAP_FAULTS, type ClusterFaultKind } from './cluster-faults.ts';
 import { SimRandom } from './sim-random.ts';
 import { ENGINE_FAULTS, type EngineFaultKind } from './engine-faults.ts';
 import type { EngineSettings } from './virtual-engine.ts';
@@ -45,7 +45,7 @@ export interface Swarm {
   readonly sdkShare: number;
   /** If true, nearly all activity happens on SDK devices, which are subjected to crashes, network loss and restores. */
   readonly isAboutPhones: boolean;
-  /** The number of nodes, each with a replica of every shard. */
+  /** The number of nodes at the start. */
   readonly nodes: number;
   /** The number of spare machines that may be added as nodes. */
   readonly spares: number;
@@ -66,13 +66,22 @@ export interface Swarm {
 
 export const EPOCH = 1_800_000_000;
 
-/** The fraction of runs that use three nodes when the node count is not specified. */
+/** The fraction of runs that use several nodes when the node count is not specified. */
 const CLUSTERS = 1 / 3;
+/** The fraction of those runs that use five to nine nodes instead of three. */
+const LARGE_CLUSTERS = 0.25;
+/** The fraction of clusters that have a cluster map. */
+const MAPS = 0.8;
 
 export function createSwarm(seed: number, random: SimRandom, acts: number, nodes?: number): Swarm {
-  const count = nodes ?? (random.fork('nodes').chance(CLUSTERS) ? 3 : 1);
+  const count = nodes ?? drawNodeCount(random.fork('nodes'));
   const swarm = createSingleNodeSwarm(seed, random, acts);
   return count === 1 ? swarm : toClusterSwarm(swarm, count, random.fork('cluster'));
+}
+
+function drawNodeCount(random: SimRandom): number {
+  if (!random.chance(CLUSTERS)) return 1;
+  return random.chance(LARGE_CLUSTERS) ? random.between(5, 9) : 3;
 }
 
 /**
@@ -115,7 +124,12 @@ export function withEngine(swarm: Swarm, pauseMs = 4000): Swarm {
 /** Returns a configuration with the same users and phones, but with several nodes. */
 function toClusterSwarm(swarm: Swarm, nodes: number, random: SimRandom): Swarm {
   const { chaosMs, node } = swarm;
-  const kinds = CLUSTER_FAULTS.filter(() => random.chance(0.5));
+  const layout = random.fork('layout');
+  const usesMap = layout.chance(MAPS);
+  const kinds = [
+    ...CLUSTER_FAULTS.filter(() => random.chance(0.5)),
+    ...MAP_FAULTS.filter(() => usesMap && layout.chance(0.6)),
+  ];
   const faults = kinds.flatMap((kind) =>
     Array.from({ length: Math.ceil(chaosMs / 4000) }, () => ({
       kind,
@@ -126,15 +140,17 @@ function toClusterSwarm(swarm: Swarm, nodes: number, random: SimRandom): Swarm {
   return {
     ...swarm,
     nodes,
-    spares: kinds.includes('members') ? 1 : 0,
+    spares: kinds.includes('node-add') ? 2 : Number(kinds.includes('list-edit')),
     gateways: random.between(1, nodes),
     faults: [...swarm.faults, ...faults].sort((a, b) => a.atMs - b.atMs),
     node: {
       ...node,
+      usesMap,
+      latencyMaxMs: layout.pick([0.5, 5, 20]),
       limits: {
         ...node.limits,
         // Limit the number of shards, because each one adds heartbeat traffic.
-        shards: Math.min(node.limits.shards, 4),
+        shards: nodes > 3 ? layout.pick([4, 8]) : Math.min(node.limits.shards, 4),
         keptLogBytes: random.pick([4096, 32_768, RETAINED_LOG_BYTES]),
       },
     },
@@ -170,15 +186,12 @@ function createSingleNodeSwarm(seed: number, random: SimRandom, acts: number): S
   };
 }
 
-/** Higher than the number of nodes in any run, so that every node has a replica of every shard. */
-const REPLICAS = 16;
-
 function generateNodeSettings(random: SimRandom): NodeSettings {
   const small = (size: number, often = 0.3): number => (random.chance(often) ? size : 64 << 20);
   return {
     limits: {
       shards: random.pick([1, 2, 4, 16]),
-      replicas: REPLICAS,
+      replicas: 3,
       flushIntervalMs: random.pick([40, 250, 1000]),
       flushBytesMax: small(4096),
       residentBytesMax: small(2048),
@@ -214,6 +227,7 @@ function generateNodeSettings(random: SimRandom): NodeSettings {
       socketBufferSoftBytes: random.chance(0.3) ? 2048 : DEFAULT_LIMITS.socketBufferSoftBytes,
       socketBufferHardBytes: random.chance(0.3) ? 65_536 : DEFAULT_LIMITS.socketBufferHardBytes,
     },
+    usesMap: false,
     diskBytes: 2 ** 40,
     linkWindowBytes: random.chance(0.2) ? 32_768 : 16 << 20,
     linkDelayMaxMs: random.pick([0.5, 10, 60]),

@@ -66,6 +66,11 @@ export class VirtualEngine {
     };
   }
 
+  /** True while a fault affects the engine or media storage. */
+  get isImpaired(): boolean {
+    return this.logs.isAway || this.storage.isAway || this.#cutOff.size > 0;
+  }
+
   /** Cuts off or restores this node's access to the engine. */
   setCutOff(replica: number, isCutOff: boolean): void {
     if (isCutOff) this.#cutOff.add(replica);

@@ -1,4 +1,9 @@
 /** A gateway process. It outlives its sockets and Links, and may share a process with its node's store. */
+import {
+  decodeClusterMap,
+  isNewerMap,
+  type ClusterMap,
+} from '../../broker/placement/cluster-map.ts';
 import { FEATURES } from '../../gateways/api/features.ts';
 import { NOOP_LOGGER } from '../../core/observe.ts';
 import { Gateway } from '../../gateways/gateway.ts';
@@ -25,6 +30,9 @@ export class VirtualGateway {
   /** Indexed by node. */
   readonly #links: (VirtualLink | undefined)[] = [];
   #lives = 0;
+  /** The newest cluster map that this gateway has received. */
+  #map: ClusterMap | undefined;
+  #isDrained = false;
 
   constructor(
     options: VirtualNodeOptions,
@@ -52,6 +60,16 @@ export class VirtualGateway {
     return this.isAlive ? this.#gateway : undefined;
   }
 
+  get isDrained(): boolean {
+    return this.#isDrained;
+  }
+
+  set isDrained(isDrained: boolean) {
+    this.#isDrained = isDrained;
+    if (isDrained) this.gateway?.drain();
+    else this.gateway?.undrain();
+  }
+
   /** Returns the Link to a node's store. Defaults to the first node. */
   getLink(node = 0): VirtualLink | undefined {
     return this.#links[node];
@@ -68,10 +86,21 @@ export class VirtualGateway {
     this.#scope = scope;
     const identity = accounts.createPort(scope);
     const { epoch, hashKey } = settings.settings;
+    const getMembers = (): readonly number[] =>
+      settings.usesMap
+        ? this.home.resolveBrokers(this.#map)
+        : this.#cluster.nodes.map(({ replica }) => replica);
+    const caller = { scope, node: this.home, role: 'gateway', getMembers } as const;
+    const connectNode = (node: number): VirtualLink =>
+      (this.#links[node - 1] = this.#cluster.network.dial(caller, node));
+    const onMap = (bytes: Uint8Array): void => {
+      const map = decodeClusterMap(bytes);
+      if (isNewerMap(map, this.#map)) this.#map = map;
+    };
+    this.#isDrained = false;
     this.#gateway = new Gateway({
-      connectStores: this.#cluster.nodes.map(
-        (node, i) => () => (this.#links[i] = this.#cluster.connect(scope, this.home, node)),
-      ),
+      connectStores: getMembers().map((node) => () => connectNode(node)),
+      ...(settings.usesMap && { storeNodes: getMembers(), cluster: { connectNode, onMap } }),
       identity,
       verifier: identity,
       clock: scope,

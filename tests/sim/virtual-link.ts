@@ -8,6 +8,7 @@
 import { ParleyError } from '../../core/errors.ts';
 import type { Link, LinkEvents } from '../../core/link.ts';
 import { forEachRecord, Slab } from '../../core/record.ts';
+import type { RouteEvents } from '../../server/links/link-router.ts';
 import type { SimRandom } from './sim-random.ts';
 import type { Scope } from './virtual-time.ts';
 
@@ -27,6 +28,8 @@ export interface LinkSettings {
 export class VirtualLink implements Link {
   readonly #scope: Scope;
   readonly #settings: LinkSettings;
+  /** Set on the dialling end of a Link to another node. */
+  readonly #route: RouteEvents | undefined;
   readonly #waiting: Slab[] = [];
   /** Slabs that were sent before the dial was answered. */
   readonly #unsent: { readonly buffer: ArrayBuffer; readonly size: number }[] = [];
@@ -41,7 +44,8 @@ export class VirtualLink implements Link {
   #stalledUntilMs = 0;
 
   /** Creates the dialling end. Follow up with `answer` or `close`. */
-  constructor(scope: Scope, settings: LinkSettings) {
+  constructor(scope: Scope, settings: LinkSettings, route?: RouteEvents) {
+    this.#route = route;
     this.#scope = scope;
     this.#settings = settings;
   }
@@ -108,7 +112,7 @@ export class VirtualLink implements Link {
     if (this.#isClosed) return;
     this.#isClosed = true;
     const other = this.#other;
-    this.#scope.soon(() => this.#events?.closed(reason));
+    this.#scope.soon(() => this.#reportClosed(reason));
     const now = this.#scope.globalMs;
     const atMs = Math.max(
       now + this.#settings.latencyMs + 0.01,
@@ -116,6 +120,13 @@ export class VirtualLink implements Link {
       this.#stalledUntilMs,
     );
     if (other !== undefined) other.#scope.at(atMs, () => other.#ended(reason));
+  }
+
+  /** Reports a heartbeat to the router, if the other end is running and its data gets through. */
+  receiveHeartbeat(): void {
+    const other = this.#other;
+    if (other === undefined || other.#isClosed || other.#scope.isDead) return;
+    if (other.#stalledUntilMs <= this.#scope.globalMs) this.#route?.onData();
   }
 
   /** Simulates a slow connection. Data sent from now on is held until this duration has elapsed. */
@@ -135,12 +146,13 @@ export class VirtualLink implements Link {
     for (const end of [this, this.#other]) {
       if (end === undefined || end.#isClosed) continue;
       end.#isClosed = true;
-      end.#scope.after(random.delay(0.01, 300), () => end.#events?.closed(broken));
+      end.#scope.after(random.delay(0.01, 300), () => end.#reportClosed(broken));
     }
   }
 
   #arrive(slab: Slab, from: VirtualLink, size: number): void {
     if (this.#isClosed) return;
+    this.#route?.onData();
     if (this.#events === undefined) this.#waiting.push(slab);
     else this.#events.onSlab(slab);
     if (from.#isClosed || from.#scope.isDead) return;
@@ -166,6 +178,11 @@ export class VirtualLink implements Link {
   #ended(reason: ParleyError | undefined): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.#reportClosed(reason);
+  }
+
+  #reportClosed(reason: ParleyError | undefined): void {
+    this.#route?.onClose();
     this.#events?.closed(reason);
   }
 }

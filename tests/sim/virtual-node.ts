@@ -6,12 +6,22 @@ import { allocateSharedChunk } from '../../core/bytes.ts';
 import type { ReplicaId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import { toParleyError } from '../../core/errors.ts';
-import type { Link } from '../../core/link.ts';
 import { DirectoryMachine } from '../../broker/account/account-machine.ts';
 import { PackedConversationMachine } from '../../broker/conversation/machine.ts';
+import {
+  getBrokers,
+  type ClusterMap,
+  type ListedNode,
+  type NodeList,
+} from '../../broker/placement/cluster-map.ts';
+import { resolveMembers } from '../../broker/placement/node-list.ts';
 import type { ShardSettings } from '../../broker/placement/shard-settings.ts';
 import { Store } from '../../broker/runtime/store.ts';
-import type { StoreLimits, StoreStorage } from '../../broker/runtime/store-options.ts';
+import type {
+  ClusterMapOptions,
+  StoreLimits,
+  StoreStorage,
+} from '../../broker/runtime/store-options.ts';
 import { createQueryHandler } from '../../broker/service/query-service.ts';
 import { renderConversation } from '../../broker/service/render.ts';
 import type { ConnectionLimits } from '../../gateways/api/limits.ts';
@@ -27,6 +37,7 @@ import { IDLE_MARK_MS } from '../../storage-engine/wal/sync-loop.ts';
 import { WalWriter, type WalOptions } from '../../storage-engine/wal/wal-writer.ts';
 import type { SimRandom } from './sim-random.ts';
 import type { VirtualAccounts } from './virtual-accounts.ts';
+import type { VirtualCluster } from './virtual-cluster.ts';
 import type { VirtualEngine } from './virtual-engine.ts';
 import type { VirtualLink } from './virtual-link.ts';
 import type { Scope, VirtualTime } from './virtual-time.ts';
@@ -37,6 +48,8 @@ export interface NodeSettings {
   readonly wal: WalOptions;
   readonly settings: ShardSettings;
   readonly connection: ConnectionLimits;
+  /** If false, each node's list defines the cluster, as it does until an upgrade has finished. */
+  readonly usesMap: boolean;
   readonly diskBytes: number;
   readonly linkWindowBytes: number;
   readonly linkDelayMaxMs: number;
@@ -61,17 +74,12 @@ export interface VirtualNodeOptions {
   readonly engine: VirtualEngine | undefined;
 }
 
-/** One node's view of the network between nodes. */
-export interface NodeNetwork {
-  connectPeer(from: VirtualNode, to: ReplicaId): Link;
-}
-
 export class VirtualNode {
   disk: MemoryDisk;
   medium: StateMedium = new StateMedium();
   readonly replica: ReplicaId;
   readonly #options: VirtualNodeOptions;
-  readonly #network: NodeNetwork;
+  readonly #cluster: VirtualCluster;
   readonly #random: SimRandom;
   #scope: Scope;
   #store: Store | undefined;
@@ -82,6 +90,10 @@ export class VirtualNode {
   wallOffsetMs = 0;
   /** The replicas listed in the node's configuration. A running store keeps the list that it started with. */
   voters: readonly ReplicaId[];
+  /** The newest cluster map that this node has seen. */
+  map: ClusterMap | undefined;
+  /** The cached map is written asynchronously, so a crash can leave this earlier version behind. */
+  #previousMap: ClusterMap | undefined;
   /** True if the node's data directory is empty and other nodes have the data. */
   #isJoining = false;
   /** Syncs take at least this long. */
@@ -90,11 +102,11 @@ export class VirtualNode {
   isSilent = false;
   onUp: () => void = () => undefined;
 
-  constructor(options: VirtualNodeOptions, replica: ReplicaId, network: NodeNetwork) {
+  constructor(options: VirtualNodeOptions, replica: ReplicaId, cluster: VirtualCluster) {
     this.#options = options;
     this.replica = replica;
     this.voters = options.replicas;
-    this.#network = network;
+    this.#cluster = cluster;
     this.#random = options.random.fork(replica === 1 ? 'node' : `node-${replica}`);
     this.disk = this.#newDisk();
     this.#scope = options.time.createScope(this.#name);
@@ -128,6 +140,39 @@ export class VirtualNode {
     return this.#earlierTransfers + (this.#store?.peerCounts.replaced ?? 0);
   }
 
+  get listing(): ListedNode {
+    return toListedNode(this.replica);
+  }
+
+  get isDiskImpaired(): boolean {
+    return this.stallMs > 0 || this.disk.capacityBytes < this.#options.settings.diskBytes;
+  }
+
+  /** Returns the brokers that a process on this machine knows of, given its newest map. */
+  resolveBrokers(map: ClusterMap | undefined): readonly number[] {
+    return getBrokers(resolveMembers(map, this.#list));
+  }
+
+  get #list(): NodeList {
+    const { replicas } = this.#options.settings.limits;
+    return { nodes: this.voters.map(toListedNode), replicas };
+  }
+
+  #buildMapOptions(): ClusterMapOptions | undefined {
+    if (!this.#options.settings.usesMap) return undefined;
+    // A node with an empty data directory first requests the map from the nodes that are running.
+    if (this.#isJoining)
+      this.map ??= this.#cluster.members.find((node) => node.isAlive && node.map)?.map;
+    return {
+      list: this.#list,
+      cached: this.map,
+      onChange: (map) => {
+        this.#previousMap = this.map;
+        this.map = map;
+      },
+    };
+  }
+
   jumpClock(ms: number): void {
     this.wallOffsetMs += ms;
     this.#scope.wallOffsetMs = this.wallOffsetMs;
@@ -151,6 +196,8 @@ export class VirtualNode {
   #begin(scope: Scope): void {
     const { log, settings } = this.#options;
     const weakness = this.#weakness;
+    const getMembers = (): readonly number[] => this.resolveBrokers(this.map);
+    const caller = { scope, node: this, role: 'peer', getMembers } as const;
     const store = new Store({
       ...(weakness.log === undefined ? {} : { wrapLog: weakness.log }),
       limits: settings.limits,
@@ -163,9 +210,10 @@ export class VirtualNode {
       log,
       replica: this.replica,
       nodes: this.voters,
+      cluster: this.#buildMapOptions(),
       isJoining: this.#isJoining,
       engines: this.#options.engine?.buildOptions(this.replica, scope),
-      connectPeer: (to) => this.#network.connectPeer(this, to),
+      connectPeer: (to) => this.#cluster.network.dial(caller, to),
       createMachine:
         weakness.machine ??
         ((): PackedConversationMachine =>
@@ -199,6 +247,7 @@ export class VirtualNode {
     }
     this.disk.crash();
     this.medium.crash(this.#random);
+    if (this.map !== undefined && this.#random.chance(0.2)) this.map = this.#previousMap;
   }
 
   /** Gives the machine a new, empty disk. Call this only while the node is down. */
@@ -206,6 +255,8 @@ export class VirtualNode {
     this.disk = this.#newDisk();
     this.medium = new StateMedium();
     this.#isJoining = true;
+    this.map = undefined;
+    this.#previousMap = undefined;
   }
 
   /** True if the node believes that it still has all the data that it has acknowledged. */
@@ -317,4 +368,8 @@ export class VirtualNode {
     scope.every(IDLE_MARK_MS, () => wal.tick());
     return wal;
   }
+}
+
+function toListedNode(id: number): ListedNode {
+  return { id, address: `node-${id}:7000`, role: 'broker' };
 }
