@@ -17,6 +17,8 @@ interface CaseWorldOptions {
   readonly shards: number;
   /** Defaults to the size of a real Link's window. */
   readonly linkWindowBytes?: number;
+  /** The share of users who also run the SDK. The default is 0. */
+  readonly sdkShare?: number;
   readonly trace: ((line: string) => void) | undefined;
 }
 
@@ -226,14 +228,14 @@ export function findPercentileMs(operations: readonly Operation[], percent: numb
 
 /** One process per node, on a local network, with fast disks and none of the tight limits of random worlds. */
 function createCaseSwarm(options: CaseWorldOptions): Swarm {
-  const { seed, nodes, shards, linkWindowBytes = 16 << 20 } = options;
+  const { seed, nodes, shards, sdkShare = 0, linkWindowBytes = 16 << 20 } = options;
   const swarm = createSwarm(seed, new SimRandom(seed).fork('swarm'), 0, nodes);
   const { node } = swarm;
   return {
     ...swarm,
     users: USERS,
     devicesEach: 1,
-    sdkShare: 0,
+    sdkShare,
     isAboutPhones: false,
     spares: 0,
     gateways: nodes,

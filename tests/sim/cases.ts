@@ -13,6 +13,8 @@ interface Figure {
   readonly value: number;
   /** The target. Absent if the figure is only informational. */
   readonly max?: number;
+  /** A lower value means that the fault had no effect, so the other figures prove nothing. */
+  readonly min?: number;
 }
 
 interface CaseResult {
@@ -68,14 +70,15 @@ export async function runCase(
   return { figures, violations: await world.finish() };
 }
 
-export function isMissed({ value, max = Infinity }: Figure): boolean {
-  return value > max;
+export function isMissed({ value, min = -Infinity, max = Infinity }: Figure): boolean {
+  return value < min || value > max;
 }
 
 export function formatFigure(figure: Figure): string {
-  const { name, value, max } = figure;
+  const { name, value, min, max } = figure;
+  const bound = min === undefined ? `at most ${max}` : `at least ${min}`;
   const target =
-    max === undefined ? '' : ` (at most ${max}: ${isMissed(figure) ? 'MISSED' : 'met'})`;
+    (min ?? max) === undefined ? '' : ` (${bound}: ${isMissed(figure) ? 'MISSED' : 'met'})`;
   return `${name}: ${Number.isFinite(value) ? Math.ceil(value) : 'never'}${target}`;
 }
 
@@ -89,7 +92,7 @@ async function transferLeaders(world: CaseWorld): Promise<readonly Figure[]> {
   }
   await world.waitFor(operations);
   return [
-    { name: 'transfers', value: transfers },
+    { name: 'transfers', value: transfers, min: 4 },
     ...measureDisruption(world),
     await measurePushes(world),
     { name: 'slowest send or list, ms', value: findPercentileMs(operations, 100) },
@@ -102,14 +105,18 @@ async function loseNode(
   how: 'kill' | 'silent',
   ms: number,
 ): Promise<readonly Figure[]> {
-  const node = world.simulation.cluster.getLeader(1) as VirtualNode;
+  const { cluster } = world.simulation;
+  const node = cluster.getLeader(1) as VirtualNode;
+  const led = cluster.shards.filter((shard) => cluster.getLeader(shard) === node);
   world.stopNode(node, how, ms);
-  const operations = await world.runLoad(FAILOVER_MS, 20);
+  const operations = [...world.sendAll(), ...(await world.runLoad(FAILOVER_MS, 20))];
+  const moved = led.filter((shard) => (cluster.getLeader(shard) ?? node) !== node);
   operations.push(...(await world.runLoad(ms - FAILOVER_MS, 1000)));
-  // The node returns now, and takes its shards back.
+  // The node returns now, and catches up.
   operations.push(...(await world.runLoad(10_000, 100)));
   await world.waitFor(operations);
   return [
+    { name: 'shards that failed over', value: moved.length, min: led.length },
     ...measureDisruption(world, node),
     await measurePushes(world, node),
     { name: 'slowest send or list, ms', value: findPercentileMs(operations, 100) },
@@ -142,8 +149,8 @@ async function loseTwoNodes(world: CaseWorld): Promise<readonly Figure[]> {
   const { resyncs, closedConnections } = world.countDisruption([killed, silent]);
   const unlisted = lists.filter(({ durationMs }) => durationMs === Infinity).length;
   return [
-    { name: `shards without a majority, of ${cluster.shards.length}`, value: lost.length },
-    { name: 'healthy shards that lost their leader', value: orphaned.length },
+    { name: `shards without a majority, of ${cluster.shards.length}`, value: lost.length, min: 1 },
+    { name: 'healthy shards that lost their leader', value: orphaned.length, min: 1 },
     { name: `users without a conversation list, of ${lists.length}`, value: unlisted, max: 0 },
     ...checkPartialLists(world, lists, lost),
     { name: 'slowest list, ms', value: findPercentileMs(lists, 100) },
@@ -195,6 +202,8 @@ function checkPartialLists(
 async function cutLink(world: CaseWorld): Promise<readonly Figure[]> {
   const { cluster } = world.simulation;
   const [a, b] = cluster.nodes as [VirtualNode, VirtualNode];
+  const led = cluster.shards.filter((shard) => [a, b].some((n) => n === cluster.getLeader(shard)));
+  const { relayedDials } = cluster.counters;
   cluster.network.block(a, b, 3_600_000);
   cluster.network.block(b, a, 3_600_000);
   const early = [...world.sendAll(), ...world.listAll(), ...(await world.runLoad(FAILOVER_MS, 50))];
@@ -204,6 +213,8 @@ async function cutLink(world: CaseWorld): Promise<readonly Figure[]> {
   const sends = all.filter(({ shard }) => shard !== undefined);
   const lists = all.filter(({ shard }) => shard === undefined);
   return [
+    { name: 'shards led by the two nodes', value: led.length, min: 2 },
+    { name: 'relayed dials', value: cluster.counters.relayedDials - relayedDials, min: 2 },
     {
       name: `slowest of ${sends.length} sends, ms`,
       value: findPercentileMs(sends, 100),
@@ -226,16 +237,23 @@ async function cutLink(world: CaseWorld): Promise<readonly Figure[]> {
 async function disturbLinks(world: CaseWorld, how: 'cut' | 'stall'): Promise<readonly Figure[]> {
   const { cluster, gateways } = world.simulation;
   const operations: Operation[] = [];
+  let disturbed = 0;
+  let transfers = 0;
   for (const [shard, gateway] of gateways.entries()) {
-    for (const node of cluster.nodes.keys())
-      if (how === 'cut') gateway.getLink(node)?.cut();
-      else gateway.getLink(node)?.stallInbound(800);
+    const links = cluster.nodes.flatMap((_, node) => gateway.getLink(node) ?? []);
+    for (const link of links)
+      if (how === 'cut') link.cut();
+      else link.stallInbound(800);
     operations.push(...(await world.runLoad(100, 10)));
-    transferLeader(world, shard, () => undefined);
-    operations.push(...(await world.runLoad(1000, 10)));
+    transferLeader(world, shard, () => transfers++);
+    operations.push(...(await world.runLoad(600, 10)));
+    disturbed += links.filter((link) => (how === 'cut' ? link.isOver : link.isInboundFull)).length;
+    operations.push(...(await world.runLoad(400, 10)));
   }
   await world.waitFor(operations);
   return [
+    { name: how === 'cut' ? 'broken Links' : 'full Links', value: disturbed, min: gateways.length },
+    { name: 'transfers', value: transfers, min: gateways.length },
     ...measureDisruption(world),
     await measurePushes(world),
     { name: 'slowest send or list, ms', value: findPercentileMs(operations, 100) },

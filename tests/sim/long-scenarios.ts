@@ -15,8 +15,11 @@ import {
 } from './swarm.ts';
 
 const MINUTE_MS = 60_000;
-/** An idle cluster spends most of its time on heartbeats, so slowing them down makes a run four times cheaper. */
+/** An idle cluster spends most of its time on heartbeats and flushes, so slowing them down makes a run much cheaper. */
 const SLOW_TICK_MS = 100;
+const SLOW_FLUSH_MS = 1000;
+/** The fraction of runs that keep the normal heartbeat and flush intervals. */
+const FAST = 0.1;
 /** The fraction of faults that immediately follow the previous fault. */
 const BUNCHED = 0.4;
 const KEPT_BYTES_MIN = 32_768;
@@ -45,7 +48,7 @@ function createNativeSwarm({ seed, nodes, minutes }: LongScenario): Swarm {
       ...short.node,
       limits: {
         ...limits,
-        tickMs: draw.chance(0.2) ? limits.tickMs : SLOW_TICK_MS,
+        ...(draw.chance(FAST) ? {} : { tickMs: SLOW_TICK_MS, flushIntervalMs: SLOW_FLUSH_MS }),
         // With a lower limit, the retained log would be too small to hold the messages that are written during a
         // state transfer.
         keptLogBytes: Math.max(limits.keptLogBytes, KEPT_BYTES_MIN),

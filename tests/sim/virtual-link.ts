@@ -68,6 +68,11 @@ export class VirtualLink implements Link {
     return this.#inFlight < this.#settings.windowBytes;
   }
 
+  /** True if the other end has no credit left. */
+  get isInboundFull(): boolean {
+    return this.#other?.isWritable === false;
+  }
+
   get bytesUnderWay(): number {
     this.#settle();
     return this.#inFlight;
