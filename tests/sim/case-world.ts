@@ -97,6 +97,15 @@ export class CaseWorld {
       this.simulation.reportViolation('the leaders were not spread before the fault');
   }
 
+  /** Returns the shards that would have no majority without these nodes. */
+  findShardsWithoutMajority(dead: readonly VirtualNode[]): number[] {
+    const { cluster } = this.simulation;
+    return cluster.shards.filter((shard) => {
+      const voters = cluster.getVoters(shard);
+      return voters.filter((node) => !dead.includes(node)).length * 2 <= voters.length;
+    });
+  }
+
   stopNode(node: VirtualNode, how: 'kill' | 'silent', ms: number): void {
     const { faults, devices, gateways } = this.simulation;
     if (how === 'kill') return faults.crash('kill', ms, node);

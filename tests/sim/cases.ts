@@ -127,10 +127,7 @@ async function loseNode(
 async function loseTwoNodes(world: CaseWorld): Promise<readonly Figure[]> {
   const { cluster } = world.simulation;
   const [killed, silent] = cluster.getVoters(1) as [VirtualNode, VirtualNode];
-  const lost = cluster.shards.filter((shard) => {
-    const voters = cluster.getVoters(shard);
-    return voters.filter((node) => node !== killed && node !== silent).length * 2 <= voters.length;
-  });
+  const lost = world.findShardsWithoutMajority([killed, silent]);
   const orphaned = cluster.shards.filter(
     (shard) =>
       !lost.includes(shard) && [killed, silent].some((node) => node === cluster.getLeader(shard)),
