@@ -11,7 +11,7 @@ const REDIAL_MS = 50;
 type RouteState = 'up' | 'silent' | 'refused';
 
 /** Node 1's router, with one Link to the peer that is redialed whenever it closes. */
-function createFixture(others: readonly number[] = [PEER, 3]) {
+function createFixture(others: readonly number[] = [PEER, 3], handshakeMs = ROUND_TRIP_MS) {
   const time = new VirtualTime();
   const states = new Map<number, RouteState>();
   const getState = (via: number): RouteState => states.get(via) ?? 'up';
@@ -23,7 +23,7 @@ function createFixture(others: readonly number[] = [PEER, 3]) {
     probe: (route, timeoutMs, done) => {
       probes.push(route);
       const state = getState(route.via);
-      time.after(state === 'silent' ? timeoutMs : ROUND_TRIP_MS, () => done(state === 'up'));
+      time.after(state === 'silent' ? timeoutMs : handshakeMs, () => done(state === 'up'));
     },
     clock: time,
     timers: time,
@@ -40,7 +40,7 @@ function createFixture(others: readonly number[] = [PEER, 3]) {
         isAnswered = true;
         onData();
       };
-      let timer = time.after(ROUND_TRIP_MS, poll);
+      let timer = time.after(handshakeMs, poll);
       const close = (): void => {
         timer.cancel();
         time.soon(onClose);
@@ -68,6 +68,13 @@ describe('the link router', () => {
       assert.deepEqual(answered, [DIRECT, 3]);
       assert.deepEqual(router.relayed, [{ to: PEER, via: 3 }]);
     });
+
+  it('goes through another node within 2 s if a busy machine needs 400 ms per handshake', () => {
+    const { time, states, answered } = createFixture([PEER, 3], 400);
+    states.set(DIRECT, 'silent');
+    time.advanceSync(2000);
+    assert.deepEqual(answered, [DIRECT, 3]);
+  });
 
   it('returns to the direct route only after it has been stable', () => {
     const { time, states, answered, router } = createFixture();

@@ -41,6 +41,8 @@ interface Peer {
   via: number;
   /** The open Links. All of them use the current route. */
   readonly links: Set<Pick<Link, 'close'>>;
+  /** The open Links on which the peer has answered, and on which it therefore sends heartbeats. */
+  readonly answeredLinks: Set<Pick<Link, 'close'>>;
   dialedMs: number;
   heardMs: number;
   /** True if a Link has closed before the peer answered, and the peer has not answered since. */
@@ -59,6 +61,8 @@ const SILENT_MS = 500;
 const PROBE_TIMEOUT_MS = 2000;
 /** The current route gets this long to answer, plus the time that the other route took (at most the same again). */
 const CONFIRM_MS = 400;
+/** An established Link needs no handshake. A peer that answers on another route sends a heartbeat within this time. */
+const CONFIRM_ESTABLISHED_MS = HEARTBEAT_MS + 50;
 const PROBE_INTERVAL_MS = 1000;
 const RELAYS_PER_SEARCH = 3;
 /** The direct route must answer this many probes in a row, so that an unstable network does not cause flapping. */
@@ -88,13 +92,14 @@ export class LinkRouter {
     const peer = this.#getPeer(to);
     peer.dialedMs = this.#nowMs;
     if (peer.links.size === 0 && !peer.isFailing) peer.heardMs = peer.dialedMs;
-    let isAnswered = false;
     const link = open(peer.via, {
       onData: () => {
-        isAnswered = true;
-        if (peer.links.has(link)) this.#onHeard(peer);
+        if (!peer.links.has(link)) return;
+        peer.answeredLinks.add(link);
+        this.#onHeard(peer);
       },
       onClose: () => {
+        const isAnswered = peer.answeredLinks.delete(link);
         if (!peer.links.delete(link) || isAnswered) return;
         peer.isFailing = true;
         this.#searchIfSilent(peer);
@@ -174,7 +179,10 @@ export class LinkRouter {
   /** The peer may have just started or resumed after a pause, so the current route gets another chance. */
   #confirmAndSwitch(peer: Peer, found: { readonly via: number; readonly beganMs: number }): void {
     const current = { to: peer.node, via: peer.via };
-    const timeoutMs = CONFIRM_MS + Math.min(CONFIRM_MS, this.#nowMs - found.beganMs);
+    const timeoutMs =
+      peer.answeredLinks.size > 0
+        ? CONFIRM_ESTABLISHED_MS
+        : CONFIRM_MS + Math.min(CONFIRM_MS, this.#nowMs - found.beganMs);
     this.#options.probe(current, timeoutMs, (isAnswered) => {
       peer.isSearching = false;
       if (peer.via !== current.via) return;
@@ -206,6 +214,7 @@ export class LinkRouter {
     this.#onHeard(peer);
     const links = [...peer.links];
     peer.links.clear();
+    peer.answeredLinks.clear();
     const reason = new ParleyError('SHARD_UNAVAILABLE', 'the route between the nodes changed');
     for (const link of links) link.close(reason);
   }
@@ -216,6 +225,7 @@ function createPeer(node: number): Peer {
     node,
     via: DIRECT,
     links: new Set(),
+    answeredLinks: new Set(),
     dialedMs: 0,
     heardMs: 0,
     isFailing: false,
