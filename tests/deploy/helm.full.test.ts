@@ -13,6 +13,7 @@ import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitForSuccess } from '../../core/testing/wait-for.ts';
 import { EmbeddedPostgres, formatPostgresUrl } from '../../server/postgres/embedded-postgres.ts';
 import { readProgramVersion } from '../../server/monitoring/version.ts';
+import { renderUpgrade } from './fake-kubernetes-api.ts';
 import { RETRY, Machine, ChatPair } from './machine.ts';
 import { HUB_ADDRESS, readImageEnv, Pods, type StatefulSet } from './pods.ts';
 
@@ -33,6 +34,7 @@ ingress: { enabled: true, host: chat.example.org, tlsSecret: chat-tls }
 trustedProxies: [10.0.0.0/8]
 grpc: { enabled: true }
 stop: { drainSeconds: 1 }
+settleSeconds: 0
 `;
 /** Forwards connections from the pod network to this test's PostgreSQL socket. */
 const RELAY = `const net = require('node:net'), { pipeline } = require('node:stream');
@@ -70,8 +72,34 @@ describe('the Helm chart', () => {
 
   it('changes only the replica count when the cluster is scaled', () => {
     const three = renderStatefulSet('parley', THREE).spec;
-    const five = renderStatefulSet('parley', THREE.replace('nodes: 3', 'nodes: 5')).spec;
+    const five = renderStatefulSet('parley', withNodes(5)).spec;
     assert.deepEqual(five, { ...three, replicas: 5 });
+  });
+
+  it('keeps a drained pod running for settleSeconds, within its grace period', () => {
+    const values = THREE.replace('settleSeconds: 0', 'settleSeconds: 300');
+    const { spec } = renderStatefulSet('parley', values).spec.template;
+    assert.match(String(spec.containers[0].lifecycle?.preStop.exec.command), /then sleep 300;/);
+    assert.equal(spec.terminationGracePeriodSeconds, 335);
+  });
+
+  it('refuses to install fewer pods than a new cluster waits for', () => {
+    const values = `${THREE}seedNodes: 5`;
+    assert.match(runHelm(['template', 'parley', CHART], values).stderr, /- seedNodes is greater/);
+    assert.equal(runHelm(['template', 'parley', CHART, '--is-upgrade'], values).status, 0);
+  });
+
+  it('refuses to scale down while a surplus pod is ready', async () => {
+    // Without a key file, helm always stops with the chart's list of problems.
+    const render = (nodes: number, ready: readonly boolean[]): Promise<void> =>
+      renderUpgrade({ chart: CHART, values: withNodes(nodes).replace(/keyFile.*/, ''), ready });
+    await assert.rejects(
+      render(3, [true, true, true, true, true]),
+      /- nodes is 3, .* \(parley-4, parley-5\): run parley node remove/,
+    );
+    const noOtherProblem = /not valid:\n- keyFile[^\n]*(?!\n- )$/m;
+    await assert.rejects(render(4, [true, true, true, true, false]), noOtherProblem);
+    await assert.rejects(render(5, [true, true, true]), noOtherProblem);
   });
 
   it('reports all invalid values at once', () => {
@@ -186,6 +214,10 @@ describe('pods of the Helm chart', () => {
       await waitForSuccess(() => chat.assertComplete(pods.getUrl(number)), RETRY);
   });
 });
+
+function withNodes(nodes: number): string {
+  return THREE.replace('nodes: 3', `nodes: ${nodes}`);
+}
 
 function runHelm(
   args: readonly string[],

@@ -61,6 +61,7 @@ export interface StatefulSet {
     readonly ordinals: { readonly start: number };
     readonly template: {
       readonly spec: {
+        readonly terminationGracePeriodSeconds: number;
         readonly securityContext: {
           readonly runAsUser: number;
           readonly runAsGroup: number;

@@ -65,7 +65,7 @@ stop:
   # The time allowed for shutdown after SIGTERM. Sets PARLEY_DRAIN_DEADLINE_MS.
   deadlineSeconds: 20
 
-# During an upgrade, how long a restarted node serves traffic and catches up before the next node is stopped.
+# A drained node keeps replicating for at least this long before it stops, so that the node restarted before it can catch up.
 settleSeconds: 30
 
 # `required` never schedules two nodes on one machine. `preferred` separates them if there are enough machines.

@@ -11,6 +11,12 @@
 {{- if eq $nodes 2 -}}
 {{- $problems = append $problems "nodes is 2, which cannot survive the failure of either node: use 1, or 3 or more" -}}
 {{- end -}}
+{{- if and .Release.IsInstall (gt $nodes 1) (gt (int .Values.seedNodes) $nodes) -}}
+{{- $problems = append $problems "seedNodes is greater than nodes, so the cluster would never form: lower seedNodes" -}}
+{{- end -}}
+{{- with include "parley.surplusReadyPods" . -}}
+{{- $problems = append $problems (printf "nodes is %d, which would stop pods that are still cluster members (%s): run parley node remove for each of them first" $nodes .) -}}
+{{- end -}}
 {{- if and (gt $nodes 1) (not .Values.postgres.secret) -}}
 {{- $problems = append $problems "postgres.secret is empty, but a cluster requires a shared PostgreSQL database for accounts" -}}
 {{- end -}}
@@ -35,6 +41,25 @@
 {{- if $problems -}}
 {{- fail (printf "the values are not valid:\n- %s" (join "\n- " $problems)) -}}
 {{- end -}}
+{{- end -}}
+
+{{/*
+Lists the ready pods that `nodes` would stop. Kubernetes stops them all at once, which can leave shards without a majority.
+A removed node never becomes ready. `lookup` finds nothing in `helm template`.
+*/}}
+{{- define "parley.surplusReadyPods" -}}
+{{- $name := include "parley.name" . -}}
+{{- $ready := list -}}
+{{- if .Release.IsUpgrade -}}
+{{- $replicas := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) -}}
+{{- range $node := untilStep (int (add1 .Values.nodes)) (int (add1 $replicas)) 1 -}}
+{{- $pod := printf "%s-%d" $name $node -}}
+{{- range dig "status" "containerStatuses" list (lookup "v1" "Pod" $.Release.Namespace $pod) -}}
+{{- if and (eq .name "parley") .ready (not $.Values.maintenance) }}{{ $ready = append $ready $pod }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- join ", " $ready -}}
 {{- end -}}
 
 {{/* Restores a setting's original text, because YAML parses `on` as true and Helm renders 3600000 as 3.6e+06. */}}

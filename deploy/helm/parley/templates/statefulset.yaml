@@ -1,6 +1,7 @@
 {{- include "parley.refuseProblems" . -}}
 {{- $name := include "parley.name" . -}}
 {{- $isCluster := gt (int .Values.nodes) 1 -}}
+{{- $drainedSeconds := max .Values.stop.drainSeconds .Values.settleSeconds -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -13,7 +14,6 @@ spec:
     start: 1
   # In a new cluster, no node becomes ready until the first three are running. Upgrades still replace one pod at a time.
   podManagementPolicy: Parallel
-  minReadySeconds: {{ .Values.settleSeconds }}
   selector:
     matchLabels: {{- include "parley.selector" . | nindent 6 }}
   template:
@@ -28,7 +28,7 @@ spec:
       enableServiceLinks: false
       # The server must not be PID 1, because PID 1 in a container cannot terminate itself with a signal.
       shareProcessNamespace: true
-      terminationGracePeriodSeconds: {{ add .Values.stop.drainSeconds .Values.stop.deadlineSeconds 15 }}
+      terminationGracePeriodSeconds: {{ add $drainedSeconds .Values.stop.deadlineSeconds 15 }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -93,11 +93,13 @@ spec:
           lifecycle:
             preStop:
               exec:
+                # A drained node still replicates, so this wait lets the previously replaced pod catch up. minReadySeconds
+                # cannot do that, because Kubernetes ignores it in rolling updates of a Parallel StatefulSet.
                 # The last serving node rejects the drain. It has nowhere to move clients to, so it skips the wait.
                 command:
                   - sh
                   - -c
-                  - if parley node drain "$PARLEY_NODE_ID"; then sleep {{ .Values.stop.drainSeconds }}; fi
+                  - if parley node drain "$PARLEY_NODE_ID"; then sleep {{ $drainedSeconds }}; fi
           {{- end }}
           {{- end }}
           ports:
