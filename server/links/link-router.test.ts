@@ -113,6 +113,18 @@ describe('the link router', () => {
     assert.deepEqual(answered, [DIRECT, DIRECT]);
   });
 
+  it('searches less often for a peer that stays down, and at once again after it has answered', () => {
+    const { time, states, probes, answered } = createFixture();
+    states.set(DIRECT, 'refused').set(3, 'refused');
+    time.advanceSync(60_000);
+    assert.ok(probes.length <= 21, `${probes.length} probes`);
+    states.clear();
+    time.advanceSync(200);
+    states.set(DIRECT, 'silent');
+    time.advanceSync(1300);
+    assert.deepEqual(answered, [DIRECT, DIRECT, 3]);
+  });
+
   it('keeps the Link to an overloaded peer that answers during the search and stalls again', () => {
     const time = new VirtualTime();
     let [onData, closes] = [(): void => undefined, 0];

@@ -51,6 +51,8 @@ interface Peer {
   nextSearchMs: number;
   /** The number of searches so far. It rotates the relays to try. */
   searches: number;
+  /** The number of searches that have found no route since the peer last answered. */
+  failedSearches: number;
   nextDirectProbeMs: number;
   /** The number of consecutive direct probes that the peer has answered since the relay was chosen. */
   directAnswers: number;
@@ -64,6 +66,9 @@ const CONFIRM_MS = 400;
 /** An established Link needs no handshake. A peer that answers on another route sends a heartbeat within this time. */
 const CONFIRM_ESTABLISHED_MS = HEARTBEAT_MS + 50;
 const PROBE_INTERVAL_MS = 1000;
+/** After this many failed searches the peer is probably down. Every probe costs a TLS handshake, so searches slow down. */
+const FAST_SEARCHES_MAX = 10;
+const SLOW_SEARCH_INTERVAL_MS = 5000;
 const RELAYS_PER_SEARCH = 3;
 /** The direct route must answer this many probes in a row, so that an unstable network does not cause flapping. */
 const DIRECT_ANSWERS_MIN = 5;
@@ -129,6 +134,8 @@ export class LinkRouter {
   #onHeard(peer: Peer): void {
     peer.heardMs = this.#nowMs;
     peer.isFailing = false;
+    if (peer.failedSearches >= FAST_SEARCHES_MAX) peer.nextSearchMs = -Infinity;
+    peer.failedSearches = 0;
   }
 
   #isSilent({ links, isFailing, heardMs }: Peer): boolean {
@@ -160,7 +167,8 @@ export class LinkRouter {
         if (isAnswered) return this.#confirmAndSwitch(peer, { via, beganMs });
         if (--unanswered > 0) return;
         peer.isSearching = false;
-        peer.nextSearchMs = beganMs + PROBE_INTERVAL_MS;
+        const isDown = ++peer.failedSearches >= FAST_SEARCHES_MAX;
+        peer.nextSearchMs = beganMs + (isDown ? SLOW_SEARCH_INTERVAL_MS : PROBE_INTERVAL_MS);
       });
   }
 
@@ -232,6 +240,7 @@ function createPeer(node: number): Peer {
     isSearching: false,
     nextSearchMs: -Infinity,
     searches: 0,
+    failedSearches: 0,
     nextDirectProbeMs: -Infinity,
     directAnswers: 0,
   };
