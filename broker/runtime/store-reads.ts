@@ -84,8 +84,11 @@ export class LocalStoreReads implements StoreReads {
     this.#deps = deps;
   }
 
+  /** All shards share one epoch, but a shard that this store does not hold has none. That may be the first shard. */
   get epoch(): number {
-    return this.#deps.shards[0]?.machine.settings.epoch ?? 0;
+    let epoch = 0;
+    for (const { machine } of this.#deps.shards) epoch = Math.max(epoch, machine.settings.epoch);
+    return epoch;
   }
 
   getShard(raw: Uint8Array): number {
