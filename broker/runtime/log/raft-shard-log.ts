@@ -175,7 +175,9 @@ export class RaftShardLog implements ShardLog {
 
   /** Stops sending and receiving messages. */
   retire(): void {
-    if (!this.#isPassive) this.#knownLeader = { leader: this.#raft.leader, term: this.#raft.term };
+    const { leader, term } = this.#raft;
+    // A term without a leader may be ahead of the real leader's term, and would hide its announcements.
+    if (!this.#isPassive && leader !== 0) this.#knownLeader = { leader, term };
     this.#isRetired = true;
     this.#isPassive = true;
   }
@@ -183,6 +185,12 @@ export class RaftShardLog implements ShardLog {
   /** Records the given replica's announcement that it leads the shard in this term. */
   recordLeader(leader: ReplicaId, term: number): void {
     if (term >= this.#knownLeader.term) this.#knownLeader = { leader, term };
+  }
+
+  /** The latest term in which a leader has contacted this replica. A failed election raises only the current term. */
+  get lastLeaderTerm(): number {
+    const { leader, term, log } = this.#raft;
+    return leader === 0 ? log.lastTerm : term;
   }
 
   /** The configuration as of the last applied entry. Unlike the latest configuration, it cannot be rolled back. */

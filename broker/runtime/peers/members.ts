@@ -54,7 +54,7 @@ export class Members {
    */
   isDismissed({ flags, position: term, extra }: PlacementRecord, { log }: ShardUnit): boolean {
     // A leader from an earlier term may not know about members that were added later.
-    if (flags !== LEADERS_FLAG.leadsWithoutYou || term < log.status.term) return false;
+    if (flags !== LEADERS_FLAG.leadsWithoutYou || term < log.lastLeaderTerm) return false;
     return this.#maps.map === undefined || unpackVersion(extra) === this.#version;
   }
 
