@@ -50,10 +50,11 @@ function findListEdits(
   const staying = getBrokers(cluster.list.nodes).filter(
     (node) => findMember(edited, node)?.state === 'active',
   );
-  // The list of a node that joined later differs without any edit. If a majority of such nodes could make the map record
-  // their list, the older list of an absent node would later count as an edit that removes them.
+  // Lists differ without any edit once nodes have joined by command. If the map recorded a list that only some members
+  // use, the other members' lists would count as edits that remove newer nodes or bring back removed ones.
   const isAccepted = haveSameMembers(edited, map)
-    ? heard.countAgreeing(staying, checksum) === staying.length
+    ? map.members.every(({ id }) => cluster.list.nodes.some((node) => node.id === id)) &&
+      heard.countAgreeing(staying, checksum) === staying.length
     : heard.isAccepted(staying, checksum);
   return isAccepted && staying.includes(replica) ? edited : undefined;
 }
