@@ -166,6 +166,7 @@ export class Peers {
       openLog: (after) => storage.openLog(after),
       sendEntries: (shard, message) => this.#links.send(shard, [message], 'state'),
       reloader,
+      maps: this.maps,
       isDiskLow: () => budget.isDiskLow,
     });
     const { arrivals } = this.#transfers;

@@ -14,6 +14,7 @@ import type { ShardUnit } from '../shard/shard-unit.ts';
 import { LogPins, type LogPinsOptions } from './log-pins.ts';
 import { LogTransfers, type LogTransfersDependencies } from './log-transfers.ts';
 import { InboundTransfers, type StateTransfersOptions } from './inbound-transfers.ts';
+import type { MapReplica } from './map-replica.ts';
 import { StateSender, type PeerStateRecord } from './state-sender.ts';
 
 /** How often a leader checks whether the other replicas have committed the entry that it is waiting for. */
@@ -23,8 +24,12 @@ const YIELD_MS = 30_000;
 /** The delay before state is offered again to a replica that rejected it, for example because its disk is nearly full. */
 const RETRY_MS = 5000;
 
+type Options = StateTransfersOptions &
+  LogTransfersDependencies &
+  LogPinsOptions & { readonly maps: Pick<MapReplica, 'map'> };
+
 export class StateTransfers {
-  readonly #options: StateTransfersOptions;
+  readonly #options: Options;
   readonly arrivals: InboundTransfers;
   readonly pins: LogPins;
   readonly #logs: LogTransfers;
@@ -35,7 +40,7 @@ export class StateTransfers {
   /** When each replica last rejected a transfer. */
   readonly #rejectedMs = new Map<ReplicaId, number>();
 
-  constructor(options: StateTransfersOptions & LogTransfersDependencies & LogPinsOptions) {
+  constructor(options: Options) {
     this.#options = options;
     this.arrivals = new InboundTransfers(options);
     this.#transfers = Math.floor(options.clock.nowMs()) % 2 ** 30;
@@ -109,7 +114,7 @@ export class StateTransfers {
     const isOurs = sending?.to === peer && sending.shard === shard && transfer === this.#transfers;
     switch (flags) {
       case STATE_FLAG.wanted:
-        this.onStateNeeded(shard, peer, position === 0);
+        if (this.#mayHold(shard, peer)) this.onStateNeeded(shard, peer, position === 0);
         return;
       case STATE_FLAG.written:
       case STATE_FLAG.known:
@@ -123,6 +128,13 @@ export class StateTransfers {
       default:
         this.arrivals.receive(record);
     }
+  }
+
+  /** A store that has not seen the cluster map, or was removed from it, requests the shards that its own list implies. */
+  #mayHold(shard: number, peer: ReplicaId): boolean {
+    const { maps, units } = this.#options;
+    const isPlaced = maps.map?.placement[shard]?.includes(peer) ?? true;
+    return isPlaced || units[shard]?.log.hasMember(peer) === true;
   }
 
   async #sendState(
