@@ -68,7 +68,10 @@ export class DeliveryBarrier {
 
   #isSettled(shard: number, user: Uint8Array): boolean {
     const one = this.#options.shards[shard];
-    return one === undefined || (one.log.isAlone && !one.courier.hasPending(user));
+    if (one === undefined) return true;
+    // A shard that is stored on another node may have a single voter too.
+    const isLocal = one.log.leader === 0 || one.log.leader === this.#options.replica;
+    return isLocal && one.log.isAlone && !one.courier.hasPending(user);
   }
 
   /**
