@@ -64,6 +64,8 @@ export type MapChange =
   | { readonly kind: 'replicas'; readonly replicas: number };
 
 const NODE_ID_MAX = 255;
+/** Limits a member's address and labels together, because the whole map must fit in one log entry. */
+const MEMBER_TEXT_BYTES_MAX = 400;
 
 /** Returns the map with the change applied and the version unchanged. Throws BAD_FIELD if the change is not allowed. */
 export function applyChange(map: ClusterMap, change: MapChange): ClusterMap {
@@ -95,6 +97,7 @@ function addMember(map: ClusterMap, change: ListedNode & Labels): ClusterMap {
     );
   assertAddressFree(map, id, address);
   const { region = known?.region ?? '', zone = known?.zone ?? '' } = change;
+  assertShort({ address, region, zone });
   const added = putMember(map, { id, address, role, region, zone, state: 'active' });
   if (known?.state === 'active') return added;
   const removed = (map.removed ?? []).filter((node) => node.id !== id || node.role !== role);
@@ -111,6 +114,7 @@ function updateMember(map: ClusterMap, change: MapChange & { kind: 'update' }): 
     );
   const { address = known.address, region = known.region, zone = known.zone } = change;
   assertAddressFree(map, known.id, address);
+  assertShort({ address, region, zone });
   return putMember(map, { ...known, address, region, zone });
 }
 
@@ -151,6 +155,15 @@ function assertAddressFree(map: ClusterMap, id: number, address: string): void {
     throw new ParleyError(
       'BAD_FIELD',
       `${address} is the address of node ${owner.id}: remove that node first, or use another address`,
+    );
+}
+
+function assertShort(texts: Pick<ClusterMember, 'address' | 'region' | 'zone'>): void {
+  const bytes = new TextEncoder().encode(JSON.stringify(Object.values(texts))).length;
+  if (bytes > MEMBER_TEXT_BYTES_MAX)
+    throw new ParleyError(
+      'BAD_FIELD',
+      `the address, region and zone of a node exceed ${MEMBER_TEXT_BYTES_MAX} bytes together: use shorter labels`,
     );
 }
 

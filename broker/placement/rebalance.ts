@@ -23,7 +23,7 @@ const FIRST_SHARD_REPLICAS = 5;
 /** Returns the same object if there is nothing to do. Does not change the version. */
 export function rebalance(map: ClusterMap, health: ClusterHealth): ClusterMap {
   const plan = new Plan(map, health);
-  let hasMoved = false;
+  let hasMoved = plan.redirectMoves();
   while (plan.hasCapacity && (plan.repair() || plan.balanceReplicas())) hasMoved = true;
   if (hasMoved) return { ...map, placement: plan.placement };
   // Until a shard has settled, a broker that has left its placement may still be one of its voters.
@@ -60,6 +60,19 @@ class Plan {
         (place !== this.#map.placement[shard] || this.#isUp(place.at(-1) as ReplicaId)),
     );
     return moving.length < MOVING_SHARDS_MAX;
+  }
+
+  /** Redirects the moves to leaving brokers. Such a broker may be unable to receive a shard, for example if its disk is full. */
+  redirectMoves(): boolean {
+    let hasMoved = false;
+    for (const [shard, place] of this.#map.placement.entries()) {
+      const isLeavingTarget = (node: ReplicaId): boolean =>
+        node === place.at(-1) && !this.#active.includes(node);
+      // Dead brokers come first, and `repair` handles those.
+      if (this.#progress[shard] === 'moving' && place.every(this.#isUp))
+        hasMoved = this.#evict(shard, isLeavingTarget) || hasMoved;
+    }
+    return hasMoved;
   }
 
   /** Takes one replica off a leaving broker, or corrects one shard's replica count. Dead brokers come first. */
