@@ -49,6 +49,19 @@ async function beginTransfer({ cluster, late }: LaggingCluster): Promise<void> {
   await cluster.until(() => cluster.node(late).store.peerCounts.receivedBytes > 0);
 }
 
+/** Leaves a stopped store without usable state for the first shard, as a crash of version 0.2.0 during a transfer did. */
+async function invalidateState(cluster: TestCluster, replica: number): Promise<void> {
+  const { store } = cluster.node(replica);
+  await cluster.settle(store.open());
+  const { state } = store.options.storage;
+  const batch = state.newBatch();
+  const members = [1, 2, 3] as ReplicaId[];
+  batch.put(shardKey(0, SHARD_PART.replaced), encodeReplaced({ index: 0, members }));
+  batch.del(shardKey(0, SHARD_PART.applied));
+  await cluster.settle(batch.write({ sync: true }));
+  await cluster.settle(state.clearRange(journalRange(0).gte, journalRange(0).lt));
+}
+
 async function countStagedParts(cluster: TestCluster, replica: number): Promise<number> {
   const { state } = cluster.node(replica).store.options.storage;
   return (await cluster.settle(state.range(stagedRange(0)))).length;
@@ -174,22 +187,27 @@ describe('the receiver of a state transfer', () => {
 
   it('fetches a shard that version 0.2.0 had partly deleted when it crashed', async () => {
     const { cluster, late } = await createLaggingCluster();
-    const node = cluster.node(late);
-    await cluster.settle(node.store.open());
-    const { state } = node.store.options.storage;
-    const batch = state.newBatch();
-    const members = [1, 2, 3] as ReplicaId[];
-    batch.put(shardKey(0, SHARD_PART.replaced), encodeReplaced({ index: 0, members }));
-    batch.del(shardKey(0, SHARD_PART.applied));
-    await cluster.settle(batch.write({ sync: true }));
-    await cluster.settle(state.clearRange(journalRange(0).gte, journalRange(0).lt));
+    await invalidateState(cluster, late);
     await cluster.revive(late);
-    assert.equal(node.store.peerCounts.lacking, 1);
+    assert.equal(cluster.node(late).store.peerCounts.lacking, 1);
     await assertServes(cluster, late, SENT);
   });
 });
 
 describe('the sender of a state transfer', () => {
+  it('starts over within seconds if the record that begins the transfer is lost', async () => {
+    const { cluster, leader, late } = await createLaggingCluster();
+    await invalidateState(cluster, late);
+    const restore = cluster.dropMessages(leader, late, 'state');
+    await cluster.revive(late);
+    await cluster.until(() => cluster.node(leader).store.peerCounts.isSending);
+    await cluster.advance(1000);
+    restore();
+    await cluster.advance(7000);
+    assert.equal(cluster.transfers, 1);
+    await assertServes(cluster, late, SENT);
+  });
+
   it('keeps committing and flushing, and keeps the log that the receiver needs next', async () => {
     const lagging = await createLaggingCluster();
     const { cluster, leader, late } = lagging;

@@ -51,6 +51,8 @@ const BYTES_PER_MS: number = (48 * 1024 * 1024) / 1000;
 /** How long to wait for a receiver that cannot resume. */
 const SILENCE_MS = 30_000;
 const PROBE_MS = 1000;
+/** How long `begin` may take to arrive. */
+const BEGIN_MS = 5000;
 
 export class StateSender {
   readonly #options: StateSenderOptions;
@@ -63,7 +65,7 @@ export class StateSender {
   #isResumable = false;
   /** Allows one retransmission per probe interval, even if the responses to several probes arrive together. */
   #mayResend = false;
-  #startedMs = 0;
+  #startedMs = Infinity;
   #heardMs: number;
   #wake: (() => void) | undefined;
   bytes = 0;
@@ -126,6 +128,15 @@ export class StateSender {
     }
     this.#inFlight = this.#getSentAfter(this.#written);
     this.#wake?.();
+  }
+
+  /**
+   * Called when the receiver requests this shard's state again. If it has never responded, `begin` or its response was
+   * lost in a disconnect. Only a transfer that has begun can resume, so this one must make way for a new one.
+   */
+  onRequestRepeated(): void {
+    const waitedMs = this.#options.clock.monotonicMs() - this.#startedMs;
+    if (this.#written < 0 && waitedMs > BEGIN_MS) this.end();
   }
 
   /** Cancels the transfer. */

@@ -111,9 +111,11 @@ export class StateTransfers {
   receive(record: PeerStateRecord): void {
     const { shard, peer, transfer, flags, position } = record;
     const sending = this.#sending;
-    const isOurs = sending?.to === peer && sending.shard === shard && transfer === this.#transfers;
+    const isSameReplica = sending?.to === peer && sending.shard === shard;
+    const isOurs = isSameReplica && transfer === this.#transfers;
     switch (flags) {
       case STATE_FLAG.wanted:
+        if (isSameReplica) sending.sender.onRequestRepeated();
         if (this.#mayHold(shard, peer)) this.onStateNeeded(shard, peer, position === 0);
         return;
       case STATE_FLAG.written:
