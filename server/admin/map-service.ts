@@ -19,25 +19,27 @@ export function describeMember(
   const member = map && findMember(map, view.node ?? 0);
   if (map === undefined || member === undefined) return view;
   const { id, role, region, zone, state } = member;
-  const held = map.placement.filter((nodes) => nodes.some((node) => node === id));
+  const placed = map.placement.filter((nodes) => nodes.some((node) => node === id)).length;
+  // The map names a move's destination as soon as the move begins. Only the node knows which replicas it has.
+  const held = view.state === undefined ? placed : (view.shardsHeld ?? 0);
   if (state === 'leaving')
-    return { ...view, region, zone, membership: 'leaving', shardsDeparting: held.length };
+    return {
+      ...view,
+      region,
+      zone,
+      membership: 'leaving',
+      shardsDeparting: Math.max(placed, held),
+    };
   // Replicas move only to brokers that are running.
   const isJoining =
-    role === 'broker' && map.isRebalancing && held.length === 0 && view.state === undefined;
-  const arriving = held.filter(
-    (nodes) =>
-      map.isRebalancing &&
-      nodes !== map.placement[0] &&
-      nodes.length > map.replicas &&
-      nodes.at(-1) === id,
-  );
+    role === 'broker' && map.isRebalancing && placed === 0 && view.state === undefined;
   return {
     ...view,
     region,
     zone,
     membership: isJoining ? 'joining' : '',
-    shardsArriving: arriving.length,
+    shardsArriving: Math.max(0, placed - held),
+    shardsDeparting: Math.max(0, held - placed),
   };
 }
 
