@@ -1,16 +1,27 @@
 /** Runs `npm run cluster` for benchmarks and tests. Tracks each node's process so that individual nodes can be killed. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, renameSync, rmSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
+import { findFreePort } from '../core/testing/free-port.ts';
 import { fetchMetric } from './fleet.ts';
 import {
   LOAD_SETTINGS,
   waitForReadyUrl,
   measureStoreBytes,
   type Cluster,
+  type ClusterMap,
   type ClusterNode,
   type ServerUnderLoad,
   rejectCommand,
@@ -18,6 +29,8 @@ import {
 } from './server-process.ts';
 
 const PROGRAM = fileURLToPath(new URL('../tools/parley.ts', import.meta.url));
+const STOP_WITH_PARENT =
+  '--import=data:text/javascript,process.once("disconnect",()=>process.kill(process.pid))';
 const SERVES = /^node (\d+) serves: process (\d+), (\S+), (\S+)$/gm;
 /** Long enough for three nodes to start at the same time on a busy machine. */
 const SERVE_DEADLINE_MS = 180_000;
@@ -34,18 +47,15 @@ export class ClusterProcess implements Cluster {
   readonly #root: string = mkdtempSync(join(tmpdir(), 'parley-cluster-'));
   readonly dataDir: string = join(this.#root, 'data');
   readonly #child: ChildProcess;
+  readonly #env: NodeJS.ProcessEnv;
+  readonly #joined: ChildProcess[] = [];
   #output = '';
   url = '';
 
   private constructor(env: Readonly<Record<string, string>>, nodes: number) {
+    this.#env = { ...process.env, UV_THREADPOOL_SIZE: '16', ...LOAD_SETTINGS, ...env };
     this.#child = spawn(process.execPath, [PROGRAM, 'cluster', '--nodes', String(nodes)], {
-      env: {
-        ...process.env,
-        UV_THREADPOOL_SIZE: '16',
-        ...LOAD_SETTINGS,
-        PARLEY_DATA_DIR: this.dataDir,
-        ...env,
-      },
+      env: { ...this.#env, PARLEY_DATA_DIR: env['PARLEY_DATA_DIR'] ?? this.dataDir },
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     this.#child.stdout?.on('data', (bytes: Buffer) => {
@@ -114,26 +124,57 @@ export class ClusterProcess implements Cluster {
     rmSync(lost, { recursive: true, force: true });
   }
 
-  async runCommand({ id }: ClusterNode, command: readonly string[]): Promise<void> {
+  async runCommand({ id }: ClusterNode, command: readonly string[]): Promise<string> {
     const dataDir = join(this.dataDir, `node-${id}`);
     const child = spawn(process.execPath, [PROGRAM, '--data-dir', dataDir, ...command], {
-      stdio: ['ignore', 'ignore', 'inherit'],
+      stdio: ['ignore', 'pipe', 'inherit'],
     });
-    const [code] = (await once(child, 'exit')) as [number | null];
+    const [output, [code]] = await Promise.all([text(child.stdout), once(child, 'exit')]);
     if (code !== 0)
       throw new TypeError(`parley ${command.join(' ')} exited with code ${String(code)}`);
+    return output;
+  }
+
+  async addNode(on: ClusterNode): Promise<ClusterNode> {
+    const address = `127.0.0.1:${await findFreePort()}`;
+    const added = await this.runCommand(on, ['node', 'add', address, '--json']);
+    const { node: id, code } = JSON.parse(added) as { node: number; code: string };
+    const dataDir = join(this.#root, `joined-${id}`);
+    const log = openSync(`${dataDir}.log`, 'a');
+    // Linux shares CPU time between sessions. The initial nodes have their own, so the new node needs one too.
+    const child = spawn(process.execPath, [STOP_WITH_PARENT, PROGRAM, 'start', '--join', code], {
+      env: { ...this.#env, PARLEY_DATA_DIR: dataDir },
+      stdio: ['ignore', 'pipe', log, 'ipc'],
+      detached: true,
+    });
+    closeSync(log);
+    this.#joined.push(child);
+    const url = await waitForReadyUrl(child, SERVE_DEADLINE_MS).catch((cause: unknown) => {
+      const output = readFileSync(`${dataDir}.log`, 'utf8');
+      throw new TypeError(`node ${id} did not start:\n${output}`, { cause });
+    });
+    return { id, pid: child.pid ?? 0, url, webSocketUrl: `${url.replace('http', 'ws')}/v1/ws` };
+  }
+
+  readMap({ id }: ClusterNode): ClusterMap | undefined {
+    const file = join(this.dataDir, `node-${id}`, 'cluster-map.json');
+    if (!existsSync(file)) return undefined;
+    return (JSON.parse(readFileSync(file, 'utf8')) as { map: ClusterMap }).map;
   }
 
   /** Stops all processes and removes the data. */
   async remove(): Promise<void> {
-    const { exitCode, signalCode } = this.#child;
-    if (exitCode === null && signalCode === null) {
-      const exited = once(this.#child, 'exit');
-      this.#child.kill('SIGTERM');
-      await exited;
-    }
+    await Promise.all(this.#joined.map((child) => stopProcess(child, 'SIGKILL')));
+    await stopProcess(this.#child, 'SIGTERM');
     rmSync(this.#root, { recursive: true, force: true });
   }
+}
+
+async function stopProcess(child: ChildProcess, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
+  if (child.exitCode !== null || child.signalCode !== null) return;
+  const exited = once(child, 'exit');
+  child.kill(signal);
+  await exited;
 }
 
 export async function startCluster(

@@ -24,6 +24,8 @@ const PAUSE_MS_MAX = 30_000;
 /** How long commits must keep arriving before the pause is considered over. */
 const AGAIN_MS = 1_000;
 const POLL_MS = 50;
+/** The longest pause that a planned drain should cause. */
+const DRAIN_PAUSE_MS = 100;
 /** The annual downtime allowed at 99.99% availability: 52.56 minutes. */
 const YEAR_MS_OF_9999 = 52.56 * 60_000;
 
@@ -45,7 +47,7 @@ export async function runFailover(server: ServerUnderLoad, options: BenchOptions
   const slowestMs: number[] = [];
   const steadyMs: number[] = [];
   let refused = 0;
-  for (let turn = 1; turn <= options.kills; turn++) {
+  while (pausesMs.length < options.kills) {
     const leader = await waitForLeader(cluster);
     const commits: CommitStats = { last: now(), longestMs: 0, slowestMs: 0, refused: 0 };
     const others = cluster.nodes.filter(({ id }) => id !== leader.id);
@@ -57,7 +59,13 @@ export async function runFailover(server: ServerUnderLoad, options: BenchOptions
     await sleep(STEADY_MS);
     commits.longestMs = 0;
     await sleep(STEADY_MS);
-    steadyMs.push(commits.longestMs);
+    const gapMs = commits.longestMs;
+    // Leadership returns to the preferred node by itself, and striking a follower would cause no pause.
+    if (!(await isLeader(leader))) {
+      stop();
+      continue;
+    }
+    steadyMs.push(gapMs);
     commits.longestMs = 0;
     commits.slowestMs = 0;
     const struck = strike(cluster, leader);
@@ -67,7 +75,7 @@ export async function runFailover(server: ServerUnderLoad, options: BenchOptions
     refused += commits.refused;
     await struck.recover();
     process.stderr.write(
-      `${turn} of ${options.kills}: node ${leader.id}, ${round(pausesMs.at(-1) ?? 0)} ms\n`,
+      `${pausesMs.length} of ${options.kills}: node ${leader.id}, ${round(pausesMs.at(-1) ?? 0)} ms\n`,
     );
   }
   const p50 = getQuantile(pausesMs, 0.5);
@@ -78,7 +86,7 @@ export async function runFailover(server: ServerUnderLoad, options: BenchOptions
     longestGapBeforeMs: round(getQuantile(steadyMs, 0.5)),
     refused,
     ...(options.drain
-      ? {}
+      ? { drainsWithin100Ms: pausesMs.filter((ms) => ms <= DRAIN_PAUSE_MS).length }
       : { killsInAYearOf9999: Math.floor(YEAR_MS_OF_9999 / Math.max(p50, 1)) }),
   };
 }
@@ -97,17 +105,27 @@ function killLeader(cluster: Cluster, leader: ClusterNode): Fault {
 }
 
 function drainLeader(cluster: Cluster, leader: ClusterNode): Fault {
-  const command = (name: string): Promise<void> =>
+  const command = (name: string): Promise<string> =>
     cluster.runCommand(leader, ['node', name, String(leader.id), '--json']);
-  return { gone: command('drain'), recover: () => command('undrain') };
+  const gone = command('drain').then(() => waitForHandover(leader));
+  return { gone, recover: () => command('undrain') };
+}
+
+/** A node that was drained a moment ago cannot take over yet, so the handover may follow the command by seconds. */
+async function waitForHandover(drained: ClusterNode): Promise<void> {
+  for (const deadline = now() + PAUSE_MS_MAX; await isLeader(drained); await sleep(4 * POLL_MS))
+    if (now() > deadline) throw new TypeError(`node ${drained.id} is drained but still leads`);
+}
+
+async function isLeader({ url }: ClusterNode): Promise<boolean> {
+  return (await fetchMetric(url, 'parley_store_shards_led')) > 0;
 }
 
 /** Waits until there is a leader, for example after a restart. */
 async function waitForLeader(cluster: Cluster): Promise<ClusterNode> {
   const deadline = now() + PAUSE_MS_MAX;
   while (now() < deadline) {
-    for (const node of cluster.nodes)
-      if ((await fetchMetric(node.url, 'parley_store_shards_led')) > 0) return node;
+    for (const node of cluster.nodes) if (await isLeader(node)) return node;
     await sleep(POLL_MS);
   }
   throw new TypeError('no node is a leader');

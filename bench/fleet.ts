@@ -176,11 +176,17 @@ export async function sumMetric({ nodeUrls }: ServerUnderLoad, name: string): Pr
 }
 
 export async function fetchMetric(nodeUrl: string, name: string): Promise<number> {
-  const text = await (await fetch(new URL('/metrics', nodeUrl))).text();
-  return text
-    .split('\n')
-    .filter((line) => line.startsWith(`${name} `) || line.startsWith(`${name}{`))
-    .reduce((sum, line) => sum + Number(line.slice(line.lastIndexOf(' ') + 1)), 0);
+  return (await fetchMetrics(nodeUrl, [name]))[0] ?? 0;
+}
+
+/** Reads several metrics with one request. Each value is the sum over all labels. */
+export async function fetchMetrics(nodeUrl: string, names: readonly string[]): Promise<number[]> {
+  const lines = (await (await fetch(new URL('/metrics', nodeUrl))).text()).split('\n');
+  return names.map((name) =>
+    lines
+      .filter((line) => line.startsWith(`${name} `) || line.startsWith(`${name}{`))
+      .reduce((sum, line) => sum + Number(line.slice(line.lastIndexOf(' ') + 1)), 0),
+  );
 }
 
 function sendCommand(generator: ChildProcess, message: ToGenerator): void {

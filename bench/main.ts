@@ -78,6 +78,8 @@ function prepareServer(
   if (url !== undefined) return attachServer(url);
   // With a single shard, there is only one leader.
   if (name === 'failover') return startCluster({ ...engine, PARLEY_SHARDS: '1' });
+  // Leadership has to move anyway, so there is no need to wait until it is balanced.
+  if (name === 'resize') return startCluster(engine);
   // The mock push service runs on this machine.
   const own = {
     push: { PARLEY_PUSH_PRIVATE: 'on' },
@@ -130,7 +132,9 @@ const program: Command = new Command('bench')
   .addOption(createNumberOption('pairs', 100, 'pairs of users online'))
   .addOption(createNumberOption('window', 8, 'messages in flight per sender'))
   .addOption(createNumberOption('conversations', 100, 'total conversations across all pairs'))
-  .addOption(createNumberOption('rate', 1000, 'sends per second (rate, failover, rejoin, push)'))
+  .addOption(
+    createNumberOption('rate', 1000, 'sends per second (rate, failover, rejoin, resize, push)'),
+  )
   .addOption(createNumberOption('kills', 20, 'number of times to kill a leader (failover)'))
   .option('--drain', 'drain the leader instead of killing it (failover)', false)
   .addOption(
@@ -146,7 +150,11 @@ const program: Command = new Command('bench')
     ),
   )
   .addOption(
-    createNumberOption('messages', 100_000, 'messages to index or import (search, import)'),
+    createNumberOption(
+      'messages',
+      100_000,
+      'messages to index, import or store first (search, import, resize)',
+    ),
   )
   .option(
     '--corpus <folder>',
@@ -201,7 +209,7 @@ const program: Command = new Command('bench')
     if (name === 'k6') process.exitCode = await runK6(script, options, isGiven);
     else if (name === 'rate' && !isGiven('seconds'))
       await run(name, { ...options, seconds: RATE_SECONDS });
-    else if (['failover', 'rejoin', 'capacity'].includes(name))
+    else if (['failover', 'rejoin', 'resize', 'capacity'].includes(name))
       await run(name, { ...options, nodes: 3 });
     else await run(name, options);
   });

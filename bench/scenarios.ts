@@ -19,6 +19,7 @@ import { runPush } from './push.ts';
 import { runQuiet } from './quiet.ts';
 import { runReconnect } from './reconnect.ts';
 import { runRejoin } from './rejoin.ts';
+import { runResize } from './resize.ts';
 import { runResume } from './resume.ts';
 import { runRevoke } from './revoke.ts';
 import { toDirectTarget, waitForFlush, buildSendLoad } from './send-load.ts';
@@ -339,6 +340,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   console: runConsole,
   failover: runFailover,
   rejoin: runRejoin,
+  resize: runResize,
   push: runPush,
   presence: runPresence,
   events: runEvents,

@@ -32,6 +32,11 @@ export interface ClusterNode {
   readonly webSocketUrl: string;
 }
 
+export interface ClusterMap {
+  readonly members: readonly unknown[];
+  readonly isRebalancing: boolean;
+}
+
 /** The nodes behind one URL. Each node is restarted when it exits. */
 export interface Cluster {
   readonly url: string;
@@ -43,8 +48,15 @@ export interface Cluster {
   kill(node: ClusterNode): Promise<void>;
   /** Deletes the node's data to simulate a disk replacement. The node must have just been killed. */
   wipeDisk(node: ClusterNode): void;
-  /** Runs an operator command on that node. Rejects if the command fails. */
-  runCommand(node: ClusterNode, command: readonly string[]): Promise<void>;
+  /** Runs an operator command on that node. Resolves to its standard output, and rejects if it fails. */
+  runCommand(node: ClusterNode, command: readonly string[]): Promise<string>;
+  /**
+   * Runs `parley node add` on that node, and starts the new node with the join code. Resolves when the new node is
+   * serving. It is not part of `nodes` and is not restarted.
+   */
+  addNode(on: ClusterNode): Promise<ClusterNode>;
+  /** Returns the node's copy of the cluster map, if it has one. Polling it costs the cluster nothing. */
+  readMap(node: ClusterNode): ClusterMap | undefined;
 }
 
 export interface ServerUnderLoad {

@@ -31,7 +31,7 @@ if (IS_SOAK)
       await postgres.remove();
     });
 
-    const move = (to: string): Promise<void> => {
+    const move = (to: string): Promise<string> => {
       const [first] = nodes.cluster.nodes;
       assert.ok(first);
       return nodes.cluster.runCommand(first, ['log', 'move', '--to', to]);
