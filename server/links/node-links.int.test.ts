@@ -23,6 +23,8 @@ import {
   type Authority,
 } from './node-certificates.ts';
 import { NodeLinks, type NodeLane } from './node-links.ts';
+import { parsePort } from './node-address.ts';
+import { CuttableProxy } from './testing/cuttable-proxy.ts';
 import { issueTestCertificate } from './testing/test-certificate.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'parley-links-'));
@@ -157,6 +159,26 @@ describe('links between nodes', () => {
     });
     const foreign = await createLinks(2, { secret: 2, clusterId: 'ours' });
     await assert.rejects(callNode(foreign, 1, 'x'), { message: /it has a different key file/ });
+  });
+
+  it('reuse one connection for polls, and replace it when it breaks', async () => {
+    const proxy = new CuttableProxy(parsePort(ADDRESSES.get(1) ?? ''));
+    const node = await createLinks(2, { secret: 1, clusterId: 'ours' });
+    node.setMembers(new Map([...ADDRESSES, [1, await proxy.start()]]));
+    const [getNode] = NODE_METHODS as readonly [DescMethod];
+    const poll = async (): Promise<string> =>
+      Buffer.from(await node.call(1, getNode, Buffer.from('x'))).toString();
+    try {
+      for (let i = 0; i < 5; i++) assert.equal(await poll(), 'GetNode of 1');
+      // A stall of this process can make a ping time out, which costs one more connection.
+      assert.ok(proxy.accepted < 5, `${proxy.accepted} connections`);
+      proxy.cut('reset');
+      proxy.restore();
+      assert.equal(await poll(), 'GetNode of 1');
+    } finally {
+      node.stop();
+      proxy.stop();
+    }
   });
 
   it('send the cluster’s identity to a new node', async () => {

@@ -21,13 +21,14 @@ import { ParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
-import { addMethods, callMethod, isUnknownMethod, type CallHandler } from './admin-wire.ts';
+import { addMethods, type CallHandler } from './admin-wire.ts';
 import { NODE_METHODS } from './node-methods.ts';
 import { JOIN_PROTOCOL, handleJoin } from './join-protocol.ts';
 import type { RelayLink } from './credit-window.ts';
 import { KnownRuns, encodeRun, parseRun, type Run } from './known-runs.ts';
 import { DIRECT, LinkRouter, type Route } from './link-router.ts';
 import { parseHost, parsePort } from './node-address.ts';
+import { NodeCaller } from './node-caller.ts';
 import { NoticeSender, serveNotices, type Notice } from './node-notices.ts';
 import { RunCheckpoints } from './run-checkpoints.ts';
 import { getIssuerFingerprint, explainTlsError, checkNodeName } from './node-trust.ts';
@@ -81,9 +82,6 @@ export interface Introduction {
 
 const INTRODUCE_PATH = '/parley.broker.v1.LinkService/Introduce';
 const INTRODUCE_MS = 2000;
-const CALL_TIMEOUT_MS = 5000;
-/** Allows for the other node having to wait for external services to time out. */
-const CHECK_SERVICES_MS = 25_000;
 const MESSAGE_BYTES_MAX = 32 * 1024 * 1024;
 const GRPC_OPTIONS = {
   'grpc.max_receive_message_length': MESSAGE_BYTES_MAX,
@@ -141,6 +139,7 @@ export class NodeLinks {
   readonly #relay = new TunnelRelay((node) =>
     this.#others.includes(node) ? this.#options.addresses.get(node) : undefined,
   );
+  readonly #caller = new NodeCaller(GRPC_OPTIONS);
   readonly #notices = new NoticeSender(GRPC_OPTIONS);
   readonly checkpoints: RunCheckpoints;
   /**
@@ -240,6 +239,7 @@ export class NodeLinks {
     this.#listener?.close();
     for (const socket of [...this.#sockets, ...this.#joiningSockets]) socket.destroy();
     this.#notices.disconnect();
+    this.#caller.disconnect();
     this.#server.forceShutdown();
   }
 
@@ -251,6 +251,7 @@ export class NodeLinks {
     this.#certificates = certificates;
     this.#credentials = this.#createCredentials(certificates);
     this.#notices.disconnect();
+    this.#caller.disconnect();
     this.#listener?.setSecureContext(certificates);
     const links = [...this.#open];
     const renewed = new ParleyError('SHARD_UNAVAILABLE', 'a certificate was renewed');
@@ -348,17 +349,9 @@ export class NodeLinks {
   }
 
   /** Forwards an operator request to another node. Rejects with the error that the node returned, or with a connection error. */
-  async call(node: number, method: DescMethod, request: Uint8Array): Promise<Uint8Array> {
+  call(node: number, method: DescMethod, request: Uint8Array): Promise<Uint8Array> {
     const address = this.#options.addresses.get(node) ?? '';
-    const client = new Client(address, this.#credentials, GRPC_OPTIONS);
-    const noResponseError = (error: ServiceError | null): ParleyError =>
-      new ParleyError('SHARD_UNAVAILABLE', describeFailure(error, address), {}, { cause: error });
-    try {
-      const deadlineMs = method.name === 'CheckServices' ? CHECK_SERVICES_MS : CALL_TIMEOUT_MS;
-      return await callMethod(client, method, request, { deadlineMs, noResponseError });
-    } finally {
-      client.close();
-    }
+    return this.#caller.call({ address, credentials: this.#credentials, method, request });
   }
 
   /** Resolves to true if the node accepted the notice. Never rejects. */
@@ -470,11 +463,6 @@ function rejectionError(why: string): ParleyError {
 
 function isLane(text: string): text is NodeLane {
   return LANE.test(text);
-}
-
-function describeFailure(error: ServiceError | null, address: string): string {
-  if (isUnknownMethod(error)) return 'its version does not support admin requests';
-  return explainTlsError(error?.details ?? '') ?? `no response from ${address}`;
 }
 
 function parseIntroduction(bytes: Buffer): Introduction | undefined {

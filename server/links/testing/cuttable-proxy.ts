@@ -10,6 +10,8 @@ export class CuttableProxy {
   readonly #server = createServer((caller) => this.#accept(caller));
   readonly #sockets = new Set<Socket>();
   #cut: CutKind | undefined;
+  /** The number of connections so far. */
+  accepted = 0;
 
   /** `port` is the destination. */
   constructor(port: number) {
@@ -40,6 +42,7 @@ export class CuttableProxy {
   }
 
   #accept(caller: Socket): void {
+    this.accepted++;
     this.#track(caller);
     if (this.#cut === 'reset') return void caller.resetAndDestroy();
     if (this.#cut === 'silent') return void caller.resume();
