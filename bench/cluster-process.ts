@@ -42,6 +42,12 @@ const SETTLE_DEADLINE_MS = 120_000;
  */
 const SETTLED_AFTER_MS = 2_500;
 
+/** The output of `parley node add --json`. */
+interface AddedNode {
+  readonly node: number;
+  readonly code: string;
+}
+
 export class ClusterProcess implements Cluster {
   /** Contains the data directory and the key file. */
   readonly #root: string = mkdtempSync(join(tmpdir(), 'parley-cluster-'));
@@ -135,10 +141,17 @@ export class ClusterProcess implements Cluster {
     return output;
   }
 
-  async addNode(on: ClusterNode): Promise<ClusterNode> {
-    const address = `127.0.0.1:${await findFreePort()}`;
-    const added = await this.runCommand(on, ['node', 'add', address, '--json']);
-    const { node: id, code } = JSON.parse(added) as { node: number; code: string };
+  async addNodes(on: ClusterNode, count: number): Promise<ClusterNode[]> {
+    const added: AddedNode[] = [];
+    while (added.length < count) {
+      const address = `127.0.0.1:${await findFreePort()}`;
+      const output = await this.runCommand(on, ['node', 'add', address, '--json']);
+      added.push(JSON.parse(output) as AddedNode);
+    }
+    return Promise.all(added.map((one) => this.#join(one)));
+  }
+
+  async #join({ node: id, code }: AddedNode): Promise<ClusterNode> {
     const dataDir = join(this.#root, `joined-${id}`);
     const log = openSync(`${dataDir}.log`, 'a');
     // Linux shares CPU time between sessions. The initial nodes have their own, so the new node needs one too.

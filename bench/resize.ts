@@ -77,7 +77,7 @@ async function resize(
     Promise.all([sleep(warm * 1000), waitForMap(() => true)]),
   );
   const grow = await measure('grow', async () => {
-    for (let i = 0; i < ADDED_NODES; i++) watch.nodes.push(await cluster.addNode(operated));
+    watch.nodes.push(...(await cluster.addNodes(operated, ADDED_NODES)));
     await waitForMap(isSettledWith(watch.nodes.length));
     await waitForLeaders(watch);
   });

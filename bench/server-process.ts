@@ -51,10 +51,10 @@ export interface Cluster {
   /** Runs an operator command on that node. Resolves to its standard output, and rejects if it fails. */
   runCommand(node: ClusterNode, command: readonly string[]): Promise<string>;
   /**
-   * Runs `parley node add` on that node, and starts the new node with the join code. Resolves when the new node is
-   * serving. It is not part of `nodes` and is not restarted.
+   * Runs `parley node add` on that node, and starts the new nodes with their join codes. Resolves when they are serving.
+   * They are not part of `nodes` and are not restarted.
    */
-  addNode(on: ClusterNode): Promise<ClusterNode>;
+  addNodes(on: ClusterNode, count: number): Promise<ClusterNode[]>;
   /** Returns the node's copy of the cluster map, if it has one. Polling it costs the cluster nothing. */
   readMap(node: ClusterNode): ClusterMap | undefined;
 }
