@@ -135,7 +135,8 @@ export class ClusterProcess implements Cluster {
     const child = spawn(process.execPath, [PROGRAM, '--data-dir', dataDir, ...command], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
-    const [output, [code]] = await Promise.all([text(child.stdout), once(child, 'exit')]);
+    const [output] = await Promise.all([text(child.stdout), once(child, 'exit')]);
+    const code = child.exitCode;
     if (code !== 0)
       throw new TypeError(`parley ${command.join(' ')} exited with code ${String(code)}`);
     return output;
