@@ -1,4 +1,4 @@
-/** Faults that can be injected into three machines without causing message loss. */
+/** Faults that can be injected into a cluster of machines without causing message loss. */
 import { rmSync } from 'node:fs';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
@@ -10,14 +10,21 @@ import type { Machine, Machines } from './machines.ts';
 const OUTAGE_MS_MIN = 1000;
 const OUTAGE_MS_MAX = 8000;
 
+/** No fault rolls back a disk or makes replicas diverge. Unlike metrics, the logs survive restarts. */
+const FORBIDDEN_LOG =
+  /rolled back to a snapshot|older backup or a copy|different data directory|replicas diverged/;
+
 interface FaultContext {
   readonly machines: Machines;
   readonly random: () => number;
-  /** The machines in random order. */
+  /** Two machines chosen at random. */
   readonly a: Machine;
   readonly b: Machine;
-  readonly c: Machine;
-  /** Resolves when `b` and `c` lead all shards and a send has been committed. */
+  /** All machines except `a`, in random order and starting with `b`. */
+  readonly others: readonly Machine[];
+  /** Resolves when the other machines lead every shard that has a majority without these machines. */
+  readonly waitForTakeover: (down: readonly Machine[]) => Promise<void>;
+  /** Resolves when `others` lead all shards and a send has been committed. */
   readonly goOn: () => Promise<void>;
 }
 
@@ -25,13 +32,8 @@ type Fault = (struck: FaultContext) => Promise<string>;
 
 /** The short version has one power failure and one partition. tests/cluster/cluster.sys.test.ts kills nodes. */
 const SHORT_FAULTS: readonly Fault[] = [
-  ({ a, b, c, random }) => cutPower([a, b, c], random),
-  (struck) =>
-    partitionNetwork(
-      struck,
-      [...bothWays(struck.a, struck.b), ...bothWays(struck.a, struck.c)],
-      waitOutSingleOutage,
-    ),
+  ({ a, others, random }) => cutPower([a, ...others], random),
+  (struck) => partitionNetwork(struck, bothWays([struck.a], struck.others), waitOutSingleOutage),
 ];
 
 const ALL_FAULTS: readonly Fault[] = [
@@ -59,18 +61,35 @@ const ALL_FAULTS: readonly Fault[] = [
   },
   ({ a, random }) => cutPower([a], random),
   ({ a, b, random }) => cutPower([a, b], random),
-  (struck) => partitionNetwork(struck, bothWays(struck.a, struck.b), waitOutOutage),
-  (struck) =>
-    partitionNetwork(
-      struck,
-      [oneWay(struck.a, struck.b), oneWay(struck.a, struck.c)],
-      waitOutSingleOutage,
-    ),
+  (struck) => partitionNetwork(struck, bothWays([struck.a], [struck.b]), waitOutOutage),
+  (struck) => partitionNetwork(struck, oneWay([struck.a], struck.others), waitOutSingleOutage),
 ];
 
-const FAULTS = IS_SOAK ? ALL_FAULTS : SHORT_FAULTS;
+/**
+ * With partial placement, these faults leave some shards without a majority. They do not wait for a commit, because
+ * the sends to those shards soon fill every device's window.
+ */
+const PARTIAL_FAULTS: readonly Fault[] = [
+  async ({ a, b, waitForTakeover }) => {
+    await Promise.all([a.server.kill(), b.server.kill()]);
+    await waitForTakeover([a, b]);
+    await Promise.all([a.start(), b.start()]);
+    return `nodes ${a.id} and ${b.id} were killed`;
+  },
+  (struck) => {
+    const { a, b, others, waitForTakeover } = struck;
+    const majority = others.slice(1);
+    return partitionNetwork(struck, bothWays([a, b], majority), async () => {
+      await Promise.all([waitOutOutage(struck), waitForTakeover([a, b])]);
+    });
+  },
+];
 
-export const FAULT_KINDS: number = FAULTS.length;
+/** Returns the kinds of fault for a cluster of this size. */
+export function listFaults(nodes: number): readonly Fault[] {
+  if (!IS_SOAK) return SHORT_FAULTS;
+  return nodes > 3 ? [...ALL_FAULTS, ...PARTIAL_FAULTS] : ALL_FAULTS;
+}
 
 /** Injects every kind of fault once, in random order, before repeating any. */
 export class MachineFaults {
@@ -90,11 +109,25 @@ export class MachineFaults {
   async inject(served: () => Promise<void>): Promise<string> {
     const machines = this.#machines;
     const random = this.#random;
-    if (this.#next.length === 0) this.#next = shuffle(FAULTS, random);
-    const [a, b, c] = shuffle(machines.nodes, random) as [Machine, Machine, Machine];
-    const goOn = (): Promise<void> => waitForLeadership([b, c]).then(served);
-    const what = await (this.#next.pop() as Fault)({ machines, random, a, b, c, goOn });
-    await waitForCatchUp(machines);
+    if (this.#next.length === 0) this.#next = shuffle(listFaults(machines.nodes.length), random);
+    const placement = await machines.waitForPlacement();
+    const [a, ...others] = shuffle(machines.nodes, random) as [Machine, Machine, ...Machine[]];
+    const waitForTakeover = (down: readonly Machine[]): Promise<void> => {
+      const up = machines.nodes.filter((node) => !down.includes(node));
+      const available = placement.filter(
+        (replicas) =>
+          2 * replicas.filter((id) => up.some((node) => node.id === id)).length > replicas.length,
+      );
+      return waitForLeadership(up, available.length);
+    };
+    const goOn = (): Promise<void> => waitForTakeover([a]).then(served);
+    const fault = this.#next.pop() as Fault;
+    const what = await fault({ machines, random, a, b: others[0], others, waitForTakeover, goOn });
+    await waitForCatchUp(machines, (await machines.waitForPlacement()).flat().length);
+    for (const { id, log } of machines.nodes) {
+      const [line] = log.split('\n').filter((text) => FORBIDDEN_LOG.test(text));
+      if (line !== undefined) throw new TypeError(`after ${what}, node ${id} logged: ${line}`);
+    }
     return what;
   }
 }
@@ -121,12 +154,12 @@ async function partitionNetwork(
   return `nothing went from ${ways.map(({ from, to }) => `${from} to ${to}`).join(', ')}`;
 }
 
-function oneWay(from: Machine, to: Machine): Direction {
-  return { from: from.id, to: to.id };
+function oneWay(senders: readonly Machine[], receivers: readonly Machine[]): Direction[] {
+  return senders.flatMap((from) => receivers.map((to) => ({ from: from.id, to: to.id })));
 }
 
-function bothWays(one: Machine, other: Machine): Direction[] {
-  return [oneWay(one, other), oneWay(other, one)];
+function bothWays(one: readonly Machine[], other: readonly Machine[]): Direction[] {
+  return [...oneWay(one, other), ...oneWay(other, one)];
 }
 
 /** Half of these outages end after a random amount of time. The rest last until the cluster is serving requests without `a`. */

@@ -5,13 +5,13 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, it } from 'mocha';
-import { FAULT_KINDS } from './machine-faults.ts';
+import { listFaults } from './machine-faults.ts';
 
 const NEMESIS = fileURLToPath(new URL('../system/nemesis.ts', import.meta.url));
 
 describe('three machines', () => {
   it('lose no message in a partition or when all three lose power', async () => {
-    const command = [NEMESIS, '--nodes', '3', '--faults', String(FAULT_KINDS)];
+    const command = [NEMESIS, '--nodes', '3', '--faults', String(listFaults(3).length)];
     const output = await new Promise<string>((done, fail) =>
       execFile(process.execPath, command, (error, out, errors) =>
         error === null ? done(out) : fail(new TypeError(`${out}\n${errors}`)),

@@ -1,8 +1,11 @@
-/** Three nodes that simulate three machines, each with its own network, disk and power supply. */
+/** Nodes that simulate separate machines, each with its own network, disk and power supply. */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LOAD_SETTINGS } from '../../bench/server-process.ts';
+import type { Placement } from '../../broker/placement/replica-placement.ts';
+import { waitFor } from '../../core/testing/wait-for.ts';
+import { readCachedMap } from '../../server/cluster/map-cache.ts';
 import { EmbeddedPostgres, formatPostgresUrl } from '../../server/postgres/embedded-postgres.ts';
 import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
@@ -10,10 +13,9 @@ import { buildInterposer, type Interposer } from '../system/power-cut.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { getAddress, MachineNetwork } from './machine-network.ts';
 
-const NUMBERS = [1, 2, 3];
 const HTTP_PORT = 8080;
 const NODE_PORT = 8082;
-/** Long enough for three nodes to start at once on a busy machine. */
+/** Long enough for all nodes to start at once on a busy machine. */
 const START_MS_MAX = 180_000;
 
 export class Machine {
@@ -21,6 +23,7 @@ export class Machine {
   readonly url: string;
   readonly server: ServerUnderTest;
   readonly power: Interposer;
+  #earlierLog = '';
 
   constructor(id: number, server: ServerUnderTest) {
     this.id = id;
@@ -29,7 +32,13 @@ export class Machine {
     this.power = buildInterposer(server.dataDir, server.root);
   }
 
+  /** The log of all runs. */
+  get log(): string {
+    return this.#earlierLog + this.server.log;
+  }
+
   start(): Promise<void> {
+    this.#earlierLog = this.log;
     return this.server.start(this.power.env, START_MS_MAX);
   }
 }
@@ -47,8 +56,9 @@ export class Machines {
   }
 
   /** The accounts database is accessed through a socket in its directory, so it is reachable from every network. */
-  async start(env: Readonly<Record<string, string>>): Promise<void> {
-    await this.network.start(NUMBERS);
+  async start(count: number, env: Readonly<Record<string, string>>): Promise<void> {
+    const ids = Array.from({ length: count }, (_, i) => i + 1);
+    await this.network.start(ids);
     mkdirSync(join(this.#root, 'accounts'));
     const keyFile = join(this.#root, 'key');
     openKeyFile(keyFile, { isDataDirectoryNew: true, random: REAL_RANDOM });
@@ -59,15 +69,28 @@ export class Machines {
       PARLEY_HTTP_PORT: String(HTTP_PORT),
       PARLEY_KEY_FILE: keyFile,
       PARLEY_POSTGRES_URL: formatPostgresUrl(await this.#postgres.start()),
-      PARLEY_CLUSTER_NODES: NUMBERS.map((id) => `${id}=${getAddress(id)}:${NODE_PORT}`).join(','),
+      PARLEY_CLUSTER_NODES: ids.map((id) => `${id}=${getAddress(id)}:${NODE_PORT}`).join(','),
       ...env,
     };
-    for (const id of NUMBERS) {
+    for (const id of ids) {
       const own = { ...all, PARLEY_NODE_ID: String(id) };
       const server = new ServerUnderTest({ env: own, within: this.network.getCommandPrefix(id) });
       this.nodes.push(new Machine(id, server));
     }
     await Promise.all(this.nodes.map((node) => node.start()));
+  }
+
+  /** Returns the placement once every node has cached the same version of the cluster map, which a wiped node must fetch again. */
+  async waitForPlacement(): Promise<readonly Placement[]> {
+    let versions: (number | undefined)[] = [];
+    return waitFor(
+      () => {
+        const maps = this.nodes.map(({ server }) => readCachedMap(server.dataDir));
+        versions = maps.map((map) => map?.version);
+        return new Set(versions).size === 1 && maps[0]?.placement;
+      },
+      () => `all nodes to cache the same cluster map: they have versions ${versions.join(', ')}`,
+    );
   }
 
   async remove(): Promise<void> {

@@ -22,6 +22,8 @@ export interface NemesisOptions {
   /** A restarted server may have a different URL. */
   readonly server: { readonly url: string };
   readonly faults: number;
+  /** No further fault is injected once this signal has aborted. The history is still checked. */
+  readonly signal?: AbortSignal | undefined;
   /** Injects a fault and then brings the server back up. `served` waits until a send has been committed. */
   readonly injectFault: (served: () => Promise<void>) => Promise<void>;
   readonly random: () => number;
@@ -127,11 +129,15 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisReport
   const { random } = options;
   const load = await startLoad(options);
   const { events } = load;
-  for (let fault = 1; fault <= options.faults; fault++) {
+  const beganMs = performance.now();
+  let faults = 0;
+  while (faults < options.faults && options.signal?.aborted !== true) {
     await waitForResponse(events);
     await deliberatePause(150 + random() * 700, 'the moment of the fault');
     await options.injectFault(() => waitForResponse(events, SERVED_MS));
-    options.log?.(`fault ${fault} of ${options.faults}: ${events.length} events so far`);
+    faults++;
+    const seconds = Math.round((performance.now() - beganMs) / 1000);
+    options.log?.(`fault ${faults} of ${options.faults}: ${events.length} events in ${seconds} s`);
   }
   await deliberatePause(500, 'how long the load continues after the last fault');
   const unanswered = await load.stop({ mustCatchUp: true });
@@ -140,7 +146,7 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisReport
   const broken = [...load.broken, ...findEmptyRows(finals)];
   return {
     ...verdict,
-    faults: options.faults,
+    faults,
     reconnects: load.countReconnects(),
     unanswered,
     broken,

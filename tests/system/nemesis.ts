@@ -1,14 +1,16 @@
 /**
  * `npm run nemesis` runs the full test, which kills real processes 50 times and simulates 20 power cuts under load. Use
  * `--kills`, `--cuts` and `--seed` to override the defaults. The last line of output is JSON, and the exit code
- * indicates the result. With `--nodes 3`, it injects `--faults` cluster faults instead, each of which kills a node,
+ * indicates the result. With `--nodes 3` or `--nodes 5`, it injects `--faults` cluster faults instead, each of which kills a node,
  * pauses it or wipes its disk. If virtual networks can be created, it also partitions the machines and cuts power to
- * one, two or all of them.
+ * one, two or all of them. Five nodes require those networks, and keep three replicas of each shard.
  */
 import { spawnSync } from 'node:child_process';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { Command } from 'commander';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
-import { injectFault } from '../cluster/cluster-faults.ts';
+import { injectFault, waitForCatchUp } from '../cluster/cluster-faults.ts';
 import { MachineFaults } from '../cluster/machine-faults.ts';
 import { hasEmptyNetwork, canCreateNetworks } from '../cluster/machine-network.ts';
 import { Machines } from '../cluster/machines.ts';
@@ -70,34 +72,47 @@ function report(name: string, result: NemesisReport): boolean {
  * each of the later faults.
  */
 const CLUSTER_EVERY_MS = 30;
+/** Five nodes on one small machine stall each other for longer than the default election timeout. */
+const FIVE_NODES_ENV = { ...NEMESIS_ENV, PARLEY_ELECTION_TIMEOUT_MS: '1000' };
 
-async function runClusterFaults(count: number, seed: number): Promise<NemesisReport> {
+async function runClusterFaults(
+  { faults: count, seed }: Options,
+  signal?: AbortSignal,
+): Promise<NemesisReport> {
   const cluster = await ClusterProcess.start(NEMESIS_ENV);
   const random = createRandom(seed);
   const fault = async (): Promise<void> => print(await injectFault(cluster, random));
   try {
     const options = { server: cluster, faults: count, random, injectFault: fault, log: print };
-    return await runNemesis({ ...options, everyMs: CLUSTER_EVERY_MS, mayLosePushes: true });
+    return await runNemesis({ ...options, signal, everyMs: CLUSTER_EVERY_MS, mayLosePushes: true });
   } finally {
     await cluster.remove();
   }
 }
 
-async function runMachineFaults(count: number, seed: number): Promise<NemesisReport> {
+async function runMachineFaults(
+  { nodes, faults: count, seed, logs }: Options,
+  signal?: AbortSignal,
+): Promise<NemesisReport> {
   const machines = new Machines();
   const random = createRandom(seed);
   const faults = new MachineFaults(machines, random);
   const fault = async (served: () => Promise<void>): Promise<void> =>
     print(await faults.inject(served));
   try {
-    await machines.start(NEMESIS_ENV);
+    await machines.start(nodes, nodes === 3 ? NEMESIS_ENV : FIVE_NODES_ENV);
+    await waitForCatchUp(machines, (await machines.waitForPlacement()).flat().length);
     const options = { server: machines, faults: count, random, injectFault: fault, log: print };
-    return await runNemesis({ ...options, everyMs: CLUSTER_EVERY_MS, mayLosePushes: true });
+    return await runNemesis({ ...options, signal, everyMs: CLUSTER_EVERY_MS, mayLosePushes: true });
   } catch (error) {
     for (const { id, server } of machines.nodes) print(`the log of node ${id}:\n${server.log}`);
     throw error;
   } finally {
     await machines.remove();
+    if (logs !== undefined) {
+      mkdirSync(logs, { recursive: true });
+      for (const { id, log } of machines.nodes) writeFileSync(join(logs, `node-${id}.log`), log);
+    }
   }
 }
 
@@ -107,11 +122,13 @@ interface Options {
   readonly kills: number;
   readonly cuts: number;
   readonly seed: number;
+  readonly minutes?: number;
+  readonly logs?: string;
 }
 
 async function main(options: Options): Promise<void> {
-  if (options.nodes === 3) return runClusterNemesis(options);
-  if (options.nodes !== 1) throw new TypeError('--nodes is 1 or 3');
+  if (options.nodes === 3 || options.nodes === 5) return runClusterNemesis(options);
+  if (options.nodes !== 1) throw new TypeError('--nodes must be 1, 3 or 5');
   const killed = await runKills(options.kills, options.seed);
   const cut = await runPowerCuts(options.cuts, options.seed + 1);
   const isGood = [report('kills', killed), report('cuts', cut)].every(Boolean);
@@ -126,7 +143,8 @@ async function main(options: Options): Promise<void> {
   process.exitCode = isGood ? 0 : 1;
 }
 
-async function runClusterNemesis({ faults, seed }: Options): Promise<void> {
+async function runClusterNemesis(options: Options): Promise<void> {
+  const { nodes, seed, minutes } = options;
   const hasMachines = findCompiler() !== undefined && canCreateNetworks();
   if (hasMachines && !hasEmptyNetwork()) {
     // A Node process cannot switch network namespaces, so restart the run in a new namespace.
@@ -134,17 +152,25 @@ async function runClusterNemesis({ faults, seed }: Options): Promise<void> {
     process.exitCode = again.status ?? 1;
     return;
   }
+  if (!hasMachines && nodes !== 3)
+    throw new TypeError(
+      `--nodes ${nodes} needs root, ip and a C compiler: install them, or use --nodes 3`,
+    );
   if (!hasMachines)
     print('Skipped partitions and power cuts: they need root, ip and a C compiler.');
-  const result = await (hasMachines ? runMachineFaults : runClusterFaults)(faults, seed);
+  const signal =
+    minutes === undefined ? undefined : AbortSignal.timeout(Math.round(minutes * 60_000));
+  const result = await (hasMachines ? runMachineFaults : runClusterFaults)(options, signal);
   const isGood = report('cluster', result);
-  print(JSON.stringify({ seed, nodes: 3, faults: result.faults, ...result.counts, good: isGood }));
+  print(JSON.stringify({ seed, nodes, faults: result.faults, ...result.counts, good: isGood }));
   process.exitCode = isGood ? 0 : 1;
 }
 
 const program = new Command('nemesis')
-  .option('--nodes <n>', '3: faults of a cluster, instead of kills and power cuts', Number, 1)
+  .option('--nodes <n>', '3 or 5: faults of a cluster, instead of kills and power cuts', Number, 1)
   .option('--faults <n>', 'faults of a cluster', Number, 200)
+  .option('--minutes <n>', 'stop injecting cluster faults after this time', Number)
+  .option('--logs <directory>', 'save the log of each machine in this directory')
   .option('--kills <n>', 'kills of real processes', Number, 50)
   .option('--cuts <n>', 'power cuts', Number, 20)
   .option('--seed <n>', 'seed of the choices', Number, 1)
