@@ -59,6 +59,16 @@ describe('calls between threads', () => {
     assert.equal(await store.start(), 'recovered');
     channel.port1.close();
   });
+  it('give a thread that is slow to load a longer deadline for its start', async () => {
+    const channel = new MessageChannel();
+    const silent = createRpcClient<{ start(): Promise<void>; metrics(): Promise<void> }>(
+      channel.port2,
+      { deadlineMs: 2 },
+    );
+    await assert.rejects(silent.start(), { message: 'start took longer than 10 ms' });
+    await assert.rejects(silent.metrics(), { message: 'metrics took longer than 2 ms' });
+    channel.port1.close();
+  });
   it('reject an unknown method', async () => {
     await assert.rejects(adder.missing(), { reason: 'PROTOCOL_UNSUPPORTED' });
   });

@@ -10,6 +10,8 @@ import type { Logger } from '../../core/observe.ts';
 
 const PENDING_MAX = 4096;
 const DEADLINE_MS = 30_000;
+/** A `start` call also waits for the thread to load its modules, which is slow on a busy or throttled machine. */
+const START_DEADLINE_FACTOR = 5;
 
 interface Request {
   readonly id: number;
@@ -100,11 +102,12 @@ export function createRpcClient<T extends object>(
       );
     const id = next++;
     return new Promise((resolve, reject) => {
+      const limitMs = method === 'start' ? START_DEADLINE_FACTOR * deadlineMs : deadlineMs;
       const late = (): void => {
         pending.delete(id);
-        reject(new ParleyError('DEADLINE', `${method} took longer than ${deadlineMs} ms`));
+        reject(new ParleyError('DEADLINE', `${method} took longer than ${limitMs} ms`));
       };
-      const timer = unbounded.has(method) ? undefined : setTimeout(late, deadlineMs).unref();
+      const timer = unbounded.has(method) ? undefined : setTimeout(late, limitMs).unref();
       pending.set(id, { resolve, reject, timer });
       const transfer = args.filter(
         (arg): arg is MessagePort =>
