@@ -90,6 +90,7 @@ export class Machines {
         return new Set(versions).size === 1 && maps[0]?.placement;
       },
       () => `all nodes to cache the same cluster map: they have versions ${versions.join(', ')}`,
+      { timeoutMs: START_MS_MAX },
     );
   }
 
