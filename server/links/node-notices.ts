@@ -4,6 +4,7 @@
  */
 import {
   Client,
+  status,
   type ChannelCredentials,
   type ChannelOptions,
   type Server,
@@ -25,6 +26,8 @@ export type Notice =
 
 const PATH = '/parley.broker.v1.LinkService/Notify';
 const DEADLINE_MS = 1000;
+/** A connection survives this many timeouts in a row, because a new handshake would add to the load of a slow node. */
+const TIMEOUTS_MAX = 8;
 
 const encode = (value: unknown): Buffer => Buffer.from(JSON.stringify(value));
 const decode = (bytes: Buffer): unknown => JSON.parse(bytes.toString());
@@ -47,7 +50,7 @@ export function serveNotices(server: Server, handle: (notice: Notice) => Promise
 
 export class NoticeSender {
   readonly #channelOptions: ChannelOptions;
-  readonly #clients = new Map<string, Client>();
+  readonly #clients = new Map<string, { readonly client: Client; timeouts: number }>();
 
   constructor(channelOptions: ChannelOptions) {
     // A shared connection would make other calls to the node inherit this client's reconnection backoff.
@@ -56,13 +59,21 @@ export class NoticeSender {
 
   /** Resolves to true if the node accepted the notice in time. Never rejects. */
   send(address: string, credentials: ChannelCredentials, notice: Notice): Promise<boolean> {
-    const client =
-      this.#clients.get(address) ?? new Client(address, credentials, this.#channelOptions);
-    this.#clients.set(address, client);
+    const open = this.#clients.get(address) ?? {
+      client: new Client(address, credentials, this.#channelOptions),
+      timeouts: 0,
+    };
+    this.#clients.set(address, open);
+    const { client } = open;
     return new Promise((done) => {
       const deadline = { deadline: Date.now() + DEADLINE_MS };
       client.makeUnaryRequest(PATH, encode, decode, notice, deadline, (error, response) => {
-        if (error !== null && !isUnknownMethod(error) && this.#clients.get(address) === client) {
+        const isLate = error?.code === status.DEADLINE_EXCEEDED;
+        open.timeouts = isLate ? open.timeouts + 1 : 0;
+        const isBroken = isLate
+          ? open.timeouts > TIMEOUTS_MAX
+          : error !== null && !isUnknownMethod(error);
+        if (isBroken && this.#clients.get(address) === open) {
           this.#clients.delete(address);
           client.close();
         }
@@ -73,7 +84,7 @@ export class NoticeSender {
 
   /** Closes all connections. A later notice opens a new one. */
   disconnect(): void {
-    for (const client of this.#clients.values()) client.close();
+    for (const { client } of this.#clients.values()) client.close();
     this.#clients.clear();
   }
 }
