@@ -72,6 +72,7 @@ function report(name: string, result: NemesisReport): boolean {
  * each of the later faults.
  */
 const CLUSTER_EVERY_MS = 30;
+const SAVE_LOGS_MS = 5000;
 /** Five nodes on one small machine stall each other for longer than the default election timeout. */
 const FIVE_NODES_ENV = { ...NEMESIS_ENV, PARLEY_ELECTION_TIMEOUT_MS: '1000' };
 
@@ -99,8 +100,16 @@ async function runMachineFaults(
   const faults = new MachineFaults(machines, random);
   const fault = async (served: () => Promise<void>): Promise<void> =>
     print(await faults.inject(served));
+  const saveLogs = (): void => {
+    if (logs === undefined) return;
+    mkdirSync(logs, { recursive: true });
+    for (const { id, log } of machines.nodes) writeFileSync(join(logs, `node-${id}.log`), log);
+  };
+  // A run that hangs and is killed must also leave its logs.
+  const saving = setInterval(saveLogs, SAVE_LOGS_MS);
   try {
     await machines.start(nodes, nodes === 3 ? NEMESIS_ENV : FIVE_NODES_ENV);
+    print(`${nodes} nodes have started`);
     await waitForCatchUp(machines, (await machines.waitForPlacement()).flat().length);
     const options = { server: machines, faults: count, random, injectFault: fault, log: print };
     return await runNemesis({ ...options, signal, everyMs: CLUSTER_EVERY_MS, mayLosePushes: true });
@@ -109,10 +118,8 @@ async function runMachineFaults(
     throw error;
   } finally {
     await machines.remove();
-    if (logs !== undefined) {
-      mkdirSync(logs, { recursive: true });
-      for (const { id, log } of machines.nodes) writeFileSync(join(logs, `node-${id}.log`), log);
-    }
+    clearInterval(saving);
+    saveLogs();
   }
 }
 
