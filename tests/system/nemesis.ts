@@ -72,6 +72,8 @@ function report(name: string, result: NemesisReport): boolean {
  * each of the later faults.
  */
 const CLUSTER_EVERY_MS = 30;
+/** At the higher rate, five nodes use up two cores, and a restart takes half a minute. */
+const FIVE_NODES_EVERY_MS = 75;
 const SAVE_LOGS_MS = 5000;
 /** Five nodes on one small machine stall each other for longer than the default election timeout. */
 const FIVE_NODES_ENV = { ...NEMESIS_ENV, PARLEY_ELECTION_TIMEOUT_MS: '1000' };
@@ -112,7 +114,12 @@ async function runMachineFaults(
     print(`${nodes} nodes have started`);
     await waitForCatchUp(machines, (await machines.waitForPlacement()).flat().length);
     const options = { server: machines, faults: count, random, injectFault: fault, log: print };
-    return await runNemesis({ ...options, signal, everyMs: CLUSTER_EVERY_MS, mayLosePushes: true });
+    return await runNemesis({
+      ...options,
+      signal,
+      everyMs: nodes === 3 ? CLUSTER_EVERY_MS : FIVE_NODES_EVERY_MS,
+      mayLosePushes: true,
+    });
   } catch (error) {
     for (const { id, server } of machines.nodes) print(`the log of node ${id}:\n${server.log}`);
     throw error;
