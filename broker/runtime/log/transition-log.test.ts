@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import type { ReplicaId, Term } from '../../../core/ids.ts';
 import { type LogFields, type Logger, NOOP_LOGGER } from '../../../core/observe.ts';
+import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { TestNode } from '../testing/test-node.ts';
+import { TransitionLog } from './transition-log.ts';
 
 /** A logger that records the election log lines visible to an operator, as `message` plus fields. */
 function createRecordingLogger(): {
@@ -76,6 +79,25 @@ describe('election logging', () => {
     await cluster.advance(6000);
     assert.deepEqual(lines, [
       { message: 'some shards have no leader', leads: 0, follows: 0, term: 0, leaderless: 4 },
+    ]);
+  });
+
+  it('does not warn when a wiped store has received shards since it started', () => {
+    const { log, lines } = createRecordingLogger();
+    const timers = new VirtualTime();
+    const transitions = new TransitionLog({ timers, log });
+    transitions.start(0);
+    const leader = 2 as ReplicaId;
+    transitions.onTransition(7, {
+      role: 'follower',
+      term: 3 as Term,
+      leader,
+      cause: 'leader-found',
+      from: leader,
+    });
+    timers.advanceSync(6000);
+    assert.deepEqual(lines, [
+      { message: 'every shard has a leader', leads: 0, follows: 1, term: 3 },
     ]);
   });
 });

@@ -68,7 +68,8 @@ export class TransitionLog {
     const leads = led.filter(({ role }) => role === 'leader').length;
     const term = led.reduce((highest, transition) => Math.max(highest, transition.term), 0);
     const fields = { leads, follows: led.length - leads, term };
-    if (led.length === shards) log.info('every shard has a leader', fields);
+    // Shards that were received since startup are not part of the expected count.
+    if (led.length >= shards) log.info('every shard has a leader', fields);
     else log.warn('some shards have no leader', { ...fields, leaderless: shards - led.length });
   }
 }
