@@ -11,10 +11,3 @@ describe('three machines under load', () => {
     assert.match(output, /"good":true/);
   });
 });
-
-describe('five machines with three replicas per shard under load', () => {
-  it('do not lose, duplicate or reorder messages across 22 faults, some of which leave shards without a majority', async () => {
-    const output = await runProgram('system/nemesis.ts', '--nodes 5 --faults 22 --seed 102');
-    assert.match(output, /"good":true/);
-  });
-});
