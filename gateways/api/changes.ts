@@ -4,6 +4,7 @@
  * concurrent change is either included in the result or pushed.
  */
 import { compareBytes } from '../../core/bytes.ts';
+import { ParleyError } from '../../core/errors.ts';
 import { encodeId, getSlot } from '../../core/ids.ts';
 import type { Shallow, Plain } from '../../proto/codec.ts';
 import type { ChangedAnswer, ViewsAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
@@ -52,6 +53,15 @@ export function* getChangesSince(
   context: GatewayContext,
   since: SyncPosition = EMPTY_POSITION,
 ): Routine<Changes> {
+  // Without this check, the request would be retried until its deadline.
+  if (listUnavailableShards(context).length > 0) {
+    const { unavailable } = yield* getAvailableChangesSince(caller, context, since);
+    if (unavailable !== undefined && (unavailable.isAll || unavailable.conversations.length > 0))
+      throw new ParleyError(
+        'SHARD_UNAVAILABLE',
+        'some conversations are temporarily unavailable: retry later, or call Sync.ListConversations with allowPartial',
+      );
+  }
   const directory = yield* readDirectory(caller, since.accountSequence);
   return yield* findChanges(caller, context, since, directory);
 }

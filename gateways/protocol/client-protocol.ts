@@ -435,7 +435,8 @@ export class ClientProtocol {
       case 'typing':
         return this.#handleTyping(frame, nowMs);
       case 'focus':
-        return this.#setFocus(frame);
+        this.#setFocus(frame);
+        return this.#admitted?.progress.reportOutage(nowMs);
       case 'auth':
         return this.#renew(frame.id, frame.auth?.token ?? '');
       case 'outage':

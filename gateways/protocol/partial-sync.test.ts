@@ -255,7 +255,51 @@ describe('a resume with an unavailable shard', () => {
   });
 });
 
+describe('an outage that begins after a client has caught up', () => {
+  function connectBeforeOutage(features: string[]): Fixture {
+    const fixture = new Fixture();
+    fixture.script.unavailableShards.clear();
+    fixture.resume(features);
+    fixture.serve();
+    fixture.script.unavailableShards.add(fixture.down);
+    return fixture;
+  }
+  const tick = ({ script }: Fixture): unknown =>
+    script.run((protocol) => protocol.tick(script.nowMs));
+
+  it('is reported at the next timer event, and checked only once', () => {
+    const fixture = connectBeforeOutage(['partialSync']);
+    tick(fixture);
+    fixture.serve();
+    assert.deepEqual(fixture.reports, [{ conversationIds: [toId(fixture.lost)] }]);
+    tick(fixture);
+    assert.equal(fixture.script.running.length, 0);
+    fixture.recover();
+    assert.deepEqual(fixture.reports, [{}]);
+  });
+
+  it('is reported when the user opens a conversation', () => {
+    const fixture = connectBeforeOutage(['partialSync']);
+    fixture.script.frame({ focus: { conversations: [toId(fixture.lost)] } });
+    fixture.serve();
+    assert.deepEqual(fixture.reports, [{ conversationIds: [toId(fixture.lost)] }]);
+  });
+
+  it('causes no query for a client without partialSync', () => {
+    const fixture = connectBeforeOutage([]);
+    tick(fixture);
+    assert.equal(fixture.script.running.length, 0);
+  });
+});
+
 describe('a conversation list with an unavailable shard', () => {
+  it('fails without waiting for that shard, and names the alternative', () => {
+    const fixture = new Fixture();
+    fixture.script.connect();
+    fixture.list({});
+    assert.match(JSON.stringify(fixture.script.frames.at(-1)), /SHARD_UNAVAILABLE.*allowPartial/);
+  });
+
   it('fails unless the caller allows a partial list', () => {
     const fixture = new Fixture();
     fixture.script.connect();

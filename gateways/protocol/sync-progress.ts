@@ -11,6 +11,7 @@ import {
   affectsShard,
   allUnavailable,
   isShardFailure,
+  listUnavailableShards,
   renderUnavailable,
   type Unavailable,
 } from '../api/availability.ts';
@@ -169,6 +170,16 @@ export class SyncProgress implements ResumeSink {
     if (nowMs >= this.#tokenDueMs) this.writeToken(nowMs);
     if (nowMs >= this.#checkDueMs) this.#check(nowMs);
     if (nowMs >= this.#retryDueMs) this.#retry(nowMs);
+    this.reportOutage(nowMs);
+  }
+
+  /**
+   * Runs a check early if an outage has begun since the last one, so that the client learns which part is unavailable.
+   * Each connection calls this on its own timer, which spreads the checks out.
+   */
+  reportOutage(nowMs: number): void {
+    if (!this.#isPartialSync || this.#unavailable !== undefined) return;
+    if (listUnavailableShards(this.#context).length > 0) this.#check(nowMs);
   }
 
   writeToken(nowMs: number): void {

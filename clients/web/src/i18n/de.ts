@@ -401,6 +401,8 @@ export const de: Strings = {
     CODE_WRONG: 'Dieser Code ist falsch oder wurde bereits verwendet.',
     STEP_UP_REQUIRED: 'Melde dich auf diesem Gerät erneut an, um fortzufahren.',
     RATE_LIMITED: 'Zu viele Versuche. Versuche es in einer Minute erneut.',
+    SHARD_UNAVAILABLE:
+      'Einige Chats sind vorübergehend nicht verfügbar. Versuche es später noch einmal.',
     OVERLOADED: 'Der Server ist ausgelastet. Versuche es gleich noch einmal.',
     BACKEND_UNAVAILABLE: 'Der Server ist nicht erreichbar. Versuche es gleich noch einmal.',
     SESSION_REVOKED: 'Dieses Gerät wurde abgemeldet.',

@@ -65,6 +65,7 @@ export const en = {
     CODE_WRONG: 'This code is incorrect or has already been used.',
     STEP_UP_REQUIRED: 'Sign in again on this device to continue.',
     RATE_LIMITED: 'Too many attempts. Try again in a minute.',
+    SHARD_UNAVAILABLE: 'Some chats are temporarily unavailable. Try again later.',
     OVERLOADED: 'The server is busy. Try again in a moment.',
     BACKEND_UNAVAILABLE: 'Can’t reach the server. Try again in a moment.',
     SESSION_REVOKED: 'This device was signed out.',
