@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, afterEach, before, describe, it } from 'mocha';
+import pg from 'pg';
 import { parseAllDocuments } from 'yaml';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitForSuccess } from '../../core/testing/wait-for.ts';
@@ -27,7 +28,8 @@ settings:
   PARLEY_RATE_LIMITS: off
   PARLEY_BACKUP_TO: /data/backups
 `;
-const THREE = `${ONE}
+/** The longer election timeout keeps leaders stable while four nodes share a busy machine. */
+const THREE = `${ONE}  PARLEY_ELECTION_TIMEOUT_MS: 1000
 nodes: 3
 postgres: { secret: parley-postgres }
 ingress: { enabled: true, host: chat.example.org, tlsSecret: chat-tls }
@@ -143,14 +145,21 @@ describe('pods of the Helm chart', () => {
 
     postgres = new EmbeddedPostgres({ dataDir });
     const connection = await postgres.start();
+    const client = new pg.Client(formatPostgresUrl(connection));
+    await client.connect();
+    await client.query('create database five');
+    await client.end();
     hub = await Machine.start([]);
     const mounts = [
       { from: installed, to: '/opt/parley', isReadOnly: true },
       { from: process.execPath, to: '/usr/local/bin/node', isReadOnly: true },
     ];
+    const database = { ...connection, host: HUB_ADDRESS, port: 5432 };
     const secrets = {
       'parley-key/parley.key': readFileSync(keyFile, 'utf8'),
-      'parley-postgres/url': formatPostgresUrl({ ...connection, host: HUB_ADDRESS, port: 5432 }),
+      'parley-postgres/url': formatPostgresUrl(database),
+      // Each cluster needs its own database.
+      'five-postgres/url': formatPostgresUrl({ ...database, database: 'five' }),
     };
     const image = { mounts, env: readImageEnv(join(ROOT, 'Dockerfile')) };
     pods = new Pods({ folder, hub, secrets, image });
@@ -192,7 +201,7 @@ describe('pods of the Helm chart', () => {
     await chat.assertComplete(pods.getUrl(1));
   });
 
-  it('three nodes find each other by name and can be replaced at new addresses', async () => {
+  it('three nodes find each other by name, can be replaced at new addresses, and are joined by a fourth', async () => {
     const set = renderStatefulSet('parley', THREE);
     await pods.apply(set);
     const chat = await ChatPair.create(hub, pods.getUrl(1));
@@ -210,9 +219,41 @@ describe('pods of the Helm chart', () => {
       await pods.start(set, number);
       await pods.waitUntilReady(number);
     }
-    for (const number of [1, 2, 3])
+    await pods.apply(renderStatefulSet('parley', withNodes(4)));
+    await chat.send(pods.getUrl(4), 'through the new pod');
+    for (const number of [1, 2, 3, 4])
       await waitForSuccess(() => chat.assertComplete(pods.getUrl(number)), RETRY);
+    await waitForReplicas(4);
   });
+
+  if (IS_SOAK)
+    it('five new pods form a cluster, and a removed pod rejoins only with a new volume', async () => {
+      const set = renderStatefulSet(
+        'five',
+        withNodes(5).replace('parley-postgres', 'five-postgres'),
+      );
+      await pods.apply(set);
+      const chat = await ChatPair.create(hub, pods.getUrl(5));
+      await chat.send(pods.getUrl(4), 'five pods');
+      await waitForReplicas(5);
+      assert.match(await pods.exec(1, ['parley', 'node', 'remove', '5']), /Node 5 was removed/);
+      assert.equal((await pods.waitForExit(5)).code, 0);
+      await pods.start(set, 5);
+      assert.match((await pods.waitForExit(5)).output, /this node was removed from the cluster/);
+      await chat.send(pods.getUrl(4), 'four pods');
+      pods.deleteClaim(set, 5);
+      await pods.apply(set);
+      await waitForReplicas(5);
+      await chat.assertComplete(pods.getUrl(5));
+    });
+
+  /** Waits until that many nodes are serving and each of them stores shards. */
+  function waitForReplicas(nodes: number): Promise<void> {
+    return waitForSuccess(async () => {
+      const list = await pods.exec(1, ['parley', 'node', 'list']);
+      assert.equal(list.match(/^\d +broker, gateway +\d+ +[1-9].* serving/gm)?.length, nodes, list);
+    }, RETRY);
+  }
 });
 
 function withNodes(nodes: number): string {

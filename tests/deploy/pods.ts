@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { chownSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chownSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { RETRY, Machine, type ExitResult, type Mount, type RunningProcess } from './machine.ts';
@@ -110,11 +110,11 @@ export class Pods {
     this.#publish();
   }
 
-  /** Starts all pods of the set and waits until they are ready. */
+  /** Starts the pods of the set that do not exist yet, and waits until all pods are ready. */
   async apply(set: StatefulSet): Promise<void> {
     const { replicas, ordinals } = set.spec;
     const numbers = Array.from({ length: replicas }, (_, i) => ordinals.start + i);
-    for (const number of numbers) await this.start(set, number);
+    for (const number of numbers) if (!this.#pods.has(number)) await this.start(set, number);
     for (const number of numbers) await this.waitUntilReady(number);
   }
 
@@ -190,9 +190,13 @@ export class Pods {
   }
 
   async terminate(number: number): Promise<ExitResult> {
-    const { process } = this.#pod(number);
-    process.signal('SIGTERM');
-    const ended = await process.ended;
+    this.#pod(number).process.signal('SIGTERM');
+    return this.waitForExit(number);
+  }
+
+  /** Waits until the pod's process has exited, and then deletes the pod. */
+  async waitForExit(number: number): Promise<ExitResult> {
+    const ended = await this.#pod(number).process.ended;
     await this.kill(number);
     return ended;
   }
@@ -205,6 +209,14 @@ export class Pods {
 
   async killAll(): Promise<void> {
     for (const number of this.#pods.keys()) await this.kill(number);
+  }
+
+  deleteClaim(set: StatefulSet, number: number): void {
+    rmSync(this.#getVolumePath('data', set, number), { recursive: true });
+  }
+
+  #getVolumePath(volume: string, set: StatefulSet, number: number): string {
+    return join(this.#options.folder, `${volume}-${set.metadata.name}-${number}`);
   }
 
   #pod(number: number): Pod {
@@ -244,7 +256,7 @@ export class Pods {
   #volumes(set: StatefulSet, number: number): Mount[] {
     const { containers, volumes, securityContext } = set.spec.template.spec;
     return containers[0].volumeMounts.map(({ name, mountPath, readOnly = false }) => {
-      const from = join(this.#options.folder, `${name}-${set.metadata.name}-${number}`);
+      const from = this.#getVolumePath(name, set, number);
       mkdirSync(from, { recursive: true });
       chownSync(from, 0, securityContext.fsGroup);
       execFileSync('chmod', ['2775', from]);
