@@ -60,6 +60,12 @@ describe('the link router', () => {
     assert.deepEqual([probes, answered], [[], [DIRECT]]);
   });
 
+  it('does not probe a busy peer that needs two seconds for its first handshake', () => {
+    const { time, probes, answered } = createFixture([PEER, 3], 2000);
+    time.advanceSync(10_000);
+    assert.deepEqual([probes, answered], [[], [DIRECT]]);
+  });
+
   for (const state of ['silent', 'refused'] as const)
     it(`goes through another node within 1.3 s if the direct route is ${state}`, () => {
       const { time, states, answered, router } = createFixture();

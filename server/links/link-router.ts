@@ -60,6 +60,8 @@ interface Peer {
 
 /** After this much silence, the router searches for another route. */
 const SILENT_MS = 500;
+/** New Links get longer to answer. A busy peer is slow to finish handshakes, and probes would add more of them. */
+const FIRST_ANSWER_MS = 3000;
 const PROBE_TIMEOUT_MS = 2000;
 /** The current route gets this long to answer, plus the time that the other route took (at most the same again). */
 const CONFIRM_MS = 400;
@@ -79,6 +81,7 @@ export class LinkRouter {
   readonly #options: LinkRouterOptions;
   readonly #peers = new Map<number, Peer>();
   #timer: Timer | undefined;
+  #checkedMs = Infinity;
   #isStopped = false;
 
   constructor(options: LinkRouterOptions) {
@@ -138,11 +141,17 @@ export class LinkRouter {
     peer.failedSearches = 0;
   }
 
-  #isSilent({ links, isFailing, heardMs }: Peer): boolean {
-    return links.size === 0 ? isFailing : this.#nowMs - heardMs > SILENT_MS;
+  #isSilent({ links, answeredLinks, isFailing, heardMs }: Peer): boolean {
+    if (links.size === 0) return isFailing;
+    const isNew = answeredLinks.size === 0 && !isFailing;
+    return this.#nowMs - heardMs > (isNew ? FIRST_ANSWER_MS : SILENT_MS);
   }
 
   #checkPeers(): void {
+    // If this thread was stalled, the peers' heartbeats may be waiting to be read.
+    const isLate = this.#nowMs - this.#checkedMs > 2 * HEARTBEAT_MS;
+    this.#checkedMs = this.#nowMs;
+    if (isLate) return;
     for (const peer of this.#peers.values()) {
       if (peer.links.size === 0 && this.#nowMs - peer.dialedMs > UNUSED_MS)
         this.#peers.delete(peer.node);

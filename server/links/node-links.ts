@@ -5,7 +5,7 @@
  */
 import { X509Certificate } from 'node:crypto';
 import { connect, createServer, type Server as TlsServer, type TLSSocket } from 'node:tls';
-import type { ConnectionOptions } from 'node:tls';
+import { createSecureContext, type ConnectionOptions, type SecureContext } from 'node:tls';
 import {
   Client,
   Server,
@@ -123,6 +123,8 @@ export class NodeLinks {
   #options: NodeLinksOptions;
   readonly #server = new Server(GRPC_OPTIONS);
   #certificates: PemBundle;
+  /** Shared by all outbound connections, because creating a context costs about as much as a handshake. */
+  #secureContext: SecureContext;
   #credentials: ChannelCredentials;
   #clusterId = '';
   #listener: TlsServer | undefined;
@@ -166,6 +168,7 @@ export class NodeLinks {
       log: options.log,
     });
     this.#certificates = options.certificates;
+    this.#secureContext = createSecureContext(options.certificates);
     this.#credentials = this.#createCredentials(options.certificates);
     this.#server.addService(INTRODUCTIONS, {
       Introduce: (_: unknown, answer: sendUnaryData<Buffer>) =>
@@ -249,6 +252,7 @@ export class NodeLinks {
    */
   setCertificates(certificates: PemBundle): void {
     this.#certificates = certificates;
+    this.#secureContext = createSecureContext(certificates);
     this.#credentials = this.#createCredentials(certificates);
     this.#notices.disconnect();
     this.#caller.disconnect();
@@ -400,7 +404,7 @@ export class NodeLinks {
   #getConnectOptions(node: number): ConnectionOptions {
     const address = this.#options.addresses.get(node) ?? '';
     return {
-      ...this.#certificates,
+      secureContext: this.#secureContext,
       host: parseHost(address),
       port: parsePort(address),
       checkServerIdentity: (_, { raw }) => this.#checkIdentity(raw, this.#getHosts(node)),

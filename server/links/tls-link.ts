@@ -19,6 +19,11 @@ const POOLED_MAX = 32;
 const PING_MS = 1000;
 /** This timeout is needed because a machine that loses power does not close its connections. */
 const SILENT_MS_MAX = 2500;
+/**
+ * The timeout from an established TCP connection to the first data. Overloaded nodes are slow to finish handshakes. If
+ * they gave up and dialed again, the discarded handshakes would keep them overloaded.
+ */
+const HANDSHAKE_MS_MAX = 15_000;
 /** A no-op control frame. */
 const PING: Buffer = Buffer.from(Uint32Array.of(0, 0, 0).buffer);
 const GREETING = 5;
@@ -112,6 +117,7 @@ class TlsTransport implements FrameTransport {
   #frameBytes = 0;
   #frameRead = 0;
   #lastReceivedMs = performance.now();
+  #hasReceived = false;
   #onFrame: FrameListener | undefined;
   /** Data received while no listener was attached. */
   #rest: Buffer = Buffer.alloc(0);
@@ -173,8 +179,9 @@ class TlsTransport implements FrameTransport {
   }
 
   #ping(): void {
+    const limitMs = this.#hasReceived || this.#socket.connecting ? SILENT_MS_MAX : HANDSHAKE_MS_MAX;
     // Skip the timeout check until a listener is attached, because nothing is read from the socket before then.
-    if (this.#onFrame !== undefined && performance.now() - this.#lastReceivedMs > SILENT_MS_MAX) {
+    if (this.#onFrame !== undefined && performance.now() - this.#lastReceivedMs > limitMs) {
       this.#socket.destroy();
       this.#onError(new ParleyError('PING_TIMEOUT', 'the other node is not responding'));
     } else this.write(PING);
@@ -182,6 +189,7 @@ class TlsTransport implements FrameTransport {
 
   #receive(chunk: Buffer): void {
     this.#lastReceivedMs = performance.now();
+    this.#hasReceived ||= chunk.length > 0;
     let at = 0;
     while (at < chunk.length && this.#onFrame !== undefined && !this.#socket.destroyed)
       at +=
