@@ -3,7 +3,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { formatFigure, isMissed, runCase } from './cases.ts';
 
-const NAMES = ['leader-transfer', 'node-dead', 'link-cut', 'link-full'] as const;
+const NAMES = [
+  'leader-transfer',
+  'node-dead',
+  'two-of-five-dead',
+  'link-cut',
+  'link-full',
+] as const;
 
 describe('a local fault in a cluster (R207)', () => {
   for (const name of NAMES)
