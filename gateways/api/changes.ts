@@ -60,6 +60,8 @@ export function* getChangesSince(
       throw new ParleyError(
         'SHARD_UNAVAILABLE',
         'some conversations are temporarily unavailable: retry later, or call Sync.ListConversations with allowPartial',
+        {},
+        { retryAfterMs: 1000 },
       );
   }
   const directory = yield* readDirectory(caller, since.accountSequence);

@@ -3,6 +3,7 @@
  * reported and resent after a disconnect, and the sync token is stored after the data it covers. Everything the device
  * sees is recorded in the history.
  */
+import { FLOW_INTERVAL_MS } from '../../gateways/api/limits.ts';
 import type { DeviceCalls } from './device-calls.ts';
 import type { DeviceConnection, DeviceOptions, DeviceEnvironment } from './device-environment.ts';
 import {
@@ -89,6 +90,15 @@ export class DeviceConversations {
   catchUp(): void {
     for (const c of this.byId.values()) if (c.isBehind) this.#fetch(c);
     this.#repeatMarks();
+  }
+
+  /** The server drops frames above the rate limit, and reports that at most once per interval. They may be markers. */
+  onFramesDropped(): void {
+    this.#options.time.after(FLOW_INTERVAL_MS, () => {
+      if (!this.#line.isReady) return;
+      for (const c of this.byId.values()) c.reported = 0;
+      this.#repeatMarks();
+    });
   }
 
   markRead(id: string): void {

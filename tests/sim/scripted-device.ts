@@ -213,6 +213,7 @@ export class ScriptedDevice<S extends DeviceSocket = DeviceSocket> {
     else if ('gap' in frame) this.#known.gap(asObject(frame['gap']));
     else if ('caughtUp' in frame) this.#known.token(asObject(frame['caughtUp']));
     else if ('token' in frame) this.#known.token(asObject(frame['token']));
+    else if ('flow' in frame) this.#known.onFramesDropped();
     else if ('ping' in frame) this.#writeFrame({ pong: {} });
   }
 

@@ -49,11 +49,8 @@ export interface Outcome {
 /** A lost hint is detected within five minutes. The rest is a safety margin. */
 const CONVERGE_MS = 700_000;
 const CONVERGE_POLL_MS = 200;
-/**
- * If a run processes this many events per node after healing, assume that it will never settle. The heartbeats of an
- * idle cluster must stay below this limit for CONVERGE_MS, because gateways resend lost markers only after six minutes.
- */
-const REST_EVENTS_MAX = 1_500_000;
+/** If a run processes this many events after healing, assume that it will never settle. */
+const REST_EVENTS_MAX = 300_000;
 const QUIET_MS = 5000;
 const QUIET_MAX_MS = 60_000;
 
