@@ -9,6 +9,7 @@ import type { JsonOption } from './command-support.ts';
 import { formatUtcTime, pluralize, printOutput, printMessage, formatTable } from './output.ts';
 
 const REMOVAL_POLL_MS = 500;
+const REDUNDANT_BROKERS_MIN = 3;
 
 export function nodeCommand(): Command {
   const node = new Command('node').description('manage cluster nodes');
@@ -103,27 +104,38 @@ function removeCommand(): Command {
     )
     .argument('<node>', 'node ID', parseSmallNumber);
   return withJson(command).action(async (node: number, options: JsonOption) => {
-    const answer = await callServer(command, async (admin) => {
+    const { answer, remaining } = await callServer(command, async (admin) => {
       const started = await admin.decommissionNode({ node });
       printMessage(`Removing node ${node}. The removal continues if you interrupt this command.`);
-      await waitForRemoval(admin, node);
-      return started;
+      return { answer: started, remaining: await waitForRemoval(admin, node) };
     });
     printResult(options, answer, () => {
       printMessage(`Node ${node} was removed. You can switch off its machine.`);
       printMessage(
         'It keeps the key file: see "Removed nodes" in docs/concepts/security.md to revoke its access.',
       );
+      const warning = describeLostRedundancy(remaining);
+      if (warning !== undefined) printMessage(warning);
     });
   });
 }
 
-/** Prints a line whenever the progress changes. */
-async function waitForRemoval(admin: AdminCalls, node: number): Promise<void> {
+/** An unreachable node reports no roles, so it counts as a broker. */
+export function describeLostRedundancy(nodes: readonly Plain<ClusterNode>[]): string | undefined {
+  const brokers = nodes.filter(({ state }) => formatRoles(state?.roles ?? []).includes('broker'));
+  if (brokers.length >= REDUNDANT_BROKERS_MIN) return undefined;
+  return `With ${pluralize(brokers.length, 'broker')} left, the cluster no longer survives a broker failure. Use parley node add to return to three.`;
+}
+
+/** Prints a line whenever the progress changes. Returns the remaining nodes. */
+async function waitForRemoval(
+  admin: AdminCalls,
+  node: number,
+): Promise<readonly Plain<ClusterNode>[]> {
   for (let printed = ''; ; await sleep(REMOVAL_POLL_MS)) {
     const { nodes } = await admin.getCluster({});
     const leaving = nodes.find((one) => one.node === node);
-    if (leaving === undefined) return;
+    if (leaving === undefined) return nodes;
     const down = nodes.filter((one) => one !== leaving && one.state === undefined);
     const line = [
       `${pluralize(leaving.shardsDeparting, 'replica')} left to move`,

@@ -4,7 +4,7 @@ import { callServer, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
 import { describeNotRunning } from './findings.ts';
 import { formatNodeTable } from './node-commands.ts';
-import { formatUtcTime, printOutput, formatSize } from './output.ts';
+import { formatUtcTime, printMessage, printOutput, formatSize } from './output.ts';
 
 /** The exit code that service managers expect for "not running" (see the LSB "status" action). */
 const EXIT_NOT_RUNNING = 3;
@@ -46,6 +46,10 @@ export function statusCommand(): Command {
         `disk          ${formatSize(status.diskUsedBytes)} used, ${formatSize(status.diskFreeBytes)} free`,
       );
       if (status.nodes.length > 0) printOutput(`\n${formatNodeTable(status.nodes)}`);
+      if (status.nodes.some(({ state }) => state === undefined))
+        printMessage(
+          'Some nodes did not respond. Run parley doctor to see whether conversations are affected.',
+        );
     });
   });
 }
