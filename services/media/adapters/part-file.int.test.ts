@@ -51,7 +51,8 @@ describe('a file part on disk', () => {
 
   it('is not returned if any bit has changed', async () => {
     await writePart(file, SECRET, ABOUT, cut(65_536));
-    await file.write(Buffer.from([1]), 0, 1, 400_000);
+    const { buffer: byte } = await file.read(Buffer.alloc(1), 0, 1, 400_000);
+    await file.write(Buffer.from([byte.readUInt8() ^ 1]), 0, 1, 400_000);
     assert.ok((await read(0, 65_536)).length > 0);
     await assert.rejects(read(0, CONTENT.length), { reason: 'CORRUPT_ENTRY' });
   });
