@@ -7,6 +7,7 @@ import { printMessage } from './output.ts';
 interface RecoverOptions extends JsonOption {
   readonly force?: boolean;
   readonly survivors?: readonly number[];
+  readonly assign?: ReadonlyMap<number, number>;
   readonly epoch?: string;
 }
 
@@ -25,6 +26,11 @@ export function recoverCommand(): Command {
       parseNodeIds,
     )
     .option(
+      '--assign <shard=node>',
+      'survivors that continue particular shards, such as 1=3,7=4; needed only if the command reports an unfinished move',
+      parseAssignment,
+    )
+    .option(
       '--epoch <number>',
       'epoch for --survivors, which must be the same on every node; if you omit it, the command suggests one',
       parseEpoch,
@@ -39,6 +45,7 @@ export function recoverCommand(): Command {
     const { epoch, left } = await recoverNode(config, {
       isForced: options.force === true,
       survivors: options.survivors ?? [],
+      assign: options.assign,
       epoch: options.epoch,
       log,
     });
@@ -69,6 +76,12 @@ function parseNodeIds(given: string): readonly number[] {
   if (!/^\d+(,\d+)*$/.test(given))
     throw new InvalidArgumentError('Expected node IDs, such as 3,4,5.');
   return given.split(',').map(Number);
+}
+
+function parseAssignment(given: string): ReadonlyMap<number, number> {
+  if (!/^\d+=\d+(,\d+=\d+)*$/.test(given))
+    throw new InvalidArgumentError('Expected shard=node pairs, such as 1=3,7=4.');
+  return new Map(given.split(',').map((pair) => pair.split('=').map(Number) as [number, number]));
 }
 
 function parseEpoch(given: string): string {

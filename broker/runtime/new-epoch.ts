@@ -36,17 +36,22 @@ import { packEffects } from './log/wal-records.ts';
 import type { StoreStorage } from './store-options.ts';
 import { loadSettings, recoverShards, restoreShard, type StoredShard } from './store-recovery.ts';
 
-export interface NewEpochOptions {
+interface Assignment {
   readonly storage: StoreStorage;
   /** The store responsible for starting each shard in the new epoch, indexed by shard number. */
   readonly beginners: readonly ReplicaId[];
+  /** The shards that the operator assigned explicitly. This store gives up its copies of them without a check. */
+  readonly assigned?: readonly number[];
   readonly replica: ReplicaId;
+  /** If true, a shard whose state is missing stays unavailable instead of failing the call. */
+  readonly skipsMissing?: boolean;
+}
+
+export interface NewEpochOptions extends Assignment {
   /** Must be higher than every previous epoch. */
   readonly epoch: number;
   /** True if the other replicas are permanently lost. Any data that existed only on those replicas is abandoned. */
   readonly isForced: boolean;
-  /** If true, a shard whose state is missing stays unavailable instead of failing the call. */
-  readonly skipsMissing?: boolean;
   readonly createMachine: () => ConversationMachine;
   /** Called before any changes are made. */
   readonly onBegin: () => void;
@@ -61,23 +66,15 @@ export interface NewEpochResult {
 
 /**
  * Resolves once the new epoch is durable and the storage is closed. Rejects without changing anything if another
- * replica is a voter and `isForced` is not set, or if this store is missing a shard's state.
+ * replica is a voter and `isForced` is not set, or if `checkAssignment` would reject.
  */
 export async function beginEpoch(options: NewEpochOptions): Promise<NewEpochResult> {
   const { storage, beginners, replica } = options;
   await storage.state.open();
   try {
-    const { found, recovery, lacking } = await recoverShards({
-      storage,
-      replica,
-      nodes: [replica],
-      places: beginners.map((beginner) => [beginner]),
-      isJoining: false,
-    });
-    const missing = [...lacking.keys()].filter((shard) => beginners[shard] === replica);
-    if (missing.length > 0 && options.skipsMissing !== true) throw missingShardsError(missing);
-    const isOwn = (shard: number): boolean => beginners[shard] === replica && !lacking.has(shard);
-    const replicas = found.map((one, shard) => restoreShard(shard, one, recovery));
+    const { found, recovery, replicas, missing } = await readAssignedShards(options);
+    const isOwn = (shard: number): boolean =>
+      beginners[shard] === replica && !missing.includes(shard);
     const left = findOtherVoters(replicas, replica);
     if (left.length > 0 && !options.isForced) throw otherVotersError(left);
     if (!options.isForced && replicas.some(isOnEngine)) throw logOnEngineError();
@@ -105,6 +102,46 @@ export async function beginEpoch(options: NewEpochOptions): Promise<NewEpochResu
   } finally {
     await storage.state.close();
   }
+}
+
+/** Rejects if this store lacks a shard that it must begin, or would give up a shard that its beginner may not have. */
+export async function checkAssignment(assignment: Assignment): Promise<void> {
+  const { state } = assignment.storage;
+  await state.open();
+  try {
+    await readAssignedShards(assignment);
+  } finally {
+    await state.close();
+  }
+}
+
+interface AssignedShards {
+  readonly found: readonly StoredShard[];
+  readonly recovery: WalRecovery;
+  readonly replicas: readonly RestoredReplica[];
+  readonly missing: readonly number[];
+}
+
+async function readAssignedShards(assignment: Assignment): Promise<AssignedShards> {
+  const { storage, beginners, replica, assigned = [], skipsMissing = false } = assignment;
+  const { found, recovery, lacking } = await recoverShards({
+    storage,
+    replica,
+    nodes: [replica],
+    places: beginners.map((beginner) => [beginner]),
+    isJoining: false,
+  });
+  const missing = [...lacking.keys()].filter((shard) => beginners[shard] === replica);
+  if (missing.length > 0 && !skipsMissing) throw missingShardsError(missing);
+  const replicas = found.map((one, shard) => restoreShard(shard, one, recovery));
+  // The cluster map names a move's destination before that node has received the shard.
+  const unconfirmed = replicas.flatMap((restored, shard) => {
+    const beginner = beginners[shard] as ReplicaId;
+    const isGivenUp = beginner !== replica && !lacking.has(shard) && !assigned.includes(shard);
+    return isGivenUp && !findOtherVoters([restored], replica).includes(beginner) ? [shard] : [];
+  });
+  if (unconfirmed.length > 0) throw lastCopyError(unconfirmed, assignment);
+  return { found, recovery, replicas, missing };
 }
 
 interface ShardEnd {
@@ -246,7 +283,16 @@ async function writeFrame(
 function missingShardsError(shards: readonly number[]): ParleyError {
   return new ParleyError(
     'SHARD_UNAVAILABLE',
-    `this node does not hold ${shards.length === 1 ? 'shard' : 'shards'} ${shards.join(', ')}: recover a node that holds all shards or, if there is none, recover all remaining nodes together (--survivors)`,
+    `this node does not hold ${shards.length === 1 ? 'shard' : 'shards'} ${shards.join(', ')}: recover a node that holds all shards or, if there is none, recover all remaining nodes together (--survivors). If you are doing so already, name a survivor that holds each shard with --assign`,
+  );
+}
+
+function lastCopyError(shards: readonly number[], { replica, beginners }: Assignment): ParleyError {
+  const here = shards.map((shard) => `${shard}=${replica}`).join();
+  const there = shards.map((shard) => `${shard}=${beginners[shard]}`).join();
+  return new ParleyError(
+    'BAD_FIELD',
+    `this node may hold the only copy of shard ${shards.join(', ')}, because it did not see a move to another node finish. Nothing was changed: try --assign ${there} on every survivor, without --epoch. If one of them does not hold its shard, use this node instead: --assign ${here}`,
   );
 }
 

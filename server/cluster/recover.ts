@@ -5,13 +5,14 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { PackedConversationMachine } from '../../broker/conversation/machine.ts';
-import { beginEpoch } from '../../broker/runtime/new-epoch.ts';
+import { beginEpoch, checkAssignment } from '../../broker/runtime/new-epoch.ts';
+import type { StoreStorage } from '../../broker/runtime/store-options.ts';
 import { allocateSharedChunk, hex } from '../../core/bytes.ts';
 import { placeShards, findSurvivors } from '../../broker/placement/replica-placement.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
-import { openKeyFile } from '../../storage-engine/key-file.ts';
+import { openKeyFile, type KeyEncryptionKey } from '../../storage-engine/key-file.ts';
 import { NodeDisk } from '../../storage-engine/node-disk.ts';
 import { LocalWal } from '../../storage-engine/wal/local-wal.ts';
 import { WAL_OPTIONS, WalWriter } from '../../storage-engine/wal/wal-writer.ts';
@@ -43,6 +44,8 @@ interface RecoverOptions {
   readonly isForced: boolean;
   /** The nodes to recover together, used when no single node has all the data. If empty, only this node is recovered. */
   readonly survivors: readonly number[];
+  /** Overrides the survivor that begins a shard. Keyed by shard. */
+  readonly assign?: ReadonlyMap<number, number> | undefined;
   /** The value of --epoch, which must be the same for all survivors (recovery-epoch.ts). */
   readonly epoch?: string | undefined;
   /** Leaves out the shards that this node does not store. Only for a temporary copy, because no node begins them. */
@@ -65,7 +68,14 @@ export function assertNoLogEngine({ logUrl }: Config): void {
 /** Fails if a server is currently using the data directory. */
 export async function recoverNode(
   config: Config,
-  { isForced, survivors, epoch: given, skipsMissing = false, log }: RecoverOptions,
+  {
+    isForced,
+    survivors,
+    assign = new Map(),
+    epoch: given,
+    skipsMissing = false,
+    log,
+  }: RecoverOptions,
 ): Promise<RecoverResult> {
   const { dataDir } = config;
   if (!existsSync(join(dataDir, CLUSTER_FILE)))
@@ -88,35 +98,26 @@ export async function recoverNode(
     const isBegun = existsSync(join(dataDir, RECOVERING_FILE));
     const cached = readCachedMap(dataDir);
     const map = isBegun || cached?.epoch === old.epoch ? cached : undefined;
-    const beginners = assignShards(config, old.shards, survivors, map);
+    const beginners = assignShards(config, { shards: old.shards, survivors, assign, map });
+    const assignment = {
+      storage: createStorage(config, keyFile, log),
+      beginners,
+      assigned: [...assign.keys()],
+      // Each node holds one replica of a shard, and the replica ID is the node's number.
+      replica: config.nodeId as ReplicaId,
+      skipsMissing,
+    };
+    // Without --epoch, the command only proposes one. Problems must surface then, before any survivor changes its data.
+    if (survivors.length > 0 && given === undefined) await checkAssignment(assignment);
     const epoch = chooseEpoch({
       ...{ old: old.epoch, given, isBegun, nowMs: REAL_CLOCK.nowMs() },
       ...{ isShared: survivors.length > 0, beginners, mapVersion: map?.version },
     });
-    const directory = join(dataDir, 'store-0');
-    const files = createStoreFiles({ ...config, directory, keyFile, log });
     const begun = await startNewEpoch({ dataDir, cluster: { ...old, epoch }, wrap }, (onBegin) =>
       beginEpoch({
-        storage: {
-          ...files,
-          openWal: (recovery, listener) => {
-            const writer = new WalWriter({
-              disk: new NodeDisk(directory),
-              key: files.createLogKey(recovery),
-              tail: recovery.tail,
-              clock: REAL_CLOCK,
-              options: { ...WAL_OPTIONS, segmentBytes: config.walSegmentBytes, reserveBytes: 0 },
-            });
-            writer.start();
-            return new LocalWal({ writer, listener, defer: setImmediate });
-          },
-        },
-        beginners,
-        // Each node holds one replica of a shard, and the replica ID is the node's number.
-        replica: config.nodeId as ReplicaId,
+        ...assignment,
         epoch,
         isForced,
-        skipsMissing,
         createMachine: () => new PackedConversationMachine({ newChunk: allocateSharedChunk }),
         onBegin,
       }),
@@ -125,6 +126,25 @@ export async function recoverNode(
   } finally {
     data.release();
   }
+}
+
+function createStorage(config: Config, keyFile: KeyEncryptionKey, log: Logger): StoreStorage {
+  const directory = join(config.dataDir, 'store-0');
+  const files = createStoreFiles({ ...config, directory, keyFile, log });
+  return {
+    ...files,
+    openWal: (recovery, listener) => {
+      const writer = new WalWriter({
+        disk: new NodeDisk(directory),
+        key: files.createLogKey(recovery),
+        tail: recovery.tail,
+        clock: REAL_CLOCK,
+        options: { ...WAL_OPTIONS, segmentBytes: config.walSegmentBytes, reserveBytes: 0 },
+      });
+      writer.start();
+      return new LocalWal({ writer, listener, defer: setImmediate });
+    },
+  };
 }
 
 /**
@@ -150,14 +170,24 @@ export async function fenceOldNodes(config: Config, log: Logger): Promise<boolea
   }
 }
 
+interface AssignOptions {
+  readonly shards: number;
+  readonly survivors: readonly number[];
+  readonly assign: ReadonlyMap<number, number>;
+  readonly map: ClusterMap | undefined;
+}
+
 /** Returns the node that takes over each shard. Every survivor computes the same result from the same map or node list. */
 function assignShards(
   config: Config,
-  shards: number,
-  survivors: readonly number[],
-  map: ClusterMap | undefined,
+  { shards, survivors, assign, map }: AssignOptions,
 ): readonly ReplicaId[] {
   const { nodeId, clusterReplicas: replicas } = config;
+  if ([...assign].some(([shard, node]) => shard >= shards || !survivors.includes(node)))
+    throw new ParleyError(
+      'BAD_FIELD',
+      `--assign must name shards from 0 to ${shards - 1} and nodes that are in --survivors`,
+    );
   if (survivors.length === 0) return Array.from({ length: shards }, () => nodeId as ReplicaId);
   const nodes = getBrokers(map?.members ?? getConfiguredList(config).nodes);
   const unknown = survivors.filter((node) => !nodes.some((known) => known === node));
@@ -167,12 +197,14 @@ function assignShards(
       `--survivors must include this node (${nodeId}) and only the cluster's brokers (${nodes.join(', ')})${map ? '' : ', so PARLEY_CLUSTER_NODES must still list the lost nodes'}`,
     );
   const places = map?.placement ?? placeShards({ shards, nodes, replicas });
-  const beginners = findSurvivors(places, survivors as readonly ReplicaId[]);
+  const beginners = findSurvivors(places, survivors as readonly ReplicaId[]).map(
+    (node, shard) => (assign.get(shard) as ReplicaId | undefined) ?? node,
+  );
   const lost = [...beginners.keys()].filter((shard) => beginners[shard] === undefined);
   if (lost.length > 0)
     throw new ParleyError(
       'SHARD_UNAVAILABLE',
-      `none of these nodes stores shard ${lost.join(', ')}: bring back another node, or restore the nodes from backups`,
+      `none of these nodes stores shard ${lost.join(', ')}: bring back another node, or restore the nodes from backups. If a survivor was still handing over the shard, name it with --assign`,
     );
   return beginners.filter((node) => node !== undefined);
 }

@@ -58,7 +58,7 @@ export function chooseEpoch(options: EpochOptions): number {
   if (givenChecksum !== '' && givenChecksum !== checksum)
     throw new ParleyError(
       'BAD_FIELD',
-      `this node (${source}) assigns the shards differently than the node that proposed this --epoch, so two nodes could continue the same shard. Nothing was changed: check the value, use the same --survivors and node list on every node, and copy ${MAP_FILE} from that node's data directory. If no node has been recovered yet, copy the newest map to all survivors instead, and request a new epoch`,
+      `this node (${source}) assigns the shards differently than the node that proposed this --epoch, so two nodes could continue the same shard. Nothing was changed: check the value, use the same --survivors, --assign and node list on every node, and copy ${MAP_FILE} from that node's data directory. If no node has been recovered yet, copy the newest map to all survivors instead, and request a new epoch`,
     );
   return epoch;
 }

@@ -96,9 +96,19 @@ describe('a node that stores only some shards', () => {
   });
   after(() => rmSync(root, { recursive: true, force: true }));
 
+  it('does not give up shards to a survivor that never received them', async () => {
+    const propose = (assign?: ReadonlyMap<number, number>): Promise<unknown> =>
+      recoverNode(config, { isForced: true, survivors: [1, 2], assign, log });
+    await assert.rejects(propose(), /only copy of shard 0, 2.* --assign 0=2,2=2$/);
+    await assert.rejects(propose(new Map([[0, 2]])), /only copy of shard 2,/);
+    await assert.rejects(propose(new Map([[0, 3]])), /nodes that are in --survivors/);
+  });
+
   it('is recovered only with an epoch that was proposed for the same assignment of shards', async () => {
-    const recover = (survivors: readonly number[], epoch?: string): Promise<unknown> =>
-      recoverNode(config, { isForced: true, survivors, epoch, log });
+    const recover = (survivors: readonly number[], epoch?: string): Promise<unknown> => {
+      const assign = new Map(survivors.includes(1) ? [0, 2].map((shard) => [shard, 1]) : []);
+      return recoverNode(config, { isForced: true, survivors, assign, epoch, log });
+    };
     const proposal = await recover([1, 2]).catch(String);
     const [, epoch] = /add --epoch (\d+)/.exec(String(proposal)) ?? [];
     const identity = readFileSync(join(dataDir, 'cluster.json'), 'utf8');
@@ -106,6 +116,7 @@ describe('a node that stores only some shards', () => {
     assert.equal(readFileSync(join(dataDir, 'cluster.json'), 'utf8'), identity);
     await recover([1, 2], epoch);
     await assert.rejects(recover([]), /does not hold shards 0, 2/);
+    await assert.rejects(recover([2]), /does not hold shards 0, 2/);
   });
 
   it('has the messages of those shards read by a backup test, which counts the other shards', async () => {
