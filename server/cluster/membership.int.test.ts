@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
@@ -57,6 +57,16 @@ describe('a node’s view of the cluster members', () => {
     assert.deepEqual(restarted.nodes, [1, 2, 3, 4]);
     restarted.setEpoch(2);
     assert.deepEqual(restarted.nodes, [1, 2, 3]);
+  });
+
+  it('does not start empty with a list that would found a second cluster', () => {
+    const alone = { clusterNodes: ['1=a:1'] };
+    start(alone).accept(first);
+    assert.deepEqual(start(alone).nodes, [1, 2, 3]);
+    rmSync(join(dataDir, 'cluster-map.json'));
+    assert.throws(() => start(alone), /set PARLEY_CLUSTER_NODES=1=a:1,2=b:1,3=c:1\./);
+    start().accept(first);
+    assert.equal(existsSync(`${dataDir}.nodes`), false);
   });
 
   it('adds itself through a seed, stops when it is removed, and does not add itself again', async () => {

@@ -21,6 +21,7 @@ import { hasRole, type Config } from '../config/config.ts';
 import { getConfiguredList } from '../config/node-lists.ts';
 import { readNodeList } from '../links/previous-nodes.ts';
 import { isMarkedRemoved, markRemoved, readCachedMap, writeCachedMap } from './map-cache.ts';
+import { assertListIsUsable, recordOutdatedList } from './outdated-list.ts';
 
 export interface MembershipOptions {
   readonly config: Config;
@@ -109,11 +110,12 @@ export class Membership {
     };
   }
 
-  /** Reads what the previous run knew. Throws if this node was removed. */
+  /** Reads what the previous run knew. Throws if this node was removed or could not find its cluster. */
   load(): void {
     const { dataDir, nodeAddress } = this.#options.config;
     if (isMarkedRemoved(dataDir)) throw new ParleyError('BAD_FIELD', REMOVED);
     this.#map = readCachedMap(dataDir);
+    if (this.#map === undefined) assertListIsUsable(this.#options.config);
     if (nodeAddress === '') return;
     // The Helm chart of 0.2.0 listed every pod, so the seeds alone would shrink an upgraded cluster.
     const { nodes } = this.#list;
@@ -142,7 +144,7 @@ export class Membership {
       if (this.#options.config.nodeAddress === '')
         throw new ParleyError(
           'BAD_FIELD',
-          `node ${id} was removed from the cluster: run parley node add with its address. If that command prints another node number, move this node's data directory, key file and settings file aside before you use the code`,
+          `node ${id} was removed from the cluster: run parley node add with its address. If that command prints another node ID, move this node's data directory, key file and settings file aside before you use the code`,
         );
       if (this.#isStopped)
         throw new ParleyError(
@@ -186,6 +188,7 @@ export class Membership {
     }
     this.#map = map;
     this.#persist(() => writeCachedMap(config.dataDir, map));
+    this.#persist(() => recordOutdatedList(config, map));
     onChange();
   }
 
@@ -241,7 +244,7 @@ export class Membership {
     try {
       write();
     } catch (error) {
-      this.#report('cannot save the cluster map in the data directory', error);
+      this.#report('cannot save the cluster map on disk', error);
     }
   }
 
