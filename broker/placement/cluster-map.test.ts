@@ -16,7 +16,7 @@ function createMap(): ClusterMap {
 /** All brokers are up, but node 4 never finishes receiving a shard. */
 function getHealth({ placement }: ClusterMap): ClusterHealth {
   const shards = placement.map((place) => (place.includes(4 as ReplicaId) ? 'moving' : 'settled'));
-  return { shards, isUp: () => true };
+  return { shards, isUp: () => true, canReceive: () => true };
 }
 
 describe('the cluster map', () => {
@@ -28,6 +28,24 @@ describe('the cluster map', () => {
     for (let step = 0; step < 5; step++) map = rebalance(map, getHealth(map));
     assert.equal(findMember(map, 4), undefined);
     for (const place of map.placement) assert.deepEqual(new Set(place), new Set([1, 2, 3]));
+  });
+
+  it('replaces a dead broker while the moves to a full one are stuck', () => {
+    let map = applyChange(createMap(), FOURTH);
+    map = rebalance(map, getHealth(map));
+    map = applyChange(map, { ...FOURTH, id: 5, address: 'node-5:1' });
+    map = applyChange(map, { kind: 'remove', id: 2 });
+    const stuck = getHealth(map).shards;
+    for (let step = 0; step < 8; step++)
+      map = rebalance(map, {
+        shards: stuck.map((progress, shard) =>
+          map.placement[shard]?.at(-1) === 4 ? progress : 'settled',
+        ),
+        isUp: (node) => node !== 2,
+        canReceive: (node) => node !== 2 && node !== 4,
+      });
+    assert.deepEqual(new Set(map.placement.flat()), new Set([1, 3, 4, 5]));
+    assert.deepEqual(getHealth(map).shards, stuck);
   });
 
   it('rejects labels that could make it too large for a log entry', () => {

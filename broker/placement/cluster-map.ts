@@ -88,12 +88,12 @@ export function applyChange(map: ClusterMap, change: MapChange): ClusterMap {
 function addMember(map: ClusterMap, change: ListedNode & Labels): ClusterMap {
   const { id, address, role } = change;
   if (!Number.isInteger(id) || id < 1 || id > NODE_ID_MAX)
-    throw new ParleyError('BAD_FIELD', `a node number must be between 1 and ${NODE_ID_MAX}`);
+    throw new ParleyError('BAD_FIELD', `a node ID must be between 1 and ${NODE_ID_MAX}`);
   const known = findMember(map, id);
   if (known !== undefined && (known.address !== address || known.role !== role))
     throw new ParleyError(
       'BAD_FIELD',
-      `node ${id} is already a ${known.role} at ${known.address}: remove it first, or use another node number`,
+      `node ${id} is already a ${known.role} at ${known.address}: remove it first, or use another node ID`,
     );
   assertAddressFree(map, id, address);
   const { region = known?.region ?? '', zone = known?.zone ?? '' } = change;

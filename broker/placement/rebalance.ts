@@ -14,6 +14,8 @@ export interface ClusterHealth {
   /** Indexed by shard. */
   readonly shards: readonly ShardProgress[];
   readonly isUp: (node: ReplicaId) => boolean;
+  /** False if the node is down or declines shards, for example because its disk is nearly full. */
+  readonly canReceive: (node: ReplicaId) => boolean;
 }
 
 const MOVING_SHARDS_MAX = 2;
@@ -34,7 +36,7 @@ export function rebalance(map: ClusterMap, health: ClusterHealth): ClusterMap {
   if (!map.isRebalancing || leaving.length > 0) return map;
   while (plan.balanceLeaders()) hasMoved = true;
   if (hasMoved) return { ...map, placement: plan.placement };
-  return getActiveBrokers(map).every(health.isUp) ? { ...map, isRebalancing: false } : map;
+  return getActiveBrokers(map).every(health.canReceive) ? { ...map, isRebalancing: false } : map;
 }
 
 class Plan {
@@ -42,22 +44,24 @@ class Plan {
   readonly #map: ClusterMap;
   readonly #progress: ShardProgress[];
   readonly #isUp: ClusterHealth['isUp'];
+  readonly #canReceive: ClusterHealth['canReceive'];
   readonly #active: readonly ReplicaId[];
 
-  constructor(map: ClusterMap, { shards, isUp }: ClusterHealth) {
+  constructor(map: ClusterMap, { shards, isUp, canReceive }: ClusterHealth) {
     this.placement = [...map.placement];
     this.#map = map;
     this.#progress = [...shards];
     this.#isUp = isUp;
+    this.#canReceive = canReceive;
     this.#active = getActiveBrokers(map);
   }
 
-  /** A move that waits for a broker that is down does not count, because it would block all other moves. */
+  /** A move to a broker that cannot receive it does not count, because it would block all other moves. */
   get hasCapacity(): boolean {
     const moving = this.placement.filter(
       (place, shard) =>
         this.#progress[shard] === 'moving' &&
-        (place !== this.#map.placement[shard] || this.#isUp(place.at(-1) as ReplicaId)),
+        (place !== this.#map.placement[shard] || this.#canReceive(place.at(-1) as ReplicaId)),
     );
     return moving.length < MOVING_SHARDS_MAX;
   }
@@ -162,7 +166,7 @@ class Plan {
   #findTargets(place: Placement): readonly ReplicaId[] {
     const loads = this.#countReplicas();
     return this.#active
-      .filter((node) => this.#isUp(node) && !place.includes(node))
+      .filter((node) => this.#canReceive(node) && !place.includes(node))
       .sort((a, b) => loads(a) - loads(b) || a - b);
   }
 

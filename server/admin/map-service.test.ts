@@ -20,6 +20,7 @@ function beginMoves(): ClusterMap {
   return rebalance(applyChange(SEED, { kind: 'add', ...toBroker(4) }), {
     shards,
     isUp: () => true,
+    canReceive: () => true,
   });
 }
 

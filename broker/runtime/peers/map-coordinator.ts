@@ -8,12 +8,14 @@ import { rebalance } from '../../placement/rebalance.ts';
 import { isConfigured } from '../../placement/shard-settings.ts';
 import type { StoreOptions } from '../store-options.ts';
 import { getListChecksum, type Announcements } from './announcements.ts';
+import type { LeaderPreferences } from './leader-preferences.ts';
 import type { MapReplica } from './map-replica.ts';
 
 interface CoordinatorInputs {
   readonly options: StoreOptions;
   readonly maps: MapReplica;
   readonly heard: Announcements;
+  readonly preferences: LeaderPreferences;
   /** The checksum that this store announces. */
   readonly checksum: number;
   /** The first shard's settings. */
@@ -35,7 +37,7 @@ export function coordinate(inputs: CoordinatorInputs): void {
     return maps.commit(seed, (isDone) => isDone && log.info('created the cluster map'));
   }
   const next = isConfigured(settings, map.settings)
-    ? (findListEdits(map, inputs) ?? findMoves(map, heard))
+    ? (findListEdits(map, inputs) ?? findMoves(map, inputs))
     : { ...map, settings };
   if (next !== map) maps.commit({ ...next, version: map.version + 1 });
 }
@@ -65,8 +67,12 @@ function haveSameMembers(a: ClusterMap, b: ClusterMap): boolean {
   return describe(a) === describe(b);
 }
 
-function findMoves(map: ClusterMap, heard: Announcements): ClusterMap {
+function findMoves(map: ClusterMap, { heard, preferences }: CoordinatorInputs): ClusterMap {
   const shards = map.placement.flatMap((_, shard) => heard.getProgress(shard, map.version) ?? []);
   if (!heard.isComplete || shards.length < map.placement.length) return map;
-  return rebalance(map, { shards, isUp: (node) => heard.isUp(node) });
+  return rebalance(map, {
+    shards,
+    isUp: (node) => heard.isUp(node),
+    canReceive: (node) => heard.isUp(node) && preferences.canLead(node),
+  });
 }

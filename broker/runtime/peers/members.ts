@@ -22,6 +22,7 @@ import {
   unpackVersion,
   type PlacementRecord,
 } from './announcements.ts';
+import type { LeaderPreferences } from './leader-preferences.ts';
 import { coordinate } from './map-coordinator.ts';
 import type { MapReplica } from './map-replica.ts';
 
@@ -59,7 +60,7 @@ export class Members {
   }
 
   /** Called once per second. */
-  check(units: readonly ShardUnit[]): void {
+  check(units: readonly ShardUnit[], preferences: LeaderPreferences): void {
     const [options, maps, heard] = [this.#options, this.#maps, this.#heard];
     heard.tick();
     maps.readStored();
@@ -77,7 +78,8 @@ export class Members {
       this.announceLeader(unit);
     }
     const settings = units[0]?.machine.settings;
-    if (settings !== undefined) coordinate({ options, maps, heard, checksum, settings });
+    if (settings !== undefined)
+      coordinate({ options, maps, heard, preferences, checksum, settings });
   }
 
   /**

@@ -196,7 +196,7 @@ export class Peers {
     this.#transfers?.arrivals.start(lacking);
     this.#snapshots?.start();
     this.#reconcileTimer = this.#options.timers.every(ALIGN_MS, () => {
-      this.#members.check(this.#units);
+      this.#members.check(this.#units, this.#preferences);
       for (const [shard, source] of this.#members.findLeaderless(this.#units))
         this.#transfers?.arrivals.onLeaderContact(shard, source);
       this.#compareClocks();
