@@ -53,12 +53,22 @@ export function mergeFiles(
   // The earlier backup ends in the middle of a segment that the later backup contains in full.
   const isJoined = log.some(({ path }) => parseSegment(path) === base.logEnd.segment);
   if (!isJoined) throw logGapError(base, next);
+  // The log does not record that a shard moved to another node, so that shard would silently end at the move.
+  if (getMapHash(files) !== getMapHash(later))
+    throw new ParleyError(
+      'BAD_FIELD',
+      `the cluster's nodes or shard placement changed between the backups from ${formatTime(base.timeMs)} and ${formatTime(next.timeMs)}: specify one of these two times`,
+    );
   for (const file of log)
     if (parseSegment(file.path) >= base.logEnd.segment) joined.set(file.path, file);
   for (const file of later)
     if (file.path.startsWith(`${STORE}/keys/`) || file.path.startsWith(`${MEDIA}/`))
       joined.set(file.path, file);
   return [...joined.values()];
+}
+
+function getMapHash(files: readonly BackupFile[]): string | undefined {
+  return files.find(({ path }) => path === 'cluster-map.json')?.parts.join();
 }
 
 function parseSegment(path: string): number {
