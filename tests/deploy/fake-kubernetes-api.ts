@@ -11,13 +11,13 @@ import { promisify } from 'node:util';
 interface UpgradeOptions {
   readonly chart: string;
   readonly values: string;
-  /** The readiness of each existing pod of the release `parley`. */
-  readonly ready: readonly boolean[];
+  /** Whether each pod of the release `parley` has passed its startup probe. None is ready, as during a drain. */
+  readonly started: readonly boolean[];
 }
 
 /** Rejects with helm's output. Only rendering is supported, so helm fails later even if the chart accepts the values. */
-export async function renderUpgrade({ chart, values, ready }: UpgradeOptions): Promise<void> {
-  const objects = createObjects(ready);
+export async function renderUpgrade({ chart, values, started }: UpgradeOptions): Promise<void> {
+  const objects = createObjects(started);
   const server = createServer(({ url = '' }, response) => {
     const object = objects.get(url.replace(/\?.*/, ''));
     response.writeHead(object === undefined ? 404 : 200, { 'content-type': 'application/json' });
@@ -40,7 +40,7 @@ export async function renderUpgrade({ chart, values, ready }: UpgradeOptions): P
   }
 }
 
-function createObjects(ready: readonly boolean[]): ReadonlyMap<string, object> {
+function createObjects(started: readonly boolean[]): ReadonlyMap<string, object> {
   const listResource = (groupVersion: string, name: string, kind: string): object => ({
     groupVersion,
     resources: [{ name, kind, namespaced: true }],
@@ -56,14 +56,14 @@ function createObjects(ready: readonly boolean[]): ReadonlyMap<string, object> {
     ['/apis/apps/v1', listResource('apps/v1', 'statefulsets', 'StatefulSet')],
     [
       '/apis/apps/v1/namespaces/chat/statefulsets/parley',
-      { apiVersion: 'apps/v1', kind: 'StatefulSet', spec: { replicas: ready.length } },
+      { apiVersion: 'apps/v1', kind: 'StatefulSet', spec: { replicas: started.length } },
     ],
-    ...ready.map((isReady, i): [string, object] => [
+    ...started.map((isStarted, i): [string, object] => [
       `/api/v1/namespaces/chat/pods/parley-${i + 1}`,
       {
         apiVersion: 'v1',
         kind: 'Pod',
-        status: { containerStatuses: [{ name: 'parley', ready: isReady }] },
+        status: { containerStatuses: [{ name: 'parley', started: isStarted, ready: false }] },
       },
     ]),
   ]);

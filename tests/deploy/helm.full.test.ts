@@ -91,10 +91,10 @@ describe('the Helm chart', () => {
     assert.equal(runHelm(['template', 'parley', CHART, '--is-upgrade'], values).status, 0);
   });
 
-  it('refuses to scale down while a surplus pod is ready', async () => {
+  it('refuses to scale down while a surplus pod is running', async () => {
     // Without a key file, helm always stops with the chart's list of problems.
-    const render = (nodes: number, ready: readonly boolean[]): Promise<void> =>
-      renderUpgrade({ chart: CHART, values: withNodes(nodes).replace(/keyFile.*/, ''), ready });
+    const render = (nodes: number, started: readonly boolean[]): Promise<void> =>
+      renderUpgrade({ chart: CHART, values: withNodes(nodes).replace(/keyFile.*/, ''), started });
     await assert.rejects(
       render(3, [true, true, true, true, true]),
       /- nodes is 3, .* \(parley-4, parley-5\): run parley node remove/,

@@ -14,7 +14,7 @@
 {{- if and .Release.IsInstall (gt $nodes 1) (gt (int .Values.seedNodes) $nodes) -}}
 {{- $problems = append $problems "seedNodes is greater than nodes, so the cluster would never form: lower seedNodes" -}}
 {{- end -}}
-{{- with include "parley.surplusReadyPods" . -}}
+{{- with include "parley.surplusPods" . -}}
 {{- $problems = append $problems (printf "nodes is %d, which would stop pods that are still cluster members (%s): run parley node remove for each of them first" $nodes .) -}}
 {{- end -}}
 {{- if and (gt $nodes 1) (not .Values.postgres.secret) -}}
@@ -44,22 +44,23 @@
 {{- end -}}
 
 {{/*
-Lists the ready pods that `nodes` would stop. Kubernetes stops them all at once, which can leave shards without a majority.
-A removed node never becomes ready. `lookup` finds nothing in `helm template`.
+Lists the running pods that `nodes` would stop. Kubernetes stops them all at once, which can leave shards without a majority.
+A removed node never passes its startup probe. Readiness would not do, because a draining node is not ready either.
+`lookup` finds nothing in `helm template`.
 */}}
-{{- define "parley.surplusReadyPods" -}}
+{{- define "parley.surplusPods" -}}
 {{- $name := include "parley.name" . -}}
-{{- $ready := list -}}
+{{- $started := list -}}
 {{- if .Release.IsUpgrade -}}
 {{- $replicas := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) -}}
 {{- range $node := untilStep (int (add1 .Values.nodes)) (int (add1 $replicas)) 1 -}}
 {{- $pod := printf "%s-%d" $name $node -}}
 {{- range dig "status" "containerStatuses" list (lookup "v1" "Pod" $.Release.Namespace $pod) -}}
-{{- if and (eq .name "parley") .ready (not $.Values.maintenance) }}{{ $ready = append $ready $pod }}{{ end -}}
+{{- if and (eq .name "parley") .started (not $.Values.maintenance) }}{{ $started = append $started $pod }}{{ end -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
-{{- join ", " $ready -}}
+{{- join ", " $started -}}
 {{- end -}}
 
 {{/* Restores a setting's original text, because YAML parses `on` as true and Helm renders 3600000 as 3.6e+06. */}}
