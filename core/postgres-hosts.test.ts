@@ -42,6 +42,7 @@ describe('a PostgreSQL URL with several hosts', () => {
     for (const rest of [
       ...['hunter2@a,/db', 'hunter2@a,,b', 'hunter2@a:x,b', 'hunter2@a:70000,b', 'hunter2@::1,b'],
       ...['hunter2@a,b?host=c', 'hunter2%@a,b', '1,hunter2/x@a/db', '1,hunter2?x@a/db'],
+      ...['hunter2@a,b/db?port=5432,5433', 'hunter2@/db?host=a,b'],
     ]) {
       assert.match(getProblem(rest), /invalid host list/, rest);
       assert.doesNotMatch(getProblem(rest), /hunter2/);

@@ -39,6 +39,8 @@ const POSTGRES =
   /^(postgres(?:ql)?:\/\/(?:[^\s/?#]*@)?)([^\s/?#@]*)(\/[^\s?#@]*)?(?:\?([^\s#]*))?$/;
 const HOST = /^(\[[\da-f:.]+\]|[\w.%-]+)(:\d{1,5})?$/i;
 const HOST_LIST = /^[^/]*\/\/(?:[^/?#]*@)?[^/?#@,]*,[^/?#@]*(?:[/?#]|$)/;
+/** libpq also accepts lists in these parameters, which the client library would misread. */
+const LIST_PARAMETER = /[?&](?:host|port)=[\w.:-]*,/;
 const PRIMARY_ATTRIBUTES = new Set(['any', 'read-write', 'primary']);
 
 /**
@@ -69,9 +71,10 @@ export function splitPostgresUrl(
 export function parseHostUrls(
   url: string,
 ): { readonly urls: readonly string[] } | { readonly problem: string } {
-  if (!HOST_LIST.test(url)) return { urls: [url] };
+  const hasListParameter = LIST_PARAMETER.test(url);
+  if (!HOST_LIST.test(url) && !hasListParameter) return { urls: [url] };
   const split = splitPostgresUrl(url);
-  if (split === undefined || split.options.has('host'))
+  if (split === undefined || split.options.has('host') || hasListParameter)
     return {
       problem:
         'PARLEY_POSTGRES_URL has an invalid host list: use postgresql://user:password@host:5432,other:5432/database; in a password, encode spaces and / ? # @ % as %20 %2F %3F %23 %40 %25',

@@ -90,6 +90,8 @@ const GRPC_OPTIONS = {
   'grpc.keepalive_time_ms': 1000,
   'grpc.keepalive_timeout_ms': 1000,
   'grpc.keepalive_permit_without_calls': 1,
+  // Nodes connect to each other directly, even if https_proxy is set for outbound requests.
+  'grpc.enable_http_proxy': 0,
   // The name in the certificates. TLS does not allow IP addresses as server names.
   'grpc.ssl_target_name_override': 'parley-node',
 };
