@@ -123,6 +123,11 @@ describe('`parley doctor` findings', () => {
       /^2: is waiting for the state of 3 shards and has received nothing for 90 s > /,
     ],
     [
+      'a node that copies shards',
+      withState({ shardsLacking: 3 }),
+      /^2: is still copying 3 .* > wait/,
+    ],
+    [
       'one that was left drained',
       withState({ drained: true }),
       /^2: is drained > .*node undrain 2/,

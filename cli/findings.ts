@@ -224,6 +224,11 @@ function diagnoseNode({ node, clockAheadMs, state, membership }: ReachableNode):
       `is waiting for the state of ${state.shardsLacking} shards and has received nothing for ${Math.round(state.lackingSilentMs / 1000)} s`,
       'check that the other nodes are running and can reach it; the logs of the leaders show why the state transfer failed',
     );
+  else if (state.shardsLacking > 0)
+    add(
+      `is still copying ${state.shardsLacking} of its shards`,
+      'wait until it has finished before you stop another node',
+    );
   return found;
 }
 

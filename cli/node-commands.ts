@@ -1,6 +1,7 @@
 /** `parley node …`: manages the cluster's nodes. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command } from 'commander';
+import { ParleyError } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { ClusterNode } from '../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
@@ -97,16 +98,31 @@ function addCommand(): Command {
   });
 }
 
+interface RemoveOptions extends JsonOption {
+  readonly cancel?: boolean;
+}
+
 function removeCommand(): Command {
   const command = new Command('remove')
     .description(
       'drain a node, move its replicas to the other nodes and remove it from the cluster',
     )
-    .argument('<node>', 'node ID', parseSmallNumber);
-  return withJson(command).action(async (node: number, options: JsonOption) => {
+    .argument('<node>', 'node ID', parseSmallNumber)
+    .option('--cancel', 'cancel a removal that is still in progress');
+  return withJson(command).action(async (node: number, options: RemoveOptions) => {
+    if (options.cancel === true) {
+      const canceled = await callServer(command, (admin) =>
+        admin.decommissionNode({ node, cancel: true }),
+      );
+      return printResult(options, canceled, () =>
+        printMessage(`Node ${node} stays in the cluster.`),
+      );
+    }
     const { answer, remaining } = await callServer(command, async (admin) => {
       const started = await admin.decommissionNode({ node });
-      printMessage(`Removing node ${node}. The removal continues if you interrupt this command.`);
+      printMessage(
+        `Removing node ${node}. The removal continues if you interrupt this command. To stop it, add --cancel.`,
+      );
       return { answer: started, remaining: await waitForRemoval(admin, node) };
     });
     printResult(options, answer, () => {
@@ -136,10 +152,14 @@ async function waitForRemoval(
     const { nodes } = await admin.getCluster({});
     const leaving = nodes.find((one) => one.node === node);
     if (leaving === undefined) return nodes;
+    if (leaving.membership !== 'leaving')
+      throw new ParleyError('BAD_FIELD', `the removal of node ${node} was canceled`);
+    const drained = nodes.filter((one) => one.membership !== 'leaving' && one.state?.drained);
     const down = nodes.filter((one) => one !== leaving && one.state === undefined);
     const line = [
       `${pluralize(leaving.shardsDeparting, 'replica')} left to move`,
       ...down.map((one) => `node ${one.node} is unreachable, which may delay the removal`),
+      ...drained.map((one) => `node ${one.node} is drained and accepts no replicas`),
     ].join('; ');
     if (line !== printed) printMessage(line);
     printed = line;

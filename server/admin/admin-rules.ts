@@ -89,7 +89,7 @@ const RULES: Rules = {
   // The returned code gives access to the key file.
   addNode: sensitiveRule('address', ['gateway', 'region', 'zone']),
   syncClusterMap: machineRule(sensitiveRule('', ['change'])),
-  decommissionNode: machineRule(sensitiveRule('node')),
+  decommissionNode: machineRule(sensitiveRule('node', ['cancel'])),
   removeNode: machineRule(readRule('node')),
 
   listUsers: readRule('', ['search']),

@@ -73,7 +73,6 @@ export type ClusterHandlers = Pick<
   | 'checkServices'
 >;
 
-/** These handlers do not modify any node. A node can only be changed through its own settings. */
 export type MemberHandlers = Pick<AdminHandlers, 'addNode' | 'decommissionNode' | 'removeNode'>;
 
 export type TraceHandlers = Pick<AdminHandlers, 'traceMessage'>;

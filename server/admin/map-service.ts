@@ -52,7 +52,6 @@ export async function syncClusterMap(
   return { map: map === undefined ? new Uint8Array() : encodeClusterMap(map) };
 }
 
-/** Other nodes only add themselves, update their own entries and remove nodes. */
 function parseChange(text: string): MapChange {
   try {
     const {

@@ -67,6 +67,10 @@ function createMembers(more: Partial<Config> = {}): {
         around.drained = true;
         return { changed: true };
       },
+      undrainNode: async () => {
+        around.drained = false;
+        return { changed: true };
+      },
       getCluster: () => {
         const { drained, leader, isAway: isUnavailable, well } = around;
         const state = (node: number): object => ({
@@ -181,6 +185,24 @@ describe('adding and removing nodes', () => {
     await members.decommissionNode({ node: 3 });
     assert.equal(around.drained, true);
     await assert.rejects(async () => members.decommissionNode({ node: 1 }), /on another node/);
+  });
+
+  it('cancels a removal that is in progress, and undrains the node', async () => {
+    const { requests: members, around } = createMembers();
+    await members.decommissionNode({ node: 3 });
+    const cancel = async (): Promise<unknown> =>
+      members.decommissionNode({ node: 3, cancel: true });
+    await cancel();
+    assert.equal(around.drained, false);
+    await assert.rejects(cancel, /node 3 is not being removed/);
+  });
+
+  it('removes a dead broker, but not a running one that the majority needs', async () => {
+    const { requests: members, around } = createMembers();
+    around.isAway = true;
+    await assert.rejects(async () => members.decommissionNode({ node: 3 }), /or remove node 2$/);
+    assert.equal(around.drained, false);
+    await members.decommissionNode({ node: 2 });
   });
 
   it('gives a replacement machine the lost node’s number and leaves the lists unchanged', async () => {

@@ -3,7 +3,11 @@
  * and the key file.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ListedNode } from '../../broker/placement/cluster-map.ts';
+import {
+  getActiveBrokers,
+  type ClusterMap,
+  type ListedNode,
+} from '../../broker/placement/cluster-map.ts';
 import { formatNodeList } from '../config/node-lists.ts';
 import type { Membership } from '../cluster/membership.ts';
 import type { Random } from '../../core/clock.ts';
@@ -24,7 +28,7 @@ export interface MembersOptions {
   /** The secret from the key file. */
   readonly secret: Uint8Array;
   readonly membership: Pick<Membership, 'members' | 'map' | 'change'>;
-  readonly admin: Pick<AdminCalls, 'getCluster' | 'drainNode'>;
+  readonly admin: Pick<AdminCalls, 'getCluster' | 'drainNode' | 'undrainNode'>;
   /** The number of shards in the cluster. */
   readonly shards: number;
   /** The fingerprint of the CA that nodes use to authenticate each other. */
@@ -96,8 +100,9 @@ export class Members implements MemberHandlers {
     };
   };
 
-  readonly decommissionNode: MemberHandlers['decommissionNode'] = async ({ node }) => {
+  readonly decommissionNode: MemberHandlers['decommissionNode'] = async ({ node, cancel }) => {
     const { config, membership } = this.#options;
+    if (cancel === true) return this.#cancelRemoval(node).then(() => ({}));
     const list = this.#getListWithout(node);
     if (node === config.nodeId)
       throw badFieldError(
@@ -108,10 +113,39 @@ export class Members implements MemberHandlers {
         'FEATURE_DISABLED',
         `node ${node} is not in a cluster map yet: finish the upgrade, and start all nodes with the same node lists (parley doctor)`,
       );
+    await this.#assertMajorityRemains(node, membership.map);
     await this.#drain(node);
     await membership.change({ kind: 'remove', id: node });
     return { list };
   };
+
+  async #cancelRemoval(node: number): Promise<void> {
+    const { membership, admin } = this.#options;
+    const member = membership.members.find(({ id }) => id === node);
+    if (member?.state !== 'leaving')
+      throw badFieldError(
+        `node ${node} is not being removed: if its removal has finished, use parley node add`,
+      );
+    await membership.change({ kind: 'add', id: node, address: member.address, role: member.role });
+    if ((await this.#listReachable()).includes(node)) await admin.undrainNode({ node });
+  }
+
+  /** Catches the removal of a running broker in place of a dead one, which could never finish. */
+  async #assertMajorityRemains(node: number, map: ClusterMap): Promise<void> {
+    const reachable = await this.#listReachable();
+    const brokers: readonly number[] = getActiveBrokers(map);
+    if (!brokers.includes(node) || !reachable.includes(node)) return;
+    const down = brokers.filter((id) => !reachable.includes(id));
+    if (down.length > 0 && 2 * down.length >= brokers.length - 1)
+      throw badFieldError(
+        `without node ${node}, the running brokers would not be a majority: first start or remove node ${down.join(' and node ')}`,
+      );
+  }
+
+  async #listReachable(): Promise<readonly number[]> {
+    const { nodes } = await this.#options.admin.getCluster({});
+    return nodes.filter(({ state }) => state !== undefined).map(({ node }) => node);
+  }
 
   /** Does nothing if the node is down. */
   async #drain(node: number): Promise<void> {
