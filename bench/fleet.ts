@@ -32,6 +32,7 @@ export interface Measurements {
   readonly syncsPer1000Sends: number;
   readonly serverRssMbBefore: number;
   readonly serverRssMb: number;
+  readonly searchLagSeconds: number;
   readonly duplicates: number;
   readonly disorder: number;
   readonly skips: number;
@@ -43,6 +44,8 @@ export interface Measurements {
   readonly seconds: number;
 }
 
+export type MeasuredServer = Pick<ServerUnderLoad, 'pid' | 'cluster' | 'nodeUrls'>;
+
 export interface Timing {
   readonly warmSeconds: number;
   readonly seconds: number;
@@ -52,7 +55,7 @@ export interface Timing {
 
 /** Runs each load in its own process and aggregates the results. */
 export async function runLoads(
-  server: ServerUnderLoad,
+  server: MeasuredServer,
   loads: readonly Load[],
   timing: Timing,
 ): Promise<Measurements> {
@@ -84,6 +87,7 @@ export async function runLoads(
     timing.onRunning?.(false);
     const after = await takeSample(server);
     const rss = getServerRss(server);
+    const searchLagSeconds = await fetchSearchLag(server);
     const counted = (await Promise.all(done)).map((message) => message as LoadResult);
     const endedMs = Math.max(...counted.map((part) => part.endedMs));
     return aggregate(
@@ -95,6 +99,7 @@ export async function runLoads(
         syncs: after.syncs - before.syncs,
         rssBefore,
         rss,
+        searchLagSeconds,
       },
       Math.max(0.001, (endedMs - fromMs) / 1000),
     );
@@ -105,7 +110,7 @@ export async function runLoads(
 
 function aggregate(
   counted: readonly LoadResult[],
-  cost: Sample & { readonly rssBefore: number; readonly rss: number },
+  cost: Sample & Readonly<Record<'rssBefore' | 'rss' | 'searchLagSeconds', number>>,
   seconds: number,
 ): Measurements {
   const sum = (of: (part: LoadResult) => number): number =>
@@ -133,6 +138,7 @@ function aggregate(
     syncsPer1000Sends: round((cost.syncs * 1000) / Math.max(sends, 1)),
     serverRssMbBefore: Math.round(cost.rssBefore / 1e6),
     serverRssMb: Math.round(cost.rss / 1e6),
+    searchLagSeconds: cost.searchLagSeconds,
     duplicates: sum((part) => part.duplicates),
     disorder: sum((part) => part.disorder),
     skips: sum((part) => part.skips),
@@ -157,7 +163,7 @@ interface Sample {
   readonly syncs: number;
 }
 
-async function takeSample(server: ServerUnderLoad): Promise<Sample> {
+export async function takeSample(server: MeasuredServer): Promise<Sample> {
   const pids = server.pid === undefined ? [] : getProcessTree(server.pid);
   const [cpu, switches] = [readCpuSeconds(pids), countContextSwitches(pids)];
   const nodes = server.cluster?.nodes.map(({ pid }) => pid) ?? [];
@@ -165,12 +171,18 @@ async function takeSample(server: ServerUnderLoad): Promise<Sample> {
   return { cpu, nodeCpu, switches, syncs: await sumMetric(server, 'parley_store_frames_total') };
 }
 
-function getServerRss(server: ServerUnderLoad): number {
+export function getServerRss(server: MeasuredServer): number {
   return server.pid === undefined ? 0 : readResidentBytes(getProcessTree(server.pid));
 }
 
+/** Returns the lag of the node whose search index is furthest behind. */
+export async function fetchSearchLag({ nodeUrls }: MeasuredServer): Promise<number> {
+  const lags = nodeUrls.map((url) => fetchMetric(url, 'parley_search_lag_seconds'));
+  return round(Math.max(0, ...(await Promise.all(lags))));
+}
+
 /** Sums a metric across all nodes. Returns 0 if the metric is missing. */
-export async function sumMetric({ nodeUrls }: ServerUnderLoad, name: string): Promise<number> {
+export async function sumMetric({ nodeUrls }: MeasuredServer, name: string): Promise<number> {
   const values = await Promise.all(nodeUrls.map((url) => fetchMetric(url, name)));
   return values.reduce((sum, value) => sum + value, 0);
 }

@@ -105,20 +105,29 @@ export function encodeSend(send: OutgoingSend): Buffer {
   return encodeDelimited(new ProtoWriter(size + 300).number(1, send.id).bytes(3, request).finish());
 }
 
-/** Encodes delivery markers, given as (conversation, sequence number) pairs. */
-export function encodeReceipt(epoch: number, marks: Iterable<readonly [string, number]>): Buffer {
+/** Encodes delivery or read markers, given as (conversation, sequence number) pairs. */
+export function encodeReceipt(
+  epoch: number,
+  marks: Iterable<readonly [string, number]>,
+  kind: 'delivered' | 'read' = 'delivered',
+): Buffer {
   const parts: Buffer[] = [];
   for (const [conversation, sequence] of marks)
     parts.push(
       new ProtoWriter(80)
         .bytes(
-          2,
+          kind === 'read' ? 3 : 2,
           new ProtoWriter(64).text(1, conversation).number(2, epoch).number(3, sequence).finish(),
         )
         .finish(),
     );
   const report = Buffer.concat(parts);
   return encodeDelimited(new ProtoWriter(report.length + 16).bytes(5, report).finish());
+}
+
+export function encodeTyping(conversation: string): Buffer {
+  const typing = new ProtoWriter(80).text(1, conversation).text(2, 'typing').finish();
+  return encodeDelimited(new ProtoWriter(96).bytes(6, typing).finish());
 }
 
 /** Encodes a unary method call as a frame. */
@@ -234,6 +243,7 @@ export const SERVER = {
   conversations: 8,
   receipts: 9,
   presence: 11,
+  typing: 12,
   caughtUp: 14,
   gap: 15,
   auth: 18,

@@ -12,13 +12,19 @@ import {
   type SendLoad,
   type ToGenerator,
 } from './load.ts';
+import { NatsClient } from './nats-client.ts';
+import { createTextGenerator } from './search-text.ts';
 
 const HEADER_BYTES = 48;
+/** Each message is a random slice of this much generated text, which is cheaper than generating it. */
+const FILLER_BYTES = 4_000_000;
 const CONNECTS_AT_ONCE = 64;
 const LAST_ONES_MS = 5_000;
 const RETRY_MS = 20;
 /** Limits the burst size, because a generator that has fallen behind schedule must still flush its writes and read responses. */
 const SENDS_AT_ONCE = 1_000;
+
+type Client = LoadClient | NatsClient;
 
 interface Run {
   run(fromMs: number, untilMs: number): Promise<LoadResult>;
@@ -44,8 +50,8 @@ class Counters {
     this.refusals[reason] = (this.refusals[reason] ?? 0) + 1;
   }
 
-  toResult(clients: readonly LoadClient[], cpuSeconds: number, endedMs: number): LoadResult {
-    const sum = (of: (client: LoadClient) => number): number =>
+  toResult(clients: readonly Client[], cpuSeconds: number, endedMs: number): LoadResult {
+    const sum = (of: (client: Client) => number): number =>
       clients.reduce((total, client) => total + of(client), 0);
     return {
       sends: this.sends,
@@ -72,13 +78,13 @@ function getCpuSeconds(): number {
   return (user + system) / 1e6;
 }
 
-async function connectAll(
-  clients: readonly LoadClient[],
-  connect: (client: LoadClient, i: number) => Promise<void>,
+async function connectAll<C extends Client>(
+  clients: readonly C[],
+  connect: (client: C, i: number) => Promise<void>,
 ): Promise<void> {
   let next = 0;
   const worker = async (): Promise<void> => {
-    for (let i = next++; i < clients.length; i = next++) await connect(clients[i] as LoadClient, i);
+    for (let i = next++; i < clients.length; i = next++) await connect(clients[i] as C, i);
   };
   await Promise.all(Array.from({ length: CONNECTS_AT_ONCE }, worker));
 }
@@ -86,7 +92,7 @@ async function connectAll(
 class SendRun implements Run {
   readonly #load: SendLoad;
   readonly #counters = new Counters();
-  readonly #clients: LoadClient[];
+  readonly #clients: Client[];
   readonly #filler: Buffer;
   /** For group loads, tracks how many deliveries are still outstanding for each in-flight message. */
   readonly #inFlight = new Map<string, { left: number; acked: boolean; next: () => void }>();
@@ -98,10 +104,10 @@ class SendRun implements Run {
 
   constructor(load: SendLoad) {
     this.#load = load;
-    this.#filler = Buffer.alloc(load.bodyBytes, 'abcdefghijklmnopqrstuvwxyz0123456789 ');
+    this.#filler = Buffer.from(createTextGenerator(FILLER_BYTES + load.bodyBytes).nextMessage());
     this.#clients = load.users.map(
       () =>
-        new LoadClient({
+        new (load.natsPorts === undefined ? LoadClient : NatsClient)({
           onRow: (_conversation, _sequence, { bytes, start, end }) =>
             this.#onRow(bytes, start, end),
           closed: () => this.#counters.closed++,
@@ -110,8 +116,13 @@ class SendRun implements Run {
   }
 
   async prepare(): Promise<void> {
-    const { users, marks, focus, transport } = this.#load;
+    const { users, marks, focus, transport, natsPorts = [] } = this.#load;
     await connectAll(this.#clients, async (client, i) => {
+      if (client instanceof NatsClient)
+        return client.connect(natsPorts[i % natsPorts.length] ?? 0, [
+          users[i]?.userId ?? '',
+          ...focus,
+        ]);
       await client.connect(this.#load, users[i] as Account, { marks, turn: i, transport });
       if (focus.length > 0) client.sendRaw(encodeFocus(focus));
     });
@@ -206,7 +217,8 @@ class SendRun implements Run {
   ): void {
     const serial = this.#serial++;
     const key = `${process.pid.toString(36)}.${serial.toString(36)}`;
-    const text = Buffer.from(this.#filler);
+    const start = Math.floor(Math.random() * FILLER_BYTES);
+    const text = Buffer.from(this.#filler.subarray(start, start + this.#load.bodyBytes));
     text.write(`~P${key.padEnd(20)}${dueMs.toFixed(3).padStart(20)}~`, 'latin1');
     const group = this.#load.deliveriesPerSend > 1;
     const awaited = {

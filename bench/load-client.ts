@@ -30,10 +30,13 @@ export interface LoadEvents {
   ) => void;
   /** Called with the current presence of a user who is in focus. */
   readonly onPresence?: (userId: string, status: string) => void;
+  /** Called with the other user's read marker in a DM. */
+  readonly onRead?: (conversation: string, sequence: number) => void;
+  readonly onTyping?: () => void;
   readonly closed: (code: number) => void;
 }
 
-type SendCallback = (outcome: 'commit' | 'error' | 'closed', reason: string) => void;
+export type SendCallback = (outcome: 'commit' | 'error' | 'closed', reason: string) => void;
 
 /** Decodes a result from the given byte range of a message. */
 export type ResultReader<T> = (bytes: Buffer, start: number, end: number) => T;
@@ -150,6 +153,10 @@ export class LoadClient {
     return this.#socket?.wireBytes() ?? 0;
   }
 
+  markRead(conversation: string, sequence: number): void {
+    this.sendRaw(encodeReceipt(this.#epoch, [[conversation, sequence]], 'read'));
+  }
+
   sendRaw(frame: Buffer): void {
     this.#socket?.send(frame);
   }
@@ -220,6 +227,12 @@ export class LoadClient {
         case SERVER.rows:
           this.#handleRows(bytes, frame.nested());
           break;
+        case SERVER.receipts:
+          if (this.#events.onRead !== undefined) this.#handleReceipts(frame.nested());
+          break;
+        case SERVER.typing:
+          this.#events.onTyping?.();
+          break;
         case SERVER.presence:
           this.#handlePresence(frame.nested());
           break;
@@ -270,6 +283,15 @@ export class LoadClient {
         else if (item.field === 4) this.#handleRow(bytes, conversation, item.nested());
       }
     }
+  }
+
+  #handleReceipts(receipts: ProtoReader): void {
+    let conversation = '';
+    while (receipts.next())
+      if (receipts.field === 1) conversation = receipts.text();
+      else if (receipts.field === 2)
+        for (const peer = receipts.nested(); peer.next(); )
+          if (peer.field === 3) this.#events.onRead?.(conversation, peer.value);
   }
 
   #handlePresence(update: ProtoReader): void {

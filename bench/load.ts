@@ -11,6 +11,8 @@ export interface SendLoad {
   readonly url: string;
   /** Users are assigned to these URLs round-robin. */
   readonly webSocketUrls: readonly string[];
+  /** If set, the users connect to these local NATS servers instead, and conversations are subjects. */
+  readonly natsPorts?: readonly number[];
   /** The users that are online in this process. Each sender rotates through its `targets`. */
   readonly users: readonly Account[];
   readonly senders: readonly { readonly user: number; readonly targets: readonly string[] }[];

@@ -10,6 +10,7 @@ import type { BenchOptions, Report } from './options.ts';
 import { SCENARIOS } from './scenarios.ts';
 import { waitForBalance, startCluster } from './cluster-process.ts';
 import { setUpTls } from './tls.ts';
+import { runVersus } from './versus.ts';
 import { attachServer, startServer, type ServerUnderLoad } from './server-process.ts';
 
 const SECONDS = 15;
@@ -18,6 +19,7 @@ const SECONDS = 15;
  * several minutes.
  */
 const RATE_SECONDS = 120;
+const TEAM_RATE = 50;
 
 function print(line: string): void {
   process.stdout.write(`${line}\n`);
@@ -51,7 +53,8 @@ async function run(name: string, options: RunOptions): Promise<void> {
 }
 
 async function runOnce(name: string, options: RunOptions): Promise<Report> {
-  // This scenario starts several clusters in sequence.
+  // These scenarios start several servers in sequence.
+  if (name === 'versus') return runVersus(options);
   if (name === 'capacity') return runCapacity(options, options.costs);
   // `carriers` is the former name of `transports`.
   const scenario = SCENARIOS[name === 'carriers' ? 'transports' : name];
@@ -83,6 +86,7 @@ function prepareServer(
   // The mock push service runs on this machine.
   const own = {
     push: { PARLEY_PUSH_PRIVATE: 'on' },
+    team: { PARLEY_PUSH_PRIVATE: 'on' },
     console: { PARLEY_RATE_LIMITS: 'off' },
     e2ee: { PARLEY_ENCRYPTION: 'on', PARLEY_RATE_LIMITS: 'off' },
   };
@@ -107,7 +111,7 @@ function parseNodeCount(given: string): number {
 
 const program: Command = new Command('bench')
   .description('Benchmarks a Parley server and prints the result as one JSON line.')
-  .argument('<scenario>', [...Object.keys(SCENARIOS), 'capacity', 'k6'].join(', '))
+  .argument('<scenario>', [...Object.keys(SCENARIOS), 'versus', 'capacity', 'k6'].join(', '))
   .argument('[script]', `with k6: ${K6_SCRIPTS.join(', ')}`, 'pairs')
   .option('--url <url>', 'URL of a running server (default: start one)')
   .addOption(
@@ -133,7 +137,11 @@ const program: Command = new Command('bench')
   .addOption(createNumberOption('window', 8, 'messages in flight per sender'))
   .addOption(createNumberOption('conversations', 100, 'total conversations across all pairs'))
   .addOption(
-    createNumberOption('rate', 1000, 'sends per second (rate, failover, rejoin, resize, push)'),
+    createNumberOption(
+      'rate',
+      1000,
+      'sends per second (rate, team, versus, failover, rejoin, resize, push)',
+    ),
   )
   .addOption(createNumberOption('kills', 20, 'number of times to kill a leader (failover)'))
   .option('--drain', 'drain the leader instead of killing it (failover)', false)
@@ -178,7 +186,9 @@ const program: Command = new Command('bench')
       'conversations on a second server, measured alternately (spread)',
     ),
   )
-  .addOption(createNumberOption('turns', 5, 'alternating rounds (spread with --beside, pictures)'))
+  .addOption(
+    createNumberOption('turns', 5, 'alternating rounds (versus, spread with --beside, pictures)'),
+  )
   .addOption(createNumberOption('pictures', 50, 'images sent per minute (pictures)'))
   .addOption(createNumberOption('processes', 1, 'load generator processes'))
   .addOption(createNumberOption('bytes', 1024, 'message size in bytes'))
@@ -209,6 +219,7 @@ const program: Command = new Command('bench')
     if (name === 'k6') process.exitCode = await runK6(script, options, isGiven);
     else if (name === 'rate' && !isGiven('seconds'))
       await run(name, { ...options, seconds: RATE_SECONDS });
+    else if (name === 'team' && !isGiven('rate')) await run(name, { ...options, rate: TEAM_RATE });
     else if (['failover', 'rejoin', 'resize', 'capacity'].includes(name))
       await run(name, { ...options, nodes: 3 });
     else await run(name, options);

@@ -2,13 +2,11 @@
  * `push`: sends messages to offline users at a given rate and measures the time from commit until the push service
  * receives the notification. The push service is a mock that accepts everything immediately.
  */
-import { createECDH, randomBytes } from 'node:crypto';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { call, createUsers, type Account } from './accounts.ts';
 import { Histogram } from './histogram.ts';
 import type { BenchOptions, Report } from './options.ts';
+import { startPushService } from './push-service.ts';
 import { toDirectTarget } from './send-load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
@@ -32,20 +30,14 @@ export async function runPush(server: ServerUnderLoad, options: BenchOptions): P
   const delays = new Histogram();
   const fromMs = (): number => beganMs + warm * 1000;
   let beganMs = Infinity;
-  const service = createServer((request, response) => {
-    request.resume();
-    response.writeHead(201).end();
-    const device = devices[Number(request.url?.slice(1))];
+  const accounts = devices.map(({ account }) => account);
+  const stopService = await startPushService(server.url, accounts, (index) => {
+    const device = devices[index];
     if (device === undefined) return;
     if (device.committedMs >= fromMs())
       delays.add(Math.max(0, performance.now() - device.committedMs) * 1000);
     device.isWaiting = false;
   });
-  service.listen(0, '127.0.0.1');
-  const { port } = await new Promise<AddressInfo>((done) =>
-    service.once('listening', () => done(service.address() as AddressInfo)),
-  );
-  await registerDevices(server.url, devices, `http://127.0.0.1:${port}`);
   beganMs = performance.now();
   const untilMs = fromMs() + seconds * 1000;
   let sent = 0;
@@ -67,8 +59,7 @@ export async function runPush(server: ServerUnderLoad, options: BenchOptions): P
   }
   const endMs = performance.now() + LATE_MS;
   while (devices.some(({ isWaiting }) => isWaiting) && performance.now() < endMs) await sleep(50);
-  service.closeAllConnections();
-  service.close();
+  stopService();
   const { p50, p99, p999 } = delays.summary();
   return {
     messagesPerSecond: Math.round(sent / (warm + seconds)),
@@ -100,27 +91,4 @@ async function sendMessage(
   if (status !== 201) device.isWaiting = false;
   else if (device.isWaiting) device.committedMs = performance.now();
   return status === 201;
-}
-
-/** All devices share one key pair, because the notifications are never decrypted. */
-async function registerDevices(
-  url: string,
-  devices: readonly OfflineDevice[],
-  service: string,
-): Promise<void> {
-  const keys = {
-    p256dh: createECDH('prime256v1').generateKeys().toString('base64url'),
-    auth: randomBytes(16).toString('base64url'),
-  };
-  for (const [i, { account }] of devices.entries()) {
-    const token = account.accessToken;
-    const { body } = await call(url, 'GET', '/v1/devices', { token });
-    const [device] = body['devices'] as { deviceId: string }[];
-    const subscription = JSON.stringify({ endpoint: `${service}/${i}`, keys });
-    const changed = { push: { provider: 'webpush', token: subscription } };
-    const path = `/v1/devices/${device?.deviceId}`;
-    const { status } = await call(url, 'PATCH', path, { body: changed, token });
-    if (status !== 200)
-      throw new TypeError(`device registration failed with HTTP status ${status}`);
-  }
 }

@@ -26,6 +26,7 @@ import { toDirectTarget, waitForFlush, buildSendLoad } from './send-load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 import { runSearch } from './search.ts';
 import { runSpread } from './spread.ts';
+import { runTeam } from './team.ts';
 
 /** Even-numbered users send to odd-numbered users. Each sender cycles through `conversations / pairs` recipients. */
 function buildPairLoads(
@@ -322,6 +323,7 @@ async function runStart(server: ServerUnderLoad): Promise<Report> {
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   pairs: runPairs,
+  team: runTeam,
   backup: runBackup,
   empty: runEmpty,
   transports: runTransports,

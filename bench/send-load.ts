@@ -20,7 +20,7 @@ export const toDirectTarget = (account: Account | undefined): string =>
 /** Returns the settings common to all send loads. */
 export function buildSendLoad(
   options: BenchOptions,
-  server: ServerUnderLoad,
+  server: Pick<ServerUnderLoad, 'url' | 'webSocketUrls'>,
 ): Omit<SendLoad, 'users' | 'senders'> {
   return {
     is: 'send',

@@ -1,0 +1,97 @@
+/** A NATS client for the load generator. Like the Parley client, it is hand-written to use little CPU. */
+import { randomUUID } from 'node:crypto';
+import { connect, type Socket } from 'node:net';
+import type { LoadEvents, SendCallback } from './load-client.ts';
+
+const CONNECT = { verbose: false, echo: false, headers: true, no_responders: true, protocol: 1 };
+
+export class NatsClient {
+  // The order of NATS messages is not checked.
+  readonly duplicates = 0;
+  readonly disorder = 0;
+  readonly skips = 0;
+  readonly #events: LoadEvents;
+  readonly #inbox = `_INBOX.${randomUUID().slice(0, 8)}`;
+  readonly #pending = new Map<string, SendCallback>();
+  #socket: Socket | undefined;
+  #unparsed: Buffer = Buffer.alloc(0);
+  #requests = 0;
+  #onPong: (() => void) | undefined;
+
+  constructor(events: LoadEvents) {
+    this.#events = events;
+  }
+
+  /** Resolves once the server has processed the subscriptions. */
+  connect(port: number, subjects: readonly string[]): Promise<void> {
+    const socket = connect({ host: '127.0.0.1', port, noDelay: true });
+    this.#socket = socket;
+    socket.on('data', (bytes: Buffer) => this.#parse(bytes));
+    socket.on('close', () => {
+      for (const answer of this.#pending.values()) answer('closed', 'closed');
+      this.#events.closed(0);
+    });
+    const subscriptions = [`${this.#inbox}.*`, ...subjects].map((one, i) => `SUB ${one} ${i}\r\n`);
+    this.#write(`CONNECT ${JSON.stringify(CONNECT)}\r\n${subscriptions.join('')}PING\r\n`);
+    return new Promise((done, fail) => {
+      this.#onPong = done;
+      socket.on('error', fail);
+    });
+  }
+
+  /** Publishes to a stream or to the JetStream API. A response without an error counts as a commit. */
+  send(subject: string, body: Buffer, answer: SendCallback): void {
+    const reply = `${this.#inbox}.${++this.#requests}`;
+    this.#pending.set(reply, answer);
+    this.#write(`PUB ${subject} ${reply} ${body.length}\r\n${body.toString('latin1')}\r\n`);
+  }
+
+  close(): void {
+    this.#socket?.destroy();
+  }
+
+  #write(text: string): void {
+    const socket = this.#socket;
+    if (socket?.writableCorked === 0) {
+      socket.cork();
+      process.nextTick(() => socket.uncork());
+    }
+    socket?.write(text, 'latin1');
+  }
+
+  #parse(received: Buffer): void {
+    const bytes =
+      this.#unparsed.length === 0 ? received : Buffer.concat([this.#unparsed, received]);
+    let at = 0;
+    for (let lineEnd = bytes.indexOf(10); lineEnd >= 0; lineEnd = bytes.indexOf(10, at)) {
+      const fields = bytes.toString('latin1', at, lineEnd - 1).split(' ');
+      const start = lineEnd + 1;
+      if (fields[0] === 'MSG' || fields[0] === 'HMSG') {
+        const end = start + Number(fields.at(-1));
+        if (end + 2 > bytes.length) break;
+        this.#handleMessage(fields, { bytes, start, end });
+        at = end + 2;
+        continue;
+      }
+      if (fields[0] === 'PING') this.#write('PONG\r\n');
+      if (fields[0] === 'PONG') this.#onPong?.();
+      at = start;
+    }
+    this.#unparsed = bytes.subarray(at);
+  }
+
+  #handleMessage(
+    [operation, subject = '', , reply = '']: readonly string[],
+    body: Parameters<LoadEvents['onRow']>[2],
+  ): void {
+    const answer = this.#pending.get(subject);
+    if (answer === undefined) {
+      if (reply.startsWith('$JS.ACK.')) this.#write(`PUB ${reply} 0\r\n\r\n`);
+      return this.#events.onRow(subject, 0, body);
+    }
+    this.#pending.delete(subject);
+    const text = body.bytes.toString('latin1', body.start, body.end);
+    // A response has headers only if nothing listens on the subject.
+    answer(operation === 'HMSG' || text.includes('"error"') ? 'error' : 'commit', text);
+  }
+}

@@ -1,0 +1,111 @@
+/** Starts NATS JetStream on loopback, with one file stream that is synced before every acknowledgement. */
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { MeasuredServer } from './fleet.ts';
+import { getProcessTree } from './machine.ts';
+import { NatsClient } from './nats-client.ts';
+
+export interface NatsServer extends MeasuredServer {
+  readonly ports: readonly number[];
+  /** Creates a durable consumer that pushes the subject's messages to the user, who acknowledges each one. */
+  addConsumer(user: string, subject: string): Promise<void>;
+  stop(): Promise<void>;
+}
+
+/** The stream stores every subject with this prefix. */
+export const STREAM = 'chat';
+const ATTEMPTS_MAX = 60;
+const RETRY_MS = 250;
+const RESPONSE_MS = 2000;
+
+export function getNatsVersion(): string {
+  try {
+    return execFileSync('nats-server', ['--version'], { encoding: 'utf8' }).trim();
+  } catch (cause) {
+    throw new TypeError('nats-server is not on the PATH: see bench/README.md to install it', {
+      cause,
+    });
+  }
+}
+
+export async function startNats(nodes: number): Promise<NatsServer> {
+  const root = mkdtempSync(join(tmpdir(), 'parley-bench-nats-'));
+  const routePorts = await findFreePorts(2 * nodes);
+  const ports = routePorts.splice(0, nodes);
+  const routes = routePorts.map((port) => `nats://127.0.0.1:${port}`);
+  for (const [i, port] of ports.entries()) {
+    const config = {
+      server_name: `node-${i}`,
+      listen: `127.0.0.1:${port}`,
+      jetstream: { store_dir: join(root, `node-${i}`), sync_interval: 'always' },
+      ...(nodes > 1 && {
+        cluster: { name: 'bench', listen: `127.0.0.1:${routePorts[i]}`, routes },
+      }),
+    };
+    writeFileSync(join(root, `${i}.conf`), JSON.stringify(config, undefined, 2));
+  }
+  // With a common parent, the servers are measured as one process tree.
+  const script = 'for file in *.conf; do nats-server --config "$file" & done; wait';
+  const parent = spawn('sh', ['-c', script], { cwd: root, stdio: 'ignore' });
+  const exited = once(parent, 'exit');
+  const stop = async (): Promise<void> => {
+    if (parent.pid !== undefined)
+      for (const pid of getProcessTree(parent.pid).slice(1)) process.kill(pid, 'SIGKILL');
+    await exited;
+    rmSync(root, { recursive: true, force: true });
+  };
+  const [port = 0] = ports;
+  const stream = { name: STREAM, subjects: [`${STREAM}.>`], storage: 'file', num_replicas: nodes };
+  try {
+    await callApi(port, `STREAM.CREATE.${STREAM}`, stream);
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+  const addConsumer = (user: string, subject: string): Promise<void> =>
+    callApi(port, `CONSUMER.DURABLE.CREATE.${STREAM}.${user}`, {
+      stream_name: STREAM,
+      config: {
+        durable_name: user,
+        filter_subject: subject,
+        deliver_subject: user,
+        ack_policy: 'explicit',
+        max_ack_pending: 10_000,
+      },
+    });
+  return { pid: parent.pid, nodeUrls: [], ports, addConsumer, stop };
+}
+
+/** Retries while the servers start and elect their leaders. */
+async function callApi(port: number, method: string, request: object): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    const client = new NatsClient({ onRow: () => undefined, closed: () => undefined });
+    try {
+      await client.connect(port, []);
+      return await new Promise((done, fail) => {
+        setTimeout(() => client.close(), RESPONSE_MS).unref();
+        client.send(`$JS.API.${method}`, Buffer.from(JSON.stringify(request)), (outcome, text) =>
+          outcome === 'commit' ? done() : fail(new TypeError(`NATS rejected ${method}: ${text}`)),
+        );
+      });
+    } catch (error) {
+      if (attempt === ATTEMPTS_MAX) throw error;
+      await sleep(RETRY_MS);
+    } finally {
+      client.close();
+    }
+  }
+}
+
+async function findFreePorts(count: number): Promise<number[]> {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
+  await Promise.all(servers.map((server) => once(server, 'listening')));
+  const ports = servers.map((server) => (server.address() as AddressInfo).port);
+  await Promise.all(servers.map((server) => once(server.close(), 'close')));
+  return ports;
+}

@@ -1,0 +1,195 @@
+/**
+ * `team`: an ordinary day with every feature on. Each group has eight users online and two offline with Web Push.
+ * Users type before they send, report delivery, read what they receive, and watch the presence of their group.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { call, createGroup, createUsers, type Account } from './accounts.ts';
+import { fetchSearchLag, getServerRss, round, takeSample } from './fleet.ts';
+import { encodeFocus, encodeTyping } from './frames.ts';
+import { Histogram } from './histogram.ts';
+import { LoadClient } from './load-client.ts';
+import { now } from './load.ts';
+import type { BenchOptions, Report } from './options.ts';
+import { startPushService } from './push-service.ts';
+import { createTextGenerator } from './search-text.ts';
+import { toDirectTarget } from './send-load.ts';
+import type { ServerUnderLoad } from './server-process.ts';
+
+const GROUPS = 25;
+const ONLINE = 8;
+const OFFLINE = 2;
+/** With this share, a send causes 3.4 deliveries and 0.8 notifications on average. The other sends are DMs. */
+const GROUP_SHARE = 0.4;
+const MESSAGE_BYTES = 160;
+const TYPING_MS = 500;
+const READ_MS_MAX = 2000;
+/** Anything that arrives later than this after the last send counts as missing. */
+const LATE_MS = 4000;
+
+interface Member {
+  readonly client: LoadClient;
+  readonly group: number;
+  readonly groupId: string;
+  readonly directId: string;
+}
+
+export async function runTeam(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+  const { rate, warm, seconds } = options;
+  const online = await createUsers(server.url, 'online', GROUPS * ONLINE);
+  const offline = await createUsers(server.url, 'offline', GROUPS * OFFLINE);
+  const team = new Team();
+  const stopService = await startPushService(server.url, offline, (index) => team.onPush(index));
+  try {
+    for (let group = 0; group < GROUPS; group++)
+      await team.addGroup(server, group, [
+        ...online.splice(0, ONLINE),
+        ...offline.splice(0, OFFLINE),
+      ]);
+    const chatting = team.chat(rate, warm + seconds);
+    await sleep(warm * 1000);
+    const before = await takeSample(server);
+    team.isMeasuring = true;
+    await chatting;
+    team.isMeasuring = false;
+    const after = await takeSample(server);
+    const searchLagSeconds = await fetchSearchLag(server);
+    await sleep(LATE_MS);
+    return {
+      sendsPerSecond: round(team.sends / seconds),
+      serverCores: round((after.cpu - before.cpu) / seconds),
+      syncsPer1000Sends: round(((after.syncs - before.syncs) * 1000) / team.sends),
+      switchesPerSend: round((after.switches - before.switches) / team.sends),
+      serverRssMb: Math.round(getServerRss(server) / 1e6),
+      searchLagSeconds,
+      ...team.report(),
+    };
+  } finally {
+    team.close();
+    stopService();
+  }
+}
+
+class Team {
+  isMeasuring = false;
+  sends = 0;
+  readonly #members: Member[] = [];
+  readonly #text = createTextGenerator(MESSAGE_BYTES);
+  readonly #latencies = { ack: new Histogram(), push: new Histogram(), receipt: new Histogram() };
+  readonly #counts = { typingSeen: 0, presenceSeen: 0, lost: 0, refused: 0, closed: 0 };
+  /** For each offline user, the send time of the oldest message since the last notification. */
+  readonly #unpushed = new Map<number, number>();
+  /** The time of each read marker in a DM, keyed by conversation and sequence number. */
+  readonly #readTimes = new Map<string, number>();
+
+  /** The first accounts are online, and each has a DM with its neighbor. */
+  async addGroup(server: ServerUnderLoad, group: number, accounts: Account[]): Promise<void> {
+    const groupId = await createGroup(server.url, accounts);
+    for (let first = 0; first < ONLINE; first += 2) {
+      const pair = accounts.slice(first, first + 2) as [Account, Account];
+      const directId = await createDirect(server.url, ...pair);
+      for (const account of pair) {
+        const client = this.#createClient(directId);
+        await client.connect(server, account, { marks: true, turn: this.#members.length });
+        const others = accounts.filter((one) => one !== account).map(({ userId }) => userId);
+        client.sendRaw(encodeFocus([groupId, directId], others));
+        this.#members.push({ client, group, groupId, directId });
+      }
+    }
+  }
+
+  async chat(rate: number, seconds: number): Promise<void> {
+    const beganMs = now();
+    for (let i = 0; i < rate * seconds; i++) {
+      const waitMs = beganMs + (i * 1000) / rate - now();
+      if (waitMs > 0) await sleep(waitMs);
+      const member = this.#members[Math.floor(Math.random() * this.#members.length)] as Member;
+      const to = Math.random() < GROUP_SHARE ? member.groupId : member.directId;
+      member.client.sendRaw(encodeTyping(to));
+      setTimeout(() => this.#send(member, to), Math.random() * TYPING_MS);
+    }
+  }
+
+  onPush(user: number): void {
+    this.#record('push', this.#unpushed.get(user));
+    this.#unpushed.delete(user);
+  }
+
+  report(): Report {
+    const { ack, push, receipt } = this.#latencies;
+    const latencies = {
+      ackMs: ack.summary(),
+      pushMs: push.summary(),
+      receiptMs: receipt.summary(),
+    };
+    return { ...latencies, ...this.#counts, notPushed: this.#unpushed.size };
+  }
+
+  close(): void {
+    for (const { client } of this.#members) client.close();
+  }
+
+  #send({ client, group, groupId }: Member, to: string): void {
+    const sentMs = now();
+    if (to === groupId)
+      for (let user = group * OFFLINE; user < (group + 1) * OFFLINE; user++)
+        if (!this.#unpushed.has(user)) this.#unpushed.set(user, sentMs);
+    client.send(to, Buffer.from(this.#text.nextMessage()), (outcome) => {
+      if (outcome !== 'commit') return void this.#counts.refused++;
+      this.#counts.lost += to === groupId ? ONLINE - 1 : 1;
+      if (this.isMeasuring) this.sends++;
+      this.#record('ack', sentMs);
+    });
+  }
+
+  #createClient(directId: string): LoadClient {
+    const unread = new Map<string, number>();
+    const read = (conversation: string): void => {
+      const sequence = unread.get(conversation) ?? 0;
+      unread.delete(conversation);
+      if (conversation === directId) this.#readTimes.set(`${directId} ${sequence}`, now());
+      client.markRead(conversation, sequence);
+    };
+    const client = new LoadClient({
+      onRow: (conversation, sequence, { start, end }) => {
+        // Shorter rows are left over from the setup.
+        if (end - start < MESSAGE_BYTES) return;
+        this.#counts.lost--;
+        if (!unread.has(conversation)) setTimeout(read, Math.random() * READ_MS_MAX, conversation);
+        unread.set(conversation, sequence);
+      },
+      onRead: (conversation, sequence) => {
+        this.#record('receipt', this.#readTimes.get(`${conversation} ${sequence}`));
+        this.#readTimes.delete(`${conversation} ${sequence}`);
+      },
+      onTyping: () => this.#counts.typingSeen++,
+      onPresence: () => this.#counts.presenceSeen++,
+      closed: () => this.#counts.closed++,
+    });
+    return client;
+  }
+
+  #record(kind: 'ack' | 'push' | 'receipt', sinceMs: number | undefined): void {
+    if (this.isMeasuring && sinceMs !== undefined)
+      this.#latencies[kind].add((now() - sinceMs) * 1000);
+  }
+}
+
+/** Both users write, so that the DM is accepted. Returns its conversation ID. */
+async function createDirect(url: string, one: Account, other: Account): Promise<string> {
+  const send = async (from: Account, to: Account): Promise<string> => {
+    const { status, body } = await call(
+      url,
+      'POST',
+      `/v1/conversations/${toDirectTarget(to)}/messages`,
+      {
+        body: { body: { message: { text: { body: 'Hello' } } } },
+        token: from.accessToken,
+      },
+    );
+    if (status !== 201)
+      throw new TypeError(`cannot create a DM: ${status} ${JSON.stringify(body)}`);
+    return String(body['conversationId']);
+  };
+  await send(one, other);
+  return send(other, one);
+}

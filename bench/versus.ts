@@ -1,0 +1,109 @@
+/** `versus`: runs the same loads against Parley and NATS JetStream in alternating turns, each on a new server. */
+import { createGroup, createUsers, type Account } from './accounts.ts';
+import { startCluster, waitForBalance } from './cluster-process.ts';
+import { round, runLoads, type MeasuredServer, type Measurements } from './fleet.ts';
+import type { SendLoad } from './load.ts';
+import { computeMedians } from './medians.ts';
+import { getNatsVersion, startNats, STREAM } from './nats-server.ts';
+import type { BenchOptions, Report } from './options.ts';
+import { buildSendLoad, toDirectTarget } from './send-load.ts';
+import { startServer } from './server-process.ts';
+
+/** A running system with its users. In each pair, the even-numbered user sends to the next one. */
+interface Contender {
+  readonly server: MeasuredServer;
+  readonly load: Omit<SendLoad, 'senders'>;
+  readonly getTarget: (recipient: Account) => string;
+  readonly group: string;
+}
+
+type Results = Record<string, Measurements>;
+
+export async function runVersus(options: BenchOptions): Promise<Report> {
+  const version = getNatsVersion();
+  const turns: Report[] = [];
+  for (let turn = 0; turn < options.turns; turn++) {
+    const [parley, nats] = [await measureParley(options), await measureNats(options)];
+    const ratios = Object.entries(parley).map(([name, one]) => [
+      name,
+      divide(one, nats[name] as Measurements),
+    ]);
+    turns.push({ ratios: Object.fromEntries(ratios), parley, nats });
+    process.stderr.write(`${JSON.stringify(turns.at(-1))}\n`);
+  }
+  return { version, ...(computeMedians(turns) as Report) };
+}
+
+async function measureParley(options: BenchOptions): Promise<Results> {
+  const { nodes, pairs, members } = options;
+  const server = await (nodes === 1 ? startServer() : startCluster({}, nodes).then(waitForBalance));
+  try {
+    const users = await createUsers(server.url, 'versus', Math.max(2 * pairs, members));
+    const group = await createGroup(server.url, users.slice(0, members));
+    const load = { ...buildSendLoad(options, server), users };
+    return await measure({ server, load, group, getTarget: toDirectTarget }, options);
+  } finally {
+    await server.stop();
+  }
+}
+
+async function measureNats(options: BenchOptions): Promise<Results> {
+  const { nodes, pairs, members } = options;
+  const server = await startNats(nodes);
+  try {
+    const users = Array.from({ length: Math.max(2 * pairs, members) }, (_, i) => ({
+      userId: `user${i}`,
+      deviceId: '',
+      accessToken: '',
+      refreshToken: '',
+    }));
+    const getTarget = ({ userId }: Account): string => `${STREAM}.${userId}`;
+    const recipients = users.slice(0, 2 * pairs).filter((_, i) => i % 2 === 1);
+    await Promise.all(recipients.map((user) => server.addConsumer(user.userId, getTarget(user))));
+    const common = buildSendLoad(options, { url: '', webSocketUrls: [] });
+    const load = { ...common, users, natsPorts: server.ports };
+    return await measure({ server, load, group: `${STREAM}.group`, getTarget }, options);
+  } finally {
+    await server.stop();
+  }
+}
+
+/** Full load comes last, because Parley's search index takes a while to catch up with it. */
+async function measure(
+  { server, load, group, getTarget }: Contender,
+  { pairs, members, rate, warm, seconds }: BenchOptions,
+): Promise<Results> {
+  const run = (one: SendLoad): Promise<Measurements> =>
+    runLoads(server, [one], { warmSeconds: warm, seconds });
+  const users = load.users.slice(0, 2 * pairs);
+  const senders = users.flatMap((user, i) =>
+    i % 2 === 1 ? [{ user: i - 1, targets: [getTarget(user)] }] : [],
+  );
+  return {
+    rate: await run({ ...load, users, senders, window: 0, ratePerSecond: rate }),
+    group: await run({
+      ...load,
+      users: load.users.slice(0, members),
+      senders: Array.from({ length: Math.min(4, members) }, (_, user) => ({
+        user,
+        targets: [group],
+      })),
+      window: 2,
+      focus: [group],
+      deliveriesPerSend: members - 1,
+    }),
+    pairs: await run({ ...load, users, senders }),
+  };
+}
+
+function divide(parley: Measurements, nats: Measurements): Report {
+  const ratio = (of: (one: Measurements) => number): number => round(of(parley) / of(nats));
+  return {
+    sends: ratio((one) => one.sendsPerSecond),
+    deliveries: ratio((one) => one.deliveriesPerSecond),
+    ackP50: ratio((one) => one.ackMs.p50),
+    ackP99: ratio((one) => one.ackMs.p99),
+    cpu: ratio((one) => one.serverCores),
+    memory: ratio((one) => one.serverRssMb),
+  };
+}
