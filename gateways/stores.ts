@@ -38,6 +38,7 @@ import {
 import { LEADS_FLAG, ROUTES_FLAG } from '../core/record-flags.ts';
 import type { Commit } from './api/caller.ts';
 import type { FeedResumer } from './feed-resumer.ts';
+import { MarkerBatcher } from './marker-batcher.ts';
 import type { QualityMetrics } from './quality/quality.ts';
 import { ShardLeaders } from './shard-leaders.ts';
 import {
@@ -138,6 +139,7 @@ export class Stores implements Metered {
   readonly #storeLinks: StoreLinks;
   readonly #links: readonly StoreLink[];
   readonly #leaders: ShardLeaders;
+  readonly #markers: MarkerBatcher;
   /** Indexed by shard. 1 means that a command is waiting to be resent and later commands are queued behind it. */
   readonly #isHeld: Uint8Array;
   /**
@@ -169,6 +171,11 @@ export class Stores implements Metered {
     });
     this.#links = this.#storeLinks.all;
     this.#leaders = new ShardLeaders(shardCount, this.#storeLinks.isSingle ? 1 : Infinity);
+    this.#markers = new MarkerBatcher({
+      ...options,
+      write: (shard, marker) => this.#writeMarker(shard, marker),
+      flush: () => this.flush(),
+    });
   }
 
   start(): void {
@@ -180,6 +187,7 @@ export class Stores implements Metered {
   stop(): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
+    this.#markers.releaseAll();
     this.#sweepTimer?.cancel();
     this.#retryTimer?.cancel();
     for (const pending of this.#pending.values())
@@ -260,9 +268,13 @@ export class Stores implements Metered {
    * they are lost.
    */
   post(command: Uint8Array): void {
-    const key = commandKey(command);
-    const link = this.#getLeaderLink(this.#getShard(key));
-    if (link?.isWritable === true) link.write({ kind: RECORD.command, id: key }, command);
+    if (!this.#isStopped) this.#markers.add(this.#getShard(commandKey(command)), command);
+  }
+
+  #writeMarker(shard: number, marker: Uint8Array): void {
+    const link = this.#getLeaderLink(shard);
+    if (link?.isWritable !== true) return;
+    link.write({ kind: RECORD.command, id: commandKey(marker) }, marker);
   }
 
   typing(conversation: Uint8Array, user: Uint8Array, isTyping: boolean): void {
@@ -317,6 +329,7 @@ export class Stores implements Metered {
   #submit(question: StoreRequest): void {
     const { kind, extra, key, payload, isPart, onCommit, onResult } = question;
     const shard = this.#getShard(key);
+    this.#markers.release(shard);
     const rejection = this.#findRejection(shard);
     if (rejection !== undefined) {
       (onCommit ?? onResult)?.(rejection);
