@@ -3,7 +3,6 @@
  * through leases, which are timed by the database's clock. A dead worker's shards are reassigned to the other workers,
  * and a new worker takes over some shards from the existing ones.
  */
-import { toParleyError } from '../../core/errors.ts';
 import type { Database, DatabaseSession, Row } from '../database/database.ts';
 import { inTransaction, migrate, type Migration } from '../database/migrate.ts';
 import { LEASE_MS, LeaseLostError, type PositionStore, type ShardPosition } from './contract.ts';
@@ -55,7 +54,7 @@ const LOCK_MS = 120_000;
  * workers take them over immediately.
  */
 const SEEN_MS = LEASE_MS;
-const SAVE_MS_MAX = 30_000;
+const TRANSACTION_MS_MAX = 30_000;
 
 export class SharedPositions implements PositionStore {
   readonly #options: SharedPositionsOptions;
@@ -107,29 +106,29 @@ export class SharedPositions implements PositionStore {
   }
 
   async save(positions: readonly ShardPosition[]): Promise<void> {
-    const { consumer, worker } = this.#options;
+    const { database, consumer, worker } = this.#options;
     const rows = positions.map(({ walked = null, isWhole: is_whole, ...rest }) => ({
       ...rest,
       walked,
       is_whole,
     }));
-    let isHeld = true;
-    await this.#transaction(async (session) => {
-      const saved = await session.run(
-        `update ${SCHEMA}.positions p
-         set (epoch, position, walked, is_whole) = row(r.epoch, r.position, r.walked, r.is_whole)
-         from json_to_recordset($3::json)
-           as r (shard integer, epoch bigint, position bigint, walked uuid, is_whole boolean)
-         where p.consumer = $1 and p.holder = $2 and p.shard = r.shard returning p.shard`,
-        [consumer, worker, JSON.stringify(rows)],
-      );
-      isHeld = saved.length === rows.length;
-      if (!isHeld) throw new LeaseLostError();
-    }).catch((thrown: unknown) => {
-      throw isHeld
-        ? toParleyError(thrown)
-        : new LeaseLostError('another worker holds the shard lease');
-    });
+    const saved = await database.query(
+      {
+        name: 'consumer_save',
+        text: `with given as (select * from json_to_recordset($3::json)
+            as r (shard integer, epoch bigint, position bigint, walked uuid, is_whole boolean)),
+          held as materialized (select shard from ${SCHEMA}.positions
+            where consumer = $1 and holder = $2 and shard in (select shard from given)
+            order by shard for update)
+          update ${SCHEMA}.positions p
+          set (epoch, position, walked, is_whole) = row(r.epoch, r.position, r.walked, r.is_whole)
+          from given r where p.consumer = $1 and p.shard = r.shard and (select count(*) from held) = $4
+          returning p.shard`,
+      },
+      [consumer, worker, JSON.stringify(rows), rows.length],
+    );
+    if (saved.length < rows.length)
+      throw new LeaseLostError('another worker holds the shard lease');
   }
 
   async renew(): Promise<void> {
@@ -250,7 +249,7 @@ export class SharedPositions implements PositionStore {
   #transaction<T>(work: (session: DatabaseSession) => Promise<T>): Promise<T> {
     return this.#options.database.session(
       (session) => inTransaction(session, () => work(session), LEASE_MS),
-      AbortSignal.timeout(SAVE_MS_MAX),
+      AbortSignal.timeout(TRANSACTION_MS_MAX),
     );
   }
 }

@@ -68,15 +68,10 @@ interface PushWorkerOptions {
   readonly log: Logger;
 }
 
-/**
- * The poll intervals for when users are sending messages, when the server is idle, and when there are no push-enabled
- * devices.
- */
-const POLL_MS = 50;
-const IDLE_POLL_MS = 250;
+/** A round costs about ten queries however few messages it covers. After a quiet period, a message starts one at once. */
+const POLL_MS = 250;
 const NO_TARGETS_POLL_MS = 1_000;
-const BUSY_MS = 10_000;
-/** Slightly less than two idle poll intervals, so that the check runs on every second poll. */
+/** Slightly less than two poll intervals, so that the check runs on every second poll. */
 const DUE_MS = 490;
 const DUE_AT_ONCE = 256;
 /** Must be longer than the provider timeout. If this worker dies, another worker sends the notification after this long. */
@@ -102,7 +97,6 @@ export class PushWorker implements Consumer, Metered {
   #inFlight: Promise<void> = Promise.resolve();
   #hasTargets = false;
   #polledMs = -Infinity;
-  #changedMs = -Infinity;
   #prunedMs = -Infinity;
   #canaryMs = -Infinity;
 
@@ -150,15 +144,14 @@ export class PushWorker implements Consumer, Metered {
   // ---- Consumer interface
 
   async process(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>> {
-    const { tables, clock } = this.#options;
+    const { tables } = this.#options;
     // Check after reading the changes, so that a newly registered device receives every message sent after its
     // registration.
-    this.#hasTargets = await tables.hasTargets();
+    this.#hasTargets ||= await tables.hasTargets();
     if (!this.#hasTargets) {
       await this.#counts.markAllStale();
       return EMPTY_SET;
     }
-    this.#changedMs = clock.monotonicMs();
     const failed = new Set<number>();
     const requests = changes.map((change) =>
       this.#notices.fetchChanged(change).catch((thrown: unknown) => {
@@ -190,8 +183,7 @@ export class PushWorker implements Consumer, Metered {
     }
     if (!this.#hasTargets) return NO_TARGETS_POLL_MS;
     const spentMs = clock.nowMs() - beganMs;
-    const restMs = nowMs - this.#changedMs < BUSY_MS ? POLL_MS : IDLE_POLL_MS;
-    return Math.max(1, restMs - Math.max(0, spentMs));
+    return Math.max(1, POLL_MS - Math.max(0, spentMs));
   }
 
   onEpochChange(): Promise<void> {

@@ -33,8 +33,9 @@ function createFixture(messages: object[], page: number) {
   const seen = { isCalm: false, puts: 0, rests: [] as number[] };
   const meanwhile = { reading: (): void => undefined, resting: (): void => undefined };
   const journal: ConstructorParameters<typeof PartBuilder>[0] = {
-    standing: (_, { through, changesThrough }) => {
-      if (isUnavailable) return Promise.reject(new ParleyError('SHARD_UNAVAILABLE', 'no leader'));
+    standing: (conversation, { through, changesThrough }) => {
+      if (isUnavailable && conversation === CHAT)
+        return Promise.reject(new ParleyError('SHARD_UNAVAILABLE', 'no leader'));
       time.skip(10);
       meanwhile.reading();
       const changes = changesThrough < messages.length ? changed.splice(0) : [];
@@ -230,6 +231,24 @@ describe('the message index', () => {
     };
     await take();
     assert.equal(countRows(parts), 100);
+  });
+
+  it('writes several shards in one transaction, and goes on if one of them has no leader', async () => {
+    const texts = createMessages(1);
+    const { indexer, parts, seen, leave } = createFixture(texts, 10);
+    const changes = [CHAT, CHAT.with(0, 1), CHAT.with(0, 2)].map((conversation, shard) => ({
+      shard,
+      epoch: 1,
+      since: 0,
+      conversations: [conversation],
+      firstRows: [],
+    }));
+    await indexer.process(changes);
+    assert.deepEqual([seen.puts, countRows(parts)], [1, 3]);
+    leave();
+    texts.push(...createMessages(1, 1));
+    assert.deepEqual([...(await indexer.process(changes))], [0]);
+    assert.equal(countRows(parts), 5);
   });
 
   it('defers a shard that has no leader', async () => {

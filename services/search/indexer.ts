@@ -74,14 +74,12 @@ export class SearchIndexer implements Consumer {
   async process(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>> {
     this.#completeTimeMs ??= this.#options.clock.nowMs();
     const failed = new Set<number>();
-    for (const { shard, epoch, conversations } of changes)
-      try {
-        for (let at = 0; at < conversations.length; at += CONVERSATIONS_AT_ONCE)
-          await this.#index(epoch, conversations.slice(at, at + CONVERSATIONS_AT_ONCE));
-      } catch (thrown) {
-        if (thrown instanceof LeaseLostError || isDatabaseError(thrown)) throw thrown;
-        failed.add(shard);
-      }
+    for (const epoch of new Set(changes.map((one) => one.epoch))) {
+      const shards = changes.filter((one) => one.epoch === epoch);
+      if (shards.length > 1 && (await this.#indexShards(epoch, shards))) continue;
+      // One unreadable shard must not hold back the others.
+      for (const one of shards) if (!(await this.#indexShards(epoch, [one]))) failed.add(one.shard);
+    }
     return failed;
   }
 
@@ -93,6 +91,19 @@ export class SearchIndexer implements Consumer {
   /** After a backup is restored, sequence numbers refer to different messages, so the whole shard is reindexed. */
   onEpochChange(shard: number): Promise<void> {
     return this.#options.resetPosition(shard);
+  }
+
+  /** The shards share their transactions. Returns false if any of them could not be read. */
+  async #indexShards(epoch: number, shards: readonly ShardChanges[]): Promise<boolean> {
+    const conversations = shards.flatMap((one) => one.conversations);
+    try {
+      for (let at = 0; at < conversations.length; at += CONVERSATIONS_AT_ONCE)
+        await this.#index(epoch, conversations.slice(at, at + CONVERSATIONS_AT_ONCE));
+      return true;
+    } catch (thrown) {
+      if (thrown instanceof LeaseLostError || isDatabaseError(thrown)) throw thrown;
+      return false;
+    }
   }
 
   async #index(epoch: number, conversations: readonly Uint8Array[]): Promise<void> {

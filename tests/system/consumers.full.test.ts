@@ -69,6 +69,14 @@ describe('workers that share shards', () => {
     assert.equal((await one.acquire())[3], 3);
   });
 
+  it('save no position if they have lost one of the shards', async () => {
+    const one = await worker('one');
+    await one.acquire();
+    await one.reset(3);
+    await assert.rejects(one.save([at(2, 77), at(3, 77)]), LeaseLostError);
+    assert.equal((await one.acquire())[2], 2);
+  });
+
   it('take over a dead worker’s shards at its positions within 10 s', async () => {
     const [one, two] = [await worker('one'), await worker('two')];
     for (const each of [one, two]) await each.acquire();
@@ -92,7 +100,7 @@ describe('workers that share shards', () => {
     const [one, two] = [await worker('one', false, database), await worker('two')];
     await one.acquire();
     const stalled = database.stallBeforeCommit();
-    const late = assert.rejects(one.save([at(3, 77)]), { reason: 'BACKEND_UNAVAILABLE' });
+    const late = assert.rejects(one.acquire(), { reason: 'BACKEND_UNAVAILABLE' });
     const goOn = await stalled;
     await waitFor(async () => (await acquireShards(two)).length === SHARDS, 'all shards').finally(
       goOn,
