@@ -124,6 +124,8 @@ export class MembershipFaults {
     cluster.wanted = cluster.wanted.filter((replica) => replica !== node.replica);
     this.#leaving = node;
     const poll = here.every(POLL_INTERVAL_MS, () => {
+      // Without a map, the node never learns of its removal, so the operator must drain it. A restart ends a drain.
+      if (cluster.map === undefined) node.store?.drain(true);
       if (this.isCommandPending || this.#unedited.length > 0 || !cluster.isSettled) return;
       poll.cancel();
       if (node.isAlive) restart(node, 0);
