@@ -30,6 +30,11 @@ function countMoves(map: ClusterMap, node: number, shardsHeld: number): number[]
 }
 
 describe('rebalancing progress in the node list', () => {
+  it('still reports a node as leaving if the map has just dropped it', () => {
+    const map = { ...SEED, removed: [toBroker(4)] };
+    assert.equal(describeMember({ node: 4 }, map).membership, 'leaving');
+  });
+
   it('counts the replicas that a new node has not received yet', () => {
     assert.deepEqual(countMoves(beginMoves(), 4, 0), [2, 0]);
     assert.deepEqual(countMoves(beginMoves(), 4, 2), [0, 0]);

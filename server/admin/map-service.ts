@@ -17,6 +17,9 @@ export function describeMember(
   map: ClusterMap | undefined,
 ): Fields<ClusterNode> {
   const member = map && findMember(map, view.node ?? 0);
+  // The removal finished while the nodes were being queried.
+  if (member === undefined && map?.removed?.some(({ id }) => id === view.node) === true)
+    return { ...view, membership: 'leaving' };
   if (map === undefined || member === undefined) return view;
   const { id, role, region, zone, state } = member;
   const placed = map.placement.filter((nodes) => nodes.some((node) => node === id)).length;
