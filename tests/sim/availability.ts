@@ -155,7 +155,8 @@ export class AvailabilityCheck {
       ({ replica, isAlive, newestStore }) =>
         isAlive &&
         groups.some((group) => group.includes(replica)) &&
-        newestStore?.units[shard]?.shard.isStopped === false,
+        newestStore?.units[shard]?.shard.isStopped === false &&
+        !newestStore.units[shard].log.isPassive,
     );
     const hasMajority = groups.every(
       (group) => working.filter(({ replica }) => group.includes(replica)).length * 2 > group.length,

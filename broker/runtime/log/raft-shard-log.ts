@@ -122,6 +122,10 @@ export class RaftShardLog implements ShardLog {
   get leader(): ReplicaId {
     return this.#isPassive ? this.#knownLeader.leader : this.#raft.leader;
   }
+  /** True while this replica cannot vote, for example because it is waiting for its state. */
+  get isPassive(): boolean {
+    return this.#isPassive;
+  }
   get isFollowing(): boolean {
     return this.leader !== 0 && this.#leaderTerm === 0;
   }
