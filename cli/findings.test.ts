@@ -156,6 +156,11 @@ describe('`parley doctor` findings', () => {
   const leaderless = { ...SHARD, leader: 0 };
   const other = { node: 1, what: 'has a slow disk', advice: 'check it' };
 
+  it('name a node that is starting before the shards that wait for it', () => {
+    const lines = getFindings(withState({ notReady: ['starting'] }), leaderless);
+    assert.match(lines.join('\n'), /^2: is not ready: starting.*\n0: no leader.*problems above/);
+  });
+
   it('start with a failed log engine, and give no separate advice for its consequences', () => {
     const refused = { url: '', durability: undefined, trouble: 'ECONNREFUSED' };
     const shards = (['lost', 'lacking'] as const).map((engineState) => ({

@@ -80,6 +80,11 @@ function findNodeFaults({ nodes, shards }: Plain<Cluster>): Finding[] {
   return [
     ...nodes.filter((node) => !isReachable(node)).map(diagnoseUnreachable),
     ...findMismatches(reachable),
+    ...reachable.filter(isUnready).map(({ node, state }) => ({
+      node,
+      what: describeNotReady(state),
+      advice: 'wait if it has just started; otherwise check its log',
+    })),
     ...reachable.flatMap(({ node, state }) =>
       state.refuses.map((refused) => ({
         node: refused.node,
@@ -165,6 +170,11 @@ function isCutOff({ state }: ReachableNode): boolean {
   return !state.drained && state.notReady.includes(CUT_OFF);
 }
 
+/** Whether the node has a reason of its own not to be ready, as opposed to a drain or missing leaders. */
+function isUnready({ state: { drained, notReady } }: ReachableNode): boolean {
+  return !drained && notReady.length > 0 && !notReady.includes(CUT_OFF);
+}
+
 function isDiskLow({ state }: ReachableNode): boolean {
   return getFreePercent(state) < state.diskFreePercentMin;
 }
@@ -206,8 +216,6 @@ function diagnoseNode({ node, clockAheadMs, state, membership }: ReachableNode):
     );
   else if (state.drained)
     add('is drained', `when maintenance is complete, run: parley node undrain ${node}`);
-  else if (state.notReady.length > 0 && !state.notReady.includes(CUT_OFF))
-    add(describeNotReady(state), 'wait if it has just started; otherwise check its log');
   if (Math.abs(clockAheadMs) > CLOCK_MS)
     add(
       `has a clock that is ${Math.abs(clockAheadMs)} ms ${clockAheadMs > 0 ? 'ahead' : 'behind'}`,

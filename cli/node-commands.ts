@@ -115,13 +115,15 @@ function removeCommand(): Command {
         admin.decommissionNode({ node, cancel: true }),
       );
       return printResult(options, canceled, () =>
-        printMessage(`Node ${node} stays in the cluster.`),
+        printMessage(
+          `Node ${node} stays in the cluster. Moves in progress finish first, and then replicas return to it.`,
+        ),
       );
     }
     const { answer, remaining } = await callServer(command, async (admin) => {
       const started = await admin.decommissionNode({ node });
       printMessage(
-        `Removing node ${node}. The removal continues if you interrupt this command. To stop it, add --cancel.`,
+        `Removing node ${node}. The removal continues if you interrupt this command. To stop it, run: parley node remove ${node} --cancel`,
       );
       return { answer: started, remaining: await waitForRemoval(admin, node) };
     });

@@ -124,7 +124,7 @@ export class Members implements MemberHandlers {
     const member = membership.members.find(({ id }) => id === node);
     if (member?.state !== 'leaving')
       throw badFieldError(
-        `node ${node} is not being removed: if its removal has finished, use parley node add`,
+        `node ${node} is not being removed: ${member ? 'there is nothing to cancel' : 'add it with parley node add'}`,
       );
     await membership.change({ kind: 'add', id: node, address: member.address, role: member.role });
     if ((await this.#listReachable()).includes(node)) await admin.undrainNode({ node });

@@ -389,8 +389,9 @@ class GatewayThread implements GatewayCalls {
   #getNotReadyReasons(): readonly string[] {
     if (this.#isDraining) return ['draining'];
     const { stores, isReady } = this.#gateway;
-    if (stores.isUp && stores.isCutOff) return [CUT_OFF];
-    return isReady ? [] : ['the store cannot be reached'];
+    if (!stores.isUp) return ['the store cannot be reached'];
+    // A gateway that was cut off keeps draining for a moment after the leaders have returned.
+    return stores.isCutOff || !isReady ? [CUT_OFF] : [];
   }
 
   #watchCutOff(): Timer {
