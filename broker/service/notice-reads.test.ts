@@ -13,7 +13,7 @@ import {
   type Notice,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import { ANA, DIRECT, buildMessage, sendMany } from '../runtime/testing/test-commands.ts';
+import { ANA, BO, DIRECT, buildMessage, sendMany } from '../runtime/testing/test-commands.ts';
 import { TEST_LIMITS, TestNode } from '../runtime/testing/test-node.ts';
 import { queryStore } from './testing/query-store.ts';
 
@@ -78,6 +78,17 @@ describe('notice reads for inactive users', () => {
     assert.deepEqual([unread.get(true), unread.get(false)], [0, 20]);
     const all = await notice(node, 0);
     assert.equal(all?.messages[0]?.sequence, 5, 'of many the newest');
+  });
+
+  it('return a mention that a burst of other messages follows', async () => {
+    const node = await TestNode.create();
+    const gateway = node.connectGateway();
+    const body = contents.encode({ message: { text: { body: 'hello' } } });
+    for (let i = 1; i <= 40; i++)
+      gateway.command(buildMessage(i, i === 2 ? { body, mentions: [BO] } : { body }));
+    await node.time.settle();
+    const sequences = (await notice(node, 0))?.messages.map(({ sequence }) => sequence);
+    assert.deepEqual(sequences?.slice(0, 2), [2, 25]);
   });
 
   it('return only members who changed something if there are no new rows', async () => {

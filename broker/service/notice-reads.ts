@@ -113,15 +113,20 @@ async function listDeletedSince(
   return deleted;
 }
 
-/** Returns messages oldest first. The newest message is always included, regardless of size. */
+/**
+ * Returns messages oldest first. The newest message is always included, regardless of size. Mentions do not count as
+ * superseded, because some users are notified of nothing else.
+ */
 function pickNewestMessages(rows: readonly CurrentRow[]): readonly CurrentRow[] {
   const found: CurrentRow[] = [];
   let bytes = 0;
   for (const row of rows.toReversed()) {
-    const isCounted = new RowView(row.row).has(ROW_FLAG.countable);
-    if (!isCounted || isErased(row)) continue;
+    const view = new RowView(row.row);
+    if (!view.has(ROW_FLAG.countable) || isErased(row)) continue;
+    const hasMention = view.mentionCount > 0 || view.has(ROW_FLAG.mentionAll);
+    if (found.length >= MESSAGES_MAX && !hasMention) continue;
     bytes += getRowBytes(row);
-    if (found.length === MESSAGES_MAX || (found.length > 0 && bytes > MESSAGE_BYTES_MAX)) break;
+    if (found.length > 0 && bytes > MESSAGE_BYTES_MAX) break;
     found.push(row);
   }
   return found.reverse();

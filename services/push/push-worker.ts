@@ -294,7 +294,8 @@ export class PushWorker implements Consumer, Metered {
         return [];
       }
       if (message === undefined) {
-        const isOlder = sequence < (one.notice.messages[0]?.sequence ?? 0);
+        const { messages, deleted } = one.notice;
+        const isOlder = sequence < (messages.at(-1)?.sequence ?? 0) && !deleted.includes(sequence);
         if (isOlder) this.#finishDelivery(delivery, 'joined', 'superseded by later messages');
         else this.#finishDelivery(delivery, 'dropped', 'the message was deleted');
         return [];
