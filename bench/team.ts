@@ -48,9 +48,9 @@ export async function runTeam(server: ServerUnderLoad, options: BenchOptions): P
     const chatting = team.chat(rate, warm + seconds);
     await sleep(warm * 1000);
     const before = await takeSample(server);
-    team.isMeasuring = true;
+    team.fromMs = now();
     await chatting;
-    team.isMeasuring = false;
+    team.untilMs = now();
     const after = await takeSample(server);
     const searchLagSeconds = await fetchSearchLag(server);
     await sleep(LATE_MS);
@@ -70,7 +70,9 @@ export async function runTeam(server: ServerUnderLoad, options: BenchOptions): P
 }
 
 class Team {
-  isMeasuring = false;
+  /** Operations count if they began in this period, however late they finish. */
+  fromMs = Infinity;
+  untilMs = Infinity;
   sends = 0;
   readonly #members: Member[] = [];
   readonly #text = createTextGenerator(MESSAGE_BYTES);
@@ -136,7 +138,7 @@ class Team {
     client.send(to, Buffer.from(this.#text.nextMessage()), (outcome) => {
       if (outcome !== 'commit') return void this.#counts.refused++;
       this.#counts.lost += to === groupId ? ONLINE - 1 : 1;
-      if (this.isMeasuring) this.sends++;
+      if (this.#isMeasured(sentMs)) this.sends++;
       this.#record('ack', sentMs);
     });
   }
@@ -168,8 +170,12 @@ class Team {
     return client;
   }
 
+  #isMeasured(beganMs: number): boolean {
+    return beganMs >= this.fromMs && beganMs < this.untilMs;
+  }
+
   #record(kind: 'ack' | 'push' | 'receipt', sinceMs: number | undefined): void {
-    if (this.isMeasuring && sinceMs !== undefined)
+    if (sinceMs !== undefined && this.#isMeasured(sinceMs))
       this.#latencies[kind].add((now() - sinceMs) * 1000);
   }
 }

@@ -19,19 +19,30 @@ interface Contender {
 
 type Results = Record<string, Measurements>;
 
+const PARLEY_ONLY = new Set([
+  'coresPerNode',
+  'syncsPer1000Sends',
+  'searchLagSeconds',
+  'duplicates',
+  'disorder',
+  'skips',
+]);
+
 export async function runVersus(options: BenchOptions): Promise<Report> {
   const version = getNatsVersion();
   const turns: Report[] = [];
+  let invalidRuns = 0;
   for (let turn = 0; turn < options.turns; turn++) {
     const [parley, nats] = [await measureParley(options), await measureNats(options)];
+    invalidRuns += [...Object.values(parley), ...Object.values(nats)].filter(isInvalid).length;
     const ratios = Object.entries(parley).map(([name, one]) => [
       name,
       divide(one, nats[name] as Measurements),
     ]);
-    turns.push({ ratios: Object.fromEntries(ratios), parley, nats });
+    turns.push({ ratios: Object.fromEntries(ratios), parley, nats: omitUnmeasured(nats) });
     process.stderr.write(`${JSON.stringify(turns.at(-1))}\n`);
   }
-  return { version, ...(computeMedians(turns) as Report) };
+  return { version, invalidRuns, ...(computeMedians(turns) as Report) };
 }
 
 async function measureParley(options: BenchOptions): Promise<Results> {
@@ -94,6 +105,16 @@ async function measure(
     }),
     pairs: await run({ ...load, users, senders }),
   };
+}
+
+function isInvalid({ lost, skips, duplicates, disorder, closed }: Measurements): boolean {
+  return lost + skips + duplicates + disorder + closed > 0;
+}
+
+function omitUnmeasured(nats: Results): Report {
+  const omit = (one: Measurements): Report =>
+    Object.fromEntries(Object.entries(one).filter(([field]) => !PARLEY_ONLY.has(field)));
+  return Object.fromEntries(Object.entries(nats).map(([name, one]) => [name, omit(one)]));
 }
 
 function divide(parley: Measurements, nats: Measurements): Report {
