@@ -123,7 +123,7 @@ function removeCommand(): Command {
     const { answer, remaining } = await callServer(command, async (admin) => {
       const started = await admin.decommissionNode({ node });
       printMessage(
-        `Removing node ${node}. The removal continues if you interrupt this command. To stop it, run: parley node remove ${node} --cancel`,
+        `Removing node ${node}. The removal continues if you interrupt this command. If it stalls, run parley doctor. To stop it, run: parley node remove ${node} --cancel`,
       );
       return { answer: started, remaining: await waitForRemoval(admin, node) };
     });

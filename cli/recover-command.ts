@@ -27,7 +27,7 @@ export function recoverCommand(): Command {
     )
     .option(
       '--assign <shard=node>',
-      'survivors that continue particular shards, such as 1=3,7=4; needed only if the command reports an unfinished move',
+      'survivors that take over specific shards, such as 1=3,7=4; use it only if the command asks for it',
       parseAssignment,
     )
     .option(

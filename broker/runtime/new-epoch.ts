@@ -104,7 +104,7 @@ export async function beginEpoch(options: NewEpochOptions): Promise<NewEpochResu
   }
 }
 
-/** Rejects if this store lacks a shard that it must begin, or would give up a shard that its beginner may not have. */
+/** Rejects if this store lacks a shard that it must begin, or would give up a shard that the assigned survivor may not have. */
 export async function checkAssignment(assignment: Assignment): Promise<void> {
   const { state } = assignment.storage;
   await state.open();
@@ -292,7 +292,7 @@ function lastCopyError(shards: readonly number[], { replica, beginners }: Assign
   const there = shards.map((shard) => `${shard}=${beginners[shard]}`).join();
   return new ParleyError(
     'BAD_FIELD',
-    `this node may hold the only copy of shard ${shards.join(', ')}, because it did not see a move to another node finish. Nothing was changed: try --assign ${there} on every survivor, without --epoch. If one of them does not hold its shard, use this node instead: --assign ${here}`,
+    `this node may hold the only copy of shard ${shards.join(', ')}, because it did not see a move to another node finish. Nothing was changed: use --assign ${there} on every survivor, and recover the nodes that it names before this one. If one of them reports a missing shard, use this node instead: --assign ${here}`,
   );
 }
 

@@ -20,6 +20,6 @@ describe('a restore to a time between two backups', () => {
     const merge = (mapHash: string): readonly BackupFile[] =>
       mergeFiles(planRestore(BACKUPS, 5000), listFiles('a', 'early'), listFiles(mapHash, 'late'));
     assert.deepEqual(merge('a'), listFiles('a', 'late'));
-    assert.throws(() => merge('b'), /shard placement changed/);
+    assert.throws(() => merge('b'), /cluster map changed/);
   });
 });

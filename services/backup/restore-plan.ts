@@ -57,7 +57,7 @@ export function mergeFiles(
   if (getMapHash(files) !== getMapHash(later))
     throw new ParleyError(
       'BAD_FIELD',
-      `the cluster's nodes or shard placement changed between the backups from ${formatTime(base.timeMs)} and ${formatTime(next.timeMs)}: specify one of these two times`,
+      `the cluster map changed between the backups from ${formatTime(base.timeMs)} and ${formatTime(next.timeMs)}: specify one of these two times`,
     );
   for (const file of log)
     if (parseSegment(file.path) >= base.logEnd.segment) joined.set(file.path, file);

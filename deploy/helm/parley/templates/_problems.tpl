@@ -45,7 +45,7 @@
 
 {{/*
 Lists the running pods that `nodes` would stop. Kubernetes stops them all at once, which can leave shards without a majority.
-A removed node never passes its startup probe. Readiness would not do, because a draining node is not ready either.
+A removed node never passes its startup probe. Readiness is not sufficient, because a draining node is not ready either.
 `lookup` finds nothing in `helm template`.
 */}}
 {{- define "parley.surplusPods" -}}
