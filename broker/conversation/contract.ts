@@ -117,6 +117,12 @@ export interface MemberView {
   readonly readTimeMs: number;
 }
 
+/** When a member received and read one row. A time is 0 if the event has not happened, or is hidden or unknown. */
+export interface ReceiptTimes {
+  readonly messageDeliveredTimeMs: number;
+  readonly messageReadTimeMs: number;
+}
+
 /** The caller's own registers and exact counts. */
 export interface MyView {
   readonly role: number;
@@ -246,6 +252,8 @@ export interface ConversationView {
   peer(user: Uint8Array): Uint8Array | undefined;
   /** Returns a member as visible to `viewer`. Users who hide their own read receipts cannot see other users' read receipts either. */
   member(user: Uint8Array, viewer: Uint8Array): MemberView | undefined;
+  /** Takes a result of `member`, so that the times are subject to the same privacy rules. */
+  getReceiptTimes(member: MemberView, sequence: number): ReceiptTimes;
   /**
    * Iterates over current members in the order they first joined. Stops when `each` returns false. `user` is a view, so
    * copy it if you retain it.

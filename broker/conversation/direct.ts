@@ -79,12 +79,13 @@ export function applyBlock(context: ApplyContext, command: SetBlockCommand): App
  * Called when the conversation becomes blocked or is fully unblocked. Returns the users whose markers moved while they
  * were frozen.
  */
-function toggleMarkerFreeze({ live, settings, index }: ApplyContext): readonly Uint8Array[] {
+function toggleMarkerFreeze(context: ApplyContext): readonly Uint8Array[] {
+  const { live, settings, index } = context;
   const { header } = live;
   if (!header.isBlocked) {
     if (!header.hasFrozen) return [];
     header.lastIndex = index;
-    return unfreezeMarkers(live);
+    return unfreezeMarkers(context);
   }
   if (live.isCreated && settings.featureLevel >= FEATURE_LEVEL.people) freezeMarkers(live);
   return [];

@@ -2,17 +2,12 @@
  * While a direct conversation is blocked, each user sees the other's markers as they were when the block started. This
  * prevents receipts from revealing whether the other user is still active.
  */
+import type { ApplyContext } from './apply-context.ts';
 import type { LiveConversation } from './live-conversation.ts';
 import { FROZEN_BYTES, HEADER_FLAG, type HeaderCursor } from './header.ts';
+import { recordFrozenMoves, type Markers } from './marker-history.ts';
 import type { MemberCursor } from './member.ts';
 import { readU48, writeU48 } from './packed.ts';
-
-interface Markers {
-  readonly deliveredThrough: number;
-  readonly readThrough: number;
-  readonly deliveredTimeMs: number;
-  readonly readTimeMs: number;
-}
 
 /** Returns the member's markers as visible to others, regardless of whether the member hides read receipts. */
 export function getVisibleMarkers(header: HeaderCursor, member: MemberCursor): Markers {
@@ -42,12 +37,15 @@ export function freezeMarkers(live: LiveConversation): void {
 }
 
 /** Makes the current markers visible again. Returns the users whose markers moved while frozen. */
-export function unfreezeMarkers(live: LiveConversation): readonly Uint8Array[] {
+export function unfreezeMarkers(context: ApplyContext): readonly Uint8Array[] {
+  const { live } = context;
   const { header, member } = live;
   const moved: Uint8Array[] = [];
   for (let slot = 0; slot < header.slotCount; slot++) {
     live.seekMember(slot);
-    const { deliveredThrough, readThrough } = getVisibleMarkers(header, member);
+    const frozen = getVisibleMarkers(header, member);
+    recordFrozenMoves(context, frozen);
+    const { deliveredThrough, readThrough } = frozen;
     if (deliveredThrough !== member.deliveredThrough || readThrough !== member.readThrough)
       moved.push(member.user.slice());
   }

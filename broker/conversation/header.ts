@@ -45,12 +45,14 @@
  *   period, one zero byte (update-conversation.ts).
  * - Settings bit `encryptedLater`: u48 row that turned on encryption (enable-encryption.ts).
  *
- * A direct conversation takes 360 bytes. If it was blocked before the first message, its head is 0 and it is not
+ * The marker histories of the slots in the header come last (marker-history.ts).
+ *
+ * A new direct conversation takes 360 bytes. If it was blocked before the first message, its head is 0 and it is not
  * visible to anyone.
  */
 import { readU53, writeU53 } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';
-import { MEMBER_BYTES } from './member.ts';
+import { MEMBER_BYTES, sumHistoryBytes } from './member.ts';
 import { EMPTY_CHUNK, readU48, writeU48, type Chunk } from './packed.ts';
 
 export const HEADER_VERSION = 2;
@@ -387,9 +389,13 @@ export class HeaderCursor {
   get encryptedFromOffset(): number {
     return this.keptOffset + (this.hasKept ? RETENTION_BYTES : 0);
   }
+  get historiesOffset(): number {
+    return this.encryptedFromOffset + (this.isEncryptedLater ? ENCRYPTED_FROM_BYTES : 0);
+  }
   /** The expected total length of the unit in bytes. */
   get lengthBytes(): number {
-    return this.encryptedFromOffset + (this.isEncryptedLater ? ENCRYPTED_FROM_BYTES : 0);
+    const slots = this.isPaged ? 0 : this.slotCount;
+    return this.historiesOffset + sumHistoryBytes(this.bytes, this.at + HEADER_FIXED_BYTES, slots);
   }
 
   /** The number of the latest bucket, or -1. */

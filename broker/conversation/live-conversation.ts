@@ -23,6 +23,7 @@ import {
   E2EE_BYTES,
   SETTINGS_BIT,
 } from './header.ts';
+import { clearHistories } from './marker-history.ts';
 import { MEMBER_BYTES, MEMBER_FLAG, MemberCursor } from './member.ts';
 import { PAGE_FIXED_BYTES, PAGE_VERSION } from './member-page.ts';
 import { MentionList } from './mentions.ts';
@@ -213,6 +214,18 @@ export class LiveConversation {
     this.residents.markChanged(this.resident, this.residents.getPageRef(this.resident, page));
   }
 
+  /** Replaces bytes in the header or page that contains the selected member's slot. */
+  spliceMemberUnit(offset: number, remove: number, insert: number): void {
+    if (!this.header.isPaged) {
+      this.spliceHeader(offset, remove, insert);
+      return;
+    }
+    const { slot } = this.member;
+    const ref = this.residents.getPageRef(this.resident, Math.floor(slot / PAGE_SLOTS));
+    this.residents.splice(this.resident, ref, { offset, remove, insert });
+    this.seekMember(slot);
+  }
+
   /** Allocates a slot for a user who does not have one yet. This does not start a membership. */
   addSlot(user: Uint8Array): number {
     const slot = this.header.slotCount;
@@ -272,6 +285,7 @@ export class LiveConversation {
     this.markHeaderDirty();
     this.markMemberDirty(member.slot);
     this.mentions.drop(member.slot, Number.MAX_SAFE_INTEGER);
+    clearHistories(this);
   }
 
   setRole(role: number): void {
@@ -322,19 +336,23 @@ export class LiveConversation {
     invariant(header.kind === HEADER_KIND.group, 'conversation.only-groups-grow');
     const from = header.at + HEADER_FIXED_BYTES;
     const slots = header.bytes.slice(from, from + INLINE_SLOTS_MAX * MEMBER_BYTES);
+    const { historiesOffset, lengthBytes } = header;
+    const histories = header.bytes.slice(header.at + historiesOffset, header.at + lengthBytes);
+    this.spliceHeader(historiesOffset, histories.length, 0);
     // Mentions use slot numbers relative to their unit, and slots 0–15 keep the same numbers in page 0, so the mentions
     // can be moved as is.
     const mentions = this.mentions.takeFromHeader();
     this.spliceHeader(HEADER_FIXED_BYTES, slots.length, 0);
     this.header.flags |= HEADER_FLAG.paged;
     this.residents.promoteToLarge(this.resident);
-    const ref = this.#addPage(0, slots.length + mentions.length);
+    const ref = this.#addPage(0, slots.length + mentions.length + histories.length);
     const { bytes, view } = this.residents.arena.getChunk(ref);
     const at = this.residents.arena.getOffset(ref) + UNIT_PREFIX_BYTES;
     bytes[at + 1] = INLINE_SLOTS_MAX;
     view.setUint32(at + 4, mentions.length / 8, true);
     bytes.set(slots, at + PAGE_FIXED_BYTES);
     bytes.set(mentions, at + PAGE_FIXED_BYTES + slots.length);
+    bytes.set(histories, at + PAGE_FIXED_BYTES + slots.length + mentions.length);
     for (let slot = 0; slot < INLINE_SLOTS_MAX; slot++) {
       const member = slots.subarray(slot * MEMBER_BYTES, slot * MEMBER_BYTES + 16);
       this.residents.indexSlot(this.resident, member, slot);

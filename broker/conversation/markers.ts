@@ -21,6 +21,7 @@ import {
 } from './apply-context.ts';
 import type { ApplyResult } from './contract.ts';
 import type { LiveConversation } from './live-conversation.ts';
+import { clearHistory, MARKER, recordMove } from './marker-history.ts';
 import { MEMBER_FLAG } from './member.ts';
 import { isSameIdAt } from './packed.ts';
 
@@ -57,12 +58,14 @@ export function applyMarker(context: ApplyContext, command: Uint8Array): ApplyRe
         context,
         createRejection('OVERLOADED', 'the marker was not saved: retry', { retryAfterMs: 1000 }),
       );
-    advanceReadMarker(context, point);
+    advanceReadMarker(context, point, hidesReads);
   } else if (!isDelivery && !isHidingNew) return { conversation, answer: registerResult(context) };
   if (isDelivery) {
+    recordMove(context, MARKER.delivered, delivered);
     member.deliveredThrough = delivered;
     member.deliveredTimeMs = context.nowMs;
   }
+  if (hidesReads) clearHistory(live, MARKER.read);
   member.setFlag(MEMBER_FLAG.hidesReads, hidesReads);
   member.ownChangeIndex = context.index;
   // If read receipts are hidden, do not send anything to other users, because the timing of a push would reveal when
@@ -283,11 +286,12 @@ function getSentCounts(live: LiveConversation): SentCounts {
     : { own: sender.own, ownMentionAll: sender.ownMentionAll };
 }
 
-function advanceReadMarker(context: ApplyContext, point: MarkerPoint): void {
+function advanceReadMarker(context: ApplyContext, point: MarkerPoint, isHidden: boolean): void {
   const { live } = context;
   const { member } = live;
   if (point.readThrough <= member.readThrough) return;
   live.mentions.drop(member.slot, point.readThrough);
+  if (!isHidden) recordMove(context, MARKER.read, point.readThrough);
   member.readThrough = point.readThrough;
   member.readTimeMs = context.nowMs;
   member.ordinalAtRead = point.ordinal;

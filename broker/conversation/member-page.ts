@@ -9,6 +9,7 @@
  *   8       variable  member slots (member.ts)
  *
  * The mentions follow the slots. As in the header, each takes 8 bytes: u16 slot within this page, u48 sequence number.
+ * The marker histories of the slots come last (marker-history.ts).
  */
 export const PAGE_VERSION = 1;
 export const PAGE_FIXED_BYTES = 8;

@@ -24,13 +24,15 @@
  *   96      u48       time until which the conversation is muted
  *   102     u48       row through which the member has cleared the history
  *   108     u48       log index of the member's last change
- *   114     u16       zero
+ *   114     u8        length of the delivery marker's history (marker-history.ts)
+ *   115     u8        length of the read marker's history
  *
  * The interval is [joined, left). Only the latest interval is stored, and nothing from earlier intervals is readable.
  */
 import { EMPTY_CHUNK, readU48, writeU48, type Chunk } from './packed.ts';
 
 export const MEMBER_BYTES = 116;
+export const HISTORY_LENGTHS_AT = 114;
 
 export const MEMBER_FLAG = {
   /** The user is a current member (the interval is open). */
@@ -51,6 +53,14 @@ export const MEMBER_FLAG = {
   /** The member was removed and cannot rejoin through an open invitation. */
   removed: 64,
 } as const;
+
+/** Returns the total length of the marker histories of `count` consecutive slots, starting with the slot at `at`. */
+export function sumHistoryBytes(bytes: Uint8Array, at: number, count: number): number {
+  let total = 0;
+  for (let i = 0, lengths = at + HISTORY_LENGTHS_AT; i < count; i++, lengths += MEMBER_BYTES)
+    total += (bytes[lengths] ?? 0) + (bytes[lengths + 1] ?? 0);
+  return total;
+}
 
 /** Reads and writes a member slot in place. The cursor must be repositioned after any operation that may move its unit. */
 export class MemberCursor {

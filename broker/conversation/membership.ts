@@ -32,6 +32,7 @@ import {
 import { FEATURE_LEVEL } from './features.ts';
 import { HEADER_FLAG, SETTINGS_BIT } from './header.ts';
 import { endUserInvitations } from './invite-commands.ts';
+import { clearHistories } from './marker-history.ts';
 import { MEMBER_FLAG } from './member.ts';
 import { getMembersMax, encryptionMismatchError } from './encrypted-rows.ts';
 
@@ -175,6 +176,7 @@ export function applyForgetMember(
   live.mentions.dropHidden(slot, Number.MAX_SAFE_INTEGER);
   live.seekMember(slot);
   member.clearPrivateState();
+  clearHistories(live);
   live.markMemberDirty(slot);
   if (header.isDirect) {
     if (header.isClosed) return noopResult(context);

@@ -1,5 +1,5 @@
 /**
- * Per-member row references. These are (slot, sequence) entries, stored oldest first at the end of the unit that
+ * Per-member row references. These are (slot, sequence) entries, stored oldest first in the unit that
  * contains the member's slot. Most entries refer to rows after the read marker that mention the member by name. Each
  * member has at most 256 of these. Beyond that limit, the oldest are dropped and the count stays at 256.
  *

@@ -8,12 +8,14 @@ import type {
   MyView,
   ReceiptCounter,
   ReceiptSpan,
+  ReceiptTimes,
 } from './contract.ts';
 import { countDeletedUnread } from './deleted-unread.ts';
 import { getVisibleMarkers } from './frozen-markers.ts';
 import { BUCKET_BYTES, SETTINGS_BIT } from './header.ts';
 import { groupGuestsByInvitation, readInvitations } from './invitations.ts';
 import { LiveConversation } from './live-conversation.ts';
+import { findMarkerTime, MARKER } from './marker-history.ts';
 import { MEMBER_FLAG } from './member.ts';
 import { readU48 } from './packed.ts';
 import { MENTIONS_MAX } from './mentions.ts';
@@ -224,6 +226,17 @@ export class ResidentView implements ConversationView {
     if (inviter < 0) return { ...view, invitedBy: new Uint8Array(0) };
     live.seekMember(inviter);
     return { ...view, invitedBy: live.member.user.slice() };
+  }
+
+  getReceiptTimes(member: MemberView, sequence: number): ReceiptTimes {
+    const live = this.#live;
+    live.seekUser(member.user);
+    const visible = getVisibleMarkers(live.header, live.member);
+    return {
+      messageDeliveredTimeMs: findMarkerTime(live, MARKER.delivered, visible, sequence),
+      messageReadTimeMs:
+        member.readThrough < sequence ? 0 : findMarkerTime(live, MARKER.read, visible, sequence),
+    };
   }
 
   forEachMember(each: (user: Uint8Array, role: number) => boolean | undefined): void {

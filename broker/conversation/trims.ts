@@ -16,6 +16,8 @@ import {
 } from './apply-context.ts';
 import type { ApplyResult } from './contract.ts';
 import { recordDeleted } from './deleted-unread.ts';
+import { getVisibleMarkers } from './frozen-markers.ts';
+import { trimHistories } from './marker-history.ts';
 import { decodeOverlay, encodeOverlay, withDelete } from './overlay.ts';
 import { dropPin, listPins } from './pins.ts';
 
@@ -61,6 +63,10 @@ function trimThrough(context: ApplyContext, last: number): ApplyResult {
   live.extendHeader();
   live.header.firstKept = through + 1;
   for (const pin of listPins(live.header)) if (pin <= through) dropPin(live, pin);
+  for (let slot = 0; slot < live.header.slotCount; slot++) {
+    live.seekMember(slot);
+    trimHistories(live, getVisibleMarkers(live.header, live.member));
+  }
   live.markHeaderDirty();
   return {
     conversation,

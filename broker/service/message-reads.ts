@@ -373,7 +373,7 @@ export async function listReceipts(
     const member = view.member(user, viewer);
     if (member === undefined || compareBytes(user, sender) === 0 || member.joinSequence >= sequence)
       return true;
-    receipts.push(renderReceipt(member));
+    receipts.push({ ...renderReceipt(member), ...view.getReceiptTimes(member, sequence) });
     return true;
   });
   const queued = Math.min(context.reads.countQueued(view, sender), counts.of - counts.delivered);

@@ -6,7 +6,7 @@ import { encodeId, encodeUuid, messageIdRaw, type IdPrefix } from '../../core/id
 import { ROLES } from '../../core/facts.ts';
 import { isZero } from '../../core/bytes.ts';
 import { BODY_KIND, ROW_FLAG, RowView, revealsDevice, type BodyKind } from '../../core/row.ts';
-import { getCodec, type Fields } from '../../proto/codec.ts';
+import { getCodec, type Fields, type Sparse } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import {
   ConversationSchema,
@@ -190,7 +190,7 @@ export function renderMember(member: MemberView): Fields<Member> {
 }
 
 /** Renders a member's markers as other members see them. */
-export function renderReceipt(member: MemberView): Fields<Receipt> {
+export function renderReceipt(member: MemberView): Sparse<Receipt> {
   return {
     userId: encodeId('usr', member.user),
     deliveredThrough: member.deliveredThrough,

@@ -382,8 +382,14 @@ export interface Receipt {
   readonly userId: UserId;
   readonly deliveredThrough?: Sequence;
   readonly readThrough?: Sequence;
+  /** When the delivery marker last moved. */
   readonly deliveredTimeMs?: number;
+  /** When the read marker last moved. */
   readonly readTimeMs?: number;
+  /** When the user received the requested message, if the server still has the time. */
+  readonly messageDeliveredTimeMs?: number;
+  /** When the user read the requested message, if the server still has the time. */
+  readonly messageReadTimeMs?: number;
 }
 
 export interface ReceiptCounts {

@@ -862,6 +862,10 @@ export const MessagesService: GenService<{
    * Lists a message's delivery and read receipts. `of` is the number of recipients, and `queued` is the number of
    * offline recipients who have not received the message.
    *
+   * `messageDeliveredTimeMs` and `messageReadTimeMs` are the times for this message, and never change. They are omitted
+   * once the recipient's marker has moved about 60 more times, or about 15 in groups that have had more than 64 members.
+   * `deliveredTimeMs` and `readTimeMs` are the times at which the markers last moved.
+   *
    * ```http
    * GET /v1/conversations/cnv_talk/messages/1/receipts
    *
@@ -871,7 +875,7 @@ export const MessagesService: GenService<{
    *   "receipts": [
    *     {
    *       "userId": "usr_bob", "deliveredThrough": 1, "readThrough": 1, "deliveredTimeMs": 1797948136006,
-   *       "readTimeMs": 1797948136006
+   *       "readTimeMs": 1797948136006, "messageDeliveredTimeMs": 1797948136006, "messageReadTimeMs": 1797948136006
    *     }
    *   ]
    * }
