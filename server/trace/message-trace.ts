@@ -23,6 +23,7 @@ import { ANONYMOUS_CALLER } from '../../services/identity/nobody.ts';
 import { findMessage } from './find-message.ts';
 import {
   buildTraceLines,
+  describeMissingTimes,
   traceRecipient,
   type NodeResponse,
   type PushRecord,
@@ -93,14 +94,14 @@ export class MessageTrace implements TraceHandlers {
       delivered: counts?.delivered ?? 0,
       read: counts?.read ?? 0,
       to: shown.map((receipt) => ({
-        ...traceRecipient(receipt, sequence, { nodes, pushed: pushed.to }),
+        ...traceRecipient(receipt, found, { nodes, pushed: pushed.to }),
         userName: names.get(receipt.userId) ?? '',
         connected: (live.get(toUuid(receipt.userId)) ?? []).map(({ device }) =>
           encodeId('dev', decodeUuid(device) ?? new Uint8Array(16)),
         ),
       })),
       slow: hops.slow,
-      unknown: [...hops.unknown, ...pushed.unknown],
+      unknown: [...hops.unknown, ...describeMissingTimes(shown, sequence), ...pushed.unknown],
     };
   };
 
@@ -165,8 +166,8 @@ function selectRecipients(
     if (own.length > 0) return own;
     throw new ParleyError('USER_UNKNOWN', 'this user is not a recipient of the message');
   }
-  const getDeliveryTime = ({ deliveredThrough, deliveredTimeMs }: Plain<Receipt>): number =>
-    deliveredThrough < sequence ? Infinity : deliveredTimeMs;
+  const getDeliveryTime = ({ deliveredThrough, messageDeliveredTimeMs }: Plain<Receipt>): number =>
+    deliveredThrough < sequence ? Infinity : messageDeliveredTimeMs;
   return receipts
     .toSorted((a, b) =>
       getDeliveryTime(a) === getDeliveryTime(b) ? 0 : getDeliveryTime(b) - getDeliveryTime(a),

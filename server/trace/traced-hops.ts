@@ -23,6 +23,8 @@ type TraceLine = Plain<TracedHop>;
 const NOTHING = { tookMs: 0, node: 0, deviceId: '', text: '' };
 /** A device that is online should not need longer than this to submit a message. */
 const OFFLINE_THRESHOLD_MS = 5000;
+/** How far a gateway's clock may be ahead of the leader's when an acknowledgment is matched to its marker. */
+const CLOCK_SKEW_MS = 1000;
 
 export function buildTraceLines(
   message: Pick<Plain<Message>, 'timeMs' | 'clientMessageId'>,
@@ -94,23 +96,54 @@ function getComposeTimeMs({
 
 export function traceRecipient(
   receipt: Plain<Receipt>,
-  sequence: number,
+  { sequence, timeMs: sentMs }: Pick<Plain<Message>, 'sequence' | 'timeMs'>,
   known: { readonly nodes: readonly NodeResponse[]; readonly pushed: readonly PushRecord[] },
 ): Pick<Plain<TracedRecipient>, 'userId' | 'state' | 'hops'> {
-  const { userId, deliveredThrough, deliveredTimeMs, readThrough, readTimeMs } = receipt;
-  const hops: TraceLine[] = findAckLines(parseId('usr', userId, 'userId'), known.nodes);
+  const { userId, deliveredThrough, readThrough, messageReadTimeMs } = receipt;
+  const hops = buildDeliveryLines(receipt, sentMs, known.nodes);
   const isDelivered = deliveredThrough >= sequence;
   const isRead = readThrough >= sequence;
-  // A marker covers all earlier messages, and only the latest marker is stored.
-  const noted = (through: number): string => (through === sequence ? '' : 'at the latest');
-  if (isDelivered && hops.length === 0)
-    hops.push(createLine('delivered', deliveredTimeMs, noted(deliveredThrough)));
-  if (isRead) hops.push(createLine('read', readTimeMs, noted(readThrough)));
+  if (messageReadTimeMs > 0) hops.push(createLine('read', messageReadTimeMs, ''));
   for (const { deviceId, lines } of known.pushed.filter((one) => one.userId === userId))
     for (const { timeMs, text } of lines)
       hops.push({ ...NOTHING, what: 'pushed', timeMs, deviceId, text });
   const state = isRead ? 'read' : isDelivered ? 'delivered' : 'waiting';
   return { userId, state, hops: hops.toSorted(byTime) };
+}
+
+/** Returns a note for the trace's `unknown` list if any recipient's time is missing. */
+export function describeMissingTimes(
+  receipts: readonly Plain<Receipt>[],
+  sequence: number,
+): readonly string[] {
+  const isMissing = receipts.some(
+    (receipt) =>
+      (receipt.deliveredThrough >= sequence && receipt.messageDeliveredTimeMs === 0) ||
+      (receipt.readThrough >= sequence && receipt.messageReadTimeMs === 0),
+  );
+  return isMissing ? ['some delivery and read times: they are kept only for recent messages'] : [];
+}
+
+/** The first delivery takes its time from the log, which survives restarts. The gateways' records add the devices. */
+function buildDeliveryLines(
+  { userId, messageDeliveredTimeMs: deliveredMs, messageReadTimeMs: readMs }: Plain<Receipt>,
+  sentMs: number,
+  nodes: readonly NodeResponse[],
+): TraceLine[] {
+  const acks = findAckLines(parseId('usr', userId, 'userId'), nodes).toSorted(byTime);
+  // An acknowledgment covers all earlier messages. If records are missing, the oldest remaining acknowledgment of a
+  // device may belong to a later message.
+  const isComplete = nodes.every(
+    ({ answer }) => typeof answer !== 'string' && answer.sinceTimeMs <= sentMs,
+  );
+  if (deliveredMs === 0)
+    return acks
+      .filter(({ timeMs }) => isComplete && (readMs === 0 || timeMs <= readMs))
+      .map((ack) => ({ ...ack, text: 'as recorded by the gateway' }));
+  const firstAck =
+    (acks[0]?.timeMs ?? Infinity) <= deliveredMs + CLOCK_SKEW_MS ? acks.shift() : undefined;
+  const first = { ...NOTHING, what: 'delivered', ...firstAck, timeMs: deliveredMs };
+  return isComplete ? [first, ...acks.map((ack) => ({ ...ack, text: 'another device' }))] : [first];
 }
 
 function findAckLines(user: Uint8Array, nodes: readonly NodeResponse[]): TraceLine[] {

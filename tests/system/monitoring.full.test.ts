@@ -98,7 +98,10 @@ describe('monitoring', () => {
     assert.match(slow, /written +the device was offline, or was still uploading a file/);
     assert.match(slow, /\+\d+\.\d s +received by a gateway/);
     const [, messageId = ''] = /^message (msg_\w+)/.exec(quick) ?? [];
-    assert.match(await traced(messageId), /Unknown: activity on node 1: it has no records before/);
+    const restarted = await traced(messageId);
+    assert.match(restarted, /Unknown: activity on node 1: it has no records before/);
+    const deliveries = /^.* delivered to a device/gm;
+    assert.deepEqual(restarted.match(deliveries), quick.match(deliveries));
     const outageS = await metric('parley_gateway_outage_seconds_total');
     assert.ok(outageS > OFFLINE_MS / 1000 && outageS < 120, `${outageS} s`);
   });

@@ -99,10 +99,15 @@ export function ReceiptSheet({ conversation, row, close }: SheetProps): ReactNod
             {errorText}
           </p>
         )}
-        <ReceiptList title={strings.readTitle} receipts={all.filter(isRead)} />
+        <ReceiptList
+          title={strings.readTitle}
+          receipts={all.filter(isRead)}
+          timeField="messageReadTimeMs"
+        />
         <ReceiptList
           title={strings.deliveredTitle}
           receipts={all.filter((each) => has(each) && !isRead(each))}
+          timeField="messageDeliveredTimeMs"
         />
         <ReceiptList title={strings.waitingTitle} receipts={all.filter((each) => !has(each))} />
         <p className="note">
@@ -116,6 +121,7 @@ export function ReceiptSheet({ conversation, row, close }: SheetProps): ReactNod
 function ReceiptList(props: {
   readonly title: string;
   readonly receipts: readonly Receipt[];
+  readonly timeField?: 'messageReadTimeMs' | 'messageDeliveredTimeMs';
 }): ReactNode {
   if (props.receipts.length === 0) return null;
   return (
@@ -125,17 +131,20 @@ function ReceiptList(props: {
       </h3>
       <ul className="card-list">
         {props.receipts.map((receipt) => (
-          <ReceiptItem key={receipt.userId} receipt={receipt} />
+          <ReceiptItem
+            key={receipt.userId}
+            receipt={receipt}
+            atMs={props.timeField && receipt[props.timeField]}
+          />
         ))}
       </ul>
     </section>
   );
 }
 
-function ReceiptItem({ receipt }: { receipt: Receipt }): ReactNode {
+function ReceiptItem({ receipt, atMs }: { receipt: Receipt; atMs: number | undefined }): ReactNode {
   const name = useName(receipt.userId) || strings.someone;
   const times = useTimes();
-  const atMs = receipt.readTimeMs ?? receipt.deliveredTimeMs;
   return (
     <li className="person" data-receipt={receipt.userId}>
       <FlagAvatar id={receipt.userId} name={name} size="small" />
