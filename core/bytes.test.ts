@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { ByteReader, ByteWriter } from './bytes.ts';
+import { allocateTransient, ByteReader, ByteWriter, freeBytes } from './bytes.ts';
 
 describe('a byte writer', () => {
   it('grows in the middle of any number without corrupting it', () => {
@@ -34,5 +34,22 @@ describe('a byte reader', () => {
     };
     assert.deepEqual(listIn(2), [7, 8]);
     assert.throws(() => listIn(2 ** 32 - 1), /bytes\.list-fits/);
+  });
+});
+
+describe('transient bytes', () => {
+  it('start as zeros and never overlap, even if a neighbor is freed', () => {
+    const all = [0, 1, 7, 8192, 8191, 8192, 8192, 40_000, 3].map((length, i) => {
+      const bytes = allocateTransient(length);
+      assert.deepEqual(bytes, new Uint8Array(length));
+      return bytes.fill(i);
+    });
+    for (const bytes of all) freeBytes(bytes);
+    assert.deepEqual(
+      all.map(({ length }) => length),
+      [0, 1, 7, 8192, 8191, 8192, 8192, 0, 3],
+    );
+    for (const [i, bytes] of all.entries())
+      assert.ok(bytes.length === 0 || bytes.every((byte) => byte === i));
   });
 });

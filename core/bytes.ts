@@ -10,14 +10,34 @@ const HIGH = 2 ** 32;
 
 export const EMPTY: Uint8Array = new Uint8Array(0);
 
-/** Allocates a new zero-filled chunk, from which many small buffers are carved. */
-export type ChunkAllocator = (bytes: number) => Uint8Array;
+const POOL_BYTES = 32_768;
+let pool = new ArrayBuffer(0);
+let pooledBytes = 0;
 
-export const allocateChunk: ChunkAllocator = (bytes) => new Uint8Array(bytes);
+/**
+ * Returns zero-filled bytes from a shared chunk, which is several times cheaper than allocating a buffer. Use it only for
+ * short-lived data that stays on this thread, because each result keeps its whole chunk alive.
+ */
+export function allocateTransient(length: number): Uint8Array {
+  if (length > POOL_BYTES / 4) return new Uint8Array(length);
+  if (pooledBytes + length > pool.byteLength) {
+    pool = new ArrayBuffer(POOL_BYTES);
+    pooledBytes = 0;
+  }
+  const bytes = new Uint8Array(pool, pooledBytes, length);
+  pooledBytes += (length + 7) & ~7;
+  return bytes;
+}
 
-/** Allocates shared memory, which does not count toward V8's garbage collection thresholds. */
-export const allocateSharedChunk: ChunkAllocator = (bytes) =>
-  new Uint8Array(new SharedArrayBuffer(bytes));
+/**
+ * Frees a large buffer at once instead of at the next garbage collection, after which `bytes` is empty. The caller must
+ * be its only owner. Views into a larger buffer are left alone.
+ */
+export function freeBytes(bytes: Uint8Array): void {
+  if (bytes.length < POOL_BYTES / 4) return;
+  const { buffer } = bytes;
+  if (buffer instanceof ArrayBuffer && buffer.byteLength === bytes.length) buffer.transfer(0);
+}
 
 export function utf8(text: string): Uint8Array {
   return encoder.encode(text);
@@ -55,7 +75,7 @@ const HEX: readonly string[] = Array.from({ length: 256 }, (_, i) =>
 );
 
 export function isZero(bytes: Uint8Array): boolean {
-  for (const byte of bytes) if (byte !== 0) return false;
+  for (let i = 0; i < bytes.length; i++) if (bytes[i] !== 0) return false;
   return true;
 }
 

@@ -2,7 +2,7 @@
  * The general-purpose encoder for commands other than sends, and the decoder for all commands. command.ts writes and
  * reads sends in place instead. These are on-disk formats, covered by golden tests (command-codec.test.ts).
  */
-import { ByteReader, ByteWriter, readU53, toDataView } from './bytes.ts';
+import { ByteReader, ByteWriter, readU53, toDataView, allocateTransient } from './bytes.ts';
 import {
   COMMAND_OFFSET,
   COMMAND_HEADER_BYTES,
@@ -32,7 +32,7 @@ import { getOriginTime } from './origin-time.ts';
 
 /** Encodes any command except a send. */
 export function encodeCommand(command: Exclude<Command, SendCommand>): Uint8Array {
-  const out = new ByteWriter(128);
+  const out = new ByteWriter(command.kind === COMMAND_KIND.mark ? allocateTransient(128) : 128);
   // A settings change stores its etag in the command's tail rather than in the header.
   const isChange = 'ifVersion' in command && command.kind !== COMMAND_KIND.updateConversation;
   const ifVersion = isChange ? (command.ifVersion ?? 0) : 0;

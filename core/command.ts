@@ -4,7 +4,7 @@
  * the payload of a `command` record and, once the leader has timestamped it, as the payload of the log entry. These are
  * on-disk formats, covered by golden tests (command-codec.test.ts).
  */
-import { readU53, toDataView, writeU53 } from './bytes.ts';
+import { readU53, toDataView, writeU53, allocateTransient } from './bytes.ts';
 import { invariant } from './invariant.ts';
 import { BODY_KIND, type BodyKind } from './row.ts';
 
@@ -404,7 +404,7 @@ export function readLeaderClock(command: DataView): number {
 }
 
 export function encodeSend(command: Omit<SendCommand, 'kind'>): Uint8Array {
-  const bytes = new Uint8Array(
+  const bytes = allocateTransient(
     SEND_OFFSET.mentions + command.mentions.length + command.body.length,
   );
   const view = toDataView(bytes);

@@ -4,6 +4,7 @@
  * created only here and at decode boundaries.
  */
 import { hash, randomBytes } from 'node:crypto';
+import { compareBytes } from './bytes.ts';
 import { ParleyError } from './errors.ts';
 
 declare const brand: unique symbol;
@@ -174,7 +175,7 @@ export function newId(
  * note-to-self conversation.
  */
 export function directConversationRaw(a: Uint8Array, b: Uint8Array): Uint8Array {
-  const isOrdered = Buffer.compare(a, b) <= 0;
+  const isOrdered = compareBytes(a, b) <= 0;
   return deriveId('parley.direct.v1\0', isOrdered ? a : b, isOrdered ? b : a);
 }
 
@@ -259,12 +260,20 @@ export function readMessageId(raw: Uint8Array): {
   return { timeMs, sequence: high * 2 ** 28 + low };
 }
 
+/** Returns the first half of the SHA-256. The digest is read as a string, because allocating a buffer costs more than hashing. */
+export function hashTo16Bytes(input: Uint8Array): Uint8Array {
+  const digest = hash('sha256', input, 'binary');
+  const bytes = new Uint8Array(ID_BYTES);
+  for (let i = 0; i < ID_BYTES; i++) bytes[i] = digest.charCodeAt(i);
+  return bytes;
+}
+
 function deriveId(label: string, first: Uint8Array, second: Uint8Array): Uint8Array {
   for (let i = 0; i < label.length; i++) SCRATCH[i] = label.charCodeAt(i);
   SCRATCH.set(first, label.length);
   SCRATCH.set(second, label.length + first.length);
   const input = SCRATCH.subarray(0, label.length + first.length + second.length);
-  const raw = new Uint8Array(hash('sha256', input, 'buffer').subarray(0, ID_BYTES));
+  const raw = hashTo16Bytes(input);
   raw[6] = ((raw[6] ?? 0) & 15) | 0x80;
   raw[8] = ((raw[8] ?? 0) & 63) | 0x80;
   return raw;

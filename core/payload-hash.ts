@@ -3,7 +3,7 @@
  * server uses it to detect when the same content is resent with the same number, and audits use it to verify a redacted
  * row without needing its text.
  */
-import { hash } from 'node:crypto';
+import { hashTo16Bytes } from './ids.ts';
 
 const KEY_BYTES = 32;
 /** A scratch buffer that is reused for any hash input small enough to fit. */
@@ -19,5 +19,5 @@ export function hashPayload(
   input.set(key, 0);
   input.set(clientMessageId, KEY_BYTES);
   input.set(body, KEY_BYTES + clientMessageId.length);
-  return hash('sha256', input, 'buffer').subarray(0, 16);
+  return hashTo16Bytes(input);
 }

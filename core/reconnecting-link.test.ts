@@ -3,6 +3,7 @@ import { describe, it } from 'mocha';
 import { ReconnectingLink } from './reconnecting-link.ts';
 import type { Link, LinkEvents } from './link.ts';
 import { NOOP_LOGGER } from './observe.ts';
+import { Slab } from './record.ts';
 import { VirtualTime } from './testing/virtual-time.ts';
 
 /** A peer that accepts everything and never responds. */
@@ -18,6 +19,28 @@ function createSilentLink(listens: (events: LinkEvents) => void): Link {
 }
 
 describe('a reconnecting link', () => {
+  it('backs off from a peer that rejects it, although its writes finish', async () => {
+    const time = new VirtualTime();
+    const link = new ReconnectingLink({
+      to: 'a store',
+      connect: () =>
+        createSilentLink((events) =>
+          time.after(1, () => {
+            events.onSlab(new Slab(new ArrayBuffer(64)));
+            events.closed(undefined);
+          }),
+        ),
+      timers: time,
+      log: NOOP_LOGGER,
+      onSlab: () => undefined,
+      onConnect: () => undefined,
+      onDisconnect: () => undefined,
+    });
+    link.connect();
+    await time.advance(10_000);
+    assert.equal(link.connections, 10);
+  });
+
   it('reconnects immediately after a stable connection, even if the peer never sends anything', async () => {
     const time = new VirtualTime();
     let isThere = false;

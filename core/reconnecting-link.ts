@@ -77,8 +77,8 @@ export class ReconnectingLink {
     let isWaiting = waitsForPeer;
     link.listen({
       onSlab: (slab) => {
-        // The other side is responding, so reset the backoff.
-        this.#reconnectMs = RECONNECT_MIN_MS;
+        // The other side is responding, so reset the backoff. An empty slab only shows that a write has finished.
+        if (!slab.isEmpty) this.#reconnectMs = RECONNECT_MIN_MS;
         if (isWaiting && !slab.isEmpty && this.#link === link) {
           isWaiting = false;
           this.#onConnect(isFirst);

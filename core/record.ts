@@ -23,7 +23,7 @@ import { invariant } from './invariant.ts';
 const RECORD_HEADER_BYTES = 48;
 export const SLAB_BYTES = 65_536;
 const SLAB_START = 8;
-const FREE_SLABS_MAX = 64;
+const FREE_SLABS_MAX = 24;
 
 export const RECORD = {
   /**

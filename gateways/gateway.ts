@@ -7,8 +7,9 @@
  * sent in a single WebSocket message.
  */
 import { hex } from '../core/bytes.ts';
-import type { Clock, Random, Timer, Timers } from '../core/clock.ts';
+import type { Clock, Random, Timers } from '../core/clock.ts';
 import { ParleyError, toParleyError, type Reason } from '../core/errors.ts';
+import { IDLE_PERIOD_MS, IdleTimer } from '../core/idle-timer.ts';
 import { newRawId, parseId } from '../core/ids.ts';
 import type { Link } from '../core/link.ts';
 import { counter, gauge, type Logger, type Metered, type MetricSample } from '../core/observe.ts';
@@ -57,6 +58,7 @@ import {
 } from './websocket/socket.ts';
 import { Batch, SUBPROTOCOLS, type Format } from './wire.ts';
 import { TimingWheel } from './timing-wheel.ts';
+import { WriteDelay } from './write-delay.ts';
 
 interface GatewayOptions {
   /** One function per store, which creates a Link to that store. If the function throws, it is retried later. */
@@ -127,22 +129,22 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
   #dirty: Connection[] = [];
   #roots: Partial<Record<Format, Batch>> = {};
   #isFlushArmed = false;
-  #wheelTimer: Timer | undefined;
-  #advancedMs: number;
+  #wheelTimer: IdleTimer | undefined;
   #verifying = 0;
   #isDraining = false;
   readonly #closes = new Map<string, number>();
+  readonly #writeDelay: WriteDelay;
   readonly #throttle: LoopThrottle | undefined;
 
   constructor(options: GatewayOptions) {
     this.#options = options;
     this.media = options.media;
     this.#throttle = options.loop && new LoopThrottle(options.clock, options.loop);
+    this.#writeDelay = new WriteDelay(options.timers, () => this.#armFlush());
     this.rates = new RateLimits(options.limits, options.clock, options.counts);
     this.quality = new QualityMetrics(options.clock);
     this.#feed = new Feed(options.shardCount);
-    this.#advancedMs = options.clock.monotonicMs();
-    this.#wheel = new TimingWheel(this.#advancedMs);
+    this.#wheel = new TimingWheel(options.clock.monotonicMs());
     this.users = new KnownUsers(options.identity, options.timers);
     this.seen = new LastSeen(options);
     this.#fanOut = new FanOut({
@@ -203,8 +205,9 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
   start(): void {
     this.stores.start();
     this.presence.start();
-    this.#advancedMs = this.nowMs();
-    this.#wheelTimer ??= this.#options.timers.every(TimingWheel.periodMs, () => this.#advance());
+    this.#wheelTimer ??= new IdleTimer(this.#options, TimingWheel.periodMs, (lateMs) =>
+      this.#advance(lateMs),
+    );
   }
 
   /**
@@ -358,6 +361,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
 
   reschedule(connection: Connection): void {
     this.#wheel.schedule(connection, connection.wakeAtMs);
+    this.#wheelTimer?.wake();
   }
 
   onInternalError(error: ParleyError): void {
@@ -474,6 +478,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
   #armFlush(): void {
     if (this.#isFlushArmed) return;
     this.#isFlushArmed = true;
+    this.#wheelTimer?.wake();
     this.#options.timers.soon(() => this.#flush());
   }
 
@@ -481,6 +486,8 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     this.#isFlushArmed = false;
     this.quality.endLoopIteration();
     const dirty = this.#dirty;
+    if (this.#writeDelay.shouldWait(dirty.length, this.stores.hasPending))
+      return this.stores.flush();
     this.#dirty = [];
     this.#roots = {};
     for (const connection of dirty) connection.flush();
@@ -488,10 +495,10 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     this.#throttle?.endIteration();
   }
 
-  #advance(): void {
+  #advance(lateMs: number): void {
     const nowMs = this.nowMs();
-    this.quality.recordLoopDelay(nowMs - this.#advancedMs - TimingWheel.periodMs);
-    this.#advancedMs = nowMs;
+    this.quality.recordLoopDelay(lateMs);
+    if (this.#wheel.hasDue(nowMs + IDLE_PERIOD_MS)) this.#wheelTimer?.wake();
     this.#wheel.advance(nowMs, (connection) => {
       connection.protocol.tick(nowMs);
       // A socket might never drain or close, so check its deadline here.

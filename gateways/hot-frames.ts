@@ -223,7 +223,7 @@ function writeVarint(bytes: Buffer, at: number, value: number): number {
   let rest = value;
   let end = at;
   for (let i = 0; i < VARINT_MAX_BYTES && rest >= 128; i++) {
-    bytes[end++] = (rest % 128) + 128;
+    bytes[end++] = (rest & 127) | 128;
     rest = Math.floor(rest / 128);
   }
   bytes[end++] = rest;
@@ -246,7 +246,8 @@ function writeNumber(bytes: Buffer, at: number, field: number, value: number): n
 function writeAscii(bytes: Buffer, at: number, field: number, text: string): number {
   if (text === '') return at;
   const start = writeTag(bytes, at, field, text.length);
-  return start + bytes.write(text, start, 'latin1');
+  for (let i = 0; i < text.length; i++) bytes[start + i] = text.charCodeAt(i);
+  return start + text.length;
 }
 
 function numberField(name: string, value: number): string {

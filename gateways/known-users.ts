@@ -6,6 +6,7 @@
 import { hex } from '../core/bytes.ts';
 import type { Timers } from '../core/clock.ts';
 import { ParleyError, toParleyError } from '../core/errors.ts';
+import { IdMap } from '../core/id-map.ts';
 import type { IdentityPort } from './ports.ts';
 
 type LookupCallback = (outcome: readonly Uint8Array[] | ParleyError) => void;
@@ -22,7 +23,7 @@ const QUESTIONS_MAX = 10_000;
 export class KnownUsers {
   readonly #identity: Pick<IdentityPort, 'findUnknownUsers'>;
   readonly #timers: Timers;
-  readonly #known = new Set<string>();
+  readonly #known = new IdMap<true>();
   #pending: Lookup[] = [];
   #inFlight = false;
 
@@ -33,16 +34,16 @@ export class KnownUsers {
 
   add(user: Uint8Array): void {
     if (this.#known.size >= REMEMBERED_MAX) this.#known.clear();
-    this.#known.add(hex(user));
+    this.#known.set(user, true);
   }
 
   remove(user: Uint8Array): void {
-    this.#known.delete(hex(user));
+    this.#known.delete(user);
   }
 
   /** Calls back with the users that do not exist. Calls back synchronously if all of them are cached. */
   unknown(users: readonly Uint8Array[], done: LookupCallback): void {
-    const open = users.filter((user) => !this.#known.has(hex(user)));
+    const open = users.filter((user) => !this.#known.has(user));
     if (open.length === 0) return done([]);
     if (this.#pending.length >= QUESTIONS_MAX)
       return done(

@@ -31,6 +31,16 @@ describe('the markers of a busy gateway', () => {
     assert.deepEqual(written, ['5:1', '7:3', 'flush']);
   });
 
+  it('share the sync of a command to any shard after 20 ms', async () => {
+    const { time, written, batcher, add } = createBusyBatcher();
+    add(5, 1);
+    batcher.onCommand(time.monotonicMs());
+    await time.advance(20);
+    assert.equal(written.length, 0);
+    batcher.onCommand(time.monotonicMs());
+    assert.deepEqual(written, ['5:1', 'flush']);
+  });
+
   it('are held only up to a limit', () => {
     const { written, add } = createBusyBatcher();
     for (let i = 0; i < 300; i++) add(1, 0);

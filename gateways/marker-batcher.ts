@@ -1,6 +1,7 @@
 /**
  * Batches read and delivery markers, each of which would otherwise cost a log sync. A quiet gateway sends them at once.
- * A busy one holds them until the next request to their shard, which keeps the order, or until a short timer fires.
+ * A busy one holds them until the next request to their shard, which keeps the order, until they can share
+ * another command's sync, or until a short timer fires.
  */
 import type { Clock, Timer, Timers } from '../core/clock.ts';
 import { TokenBucket } from './api/limits.ts';
@@ -14,6 +15,7 @@ interface MarkerBatcherOptions {
 }
 
 const HOLD_MS = 50;
+const SHARE_AFTER_MS = 20;
 const UNBATCHED_PER_SECOND = 4;
 const UNBATCHED_BURST = 64;
 const HELD_PER_SHARD_MAX = 256;
@@ -24,6 +26,7 @@ export class MarkerBatcher {
   /** Indexed by shard. */
   readonly #held: (Uint8Array[] | undefined)[] = [];
   #timer: Timer | undefined;
+  #heldSinceMs = 0;
 
   constructor(options: MarkerBatcherOptions) {
     this.#options = options;
@@ -38,6 +41,7 @@ export class MarkerBatcher {
     const { clock, timers, write } = this.#options;
     if (this.#timer === undefined && this.#unbatched.take(clock.monotonicMs()) === 0)
       return write(shard, marker);
+    if (this.#timer === undefined) this.#heldSinceMs = clock.monotonicMs();
     this.#timer ??= timers.after(HOLD_MS, () => this.releaseAll());
     const held = (this.#held[shard] ??= []);
     if (held.push(marker) >= HELD_PER_SHARD_MAX) this.release(shard);
@@ -48,6 +52,11 @@ export class MarkerBatcher {
     if (held === undefined) return;
     this.#held[shard] = undefined;
     for (const marker of held) this.#options.write(shard, marker);
+  }
+
+  /** Called after another command has been written. */
+  onCommand(nowMs: number): void {
+    if (nowMs - this.#heldSinceMs >= SHARE_AFTER_MS) this.releaseAll();
   }
 
   releaseAll(): void {

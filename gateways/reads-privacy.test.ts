@@ -3,6 +3,7 @@ import { describe, it } from 'mocha';
 import { decodeCommand, encodeCommand } from '../core/command-codec.ts';
 import { COMMAND_KIND } from '../core/command.ts';
 import { encodeId, newRawId } from '../core/ids.ts';
+import { waitFor } from '../core/testing/wait-for.ts';
 import { ReadsPrivacy } from './reads-privacy.ts';
 import { REAL_TIMERS } from '../services/system/real-time.ts';
 
@@ -67,6 +68,19 @@ describe('markers of a user who hides read receipts', () => {
     assert.equal(await fixture.reads(ann), false, 'nobody waits for what is known');
     await new Promise<void>((done) => REAL_TIMERS.soon(done));
     assert.equal(await fixture.reads(ann), true);
+  });
+
+  it('are refreshed with one query for many users', async () => {
+    const fixture = new Fixture();
+    const users = Array.from({ length: 9 }, () => newRawId(4));
+    await Promise.all(users.map((user) => fixture.reads(user)));
+    fixture.nowMs = 10_000;
+    for (const user of users) {
+      await fixture.reads(user);
+      await new Promise(setImmediate);
+    }
+    await waitFor(() => fixture.requests.length >= 3);
+    assert.deepEqual(fixture.requests, [9, 1, 8]);
   });
 
   it('hide readers who may have opted out while the account service is unavailable', async () => {

@@ -29,7 +29,9 @@ interface ReadsPrivacyOptions {
   readonly features: readonly string[];
 }
 
-const FRESH_MS = 10_000;
+const FRESH_MS = 9_000;
+/** Stale entries are refreshed together, at most this often, instead of with one query per user. */
+const REFRESH_MS = 1_000;
 const REMEMBERED_MAX = 200_000;
 const LOOKUP_BATCH_MAX = 500;
 const WAITING_MAX = 10_000;
@@ -39,6 +41,8 @@ export class ReadsPrivacy {
   #cache = new IdMap<CacheEntry>();
   readonly #pendingLookups = new Map<string, Uint8Array>();
   #waiting: PendingMarker[] = [];
+  readonly #stale: Uint8Array[] = [];
+  #refreshedMs = -Infinity;
   #isLookingUp = false;
 
   constructor(options: ReadsPrivacyOptions) {
@@ -57,7 +61,7 @@ export class ReadsPrivacy {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - known.sinceMs >= FRESH_MS) {
       known.sinceMs = nowMs;
-      this.#scheduleLookup(user);
+      this.#scheduleRefresh(user);
     }
     if (known.hides) hideReads(mark);
     forward(mark);
@@ -77,6 +81,18 @@ export class ReadsPrivacy {
     }
     this.#waiting.push(waiting);
     this.#scheduleLookup(user);
+  }
+
+  #scheduleRefresh(user: Uint8Array): void {
+    if (this.#stale.push(user.slice()) > 1) return;
+    const { clock, timers } = this.#options;
+    const refresh = (): void => {
+      this.#refreshedMs = clock.monotonicMs();
+      for (const stale of this.#stale.splice(0)) this.#scheduleLookup(stale);
+    };
+    const waitMs = this.#refreshedMs + REFRESH_MS - clock.monotonicMs();
+    if (waitMs > 0) timers.after(waitMs, refresh);
+    else refresh();
   }
 
   #scheduleLookup(user: Uint8Array): void {

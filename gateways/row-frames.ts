@@ -78,7 +78,21 @@ export class RowFrames implements RowEvent {
     const { conversationId, epoch, head } = this;
     const isBare = form === 'stub' || this.#view.has(ROW_FLAG.redacted);
     const body = isBare ? undefined : this.#getBody();
-    const parts = { conversationId, epoch, head, ...this.#getFields(), body };
+    const fields = this.#getFields();
+    // Spreading `fields` would take V8's slow path.
+    const parts = {
+      conversationId,
+      epoch,
+      head,
+      sequence: fields.sequence,
+      timeMs: fields.timeMs,
+      senderUserId: fields.senderUserId,
+      senderDeviceId: fields.senderDeviceId,
+      outboxId: fields.outboxId,
+      clientSeq: fields.clientSeq,
+      clientMessageId: fields.clientMessageId,
+      body,
+    };
     if (format === 'proto') return encodeRowProto(parts);
     return encodeRowJson(parts, body === undefined ? undefined : encodeContentJson(body));
   }
@@ -108,15 +122,17 @@ export class RowFrames implements RowEvent {
 
   #readFields(): RowFields {
     const row = this.#view;
+    const { sender } = row;
+    const { device, outbox, clientMessageId } = this;
     const hasOutbox = row.has(ROW_FLAG.outbox);
     return {
       sequence: this.sequence,
       timeMs: this.timeMs,
-      senderUserId: isZero(row.sender) ? '' : encodeId('usr', row.sender),
-      senderDeviceId: isZero(row.device) || !revealsDevice(row) ? '' : encodeId('dev', row.device),
-      outboxId: hasOutbox ? encodeUuid(row.outbox) : '',
+      senderUserId: isZero(sender) ? '' : encodeId('usr', sender),
+      senderDeviceId: isZero(device) || !revealsDevice(row) ? '' : encodeId('dev', device),
+      outboxId: hasOutbox ? encodeUuid(outbox) : '',
       clientSeq: row.clientSeq,
-      clientMessageId: isZero(row.clientMessageId) ? '' : encodeUuid(row.clientMessageId),
+      clientMessageId: isZero(clientMessageId) ? '' : encodeUuid(clientMessageId),
     };
   }
 

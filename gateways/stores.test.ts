@@ -222,7 +222,10 @@ describe('a gateway’s stores', () => {
     const fixture = new Fixture();
     const sent = Array.from({ length: 70 }, () => buildResponseSlab([99, 8]));
     for (const slab of sent) fixture.last.slab(slab);
-    assert.deepEqual(fixture.last.givenBack, sent.slice(64));
+    assert.deepEqual(
+      fixture.last.givenBack.map((slab) => sent.indexOf(slab)),
+      [...sent.keys()].slice(24),
+    );
   });
   it('retries a transient error until it gets a response, but not a permanent error', () => {
     const fixture = new Fixture();

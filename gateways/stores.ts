@@ -14,6 +14,7 @@ import { isGroupChange, appendChangeKey } from '../core/change-key.ts';
 import { COMMAND_OFFSET, COMMAND_KIND, commandKey } from '../core/command.ts';
 import type { Clock, Timer } from '../core/clock.ts';
 import { TRANSIENT_REASONS, ParleyError } from '../core/errors.ts';
+import { IDLE_PERIOD_MS, IdleTimer } from '../core/idle-timer.ts';
 import { newRawId, getSlot } from '../core/ids.ts';
 import { decodeError } from '../core/link-payload.ts';
 import { counter, gauge, type Metered, type MetricSample } from '../core/observe.ts';
@@ -150,7 +151,7 @@ export class Stores implements Metered {
   readonly #pending = new TransientMap<number, PendingRequest>();
   #lastRequest = 0;
   #retryTimer: Timer | undefined;
-  #sweepTimer: Timer | undefined;
+  #sweepTimer: IdleTimer | undefined;
   #isStopped = false;
   #retries = 0;
   #unknownOutcomes = 0;
@@ -179,7 +180,7 @@ export class Stores implements Metered {
   }
 
   start(): void {
-    this.#sweepTimer ??= this.#options.timers.every(SWEEP_MS, () => this.#sweep());
+    this.#sweepTimer ??= new IdleTimer(this.#options, SWEEP_MS, () => this.#sweep());
     for (const link of this.#links) link.connect();
   }
 
@@ -193,6 +194,10 @@ export class Stores implements Metered {
     for (const pending of this.#pending.values())
       this.#fail(pending, new ParleyError('DRAINING', 'the server is stopping'));
     for (const link of this.#links) link.stop();
+  }
+
+  get hasPending(): boolean {
+    return this.#pending.size > 0;
   }
 
   get isUp(): boolean {
@@ -357,6 +362,7 @@ export class Stores implements Metered {
     };
     this.#pending.set(request, pending);
     if (!pending.waits) this.#write(pending);
+    if (onCommit !== undefined) this.#markers.onCommand(pending.deadlineMs - lifeMs);
   }
 
   #getShard(key: Uint8Array): number {
@@ -494,8 +500,10 @@ export class Stores implements Metered {
 
   #sweep(): void {
     const nowMs = this.#options.clock.monotonicMs();
+    if (!this.#storeLinks.isSingle || this.isEngineAway) this.#sweepTimer?.wake();
     this.#leaders.check();
     for (const pending of this.#pending.values()) {
+      if (pending.deadlineMs <= nowMs + IDLE_PERIOD_MS) this.#sweepTimer?.wake();
       // A command that was sent may still commit, so it waits for its deadline.
       const canFail = pending.attempts === 0 || pending.onCommit === undefined;
       if (canFail && this.isUnavailable(pending.shard)) this.#fail(pending, unavailableError(this));

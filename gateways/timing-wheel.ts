@@ -39,6 +39,13 @@ export class TimingWheel<T extends Wakeable> {
     item.wheelSlot = 0;
   }
 
+  hasDue(untilMs: number): boolean {
+    const last = Math.min(Math.ceil(untilMs / SLOT_MS), this.#next + SLOTS);
+    for (let slot = this.#next; slot <= last; slot++)
+      if (this.#slots[slot % SLOTS]?.size !== 0) return true;
+    return false;
+  }
+
   /** Fires all elapsed slots. A fired item is removed from the wheel until it is scheduled again. */
   advance(nowMs: number, fire: (item: T) => void): void {
     const through = Math.floor(nowMs / SLOT_MS);

@@ -13,6 +13,7 @@ import {
 } from '../proto/gen/parley/client/v1/session_pb.ts';
 import { encodeCommitJson, encodeCommitProto, encodeResultProto } from './hot-frames.ts';
 import { describeJsonError } from './json-syntax-error.ts';
+import { decodeTextSend } from './text-send.ts';
 import { getMethod, toDecodeError } from './methods.ts';
 import type { MethodName } from './api/method-names.ts';
 import { FRAME_BYTES_MAX } from './api/limits.ts';
@@ -150,7 +151,7 @@ function readProto(data: Buffer, reader: FrameReader): void {
 
 function readProtoFrame(bytes: Uint8Array, reader: FrameReader): void {
   try {
-    reader.frame(clientFrameCodec.decode(bytes));
+    reader.frame(decodeTextSend(bytes) ?? clientFrameCodec.decode(bytes));
   } catch (error) {
     reader.onUnreadable(toDecodeError(error), readProtoId(bytes));
   }
@@ -239,10 +240,13 @@ export class Batch {
   }
 
   append(chunk: Buffer): Batch {
-    this.#branches ??= [];
-    for (const branch of this.#branches) if (branch.#chunk === chunk) return branch;
+    const branches = this.#branches;
+    if (branches !== undefined)
+      for (const branch of branches) if (branch.#chunk === chunk) return branch;
     const branch = new Batch(this.format, this, chunk);
-    if (this.#branches.length < BRANCHES_MAX) this.#branches.push(branch);
+    // Pushing to an empty array would allocate space for 17 branches.
+    if (branches === undefined) this.#branches = [branch];
+    else if (branches.length < BRANCHES_MAX) branches.push(branch);
     return branch;
   }
 
@@ -256,33 +260,33 @@ export class Batch {
 
   /** The WebSocket message's payload. */
   payload(): Buffer {
-    this.#payload ??= this.#join();
+    this.#payload ??=
+      (this.#count === 1 ? this.#chunk : undefined) ?? Buffer.concat(this.#getParts());
     return this.#payload;
   }
 
   /** The payload as one unmasked WebSocket frame. */
   framed(): Buffer {
-    this.#framed ??= encodeWebSocketFrame(this.payload(), this.format === 'json' ? 1 : 2);
+    this.#framed ??= encodeWebSocketFrame(this.#getParts(), this.format === 'json' ? 1 : 2);
     return this.#framed;
   }
 
-  #join(): Buffer {
+  #getParts(): readonly Buffer[] {
     const chunks = this.frames();
-    const [only] = chunks;
-    if (chunks.length === 1 && only !== undefined) return only;
-    if (this.format === 'proto') return Buffer.concat(chunks);
+    if (chunks.length === 1 || this.format === 'proto') return chunks;
     const parts: Buffer[] = [OPEN];
     for (const [i, chunk] of chunks.entries()) {
       if (i > 0) parts.push(COMMA);
       parts.push(chunk);
     }
     parts.push(CLOSE);
-    return Buffer.concat(parts);
+    return parts;
   }
 }
 
-function encodeWebSocketFrame(payload: Buffer, opcode: number): Buffer {
-  const { length } = payload;
+function encodeWebSocketFrame(parts: readonly Buffer[], opcode: number): Buffer {
+  let length = 0;
+  for (const part of parts) length += part.length;
   const head = length < 126 ? 2 : length < 65_536 ? 4 : 10;
   const frame = Buffer.allocUnsafe(head + length);
   frame[0] = 0x80 | opcode;
@@ -295,6 +299,10 @@ function encodeWebSocketFrame(payload: Buffer, opcode: number): Buffer {
     frame.writeUInt32BE(0, 2);
     frame.writeUInt32BE(length, 6);
   }
-  payload.copy(frame, head);
+  let at = head;
+  for (const part of parts) {
+    frame.set(part, at);
+    at += part.length;
+  }
   return frame;
 }

@@ -35,6 +35,7 @@ import type { Membership } from './cluster/membership.ts';
 import { createMembership } from './create-membership.ts';
 import { decodeClusterMap } from '../broker/placement/cluster-map.ts';
 import { hasRole, type ConfigOrigins } from './config/config.ts';
+import { divideMemory } from './config/memory-budget.ts';
 import type { Config } from './config/config-table.ts';
 import type { Backups } from '../services/backup/backups.ts';
 import { settleBoth } from './settle-both.ts';
@@ -57,7 +58,7 @@ import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../services/system/real-ti
 import { createRpcClient, serveCalls, markTransferable } from './links/rpc.ts';
 import { startGrpcFrontend, type GrpcFrontend } from './grpc-frontend.ts';
 import type { GatewayCalls, GatewayThreadOptions, MainCalls } from './threads/gateway-thread.ts';
-import type { StoreCalls } from './threads/store-thread.ts';
+import type { StoreCalls } from './threads/store-host.ts';
 import { restoreClusterFile } from './cluster/restore-cluster.ts';
 import { CLIENTS_SHARE, stopAccounts, stopWorkers } from './shutdown-budget.ts';
 import { spawnThread, type Thread } from './threads/spawn.ts';
@@ -319,7 +320,7 @@ export class ParleyNode {
       // uWebSockets.js aborts the process if its thread ends while it still holds a handle. The process exits right after
       // this, which also ends its threads.
       this.#gateway?.worker.unref();
-      await Promise.all([this.#store?.worker.terminate(), this.#links?.stop()]);
+      await (this.#links?.stop() ?? this.#store?.worker.terminate());
     }
     this.#data?.release();
   }
@@ -377,14 +378,7 @@ export class ParleyNode {
       secret: keyFile.secret,
       spawn: (name, options, transfer) => this.#spawn(name, options, transfer),
       isStopping: () => this.#isStopping,
-      onLink: async (lane, port) => {
-        const store = this.#store?.calls;
-        const taken = this.#gatewayLinks.accept(lane, port);
-        if (taken !== undefined) await taken;
-        else if (store === undefined) port.close();
-        else if (lane === 'gateway') await store.connect(markTransferable(port));
-        else await store.connectPeer(markTransferable(port));
-      },
+      onLink: async (lane, port) => this.#gatewayLinks.accept(lane, port) ?? port.close(),
       onRequest: (method, request) => this.#clusterService.handle(method, request),
       onGatewayChange: (node) => this.#clusterService.refreshGateway(node),
       redeem: async (proof) => {
@@ -401,9 +395,9 @@ export class ParleyNode {
     this.#store = startStore({
       options: buildStoreOptions({ config, cluster, keyFile, membership, isJoining }),
       onClusterMap: async (map) => membership.accept(map),
-      dialPeer: async (node, lane, port) => this.#links?.dial(node, lane, port),
       waitForEngineAccess: async () => this.#links?.waitForEngineAccess(),
-      spawn: (name, options, transfer) => this.#spawn(name, options, transfer),
+      spawn: (name, options, transfer) =>
+        this.#links?.hostStore(options, transfer) ?? this.#spawn(name, options, transfer),
       log,
     });
     const stores = (): Promise<Stores> => this.#createStores(cluster);
@@ -515,11 +509,15 @@ export class ParleyNode {
   }
 
   #spawn(name: string, workerData: object, transferList: Transferable[]): Worker {
-    const { log, onFatal } = this.#options;
+    const { config, log, onFatal } = this.#options;
+    const { youngGenerationMb } = divideMemory(config);
     const onExit = (code: number): void => {
       if (!this.#isStopping) onFatal(code);
     };
-    return spawnThread({ name, workerData, transferList }, { log, onFatal, onExit });
+    return spawnThread(
+      { name, workerData, transferList, youngGenerationMb },
+      { log, onFatal, onExit },
+    );
   }
 
   #requireAccounts(): DeferredAccounts {

@@ -3,6 +3,7 @@
  * configuration, starts the service, prints one ready line, and shuts down cleanly on SIGTERM and SIGINT. If startup
  * fails, prints the cause and the fix on one line.
  */
+import { flushCompileCache } from 'node:module';
 import { networkInterfaces } from 'node:os';
 import { readFileSync } from 'node:fs';
 import { ParleyError } from '../core/errors.ts';
@@ -15,6 +16,8 @@ import {
   type Config,
   type ConfigOrigins,
 } from './config/config.ts';
+import { divideMemory } from './config/memory-budget.ts';
+import { clearMainHeapFlag, limitHeapGrowth } from './threads/heap-flags.ts';
 import { createLogger } from './monitoring/log.ts';
 import { ParleyNode } from './node.ts';
 import { readSettingsFile } from './config/settings-file.ts';
@@ -100,7 +103,11 @@ function createNodeService(options: ServiceOptions): Service {
   const node = new ParleyNode(options);
   return {
     start: async () => {
+      clearMainHeapFlag();
       const { url, webSocketUrl, grpc } = await node.start();
+      // Node saves the compile cache at exit, which a killed server never reaches.
+      flushCompileCache();
+      limitHeapGrowth(divideMemory(options.config).heapGrowthPercent);
       const { host, dataDir, publicUrl } = options.config;
       if (webSocketUrl === '')
         return `Parley is ready: open ${url}/readyz  (holds conversations and serves no people; data ${dataDir})`;

@@ -13,7 +13,7 @@
  * increases, so a (key, nonce) pair is never reused, even after a crash.
  */
 import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } from 'node:crypto';
-import { toDataView } from '../core/bytes.ts';
+import { freeBytes, toDataView } from '../core/bytes.ts';
 import { invariant } from '../core/invariant.ts';
 import type { DataKey, DataKeys } from './key-ring.ts';
 
@@ -52,7 +52,9 @@ export class Encryptor {
     if (length > this.#buffer.length) this.#buffer = Buffer.allocUnsafeSlow(2 * length);
     const sealed = this.#buffer.subarray(0, length);
     sealed.set(head);
-    sealed.set(cipher.update(value), ENVELOPE_BYTES);
+    const ciphertext = cipher.update(value);
+    sealed.set(ciphertext, ENVELOPE_BYTES);
+    freeBytes(ciphertext);
     cipher.final();
     sealed.set(cipher.getAuthTag(), NONCE_BYTES);
     return sealed;

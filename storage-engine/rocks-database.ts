@@ -9,6 +9,7 @@ import { storageError } from './storage-error.ts';
 export interface RocksOptions {
   /** The size of the block cache, which all databases in the process share. */
   readonly cacheBytes: number;
+  readonly writeBufferBytes?: number | undefined;
 }
 
 type OpenDatabase = (path: string, options: RocksOptions) => Binding.RocksDatabase;
@@ -21,7 +22,7 @@ const INFO_LOG_BYTES: number = 2 << 20;
 /** Loads the binding in this thread. */
 export function loadBinding(): OpenDatabase {
   const { RocksDatabase } = load();
-  return (path, { cacheBytes }) => {
+  return (path, { cacheBytes, writeBufferBytes = WRITE_BUFFER_BYTES }) => {
     RocksDatabase.config({
       blockCacheSize: cacheBytes,
       // A single owner writes batches one at a time, so there are no conflicts to guard against.
@@ -36,7 +37,7 @@ export function loadBinding(): OpenDatabase {
       encoding: 'binary',
       // Ciphertext does not compress.
       compression: 'none',
-      writeBufferSize: WRITE_BUFFER_BYTES,
+      writeBufferSize: writeBufferBytes,
       maxWriteBufferNumber: 2,
       // The in-memory history of written keys is used only by transactions that can conflict.
       maxWriteBufferSizeToMaintain: 1,

@@ -2,6 +2,7 @@
  * The worker thread that reads from a RocksDB database on behalf of the owning thread, using its own handle to the
  * shared database. Long ranges are read in chunks, yielding to other requests in between.
  */
+import { flushCompileCache } from 'node:module';
 import { toErrorMessage } from '../core/errors.ts';
 import { EMPTY } from '../core/bytes.ts';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -102,3 +103,5 @@ function main({ path, options }: ReadThreadOptions): void {
 // The cast is safe because only the owning thread starts this worker, and it always passes these options.
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion
 main(workerData as ReadThreadOptions);
+// Without a saved compile cache, every start would load the TypeScript stripper into this thread.
+flushCompileCache();

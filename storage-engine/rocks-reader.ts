@@ -4,7 +4,7 @@
  */
 import { Worker } from 'node:worker_threads';
 import { invariant } from '../core/invariant.ts';
-import { resolveThreadFile } from '../core/thread-file.ts';
+import { resolveThreadFile, SMALL_HEAP } from '../core/thread-file.ts';
 import type { StateEntry } from './contract.ts';
 import type { RocksOptions } from './rocks-database.ts';
 
@@ -57,6 +57,7 @@ export class RocksReader {
     const workerData: ReadThreadOptions = { path, options };
     this.#worker = new Worker(resolveThreadFile('./rocks-read-thread', import.meta.url), {
       workerData,
+      resourceLimits: SMALL_HEAP,
     });
     this.#worker.on('message', (reply: ReadReply) => this.#receive(reply));
     this.#worker.on('error', (error: Error) => this.#fail(error));

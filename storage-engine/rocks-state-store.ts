@@ -6,7 +6,7 @@
  */
 import fs from 'node:fs';
 import path from 'node:path';
-import { compareBytes } from '../core/bytes.ts';
+import { compareBytes, freeBytes } from '../core/bytes.ts';
 import { ParleyError } from '../core/errors.ts';
 import { invariant } from '../core/invariant.ts';
 import {
@@ -48,6 +48,7 @@ interface RocksStateStoreOptions {
    */
   readonly createDataKey: () => DataKey;
   readonly cacheBytes: number;
+  readonly writeBufferBytes?: number | undefined;
   /**
    * Called before migrating files written by an older server version. The migration takes as long as reading all of the
    * files.
@@ -187,7 +188,8 @@ export class RocksStateStore implements StateStore {
     fs.mkdirSync(this.#path, { recursive: true, mode: 0o700 });
     // Read this first, because opening the database replays the logs and then removes them.
     const logged = lastLoggedBatch(this.#path);
-    this.#handle.open({ cacheBytes: this.#options.cacheBytes });
+    const { cacheBytes, writeBufferBytes } = this.#options;
+    this.#handle.open({ cacheBytes, writeBufferBytes });
     this.#checkValueFiles();
     const ring = await this.#readEntries({ ...ringRange(), limit: RING_SLOTS }, true);
     this.#lastBatch = verifyRing(ring, this.#path, logged);
@@ -279,6 +281,7 @@ export class RocksStateStore implements StateStore {
     const ring = createRingEntry(number);
     const last = { key: Buffer.from(ring.key), value: Buffer.from(ring.value) };
     await this.#handle.write([...batch.sealed, last], { sync });
+    for (const { value } of batch.sealed) if (value !== undefined) freeBytes(value);
     this.#lastBatch = number;
     const isDue = number - this.#flushedBatch >= FLUSH_EVERY_BATCHES;
     if (isDue && this.#flushing === undefined) this.#flushing = this.#flush(number);

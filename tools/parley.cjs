@@ -19,7 +19,18 @@ else if (!fs.existsSync(path.join(__dirname, PROGRAM)))
   );
 else {
   process.env.UV_THREADPOOL_SIZE ??= '16';
+  if (['start', 'cluster'].some((command) => process.argv.includes(command))) limitMainHeap();
   import(PROGRAM);
+}
+
+/** Restarts Node in place with a flag that only works at launch (server/threads/heap-flags.ts). */
+function limitMainHeap() {
+  const { execPath, execArgv, argv, env, platform } = process;
+  const isSet = /max.semi.space.size/.test(`${execArgv.join(' ')} ${env.NODE_OPTIONS}`);
+  // An IPC channel would not survive the restart.
+  if (isSet || platform === 'win32' || process.channel !== undefined) return;
+  const args = [execPath, ...execArgv, '--max-semi-space-size=8', __filename, ...argv.slice(2)];
+  process.execve(execPath, args, { ...env });
 }
 
 function exitWithError(text) {

@@ -6,7 +6,7 @@
  * follow in the order that `writeBody` writes them. An entry consists of a u53 term, u53 index, u8 kind, u32 payload
  * length and the payload.
  */
-import { ByteReader, ByteWriter } from '../../core/bytes.ts';
+import { ByteReader, ByteWriter, allocateTransient } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Index, ReplicaId, Term } from '../../core/ids.ts';
 import type { AppendRequest, Configuration, Entry, EntryKind, Message } from './message.ts';
@@ -33,7 +33,7 @@ const KINDS = [
 const ENTRY_KINDS = ['command', 'claim', 'config'] as const satisfies readonly EntryKind[];
 
 export function encodeMessage(message: Message): Uint8Array {
-  return writeMessage(message, new ByteWriter(computeSize(message))).finish();
+  return writeMessage(message, new ByteWriter(allocateTransient(computeSize(message)))).finish();
 }
 
 /** Returns the encoded size of an append, so that it can be written directly into the send buffer. */

@@ -3,7 +3,7 @@
  * synchronous. Two state machines that apply the same entries end up byte-for-byte identical, regardless of what each
  * one loaded, evicted or flushed along the way.
  */
-import { EMPTY, toDataView, type ChunkAllocator } from '../../core/bytes.ts';
+import { EMPTY, toDataView } from '../../core/bytes.ts';
 import {
   readLeaderClock,
   COMMAND_OFFSET,
@@ -78,8 +78,6 @@ import { applyUpdate } from './update-conversation.ts';
 export interface ConversationMachineOptions {
   /** The initial value of the running effects checksum, so that it can be resumed after a restart. */
   readonly effectsChecksum?: number;
-  /** Allocates the chunks that rows and unit copies are sliced from. */
-  readonly newChunk: ChunkAllocator;
   /** For tests only, because all replicas must use the same limit. */
   readonly recentIdsMax?: number;
 }
@@ -98,10 +96,10 @@ export class PackedConversationMachine implements ConversationMachine {
   /** The storage key for the settings and recent IDs. Not known until the shard has settings. */
   #shardKey: Uint8Array = EMPTY;
 
-  constructor(options: ConversationMachineOptions) {
-    this.#residents = new Residents(options.newChunk);
+  constructor(options: ConversationMachineOptions = {}) {
+    this.#residents = new Residents();
     this.#live = new LiveConversation(this.#residents);
-    this.#rowSpace = new RowAllocator(options.newChunk);
+    this.#rowSpace = new RowAllocator();
     this.#checksum = new EffectsChecksum(options.effectsChecksum ?? 0);
     this.#recentIds = new RecentIds(options.recentIdsMax);
   }

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import fc from 'fast-check';
-import { allocateChunk } from '../../core/bytes.ts';
 import { Arena } from './arena.ts';
 import { IdTable } from './id-table.ts';
 import { IdWords, readU48, U48_MAX, writeU48 } from './packed.ts';
@@ -111,7 +110,7 @@ describe('a recency list', () => {
 
 describe('the row allocator', () => {
   it('returns zeroed, unshared memory and gives large rows their own buffers', () => {
-    const space = new RowAllocator(allocateChunk);
+    const space = new RowAllocator();
     for (const bytes of [100, 16_384, 16_384, 16_384, 16_384, 60_000, 300]) {
       space.allocate(bytes);
       const taken = space.chunk.bytes.subarray(space.at, space.at + bytes);

@@ -7,7 +7,7 @@
  * (units.ts) are addressed by refs. A small conversation is stored as a single value, with the sender records after the
  * header (stored-header.ts). Other conversations store each unit under its own key.
  */
-import { EMPTY, type ChunkAllocator } from '../../core/bytes.ts';
+import { EMPTY } from '../../core/bytes.ts';
 import { NO_ID } from '../../core/command.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { Arena } from './arena.ts';
@@ -70,8 +70,8 @@ export class Residents {
   #taken: number[] = [];
   readonly #copies: RowAllocator;
 
-  constructor(newChunk: ChunkAllocator) {
-    this.#copies = new RowAllocator(newChunk);
+  constructor() {
+    this.#copies = new RowAllocator();
   }
 
   get count(): number {

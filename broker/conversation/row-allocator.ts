@@ -4,23 +4,17 @@
  * freed when its last row is released. Chunks are short-lived because all rows in a chunk are written at about the same
  * time.
  */
-import type { ChunkAllocator } from '../../core/bytes.ts';
 import { toChunk, EMPTY_CHUNK, type Chunk } from './packed.ts';
 
 const CHUNK_BYTES = 65_536;
 const SHARED_ROW_BYTES_MAX = 16_384;
 
 export class RowAllocator {
-  readonly #newChunk: ChunkAllocator;
   #chunk: Chunk = EMPTY_CHUNK;
   #used = CHUNK_BYTES;
   /** The chunk and offset of the most recently allocated row. */
   chunk: Chunk = EMPTY_CHUNK;
   at = 0;
-
-  constructor(newChunk: ChunkAllocator) {
-    this.#newChunk = newChunk;
-  }
 
   /** Allocates zero-filled space of the given length, at offset `at` in `chunk`. */
   allocate(bytes: number): void {
@@ -30,7 +24,7 @@ export class RowAllocator {
       return;
     }
     if (this.#used + bytes > CHUNK_BYTES) {
-      this.#chunk = toChunk(this.#newChunk(CHUNK_BYTES));
+      this.#chunk = toChunk(new Uint8Array(CHUNK_BYTES));
       this.#used = 0;
     }
     this.chunk = this.#chunk;

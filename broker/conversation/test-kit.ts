@@ -21,7 +21,7 @@ import { encodeCommand } from '../../core/command-codec.ts';
 import { directConversationRaw, groupConversationRaw } from '../../core/ids.ts';
 import { hashPayload } from '../../core/payload-hash.ts';
 import { BODY_KIND, RowView } from '../../core/row.ts';
-import { allocateChunk, utf8 } from '../../core/bytes.ts';
+import { utf8 } from '../../core/bytes.ts';
 import type { Reason } from '../../core/errors.ts';
 import type { ApplyResult, ConversationView, DirtyUnit, MyView } from './contract.ts';
 import { FEATURE_LEVEL_MAX } from './features.ts';
@@ -108,7 +108,7 @@ function padBytes(bytes: Uint8Array): Uint8Array {
 export function createConversationMachine(
   options: Partial<ConversationMachineOptions> = {},
 ): PackedConversationMachine {
-  return new PackedConversationMachine({ newChunk: allocateChunk, ...options });
+  return new PackedConversationMachine(options);
 }
 
 /**

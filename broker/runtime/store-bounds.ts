@@ -5,8 +5,6 @@
  * flushes and journal scans.
  */
 export const TASKS_MAX = 4096;
-/** Sends are rejected once the amount of unflushed data reaches this multiple of `flushBytesMax`. */
-export const UNFLUSHED_FACTOR_MAX = 2;
 /** How often to send gateways a progress update, which tells them the index up to which everything has been sent. */
 export const PROGRESS_MS = 200;
 export const COUNTS_EVERY_PROGRESS = 5;

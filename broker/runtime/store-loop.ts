@@ -5,8 +5,9 @@
  *
  * `synced` submits the next frame before applying the current one, so the disk is never idle.
  */
-import type { Clock, Timer, Timers } from '../../core/clock.ts';
+import type { Clock, Timers } from '../../core/clock.ts';
 import { DELAY_BOUNDS_S, Histogram } from '../../core/histogram.ts';
+import { IdleTimer } from '../../core/idle-timer.ts';
 import { invariant } from '../../core/invariant.ts';
 import { SlowLog } from '../../core/slow-log.ts';
 import type { Wal, WalListener } from '../../storage-engine/contract.ts';
@@ -25,6 +26,8 @@ interface StoreLoopOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly tickMs: number;
+  /** Whether ticks may slow down while nothing is written. */
+  readonly canIdle?: () => boolean;
   /** Called after each loop iteration that applied at least one entry. */
   readonly onApplied: () => void;
   /** Called when the WAL cannot continue and the process must exit. */
@@ -40,13 +43,12 @@ export class StoreLoop implements WalListener {
   readonly #flushes: (() => void)[] = [];
   #shards: readonly LoopShard[] = [];
   #wal: Wal | undefined;
-  #ticker: Timer | undefined;
+  #ticker: IdleTimer | undefined;
   #isArmed = false;
   #isInFlight = false;
   #isFlushArmed = false;
   #isStopped = false;
   #submittedMs = 0;
-  #tickedMs = 0;
   // Exported as metrics. Sums and counts are cumulative since startup. The maximum is reset each time it is read.
   frames = 0;
   syncMs = 0;
@@ -64,9 +66,9 @@ export class StoreLoop implements WalListener {
     invariant(this.#wal === undefined, 'store-loop.started-once');
     this.#wal = wal;
     this.#shards = shards;
-    const { timers, clock, tickMs } = this.#options;
-    this.#tickedMs = clock.monotonicMs();
-    this.#ticker = timers.every(tickMs, () => this.#tick());
+    this.#ticker = new IdleTimer(this.#options, this.#options.tickMs, (lateMs) =>
+      this.#tick(lateMs),
+    );
     for (const { log } of shards) log.campaign();
     this.arm();
   }
@@ -165,6 +167,7 @@ export class StoreLoop implements WalListener {
     }
     for (const { log } of this.#shards) log.onSubmitted();
     this.#isInFlight = true;
+    this.#ticker?.wake();
     this.frames++;
     this.frameBytes += this.#frame.bytes;
     this.#submittedMs = this.#options.clock.monotonicMs();
@@ -196,10 +199,8 @@ export class StoreLoop implements WalListener {
     for (const flush of flushes) flush();
   };
 
-  #tick(): void {
-    const nowMs = this.#options.clock.monotonicMs();
-    const delayMs = nowMs - this.#tickedMs - this.#options.tickMs;
-    this.#tickedMs = nowMs;
+  #tick(delayMs: number): void {
+    if (this.#isInFlight || this.#options.canIdle?.() !== true) this.#ticker?.wake();
     this.loopDelayLongestMs = Math.max(this.loopDelayLongestMs, delayMs);
     this.slow.record('store', delayMs);
     let isAny = false;

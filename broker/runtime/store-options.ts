@@ -1,5 +1,4 @@
 /** A store's dependencies and limits. They are supplied by server/ and have no defaults. */
-import type { ChunkAllocator } from '../../core/bytes.ts';
 import type { Clock, Random, Timers } from '../../core/clock.ts';
 import type { Index, ReplicaId, ShardId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
@@ -27,6 +26,8 @@ export interface StoreLimits {
   readonly replicas: number;
   readonly flushIntervalMs: number;
   readonly flushBytesMax: number;
+  /** Sends are rejected above this much unflushed data. Defaults to twice `flushBytesMax`. */
+  readonly unflushedBytesMax?: number;
   /** The maximum size of in-memory conversation state across all shards. */
   readonly residentBytesMax: number;
   /** The maximum size of the rows held in memory. Unflushed rows are never evicted, even if they exceed this limit. */
@@ -50,8 +51,6 @@ export interface StoreLimits {
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
 }
-
-export const RETAINED_LOG_BYTES: number = 4 * 1024 * 1024;
 
 /** Raft timing for replicas on the same network: a heartbeat every 50 ms and an election timeout of at least 250 ms. */
 export const LAN_TICKS = { tickMs: 25, electionTicks: 10, heartbeatTicks: 2 } as const;
@@ -107,8 +106,6 @@ export interface StoreOptions {
   readonly engines?: EngineOptions | undefined;
   /** Wraps each shard's log. The simulator uses this to inject faulty logs. */
   readonly wrapLog?: (log: ShardLog) => ShardLog;
-  /** Allocates the chunks that hold commands. */
-  readonly newChunk: ChunkAllocator;
   readonly createMachine: () => ConversationMachine;
   readonly createAccounts: () => AccountMachine;
   readonly render: RenderConversation;

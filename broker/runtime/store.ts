@@ -1,6 +1,6 @@
 /** A store consists of its shards, their shared components, the Links to gateways, and the loop that drives them. */
 import { commandKey } from '../../core/command.ts';
-import type { Timer } from '../../core/clock.ts';
+import { IdleTimer } from '../../core/idle-timer.ts';
 import { toParleyError, type ParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
 import type { Link } from '../../core/link.ts';
@@ -41,7 +41,7 @@ import { ShardUnit, type StoreDependencies } from './shard/shard-unit.ts';
 import { RetentionScanner } from './trims/retention-scanner.ts';
 import { Trimmer } from './trims/trimmer.ts';
 import { CLOSE_MS, DRAIN_MS, FLUSH_AT_STOP_MS, POLL_MS, PROGRESS_MS } from './store-bounds.ts';
-import { COUNTS_EVERY_PROGRESS, TASKS_MAX, UNFLUSHED_FACTOR_MAX } from './store-bounds.ts';
+import { COUNTS_EVERY_PROGRESS, TASKS_MAX } from './store-bounds.ts';
 import { createFlusher } from './store-flusher.ts';
 import { StoreLoop } from './store-loop.ts';
 import { collectStoreMetrics } from './store-metrics.ts';
@@ -70,7 +70,7 @@ export class Store implements Metered {
   #counts: GroupCounts | undefined;
   #settings: SettingsReconciler | undefined;
   #wal: Wal | undefined;
-  #progressTimer: Timer | undefined;
+  #progressTimer: IdleTimer | undefined;
   #trimmer: Trimmer | undefined;
   #progressRuns = 0;
   #isFatal = false;
@@ -101,13 +101,17 @@ export class Store implements Metered {
       shardBytesMax: limits.uncommittedShardBytesMax,
       storeBytesMax: limits.uncommittedStoreBytesMax,
       unflushedBytes: () => this.hotTail.unflushedBytes,
-      unflushedBytesMax: UNFLUSHED_FACTOR_MAX * limits.flushBytesMax,
+      unflushedBytesMax: limits.unflushedBytesMax ?? 2 * limits.flushBytesMax,
     });
     this.loop = new StoreLoop({
       clock,
       timers,
       tickMs: limits.tickMs,
-      onApplied: () => this.#flusher?.onApplied(),
+      canIdle: () => this.#canIdle(),
+      onApplied: () => {
+        this.#progressTimer?.wake();
+        this.#flusher?.onApplied();
+      },
       onFatal: (error) => this.#onFatal('wal', error),
       onSpaceChange: (isLow) => {
         this.budget.isDiskLow = isLow;
@@ -203,6 +207,7 @@ export class Store implements Metered {
 
   /** Serves a gateway's Link. Commands and queries are rejected until the store has recovered. */
   attach(link: Link): void {
+    this.#progressTimer?.wake();
     this.gateways.attach(link, this.clusterMap);
   }
 
@@ -314,6 +319,13 @@ export class Store implements Metered {
     );
   }
 
+  /** Peers and log engines rely on regular ticks. */
+  #canIdle(): boolean {
+    const { cluster, nodes } = this.options;
+    if (cluster !== undefined || nodes.length > 1) return false;
+    return this.#units.every(({ shard, log }) => shard.isServing && log.engineState === 'own');
+  }
+
   get #isIdle(): boolean {
     return !this.loop.isInFlight && this.#units.every(({ shard }) => shard.awaited === 0);
   }
@@ -355,7 +367,7 @@ export class Store implements Metered {
       counts,
       budget,
       wrapLog: this.options.wrapLog,
-      arena: new CommandArena(this.options.newChunk),
+      arena: new CommandArena(),
       stamps: this.#stamps,
       schedule: this.loop.arm,
       stopped: (shard, index) => {
@@ -446,7 +458,9 @@ export class Store implements Metered {
     });
     const old = new RetentionScanner({ limits, state, reads: this.#reads });
     this.#trimmer = new Trimmer({ ...deps, units, state, clock, old });
-    this.#progressTimer = timers.every(PROGRESS_MS, () => this.#reportProgress());
+    this.#progressTimer = new IdleTimer({ clock, timers }, PROGRESS_MS, () =>
+      this.#reportProgress(),
+    );
   }
 
   #buildRaftOptions(restored: RestoredReplica): ConstructorParameters<typeof ShardUnit>[0]['raft'] {
@@ -474,9 +488,12 @@ export class Store implements Metered {
   }
 
   #reportProgress(): void {
+    if (!this.#canIdle()) this.#progressTimer?.wake();
     this.gateways.reportProgress();
     const counts = this.#counts;
-    if (++this.#progressRuns % COUNTS_EVERY_PROGRESS !== 0 || counts === undefined) return;
+    const isDue =
+      ++this.#progressRuns % COUNTS_EVERY_PROGRESS === 0 || this.#progressTimer?.isIdle === true;
+    if (!isDue || counts === undefined) return;
     // Keep checking the clock even when there are no writes, so that the next message gets a correct timestamp.
     this.#stamps.now();
     try {

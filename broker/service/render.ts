@@ -190,7 +190,7 @@ export function renderMember(member: MemberView): Fields<Member> {
 }
 
 /** Renders a member's markers as other members see them. */
-export function renderReceipt(member: MemberView): Sparse<Receipt> {
+export function renderReceipt(member: MemberView): Fields<Receipt> {
   return {
     userId: encodeId('usr', member.user),
     deliveredThrough: member.deliveredThrough,

@@ -10,8 +10,8 @@ import type { Topology, StoreTraffic, Traffic } from './traffic.ts';
 import { CONFIG_TABLE } from '../../server/config/config-table.ts';
 
 /**
- * A node runs one instance of each of these threads, so each can use at most one core. The `nodes` thread handles the
- * Links to other nodes.
+ * A node runs one instance of each of these threads, so each can use at most one core. `nodes` is the cost of the
+ * Links to other nodes. It shares the store's thread, so new measurements include it in `store`.
  */
 export const THREADS = ['gateway', 'store', 'nodes', 'main'] as const;
 /** `rest`: the sync thread, RocksDB and the garbage collector. `database`: the node's share of PostgreSQL. */

@@ -384,7 +384,10 @@ export class ClientProtocol {
 
   /** After the connection has closed, only marker updates are still emitted. */
   #emit(effect: Effect): void {
-    if (this.#phase !== 'closed' || effect.is === 'mark') this.#effects.push(effect);
+    if (this.#phase === 'closed' && effect.is !== 'mark') return;
+    // Pushing to an empty array would allocate space for 17 effects.
+    if (this.#effects.length === 0) this.#effects = [effect];
+    else this.#effects.push(effect);
   }
 
   #renew(id: number, token: string): void {

@@ -31,6 +31,13 @@ describe('client protocol: read and delivery markers', () => {
     script.advance(1100);
     assert.equal(script.count('mark'), 4);
   });
+  it('are not delayed when the first read follows a delivery', () => {
+    const script = new ScriptedProtocol().connect();
+    script.frame(report(3));
+    for (const sequence of [1, 2, 3])
+      script.frame({ receipt: { read: [{ conversationId: ID, epoch: SCRIPT_EPOCH, sequence }] } });
+    assert.equal(script.count('mark'), 2);
+  });
   it('are resent after a gap and at the periodic check, so that a lost marker is recovered', () => {
     const caller = createCaller(newRawId(1), 9_000_000);
     const script = new ScriptedProtocol({ pingIntervalMs: 9_000_000 }, caller).connect();

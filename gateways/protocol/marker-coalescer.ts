@@ -1,9 +1,10 @@
 /**
  * Coalesces a connection's read and delivery markers before they are sent to the log. Only the highest marker per
- * conversation is sent, at most once every 200 ms (2 s in large groups). Markers never decrease, so merging them is
+ * conversation is sent, at most once every 200 ms (2 s in large groups), except for the first read. Markers never decrease, so merging them is
  * lossless and resending them is harmless. Markers are not acknowledged, so all recent markers are resent periodically
  * in case they were lost in a Link failure or rejected by a busy store.
  */
+import { MARKER_INTERVAL_MS } from '../api/limits.ts';
 import { encodeMarkerCommand } from '../api/mark-command.ts';
 
 export interface Marker {
@@ -18,6 +19,8 @@ interface MarkerState {
   delivered: number;
   read: number;
   isPending: boolean;
+  /** When the read position last advanced. */
+  readMs: number;
   /** When this conversation's next marker may be sent. */
   dueMs: number;
   /** When this conversation's last marker was sent. */
@@ -48,6 +51,7 @@ export class MarkerCoalescer {
         delivered: mark.deliveredThrough,
         read: mark.readThrough,
         isPending: false,
+        readMs: mark.readThrough > 0 ? nowMs : -Infinity,
         dueMs: nowMs + intervalMs,
         toldMs: nowMs,
       });
@@ -60,9 +64,14 @@ export class MarkerCoalescer {
       known.toldMs = nowMs;
       return true;
     }
+    // Users often read a message just after its delivery, and the sender is waiting to see that.
+    const isRead = mark.readThrough > known.read;
+    const isUrgent =
+      isRead && intervalMs <= MARKER_INTERVAL_MS && nowMs - known.readMs >= intervalMs;
+    if (isRead) known.readMs = nowMs;
     known.delivered = Math.max(known.delivered, mark.deliveredThrough);
     known.read = Math.max(known.read, mark.readThrough);
-    if (!known.isPending && nowMs >= known.dueMs) {
+    if (!known.isPending && (isUrgent || nowMs >= known.dueMs)) {
       known.dueMs = nowMs + intervalMs;
       known.toldMs = nowMs;
       return true;

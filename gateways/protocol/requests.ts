@@ -4,6 +4,7 @@
  */
 import { EMPTY, hex, sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
+import { TransientMap } from '../../core/transient-map.ts';
 import { parseMethod, PUBLIC_METHODS, type MethodName } from '../api/method-names.ts';
 import {
   dispatch,
@@ -12,6 +13,7 @@ import {
   parseReport,
   type CallOutcome,
 } from '../api/dispatcher.ts';
+import type { Address } from '../api/address.ts';
 import { errorFrame } from './server-frames.ts';
 import { needsRenewal } from '../api/grace-rules.ts';
 import * as bounds from '../api/limits.ts';
@@ -29,7 +31,7 @@ import {
 import { prepareSend, type PreparedSend, type SendRequest } from '../api/send.ts';
 import type { Caller, Commit } from '../api/caller.ts';
 import type { ClientFrame, GatewayContext } from '../api/contract.ts';
-import type { Effect, RowEvent } from './contract.ts';
+import type { Done, Effect, RowEvent } from './contract.ts';
 import type { SyncPosition } from '../api/sync-token.ts';
 
 type CallFrame = NonNullable<ClientFrame['call']>;
@@ -70,7 +72,7 @@ export class Requests {
    * cannot grow indefinitely.
    */
   #queuedPages: (() => void)[] | undefined;
-  readonly #lanes = new Map<string, Lane>();
+  readonly #lanes = new TransientMap<string, Lane>();
   #markers: MarkerCoalescer | undefined;
   #markerRate: bounds.TokenBucket | undefined;
   /** When to next resend markers. Each resend covers the markers that were sent since the previous one. */
@@ -270,19 +272,36 @@ export class Requests {
 
   /** For a message that was modified, `onNotified` is called once the sender has been notified of the outcome. */
   #propose(id: number, send: PreparedSend, judgement: SendDecision, onNotified?: () => void): void {
-    this.#emit({
-      is: 'send',
-      command: send.command(judgement.veto, judgement.changed),
-      done: (outcome) => {
-        const isRefused = outcome instanceof ParleyError;
-        this.#onSendResult(id, send, isRefused ? toSenderError(judgement, outcome, send) : outcome);
-        if (onNotified === undefined) return;
-        if (isRefused) onNotified();
-        else this.#notifySender(send, judgement, { commit: outcome, onNotified });
-      },
-    });
+    const command = send.command(judgement.veto, judgement.changed);
+    const respond = this.#createResponder(id, send, judgement);
+    const done: Done<Commit> =
+      onNotified === undefined
+        ? respond
+        : (outcome) => {
+            respond(outcome);
+            if (outcome instanceof ParleyError) onNotified();
+            else this.#notifySender(send, judgement, { commit: outcome, onNotified });
+          };
+    this.#emit({ is: 'send', command, done });
     if (send.changes > 0)
       this.#emit({ is: 'run', routine: reportMediaChange(send), done: () => undefined });
+  }
+
+  /** The callback does not keep `send` alive, because copying in-flight messages would dominate garbage collection. */
+  #createResponder(
+    id: number,
+    { conversation, conversationId, content }: PreparedSend,
+    judgement: SendDecision,
+  ): (outcome: Commit | ParleyError) => void {
+    const sealed = content?.sealed === undefined ? undefined : content;
+    return (outcome) =>
+      this.#onSendResult(
+        id,
+        { conversation, conversationId },
+        outcome instanceof ParleyError
+          ? toSenderError(judgement, outcome, { content: sealed })
+          : outcome,
+      );
   }
 
   /** If this fails, the only effect is that the sending device shows the original text until it refetches the message. */
@@ -296,7 +315,7 @@ export class Requests {
     this.#emit({ is: 'run', routine, done: onNotified });
   }
 
-  #onSendResult(id: number, send: PreparedSend, outcome: Commit | ParleyError): void {
+  #onSendResult(id: number, send: Omit<Address, 'peer'>, outcome: Commit | ParleyError): void {
     const { conversation, conversationId } = send;
     this.#inFlight--;
     this.#releaseLane(conversationId);

@@ -1,6 +1,6 @@
 /**
  * The main thread's side of cluster membership. It manages the thread that talks to other nodes, responds to cluster
- * discovery requests, and accepts the Links that other nodes open to the local store.
+ * discovery requests, and accepts the Links that other nodes open to the local gateway.
  */
 import {
   MessageChannel,
@@ -33,7 +33,6 @@ import { RecoveryWatch } from './recovery-watch.ts';
 import { createRpcClient, serveCalls, markTransferable } from '../links/rpc.ts';
 import { createClusterReader } from './restore-cluster.ts';
 import type { InboundHandlers, NodesCalls, NodesThreadOptions } from '../threads/nodes-thread.ts';
-import { reduceGcFrequency } from '../threads/spawn.ts';
 
 export interface ClusterLinksOptions {
   readonly config: Config;
@@ -45,7 +44,7 @@ export interface ClusterLinksOptions {
   readonly isStopping: () => boolean;
   /** Exits the process. */
   readonly onFatal: (code: number) => void;
-  /** Called when another node opens a Link to this node's store. */
+  /** Called when another node opens a Link to this node's gateway. */
   readonly onLink: InboundHandlers['onLink'];
   readonly onRequest: InboundHandlers['onRequest'];
   readonly onGatewayChange: InboundHandlers['onGatewayChange'];
@@ -91,7 +90,6 @@ export class ClusterLinks {
     };
     const handlers: InboundHandlers = { onLink, onRequest, onGatewayChange, redeem };
     serveCalls(main.port1, log, handlers);
-    reduceGcFrequency();
     this.#worker = spawn('nodes-thread', options, [options.control, options.main]);
     this.#calls = createRpcClient<NodesCalls>(control.port1);
     this.#recoveries = new RecoveryWatch({
@@ -105,6 +103,12 @@ export class ClusterLinks {
       log,
       shutDown: () => deps.onFatal(EXIT_OLD_DATA),
     });
+  }
+
+  /** Starts the store on the thread that owns the Links. `stop` terminates that thread. */
+  hostStore(options: object, transfer: Transferable[]): Worker {
+    this.#worker.postMessage(options, transfer);
+    return this.#worker;
   }
 
   /** Resolves once this node has found its cluster or is allowed to bootstrap a new one. */

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { PackedConversationMachine } from '../../broker/conversation/machine.ts';
 import { beginEpoch, checkAssignment } from '../../broker/runtime/new-epoch.ts';
 import type { StoreStorage } from '../../broker/runtime/store-options.ts';
-import { allocateSharedChunk, hex } from '../../core/bytes.ts';
+import { hex } from '../../core/bytes.ts';
 import { placeShards, findSurvivors } from '../../broker/placement/replica-placement.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { ReplicaId } from '../../core/ids.ts';
@@ -18,6 +18,7 @@ import { LocalWal } from '../../storage-engine/wal/local-wal.ts';
 import { WAL_OPTIONS, WalWriter } from '../../storage-engine/wal/wal-writer.ts';
 import { CLUSTER_FILE, RECOVERING_FILE, readCluster, startNewEpoch } from '../storage/cluster.ts';
 import { hasRole } from '../config/config.ts';
+import { divideMemory } from '../config/memory-budget.ts';
 import type { Config } from '../config/config-table.ts';
 import { lockDataDirectory } from '../storage/data-directory.ts';
 import { pinNodeNumber } from './cluster-discovery.ts';
@@ -118,7 +119,7 @@ export async function recoverNode(
         ...assignment,
         epoch,
         isForced,
-        createMachine: () => new PackedConversationMachine({ newChunk: allocateSharedChunk }),
+        createMachine: () => new PackedConversationMachine(),
         onBegin,
       }),
     );
@@ -130,7 +131,7 @@ export async function recoverNode(
 
 function createStorage(config: Config, keyFile: KeyEncryptionKey, log: Logger): StoreStorage {
   const directory = join(config.dataDir, 'store-0');
-  const files = createStoreFiles({ ...config, directory, keyFile, log });
+  const files = createStoreFiles({ ...config, ...divideMemory(config), directory, keyFile, log });
   return {
     ...files,
     openWal: (recovery, listener) => {

@@ -68,6 +68,7 @@ export interface Config {
   readonly walReserveBytes: number;
   readonly diskFreePercentMin: number;
   readonly flushIntervalMs: number;
+  readonly memoryBytes: number;
   readonly flushBytesMax: number;
   readonly stateCacheBytes: number;
   readonly residentBytesMax: number;
@@ -410,23 +411,29 @@ export const CONFIG_TABLE: ConfigTable = {
     { min: 10, max: 60_000 },
     'Interval at which applied rows are flushed to the state store, one shard at a time. Acknowledged messages are already in the write-ahead log, regardless of this setting.',
   ),
-  flushBytesMax: integer(
-    256 * MIB,
-    'bytes',
-    { min: 64 * KIB, max: GIB },
-    'Size of unflushed rows in memory that triggers an early flush. Sends are rejected at twice this size.',
-  ),
-  stateCacheBytes: integer(
-    64 * MIB,
-    'bytes',
-    { min: MIB, max: 1024 * GIB },
-    'Size of the RocksDB block cache per store.',
-  ),
-  residentBytesMax: integer(
+  memoryBytes: integer(
     512 * MIB,
     'bytes',
-    { min: 4 * MIB, max: 1024 * GIB },
-    'Maximum memory per store for cached conversation headers, about 1 KiB each. It is allocated on demand.',
+    { min: 256 * MIB, max: 1024 * GIB },
+    'Memory budget from which the node sizes its caches, buffers and heaps. It is not a hard limit. Raise it if more than about 10,000 conversations are active at once.',
+  ),
+  flushBytesMax: integer(
+    0,
+    'bytes',
+    { min: 0, max: GIB },
+    'Size of unflushed rows in memory that triggers an early flush. Sends are rejected at twice this size. With 0, the node flushes at 1/32 of `PARLEY_MEMORY_BYTES` (at most 256 MiB) and rejects sends at 1/4 (at most 512 MiB).',
+  ),
+  stateCacheBytes: integer(
+    0,
+    'bytes',
+    { min: 0, max: 1024 * GIB },
+    'Size of the RocksDB block cache per store. 0 selects 1/64 of `PARLEY_MEMORY_BYTES`.',
+  ),
+  residentBytesMax: integer(
+    0,
+    'bytes',
+    { min: 0, max: 1024 * GIB },
+    'Maximum memory per store for cached conversation headers, about 1 KiB each. It is allocated on demand. 0 selects 1/4 of `PARLEY_MEMORY_BYTES`.',
   ),
   uncommittedShardBytesMax: integer(
     16 * MIB,

@@ -24,6 +24,8 @@ export interface FrameTransport {
   listen(arrived: (slab: Slab, bytes: number) => void): void;
   /** Returns a slab to the transport after it has been read, so that it can be reused for the next frame. */
   recycle(slab: Slab): void;
+  /** True if the transport would have to allocate a slab for the next frame. */
+  readonly needsSlab?: boolean;
 }
 
 export class FramedLink implements RelayLink {
@@ -82,11 +84,12 @@ export class FramedLink implements RelayLink {
     );
   }
 
-  /** Returns the slab to the sender for reuse. */
+  /** Returns the slab to the sender for reuse, unless the transport has none left. */
   #onWritten(slab: Slab): void {
     if (this.#isClosed || slab.buffer.byteLength !== SLAB_BYTES) return;
     slab.clear();
-    this.#events?.onSlab(slab);
+    if (this.#transport.needsSlab === true) this.#transport.recycle(slab);
+    else this.#events?.onSlab(slab);
   }
 
   #onFrame(slab: Slab, bytes: number, events: LinkEvents): void {
@@ -97,6 +100,7 @@ export class FramedLink implements RelayLink {
     }
     if (slab.words[0] === 0) {
       this.#onControlFrame(slab, bytes, events);
+      this.recycle(slab);
       return;
     }
     if (!isCompleteSlab(slab, bytes)) {

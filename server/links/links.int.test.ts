@@ -4,6 +4,9 @@ import { MessageChannel } from 'node:worker_threads';
 import { after, before, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import type { Link } from '../../core/link.ts';
+import { RECORD, SlabWriter, type Slab } from '../../core/record.ts';
+import { waitFor } from '../../core/testing/wait-for.ts';
+import { THREAD_LOOP } from '../threads/thread-loop.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { testLinkContract } from './link-contract.ts';
 import { MessagePortLink } from './message-port-link.ts';
@@ -69,6 +72,26 @@ describe('TlsLink', () => {
         b.close();
       },
     };
+  });
+
+  it('stays open when its own thread stalls for longer than the ping timeout', async () => {
+    const arrived = new Promise<Link>((done) => accepted.push(done));
+    const links = [dial(), await arrived];
+    let received = 0;
+    const ignore = () => undefined;
+    const onSlab = (slab: Slab) => void (received += Number(!slab.isEmpty));
+    for (const link of links) link.listen({ onSlab, onWritable: ignore, closed: ignore });
+    const exchange = async () => {
+      received = 0;
+      for (const link of links)
+        new SlabWriter((slab) => link.send(slab), setImmediate).begin({ kind: RECORD.clock }, 0);
+      await waitFor(() => received === 2);
+    };
+    await exchange();
+    await new Promise(setImmediate);
+    THREAD_LOOP.pause(2800);
+    await exchange();
+    for (const link of links) link.close();
   });
 
   for (const [what, frame] of Object.entries(buildBadFrames()))

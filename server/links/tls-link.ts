@@ -15,7 +15,7 @@ const FRAME_BYTES_MAX = 32 * 1024 * 1024;
 const LENGTH_BYTES = 4;
 const CONTROL_BIT = 0x8000_0000;
 /** The maximum number of used slabs to keep in the pool for incoming frames. */
-const POOLED_MAX = 32;
+const POOLED_MAX = 16;
 const PING_MS = 1000;
 /** This timeout is needed because a machine that loses power does not close its connections. */
 const SILENT_MS_MAX = 2500;
@@ -117,6 +117,7 @@ class TlsTransport implements FrameTransport {
   #frameBytes = 0;
   #frameRead = 0;
   #lastReceivedMs = performance.now();
+  #pingedMs = performance.now();
   #hasReceived = false;
   #onFrame: FrameListener | undefined;
   /** Data received while no listener was attached. */
@@ -152,7 +153,9 @@ class TlsTransport implements FrameTransport {
 
   end(): void {
     clearInterval(this.#pingTimer);
-    this.#socket.end();
+    // A paused socket would not notice that the peer has closed.
+    this.#onFrame ??= () => undefined;
+    this.#socket.resume().end();
     // Destroy the socket after a timeout, in case the peer never responds.
     setTimeout(() => this.#socket.destroy(), SILENT_MS_MAX).unref();
   }
@@ -172,6 +175,10 @@ class TlsTransport implements FrameTransport {
     this.#socket.pause();
   }
 
+  get needsSlab(): boolean {
+    return this.#pool.length === 0;
+  }
+
   recycle(slab: Slab): void {
     if (this.#pool.length >= POOLED_MAX) return;
     slab.clear();
@@ -180,8 +187,13 @@ class TlsTransport implements FrameTransport {
 
   #ping(): void {
     const limitMs = this.#hasReceived || this.#socket.connecting ? SILENT_MS_MAX : HANDSHAKE_MS_MAX;
+    const nowMs = performance.now();
+    // A stall of this thread does not count as silence, because the peer's data may be waiting to be read.
+    const stalledMs = Math.max(0, nowMs - this.#pingedMs - PING_MS);
+    this.#pingedMs = nowMs;
+    const silentMs = nowMs - this.#lastReceivedMs - stalledMs;
     // Skip the timeout check until a listener is attached, because nothing is read from the socket before then.
-    if (this.#onFrame !== undefined && performance.now() - this.#lastReceivedMs > limitMs) {
+    if (this.#onFrame !== undefined && silentMs > limitMs) {
       this.#socket.destroy();
       this.#onError(new ParleyError('PING_TIMEOUT', 'the other node is not responding'));
     } else this.write(PING);

@@ -9,7 +9,7 @@ import { connectionSlice, getEnabledFeatures } from '../config/config-slices.ts'
 import { hasRole, type Config, type ConfigOrigins } from '../config/config.ts';
 import { REAL_TIMERS } from '../../services/system/real-time.ts';
 import type { GatewayCalls } from '../threads/gateway-thread.ts';
-import type { StoreCalls } from '../threads/store-thread.ts';
+import type { StoreCalls } from '../threads/store-host.ts';
 import { LiveSettings } from './live-settings.ts';
 import { SettingsWatcher } from './settings-watcher.ts';
 import { auditStartup } from './startup-audit.ts';

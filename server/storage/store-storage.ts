@@ -22,6 +22,7 @@ interface StoreFilesOptions {
   readonly directory: string;
   readonly keyFile: KeyEncryptionKey;
   readonly stateCacheBytes: number;
+  readonly writeBufferBytes?: number;
   readonly upgrade: 'finish' | 'hold';
   readonly log: Logger;
 }
@@ -42,6 +43,7 @@ export function createStoreFiles(options: StoreFilesOptions): StoreFiles {
       return keys.create('state', REAL_CLOCK.nowMs());
     },
     cacheBytes: stateCacheBytes,
+    writeBufferBytes: options.writeBufferBytes,
     onMigrate: () => {
       if (upgrade === 'hold')
         throw new ParleyError(

@@ -1,7 +1,7 @@
 /** Builds the startup options for a node's threads from the configuration and the cluster. */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { RETAINED_LOG_BYTES, LAN_TICKS } from '../../broker/runtime/store-options.ts';
+import { LAN_TICKS } from '../../broker/runtime/store-options.ts';
 import type { Revocation, VerificationKeys } from '../../services/identity/contract.ts';
 import type { KeyEncryptionKey } from '../../storage-engine/key-file.ts';
 import { WAL_OPTIONS } from '../../storage-engine/wal/wal-writer.ts';
@@ -10,9 +10,10 @@ import { getBrokers, type ClusterMap, type NodeList } from '../../broker/placeme
 import { getConfiguredList } from '../config/node-lists.ts';
 import { connectionSlice, edgeSlice, getEnabledFeatures } from '../config/config-slices.ts';
 import type { Config } from '../config/config-table.ts';
+import { divideMemory } from '../config/memory-budget.ts';
 import { snapshotSlice } from '../snapshots/snapshot-storage.ts';
 import type { GatewayThreadOptions } from './gateway-thread.ts';
-import type { StoreThreadOptions } from './store-thread.ts';
+import type { StoreThreadOptions } from './store-host.ts';
 import { getFileOrigins, getDirectorySlice } from '../config/media-settings.ts';
 
 interface StoreInputs {
@@ -38,8 +39,6 @@ interface GatewayInputs {
 const EDITS_MAX = 100;
 /** A standalone node can tick less often: no peers are waiting for its heartbeats, and every tick wakes up its store. */
 const ALONE_TICK_MS = 100;
-const HOT_TAIL_BYTES = 64 * 1024 * 1024;
-const BLOCK_CACHE_BYTES = 128 * 1024 * 1024;
 
 export function buildStoreOptions({
   config,
@@ -49,6 +48,7 @@ export function buildStoreOptions({
   isJoining,
 }: StoreInputs): Omit<StoreThreadOptions, 'control' | 'main'> {
   const list = membership?.list ?? getConfiguredList(config);
+  const memory = divideMemory(config);
   return {
     name: 'store-0',
     node: config.nodeId,
@@ -61,7 +61,8 @@ export function buildStoreOptions({
     directory: join(config.dataDir, 'store-0'),
     keyFile,
     logLevel: config.logLevel,
-    stateCacheBytes: config.stateCacheBytes,
+    stateCacheBytes: memory.stateCacheBytes,
+    writeBufferBytes: memory.writeBufferBytes,
     upgrade: config.upgrade,
     settings: {
       clusterId: cluster.clusterId,
@@ -76,13 +77,14 @@ export function buildStoreOptions({
       shards: cluster.shards,
       replicas: config.clusterReplicas,
       flushIntervalMs: config.flushIntervalMs,
-      flushBytesMax: config.flushBytesMax,
-      residentBytesMax: config.residentBytesMax,
-      hotTailBytesMax: HOT_TAIL_BYTES,
-      blockCacheBytesMax: BLOCK_CACHE_BYTES,
+      flushBytesMax: memory.flushBytesMax,
+      unflushedBytesMax: memory.unflushedBytesMax,
+      residentBytesMax: memory.residentBytesMax,
+      hotTailBytesMax: memory.hotTailBytesMax,
+      blockCacheBytesMax: memory.blockCacheBytesMax,
       uncommittedShardBytesMax: config.uncommittedShardBytesMax,
       uncommittedStoreBytesMax: config.uncommittedStoreBytesMax,
-      keptLogBytes: RETAINED_LOG_BYTES,
+      keptLogBytes: Math.floor(memory.retainedLogBytes / cluster.shards),
       groupHeadsMembersMin: config.groupHeadsMembersMin,
       historyMs: config.historyMs,
       undeliveredMs: config.undeliveredMs,

@@ -1,10 +1,10 @@
 /**
- * The thread that communicates with the other nodes in the cluster. It is only a relay: each Link to another node is
- * connected to a port on the thread that uses it. This keeps encryption and bulk transfers from blocking a store, and
- * keeps a store's work from delaying outgoing heartbeats.
+ * The thread that communicates with the other nodes in the cluster. On a broker it also runs the store, which reads and
+ * writes its Links without waking another thread (docs/decisions/0059). Links that belong to the gateway or the main
+ * thread are piped to a port.
  */
 import { flushCompileCache } from 'node:module';
-import { MessageChannel, workerData, type MessagePort } from 'node:worker_threads';
+import { MessageChannel, parentPort, workerData, type MessagePort } from 'node:worker_threads';
 import { ParleyError } from '../../core/errors.ts';
 import { counter, gauge, type Logger, type MetricSample } from '../../core/observe.ts';
 import { TlsCertificate, type PemBundle } from '../../gateways/http/tls-certificate.ts';
@@ -20,6 +20,8 @@ import { createLogger, type LogLevel } from '../monitoring/log.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { createRpcClient, serveCalls, markTransferable } from '../links/rpc.ts';
 import { sampleThreadTime } from '../monitoring/thread-time.ts';
+import type { RelayLink } from '../links/credit-window.ts';
+import type { StoreHost, StoreThreadOptions } from './store-host.ts';
 
 export interface NodesThreadOptions {
   readonly name: string;
@@ -66,7 +68,7 @@ export interface NodesCalls {
 }
 
 export interface InboundHandlers {
-  /** Called when another node opens a Link. `port` is the local end. */
+  /** Called when another node opens a Link to a gateway. `port` is the local end. */
   onLink(lane: NodeLane, port: MessagePort): Promise<void>;
   /** Handles a call that another node makes on behalf of an operator. */
   onRequest(method: string, request: Uint8Array): Promise<Uint8Array>;
@@ -81,6 +83,7 @@ class NodesThread implements NodesCalls {
   readonly #main: InboundHandlers;
   readonly log: Logger;
   #links: NodeLinks | undefined;
+  #store: StoreHost | undefined;
   #certificate: TlsCertificate | undefined;
   #introduction: Introduction = { clusterFile: '', isFounding: false };
 
@@ -100,13 +103,32 @@ class NodesThread implements NodesCalls {
       handleCall: (method, request) => this.#main.onRequest(method.name, request),
       onGatewayChange: (node) => this.#main.onGatewayChange(node),
       redeem: (proof) => this.#main.redeem(proof),
-      accept: (link, lane) => {
-        const { port1, port2 } = new MessageChannel();
-        pipe(link, new MessagePortLink(port1, { isRelay: true }));
-        this.#main.onLink(lane, markTransferable(port2)).catch(() => port1.close());
-      },
+      accept: (link, lane) => this.#accept(link, lane),
     });
     await this.#links.start();
+  }
+
+  /** Only brokers load the store's modules. */
+  async hostStore(store: StoreThreadOptions): Promise<void> {
+    const { StoreHost } = await import('./store-host.ts');
+    this.#store = new StoreHost(store, (node, lane) => this.#dial(node, lane));
+    flushCompileCache();
+  }
+
+  #accept(link: RelayLink, lane: NodeLane): void {
+    if (lane === 'gateway' || lane === 'raft' || lane === 'state') {
+      if (this.#store === undefined) link.close();
+      else this.#store.accept(link, lane);
+      return;
+    }
+    const { port1, port2 } = new MessageChannel();
+    pipe(link, new MessagePortLink(port1, { isRelay: true }));
+    this.#main.onLink(lane, markTransferable(port2)).catch(() => port1.close());
+  }
+
+  #dial(node: number, lane: NodeLane): RelayLink {
+    if (this.#links !== undefined) return this.#links.dial(node, lane);
+    throw new ParleyError('BACKEND_UNAVAILABLE', 'the node is starting');
   }
 
   /** Rejects with BACKEND_UNAVAILABLE if the certificate files are unusable or would not be accepted by other nodes. */
@@ -146,12 +168,8 @@ class NodesThread implements NodesCalls {
     return Promise.resolve();
   }
 
-  dial(node: number, lane: NodeLane, port: MessagePort): Promise<void> {
-    const end = new MessagePortLink(port, { isRelay: true });
-    const link = this.#links?.dial(node, lane);
-    if (link === undefined) end.close();
-    else pipe(link, end);
-    return Promise.resolve();
+  async dial(node: number, lane: NodeLane, port: MessagePort): Promise<void> {
+    pipe(this.#dial(node, lane), new MessagePortLink(port, { isRelay: true }));
   }
 
   callNode(node: number, name: string, request: Uint8Array): Promise<Uint8Array> {
@@ -202,7 +220,8 @@ class NodesThread implements NodesCalls {
         this.#links?.relayed.length ?? 0,
       ),
       ...(this.#certificate?.metrics() ?? []),
-      ...sampleThreadTime('nodes'),
+      // On a broker, the store reports this thread's time.
+      ...sampleThreadTime('nodes').map((time) => (this.#store ? { ...time, value: 0 } : time)),
     ]);
   }
 
@@ -218,5 +237,6 @@ class NodesThread implements NodesCalls {
 const options = workerData as NodesThreadOptions;
 const thread = new NodesThread(options);
 serveCalls(options.control, thread.log, thread);
+parentPort?.once('message', (store: StoreThreadOptions) => void thread.hostStore(store));
 // Node only saves a thread's compile cache when the thread exits on its own, but this thread gets terminated.
 flushCompileCache();

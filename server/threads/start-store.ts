@@ -4,11 +4,10 @@ import { MessageChannel, type Transferable, type Worker } from 'node:worker_thre
 import type { Logger } from '../../core/observe.ts';
 import { createRpcClient, serveCalls } from '../links/rpc.ts';
 import type { Thread } from './spawn.ts';
-import type { PeerDialing, StoreCalls, StoreThreadOptions } from './store-thread.ts';
+import type { StoreEvents, StoreCalls, StoreThreadOptions } from './store-host.ts';
 
 interface StartStoreOptions {
-  readonly dialPeer: (...args: Parameters<PeerDialing['dialPeer']>) => Promise<void>;
-  readonly onClusterMap?: PeerDialing['onClusterMap'];
+  readonly onClusterMap?: StoreEvents['onClusterMap'];
   /** Absent if there are no other nodes to query. */
   readonly waitForEngineAccess?: () => Promise<void>;
   readonly options: Omit<StoreThreadOptions, 'control' | 'main'>;
@@ -17,16 +16,15 @@ interface StartStoreOptions {
 }
 
 export function startStore(start: StartStoreOptions): Thread<StoreCalls> {
-  const { options, dialPeer, waitForEngineAccess = () => Promise.resolve(), log, spawn } = start;
+  const { options, waitForEngineAccess = () => Promise.resolve(), log, spawn } = start;
   const { onClusterMap = () => Promise.resolve() } = start;
   mkdirSync(options.directory, { recursive: true, mode: 0o700 });
   const control = new MessageChannel();
   const main = new MessageChannel();
   serveCalls(main.port1, log, {
-    dialPeer,
     waitForEngineAccess,
     onClusterMap,
-  } satisfies PeerDialing);
+  } satisfies StoreEvents);
   const workerData = { ...options, control: control.port2, main: main.port2 };
   const worker = spawn('store-thread', workerData satisfies StoreThreadOptions, [
     control.port2,

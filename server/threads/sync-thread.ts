@@ -2,6 +2,7 @@
  * A store's sync thread, whose only job is to write and sync WAL frames. Any write or sync error exits the process,
  * because the outcome of the write is unknown. Errors are never retried.
  */
+import { flushCompileCache } from 'node:module';
 import { workerData, type MessagePort } from 'node:worker_threads';
 import type { WalTail } from '../../storage-engine/contract.ts';
 import type { DataKey } from '../../storage-engine/key-ring.ts';
@@ -52,3 +53,5 @@ function main(options: SyncThreadOptions): void {
 // The options come from the store thread, which is the worker's only caller.
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion
 main(workerData as SyncThreadOptions);
+// Without a saved compile cache, every start would load the TypeScript stripper into this thread.
+flushCompileCache();

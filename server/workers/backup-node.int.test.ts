@@ -66,7 +66,6 @@ describe('a node that stores only some shards', () => {
     const watch = { log, onFatal: () => assert.fail('the store failed'), onExit: () => undefined };
     const { worker, calls } = startStore({
       options: buildStoreOptions({ config: standalone, cluster, keyFile, isJoining: false }),
-      dialPeer: () => Promise.resolve(),
       spawn: (name, workerData, transferList) =>
         spawnThread({ name, workerData, transferList }, watch),
       log,

@@ -9,7 +9,7 @@ import { BrokerReader } from '../broker-client/broker-reader.ts';
 import type { Config } from '../config/config-table.ts';
 import { toEnvName, getNonDefaultSettings } from '../config/config.ts';
 import type { Cluster } from '../storage/cluster.ts';
-import type { StoreCalls } from '../threads/store-thread.ts';
+import type { StoreCalls } from '../threads/store-host.ts';
 
 const PROGRAM = fileURLToPath(resolveThreadFile('./backup-process', import.meta.url));
 

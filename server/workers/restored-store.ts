@@ -14,7 +14,7 @@ import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { markTransferable } from '../links/rpc.ts';
 import { spawnThread } from '../threads/spawn.ts';
 import { startStore } from '../threads/start-store.ts';
-import type { StoreCalls } from '../threads/store-thread.ts';
+import type { StoreCalls } from '../threads/store-host.ts';
 import { MIB } from '../../core/units.ts';
 import { STORE } from '../../services/backup/data-files.ts';
 
@@ -56,7 +56,6 @@ export class RestoredStore {
         // Disable retention, because messages that would be expired by now were still valid when the backup was taken.
         limits: { ...options.limits, historyMs: 0, undeliveredMs: 0 },
       },
-      dialPeer: () => Promise.resolve(),
       spawn: (name, workerData, transferList) =>
         spawnThread({ name, workerData, transferList }, watch),
       log,

@@ -20,7 +20,7 @@
  */
 import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import { readU53, toDataView, writeU53 } from '../../core/bytes.ts';
+import { readU53, toDataView, writeU53, allocateTransient } from '../../core/bytes.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { DataKey } from '../key-ring.ts';
 import { FRAME_BYTES_MAX } from './frame.ts';
@@ -71,7 +71,7 @@ export class FrameEncryptor {
     invariant(body.length % 8 === 0, 'sealed-frame.body-aligned', { bytes: body.length });
     invariant(body.length <= FRAME_BYTES_MAX, 'sealed-frame.bounded', { bytes: body.length });
     const counter = this.#counter++;
-    const head = new Uint8Array(ENCRYPTED_HEADER_BYTES);
+    const head = allocateTransient(ENCRYPTED_HEADER_BYTES);
     const view = toDataView(head);
     view.setUint32(0, MAGIC, true);
     head[4] = SEALED_VERSION;

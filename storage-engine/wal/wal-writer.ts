@@ -3,7 +3,7 @@
  * sync thread or inside the simulator. Any write or sync error is fatal because there is no way to know how much data
  * was affected, so the writer rejects all further calls and the process must exit.
  */
-import { EMPTY } from '../../core/bytes.ts';
+import { EMPTY, freeBytes } from '../../core/bytes.ts';
 import type { Clock } from '../../core/clock.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { Disk, DiskFile, WalSegment, WalTail } from '../contract.ts';
@@ -255,6 +255,7 @@ export class WalWriter {
     const parts = this.#encryptor.encrypt(place, body);
     // A retry writes the same bytes at the same offset. They were encrypted only once, so the nonce is not reused.
     this.#files.withReserve(() => file.write(this.#offset, parts));
+    freeBytes(parts[1]);
     this.#hasUnsynced = true;
     this.#offset += ENCRYPTED_HEADER_BYTES + body.length;
     this.#frameNumber++;

@@ -1,7 +1,6 @@
 /** The cluster and the load that the named cases in cases.ts run on. */
 import { directConversationRaw, getSlot } from '../../core/ids.ts';
 import type { Placement } from '../../broker/placement/replica-placement.ts';
-import { RETAINED_LOG_BYTES } from '../../broker/runtime/store-options.ts';
 import { DEFAULT_LIMITS } from '../../gateways/testing/default-limits.ts';
 import type { Counters } from './counters.ts';
 import type { ScriptedDevice } from './scripted-device.ts';
@@ -263,7 +262,7 @@ function createCaseSwarm(options: CaseWorldOptions): Swarm {
         hotTailBytesMax: BYTES_MAX,
         blockCacheBytesMax: BYTES_MAX,
         uncommittedShardBytesMax: 16 << 20,
-        keptLogBytes: RETAINED_LOG_BYTES,
+        keptLogBytes: 4 << 20,
       },
       wal: { ...node.wal, segmentBytes: 1 << 20, rollMs: 3_600_000, retentionBytes: 1 << 30 },
       connection: DEFAULT_LIMITS,

@@ -3,7 +3,7 @@
  * which proves that the checker works. The one exception is a log that may append a send twice, like an engine that
  * retries. That behavior is valid, because the ShardLog contract allows it.
  */
-import { hex, allocateChunk } from '../../core/bytes.ts';
+import { hex } from '../../core/bytes.ts';
 import { COMMAND_KIND, SEND_OFFSET, SendView, commandKind } from '../../core/command.ts';
 import { BODY_KIND } from '../../core/row.ts';
 import type { ConversationView, MyView } from '../../broker/conversation/contract.ts';
@@ -192,7 +192,7 @@ class FaultyMachine extends PackedConversationMachine {
   readonly #weaken: ViewMutation;
 
   constructor(weaken: ViewMutation) {
-    super({ newChunk: allocateChunk });
+    super();
     this.#weaken = weaken;
   }
 

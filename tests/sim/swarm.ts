@@ -3,7 +3,7 @@
  * independently, so some runs have only one kind and others have nearly all of them ("swarm" testing).
  */
 import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
-import { RETAINED_LOG_BYTES, LAN_TICKS } from '../../broker/runtime/store-options.ts';
+import { LAN_TICKS } from '../../broker/runtime/store-options.ts';
 import { DEFAULT_LIMITS } from '../../gateways/testing/default-limits.ts';
 import { CLUSTER_FAULTS, MAP_FAULTS, type ClusterFaultKind } from './cluster-faults.ts';
 import { SimRandom } from './sim-random.ts';
@@ -151,7 +151,7 @@ function toClusterSwarm(swarm: Swarm, nodes: number, random: SimRandom): Swarm {
         ...node.limits,
         // Limit the number of shards, because each one adds heartbeat traffic.
         shards: nodes > 3 ? layout.pick([4, 8]) : Math.min(node.limits.shards, 4),
-        keptLogBytes: random.pick([4096, 32_768, RETAINED_LOG_BYTES]),
+        keptLogBytes: random.pick([4096, 32_768, 4 << 20]),
       },
     },
   };
@@ -199,7 +199,7 @@ function generateNodeSettings(random: SimRandom): NodeSettings {
       blockCacheBytesMax: small(2048),
       uncommittedShardBytesMax: random.chance(0.2) ? 32_768 : 16 << 20,
       uncommittedStoreBytesMax: 256 << 20,
-      keptLogBytes: RETAINED_LOG_BYTES,
+      keptLogBytes: 4 << 20,
       groupHeadsMembersMin: random.pick([3, 100]),
       historyMs: 0,
       undeliveredMs: 0,

@@ -1,8 +1,7 @@
 /**
  * A server node, consisting of a disk and state storage that survive process restarts, and a store process that runs on
- * top of them. It is assembled like server/threads/store-thread.ts, but from virtual components.
+ * top of them. It is assembled like server/threads/store-host.ts, but from virtual components.
  */
-import { allocateSharedChunk } from '../../core/bytes.ts';
 import type { ReplicaId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import { toParleyError } from '../../core/errors.ts';
@@ -201,7 +200,6 @@ export class VirtualNode {
     const store = new Store({
       ...(weakness.log === undefined ? {} : { wrapLog: weakness.log }),
       limits: settings.limits,
-      newChunk: allocateSharedChunk,
       settings: settings.settings,
       storage: this.#storage(scope),
       clock: scope,
@@ -215,9 +213,7 @@ export class VirtualNode {
       engines: this.#options.engine?.buildOptions(this.replica, scope),
       connectPeer: (to) => this.#cluster.network.dial(caller, to),
       createMachine:
-        weakness.machine ??
-        ((): PackedConversationMachine =>
-          new PackedConversationMachine({ newChunk: allocateSharedChunk })),
+        weakness.machine ?? ((): PackedConversationMachine => new PackedConversationMachine()),
       createAccounts: () => new DirectoryMachine(),
       render: renderConversation,
       createQueryHandler: (reads) => createQueryHandler(reads, log, scope),

@@ -3,26 +3,20 @@
  * command has been trimmed from the log. Holding on to the slabs instead would cost 64 KiB for every command that
  * arrives in a slab by itself.
  */
-import type { ChunkAllocator } from '../../../core/bytes.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 const LARGE_BYTES = 32 * 1024;
 
 export class CommandArena {
-  readonly #newChunk: ChunkAllocator;
   #chunk: Uint8Array = new Uint8Array(0);
   #used = 0;
-
-  constructor(newChunk: ChunkAllocator) {
-    this.#newChunk = newChunk;
-  }
 
   /** Returns a private copy that is never overwritten. */
   copy(bytes: Uint8Array): Uint8Array {
     const { length } = bytes;
     if (length > LARGE_BYTES) return bytes.slice();
     if (this.#used + length > this.#chunk.length) {
-      this.#chunk = this.#newChunk(CHUNK_BYTES);
+      this.#chunk = new Uint8Array(CHUNK_BYTES);
       this.#used = 0;
     }
     const kept = this.#chunk.subarray(this.#used, this.#used + length);

@@ -4,7 +4,6 @@ import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
 import { FrameWriter } from '../../../storage-engine/wal/frame.ts';
 import { encodeConfiguration } from '../../consensus/configuration.ts';
 import type { Configuration, Entry } from '../../consensus/message.ts';
-import { RETAINED_LOG_BYTES } from '../store-options.ts';
 import { RaftShardLog } from './raft-shard-log.ts';
 
 const ENTRIES = 200;
@@ -31,7 +30,7 @@ function createRestoredLog(
     electionTicks: 10,
     heartbeatTicks: 2,
     uncommittedBytesMax: 1e6,
-    keptBytes: RETAINED_LOG_BYTES,
+    keptBytes: 4 << 20,
     restored: {
       hard: { term, vote: 1 as ReplicaId, commit: committed as Index },
       snapshot: { index: 0 as Index, term: 0 as Term, configuration },

@@ -4,7 +4,7 @@
  *
  * The first byte distinguishes claims from commands, since a command always starts with its version (1).
  */
-import { EMPTY, readU53, toDataView, writeU53 } from '../../../core/bytes.ts';
+import { EMPTY, allocateTransient, readU53, toDataView, writeU53 } from '../../../core/bytes.ts';
 import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
 import {
@@ -52,7 +52,7 @@ export function packReset(
 }
 
 function packHardState(shard: number, hard: HardState, frame: FrameWriter): void {
-  const vote = new Uint8Array(VOTE_BYTES);
+  const vote = allocateTransient(VOTE_BYTES);
   writeU53(toDataView(vote), 0, hard.vote);
   frame.add(RECORD_KIND.hardState, shard, { term: hard.term, index: hard.commit }, vote);
 }

@@ -110,7 +110,7 @@ export class Peers {
     const { replica, connectPeer, timers, log } = options;
     this.#options = options;
     this.#arm = arm;
-    const arena = new CommandArena(options.newChunk);
+    const arena = new CommandArena();
     this.#copy = (entries) => arena.copy(entries);
     this.#preferences = new LeaderPreferences(options.clock);
     this.#clocks = new PeerClocks({

@@ -9,7 +9,7 @@ import { FrameWriter } from '../../../storage-engine/wal/frame.ts';
 import type { Message } from '../../consensus/message.ts';
 import type { RaftShardLog, RaftShardLogOptions } from '../log/raft-shard-log.ts';
 import type { ShardLogEntry } from '../log/shard-log.ts';
-import { RETAINED_LOG_BYTES, LAN_TICKS } from '../store-options.ts';
+import { LAN_TICKS } from '../store-options.ts';
 
 export const UNCOMMITTED_BYTES_MAX: number = 4 * 1024 * 1024;
 const STEP_MS = 5;
@@ -71,7 +71,7 @@ export class LogGroup {
       id,
       random: () => random.unit(),
       uncommittedBytesMax: UNCOMMITTED_BYTES_MAX,
-      keptBytes: RETAINED_LOG_BYTES,
+      keptBytes: 4 << 20,
       restored: {
         hard: { term, vote: 0 as ReplicaId, commit: index },
         snapshot: { index, term, configuration: { voters, outgoing: [], learners: [] } },

@@ -1,5 +1,5 @@
 /** A single test node, backed by in-memory fakes, that can be crashed and restarted. */
-import { allocateSharedChunk, utf8 } from '../../../core/bytes.ts';
+import { utf8 } from '../../../core/bytes.ts';
 import type { Clock, Timers } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
@@ -22,7 +22,6 @@ import { createConversationMachine } from '../../conversation/test-kit.ts';
 import type { QueryHandler } from '../contract.ts';
 import { beginEpoch, type NewEpochResult } from '../new-epoch.ts';
 import {
-  RETAINED_LOG_BYTES,
   LAN_TICKS,
   type StoreLimits,
   type StoreOptions,
@@ -41,7 +40,7 @@ export const TEST_LIMITS: StoreLimits = {
   blockCacheBytesMax: 16 * 1024 * 1024,
   uncommittedShardBytesMax: 16 * 1024 * 1024,
   uncommittedStoreBytesMax: 256 * 1024 * 1024,
-  keptLogBytes: RETAINED_LOG_BYTES,
+  keptLogBytes: 4 << 20,
   groupHeadsMembersMin: 100,
   historyMs: 0,
   undeliveredMs: 0,
@@ -222,7 +221,7 @@ export class TestNode {
         replica,
         epoch,
         isForced,
-        createMachine: () => createConversationMachine({ newChunk: allocateSharedChunk }),
+        createMachine: () => createConversationMachine(),
         onBegin: () => undefined,
       }),
     );
@@ -247,7 +246,6 @@ export class TestNode {
     const nodes = Array.from({ length: cluster?.replicas ?? 1 }, (_, i) => (i + 1) as ReplicaId);
     return new Store({
       limits: { ...TEST_LIMITS, ...options.limits },
-      newChunk: allocateSharedChunk,
       storage: this.#storage(),
       clock: time,
       timers: time,
@@ -268,8 +266,7 @@ export class TestNode {
         featureLevel: FEATURE_LEVEL_MAX,
         hashKey: new Uint8Array(32).fill(7),
       },
-      createMachine:
-        options.machine ?? (() => createConversationMachine({ newChunk: allocateSharedChunk })),
+      createMachine: options.machine ?? (() => createConversationMachine()),
       createAccounts: () => new DirectoryMachine(),
       render: options.render ?? renderSummary,
       createQueryHandler: options.queries ?? (() => NO_QUERIES),

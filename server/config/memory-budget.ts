@@ -1,0 +1,40 @@
+/** Divides PARLEY_MEMORY_BYTES among a node's caches, buffers and heaps (docs/decisions/0014). */
+import { GIB, MIB } from '../../core/units.ts';
+import type { Config } from './config-table.ts';
+
+type MemorySettings = Pick<
+  Config,
+  'memoryBytes' | 'flushBytesMax' | 'stateCacheBytes' | 'residentBytesMax'
+>;
+
+interface MemoryShares extends Omit<MemorySettings, 'memoryBytes'> {
+  readonly unflushedBytesMax: number;
+  readonly hotTailBytesMax: number;
+  readonly blockCacheBytesMax: number;
+  /** The flushed log of all shards that stays in memory for lagging replicas. */
+  readonly retainedLogBytes: number;
+  /** RocksDB has two write buffers of this size. */
+  readonly writeBufferBytes: number;
+  /** For the gateway thread and for the store thread. */
+  readonly youngGenerationMb: number;
+  readonly heapGrowthPercent: number;
+}
+
+/** A setting other than 0 overrides its share. Shares that stop paying off at some size are capped there. */
+export function divideMemory(config: MemorySettings): MemoryShares {
+  const share = (divisor: number, bytesMax = Infinity): number =>
+    Math.min(Math.floor(config.memoryBytes / divisor), bytesMax);
+  return {
+    flushBytesMax: config.flushBytesMax || share(32, 256 * MIB),
+    // This is only reached while the disk stalls. A limit near `flushBytesMax` would reject sends after brief stalls.
+    unflushedBytesMax: 2 * config.flushBytesMax || share(4, GIB / 2),
+    hotTailBytesMax: share(32, 256 * MIB),
+    residentBytesMax: config.residentBytesMax || share(4),
+    blockCacheBytesMax: share(32),
+    stateCacheBytes: config.stateCacheBytes || share(64),
+    retainedLogBytes: share(64, 64 * MIB),
+    writeBufferBytes: share(32, 64 * MIB),
+    heapGrowthPercent: Math.min(300, Math.round((150 * config.memoryBytes) / GIB)),
+    youngGenerationMb: Math.floor(share(21, 96 * MIB) / MIB),
+  };
+}
