@@ -14,6 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
+import { getNodeArguments } from './checkout.ts';
 import { findFreePort } from '../core/testing/free-port.ts';
 import { fetchMetric } from './fleet.ts';
 import {
@@ -60,10 +61,14 @@ export class ClusterProcess implements Cluster {
 
   private constructor(env: Readonly<Record<string, string>>, nodes: number) {
     this.#env = { ...process.env, UV_THREADPOOL_SIZE: '16', ...LOAD_SETTINGS, ...env };
-    this.#child = spawn(process.execPath, [PROGRAM, 'cluster', '--nodes', String(nodes)], {
-      env: { ...this.#env, PARLEY_DATA_DIR: env['PARLEY_DATA_DIR'] ?? this.dataDir },
-      stdio: ['ignore', 'pipe', 'inherit'],
-    });
+    this.#child = spawn(
+      process.execPath,
+      [...getNodeArguments('tools/parley.ts'), 'cluster', '--nodes', String(nodes)],
+      {
+        env: { ...this.#env, PARLEY_DATA_DIR: env['PARLEY_DATA_DIR'] ?? this.dataDir },
+        stdio: ['ignore', 'pipe', 'inherit'],
+      },
+    );
     this.#child.stdout?.on('data', (bytes: Buffer) => {
       this.#output += bytes.toString();
     });

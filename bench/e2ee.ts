@@ -3,6 +3,7 @@ import type { Body } from '@parley/sdk';
 import { createDevices, createUsers } from './accounts.ts';
 import { round } from './fleet.ts';
 import type { BenchOptions, Report } from './options.ts';
+import { createTextGenerator } from './search-text.ts';
 import { E2eeDevice } from './e2ee-device.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
@@ -31,7 +32,7 @@ async function measureGroup(size: number, url: string, bytes: number): Promise<R
   const group = { requestId: crypto.randomUUID(), encryption: 'mls', members };
   const made = await ana.request<{ conversationId: string }>('Conversations.Create', group);
   const bench = new ConversationBench(made.conversationId, [ana, bob], guest.account.userId);
-  const text = 'x'.repeat(bytes);
+  const text = createTextGenerator(bytes).nextMessage();
   const change = await bench.measureChanges(text);
   const message = await bench.measureMessages(text);
   const late = await bench.measureNewDevice(url, `sealed${size}x0`);

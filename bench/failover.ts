@@ -9,6 +9,7 @@ import { fetchMetric, round } from './fleet.ts';
 import { LoadClient } from './load-client.ts';
 import { now } from './load.ts';
 import type { BenchOptions, Report } from './options.ts';
+import { createTextGenerator } from './search-text.ts';
 import { toDirectTarget } from './send-load.ts';
 import type { Cluster, ClusterNode, ServerUnderLoad } from './server-process.ts';
 
@@ -151,7 +152,7 @@ async function startWriters(
       return client;
     }),
   );
-  const text = Buffer.alloc(100, 'x');
+  const text = createTextGenerator(100);
   const began = now();
   let sent = 0;
   commits.last = began;
@@ -159,14 +160,18 @@ async function startWriters(
     for (; sent < ((now() - began) * ratePerSecond) / 1000; sent++) {
       const sender = sent % SENDERS;
       const sentAt = now();
-      clients[sender]?.send(toDirectTarget(users[SENDERS + sender]), text, (outcome) => {
-        if (outcome === 'error') commits.refused++;
-        if (outcome !== 'commit') return;
-        const at = now();
-        commits.longestMs = Math.max(commits.longestMs, at - commits.last);
-        commits.slowestMs = Math.max(commits.slowestMs, at - sentAt);
-        commits.last = at;
-      });
+      clients[sender]?.send(
+        toDirectTarget(users[SENDERS + sender]),
+        Buffer.from(text.nextMessage()),
+        (outcome) => {
+          if (outcome === 'error') commits.refused++;
+          if (outcome !== 'commit') return;
+          const at = now();
+          commits.longestMs = Math.max(commits.longestMs, at - commits.last);
+          commits.slowestMs = Math.max(commits.slowestMs, at - sentAt);
+          commits.last = at;
+        },
+      );
     }
   }, 1);
   return () => {

@@ -6,6 +6,8 @@ import { Histogram } from './histogram.ts';
 import { now, type LoadResult, type FromGenerator, type Load, type ToGenerator } from './load.ts';
 import {
   countContextSwitches,
+  countDiskFlushes,
+  detectWebSocketLibrary,
   readCpuSeconds,
   getProcessTree,
   readResidentBytes,
@@ -30,6 +32,9 @@ export interface Measurements {
   readonly switchesPerSend: number;
   readonly generatorCores: number;
   readonly syncsPer1000Sends: number;
+  readonly diskFlushesPer1000Sends: number;
+  /** Only in runs of several minutes. */
+  readonly serverRssMbByMinute?: readonly number[];
   readonly serverRssMbBefore: number;
   readonly serverRssMb: number;
   readonly searchLagSeconds: number;
@@ -82,7 +87,12 @@ export async function runLoads(
     // Senders with a send limit may finish early.
     const timeIsUp = new AbortController();
     const time = sleepUntil(untilMs, timeIsUp.signal);
-    await Promise.race([time, Promise.all(done)]);
+    const byMinute: number[] = [];
+    const sampler = setInterval(
+      () => byMinute.push(Math.round(getServerRss(server) / 1e6)),
+      60_000,
+    );
+    await Promise.race([time, Promise.all(done)]).finally(() => clearInterval(sampler));
     timeIsUp.abort();
     timing.onRunning?.(false);
     const after = await takeSample(server);
@@ -90,19 +100,21 @@ export async function runLoads(
     const searchLagSeconds = await fetchSearchLag(server);
     const counted = (await Promise.all(done)).map((message) => message as LoadResult);
     const endedMs = Math.max(...counted.map((part) => part.endedMs));
-    return aggregate(
+    const measured = aggregate(
       counted,
       {
         cpu: after.cpu - before.cpu,
         nodeCpu: after.nodeCpu - before.nodeCpu,
         switches: after.switches - before.switches,
         syncs: after.syncs - before.syncs,
+        diskFlushes: after.diskFlushes - before.diskFlushes,
         rssBefore,
         rss,
         searchLagSeconds,
       },
       Math.max(0.001, (endedMs - fromMs) / 1000),
     );
+    return byMinute.length > 1 ? { ...measured, serverRssMbByMinute: byMinute } : measured;
   } finally {
     for (const generator of generators) generator.kill();
   }
@@ -136,6 +148,7 @@ function aggregate(
     generatorCores: round(sum((part) => part.cpuSeconds) / seconds),
     switchesPerSend: round(cost.switches / Math.max(sends, 1)),
     syncsPer1000Sends: round((cost.syncs * 1000) / Math.max(sends, 1)),
+    diskFlushesPer1000Sends: round((cost.diskFlushes * 1000) / Math.max(sends, 1)),
     serverRssMbBefore: Math.round(cost.rssBefore / 1e6),
     serverRssMb: Math.round(cost.rss / 1e6),
     searchLagSeconds: cost.searchLagSeconds,
@@ -161,6 +174,7 @@ interface Sample {
   readonly nodeCpu: number;
   readonly switches: number;
   readonly syncs: number;
+  readonly diskFlushes: number;
 }
 
 export async function takeSample(server: MeasuredServer): Promise<Sample> {
@@ -168,7 +182,18 @@ export async function takeSample(server: MeasuredServer): Promise<Sample> {
   const [cpu, switches] = [readCpuSeconds(pids), countContextSwitches(pids)];
   const nodes = server.cluster?.nodes.map(({ pid }) => pid) ?? [];
   const nodeCpu = nodes.length === 0 ? cpu : readCpuSeconds(nodes) / nodes.length;
-  return { cpu, nodeCpu, switches, syncs: await sumMetric(server, 'parley_store_frames_total') };
+  return {
+    cpu,
+    nodeCpu,
+    switches,
+    diskFlushes: countDiskFlushes(),
+    syncs: await sumMetric(server, 'parley_store_frames_total'),
+  };
+}
+
+export function getWebSocketLibrary({ pid, cluster }: MeasuredServer): string {
+  const node = cluster?.nodes[0]?.pid ?? pid;
+  return node === undefined ? 'unknown' : detectWebSocketLibrary(node);
 }
 
 export function getServerRss(server: MeasuredServer): number {

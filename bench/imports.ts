@@ -8,13 +8,14 @@ import { join } from 'node:path';
 import { round } from './fleet.ts';
 import { readCpuSeconds, getProcessTree, readResidentBytes } from './machine.ts';
 import type { BenchOptions, Report } from './options.ts';
+import { createTextGenerator } from './search-text.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
+const TEXT = createTextGenerator(100);
 const USERS = 50;
 const CONVERSATIONS = 20;
 const FIRST_MS = 1_500_000_000_000;
 const MINUTE_MS = 60_000;
-const WORDS = 'the plan is to ship a test build after lunch unless somebody finds a reason not to';
 const POLL_MS = 200;
 
 export async function runImport(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
@@ -70,7 +71,7 @@ function writeMessages(path: string, messages: number): void {
       id: String(i),
       sender: users[(i * 7) % USERS],
       timeMs: FIRST_MS + i * MINUTE_MS,
-      text: `${i}: ${WORDS}`,
+      text: `${i}: ${TEXT.nextMessage()}`,
       ...(i % 10 === 0 && { reactions: [{ emoji: '👍', people: [users[i % USERS]] }] }),
     });
   closeSync(file);

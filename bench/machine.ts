@@ -1,8 +1,11 @@
 /** Process resource usage as reported by Linux: CPU, memory and disk space. */
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 const TICKS_PER_SECOND = 100;
+/** See Documentation/block/stat.rst in the Linux source. */
+const FLUSHES_FIELD = 15;
 
 /** Returns a process and all its descendants, including PostgreSQL backends. */
 export function getProcessTree(root: number): number[] {
@@ -100,4 +103,24 @@ export function measureDiskBytes(directory: string): number {
     }
   }
   return bytes;
+}
+
+/**
+ * Returns the number of cache flushes of the disk that holds the temporary directory. Every kind of sync, by any process,
+ * causes one, but concurrent syncs can share it. Returns NaN if the disk does not report flushes.
+ */
+export function countDiskFlushes(): number {
+  const { dev } = statSync(tmpdir());
+  const device = `/sys/dev/block/${(dev >>> 8) & 0xfff}:${(dev & 0xff) | ((dev >>> 12) & 0xfff00)}`;
+  // Linux counts the flushes of a partition on its disk.
+  const file = existsSync(`${device}/partition`) ? `${device}/../stat` : `${device}/stat`;
+  if (!existsSync(file)) return Number.NaN;
+  return Number(readFileSync(file, 'utf8').trim().split(/\s+/)[FLUSHES_FIELD]) || Number.NaN;
+}
+
+/** Returns the library that serves the fast WebSocket port of a running node. */
+export function detectWebSocketLibrary(pid: number): 'uWebSockets.js' | 'ws' {
+  return /\/uws_\w+\.node/.test(readFileSync(`/proc/${pid}/maps`, 'utf8'))
+    ? 'uWebSockets.js'
+    : 'ws';
 }

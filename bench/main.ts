@@ -1,12 +1,15 @@
 /** `npm run bench -- <scenario> [options]` runs a benchmark. It starts its own server unless a URL is given. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { runCapacity } from './capacity.ts';
+import { withCheckout } from './checkout.ts';
+import { fetchSearchLag, getServerRss, getWebSocketLibrary } from './fleet.ts';
+import { countDiskFlushes } from './machine.ts';
 import { K6_SCRIPTS, runK6 } from './k6-scripts.ts';
-import { computeMedians } from './medians.ts';
-import type { BenchOptions, Report } from './options.ts';
+import { computeMedians, computeRatios } from './medians.ts';
+import type { BenchOptions, Report, Scenario } from './options.ts';
 import { SCENARIOS } from './scenarios.ts';
 import { waitForBalance, startCluster } from './cluster-process.ts';
 import { setUpTls } from './tls.ts';
@@ -27,6 +30,7 @@ function print(line: string): void {
 
 type RunOptions = BenchOptions & {
   readonly runs: number;
+  readonly against?: string;
   readonly costs?: string;
   readonly logUrl?: string;
 };
@@ -36,7 +40,7 @@ async function run(name: string, options: RunOptions): Promise<void> {
     program.error('--log-url holds the logs of one server: use a separate location for each run');
   const reports: Report[] = [];
   for (let i = 0; i < options.runs; i++) {
-    const report = await runOnce(name, options);
+    const report = await runTurn(name, options);
     reports.push(report);
     // Print individual runs to stderr. The last line of stdout is reserved for the medians.
     if (options.runs > 1) process.stderr.write(`${JSON.stringify(report)}\n`);
@@ -50,6 +54,31 @@ async function run(name: string, options: RunOptions): Promise<void> {
     logUrl === undefined ? 'synced before commit' : `as ${logUrl.split(':')[0]} is set up`;
   const terms = { durability, tls: options.tls, replicas: options.nodes };
   print(JSON.stringify({ scenario: name, ...terms, options: shown, ...report }));
+}
+
+async function runTurn(name: string, options: RunOptions): Promise<Report> {
+  const report = await runOnce(name, options);
+  if (options.against === undefined) return report;
+  const against = await withCheckout(options.against, () => runOnce(name, options));
+  return { ...report, against, ratios: computeRatios(report, against) };
+}
+
+/** Adds the fields that every scenario reports. A field is null if the scenario has stopped the server that it describes. */
+async function runScenario(
+  scenario: Scenario,
+  server: ServerUnderLoad,
+  options: RunOptions,
+): Promise<Report> {
+  const webSocketLibrary = getWebSocketLibrary(server);
+  const flushesBefore = countDiskFlushes();
+  const report = await scenario(server, options);
+  return {
+    webSocketLibrary,
+    diskFlushes: countDiskFlushes() - flushesBefore,
+    serverRssMb: Math.round(getServerRss(server) / 1e6) || null,
+    searchLagSeconds: await fetchSearchLag(server).catch(() => null),
+    ...report,
+  };
 }
 
 async function runOnce(name: string, options: RunOptions): Promise<Report> {
@@ -66,7 +95,7 @@ async function runOnce(name: string, options: RunOptions): Promise<Report> {
   let server: ServerUnderLoad | undefined;
   try {
     server = await prepareServer(name, options, engine);
-    return await scenario(server, options);
+    return await runScenario(scenario, server, options);
   } finally {
     await server?.stop();
     rmSync(mediaDir, { recursive: true, force: true });
@@ -104,6 +133,12 @@ function parseWholeNumber(given: string): number {
   return Number(given);
 }
 
+function parseCheckout(given: string): string {
+  if (['server/main.ts', 'node_modules'].every((name) => existsSync(join(given, name))))
+    return resolve(given);
+  throw new InvalidArgumentError('It must be a Parley checkout in which "npm run build" has run.');
+}
+
 function parseNodeCount(given: string): number {
   if (!/^[13-9]$/.test(given)) throw new InvalidArgumentError('It must be 1, or 3 to 9.');
   return Number(given);
@@ -114,6 +149,14 @@ const program: Command = new Command('bench')
   .argument('<scenario>', [...Object.keys(SCENARIOS), 'versus', 'capacity', 'k6'].join(', '))
   .argument('[script]', `with k6: ${K6_SCRIPTS.join(', ')}`, 'pairs')
   .option('--url <url>', 'URL of a running server (default: start one)')
+  .addOption(
+    new Option(
+      '--against <folder>',
+      'alternate each run with the server of another checkout, and report ratios',
+    )
+      .argParser(parseCheckout)
+      .conflicts(['url', 'logUrl']),
+  )
   .addOption(
     new Option(
       '--log-url <url>',

@@ -25,3 +25,15 @@ function getField(report: unknown, field: string): unknown {
     ? (report as Readonly<Record<string, unknown>>)[field]
     : undefined;
 }
+
+/** Divides every number in a report by its counterpart. Omits the fields that have no meaningful ratio. */
+export function computeRatios(report: unknown, baseline: unknown): unknown {
+  if (typeof report === 'number' && typeof baseline === 'number' && baseline > 0)
+    return Number((report / baseline).toFixed(2));
+  if (typeof report !== 'object' || report === null || Array.isArray(report)) return undefined;
+  return Object.fromEntries(
+    Object.entries(report)
+      .map(([field, value]) => [field, computeRatios(value, getField(baseline, field))])
+      .filter(([, ratio]) => ratio !== undefined),
+  );
+}

@@ -6,10 +6,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { call, createUsers, type Account } from './accounts.ts';
 import { Histogram } from './histogram.ts';
 import type { BenchOptions, Report } from './options.ts';
+import { createTextGenerator } from './search-text.ts';
 import { startPushService } from './push-service.ts';
 import { toDirectTarget } from './send-load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
+const TEXT = createTextGenerator(100);
 /** An offline device, and the commit time of the message whose notification is still pending. */
 interface OfflineDevice {
   readonly account: Account;
@@ -81,7 +83,7 @@ async function sendMessage(
   const to = encodeURIComponent(toDirectTarget(device.account));
   const body = {
     clientMessageId: crypto.randomUUID(),
-    body: { message: { text: { body: 'are you there?' } } },
+    body: { message: { text: { body: TEXT.nextMessage() } } },
   };
   const token = sender?.accessToken ?? '';
   // The notification may arrive before this response.

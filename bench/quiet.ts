@@ -69,6 +69,6 @@ async function measureCpuPercent(pid: number, seconds: number): Promise<UsageByC
   await sleep(seconds * 1000);
   const after = measureByComponent(pid, readCpuSeconds);
   const percent = (part: keyof UsageByComponent): number =>
-    Math.round(((after[part] - before[part]) / seconds) * 1000) / 10;
+    Math.round(((after[part] - before[part]) / seconds) * 10_000) / 100;
   return { node: percent('node'), database: percent('database') };
 }

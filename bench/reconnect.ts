@@ -9,11 +9,13 @@ import { round, runLoads } from './fleet.ts';
 import { LoadClient } from './load-client.ts';
 import type { SendLoad } from './load.ts';
 import type { BenchOptions, Report } from './options.ts';
+import { createTextGenerator } from './search-text.ts';
 import { listAll, createSocketLister } from './resume.ts';
 import { toDirectTarget, waitForFlush, buildSendLoad } from './send-load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 import { dial, type DialResult } from './tls.ts';
 
+const TEXT = createTextGenerator(100);
 interface ReconnectResult {
   readonly liveMs: number;
   /** The time from the first attempt to the commit. */
@@ -119,7 +121,7 @@ async function reconnectDevice(
   await client.caughtUp;
   const liveAt = performance.now();
   let rejections = 0;
-  const text = Buffer.from('I am back');
+  const text = Buffer.from(TEXT.nextMessage());
   while ((await sendAndWait(client, toDirectTarget(peer), text)) !== 'commit') {
     if (++rejections > TRIES_MAX) throw new TypeError('a send was rejected on every retry');
     await setTimeout(RETRY_MS);

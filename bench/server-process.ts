@@ -4,12 +4,10 @@ import { once } from 'node:events';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { getNodeArguments } from './checkout.ts';
 import { measureDiskBytes } from './machine.ts';
 
-const MAIN = fileURLToPath(new URL('../server/main.ts', import.meta.url));
-const PARLEY = fileURLToPath(new URL('../tools/parley.ts', import.meta.url));
 const READY_DEADLINE_MS = 180_000;
 
 /** These settings use free ports, cheap password hashing and tokens that outlast a run, and disable the limits intended for human users. */
@@ -130,7 +128,13 @@ export async function startServer(
     await exited;
   };
   const runJsonCommand = async <T>(command: readonly string[]): Promise<T> => {
-    const args = [PARLEY, ...command, '--json', '--data-dir', directory];
+    const args = [
+      ...getNodeArguments('tools/parley.ts'),
+      ...command,
+      '--json',
+      '--data-dir',
+      directory,
+    ];
     const { stdout } = await promisify(execFile)(process.execPath, args);
     return JSON.parse(stdout) as T;
   };
@@ -172,7 +176,7 @@ async function spawnServer(
   env: Readonly<Record<string, string>>,
 ): Promise<{ readonly child: ChildProcess; readonly url: string; readonly readyMs: number }> {
   const began = performance.now();
-  const child = spawn(process.execPath, [MAIN], {
+  const child = spawn(process.execPath, getNodeArguments('server/main.ts'), {
     env: {
       ...process.env,
       UV_THREADPOOL_SIZE: '16',

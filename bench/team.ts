@@ -58,6 +58,9 @@ export async function runTeam(server: ServerUnderLoad, options: BenchOptions): P
       sendsPerSecond: round(team.sends / seconds),
       serverCores: round((after.cpu - before.cpu) / seconds),
       syncsPer1000Sends: round(((after.syncs - before.syncs) * 1000) / team.sends),
+      diskFlushesPer1000Sends: round(
+        ((after.diskFlushes - before.diskFlushes) * 1000) / team.sends,
+      ),
       switchesPerSend: round((after.switches - before.switches) / team.sends),
       serverRssMb: Math.round(getServerRss(server) / 1e6),
       searchLagSeconds,

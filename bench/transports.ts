@@ -11,6 +11,7 @@ import { encodeSendRequest } from './frames.ts';
 import type { Transport } from './load.ts';
 import { computeMedians } from './medians.ts';
 import type { BenchOptions, Report } from './options.ts';
+import { createTextGenerator } from './search-text.ts';
 import { HttpConnection } from './polling-client.ts';
 import { toDirectTarget, buildSendLoad } from './send-load.ts';
 import { startServer, type ServerUnderLoad } from './server-process.ts';
@@ -81,7 +82,8 @@ async function measureUnaryRate(
   users: readonly Account[],
   { seconds, bytes }: BenchOptions,
 ): Promise<number> {
-  const text = Buffer.alloc(bytes, 'a');
+  const words = createTextGenerator(bytes);
+  const texts = Array.from({ length: 1000 }, () => Buffer.from(words.nextMessage()));
   const fromMs = performance.now() + WARM_SECONDS * 1000;
   const untilMs = fromMs + seconds * 1000;
   let sends = 0;
@@ -90,6 +92,7 @@ async function measureUnaryRate(
       const to = toDirectTarget(users[i ^ 1]);
       const line = new HttpConnection(new URL(url), user.accessToken, 'application/proto');
       while (performance.now() < untilMs) {
+        const text = texts[Math.floor(Math.random() * texts.length)] as Buffer;
         await line.post(UNARY, encodeSendRequest({ to, clientMessageId: randomUUID(), text }));
         if (performance.now() >= fromMs && performance.now() < untilMs) sends++;
       }

@@ -1,7 +1,13 @@
 /** `versus`: runs the same loads against Parley and NATS JetStream in alternating turns, each on a new server. */
 import { createGroup, createUsers, type Account } from './accounts.ts';
 import { startCluster, waitForBalance } from './cluster-process.ts';
-import { round, runLoads, type MeasuredServer, type Measurements } from './fleet.ts';
+import {
+  getWebSocketLibrary,
+  round,
+  runLoads,
+  type MeasuredServer,
+  type Measurements,
+} from './fleet.ts';
 import type { SendLoad } from './load.ts';
 import { computeMedians } from './medians.ts';
 import { getNatsVersion, startNats, STREAM } from './nats-server.ts';
@@ -33,26 +39,35 @@ export async function runVersus(options: BenchOptions): Promise<Report> {
   const turns: Report[] = [];
   let invalidRuns = 0;
   for (let turn = 0; turn < options.turns; turn++) {
-    const [parley, nats] = [await measureParley(options), await measureNats(options)];
+    const { webSocketLibrary, parley } = await measureParley(options);
+    const nats = await measureNats(options);
     invalidRuns += [...Object.values(parley), ...Object.values(nats)].filter(isInvalid).length;
     const ratios = Object.entries(parley).map(([name, one]) => [
       name,
       divide(one, nats[name] as Measurements),
     ]);
-    turns.push({ ratios: Object.fromEntries(ratios), parley, nats: omitUnmeasured(nats) });
+    turns.push({
+      webSocketLibrary,
+      ratios: Object.fromEntries(ratios),
+      parley,
+      nats: omitUnmeasured(nats),
+    });
     process.stderr.write(`${JSON.stringify(turns.at(-1))}\n`);
   }
   return { version, invalidRuns, ...(computeMedians(turns) as Report) };
 }
 
-async function measureParley(options: BenchOptions): Promise<Results> {
+async function measureParley(
+  options: BenchOptions,
+): Promise<{ webSocketLibrary: string; parley: Results }> {
   const { nodes, pairs, members } = options;
   const server = await (nodes === 1 ? startServer() : startCluster({}, nodes).then(waitForBalance));
   try {
     const users = await createUsers(server.url, 'versus', Math.max(2 * pairs, members));
     const group = await createGroup(server.url, users.slice(0, members));
     const load = { ...buildSendLoad(options, server), users };
-    return await measure({ server, load, group, getTarget: toDirectTarget }, options);
+    const parley = await measure({ server, load, group, getTarget: toDirectTarget }, options);
+    return { webSocketLibrary: getWebSocketLibrary(server), parley };
   } finally {
     await server.stop();
   }
