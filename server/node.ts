@@ -13,7 +13,6 @@ import {
   type Worker,
 } from 'node:worker_threads';
 import { FEATURE_LEVEL } from '../broker/conversation/features.ts';
-import type { Timer } from '../core/clock.ts';
 import { ParleyError } from '../core/errors.ts';
 import { invariant } from '../core/invariant.ts';
 import type { Logger, MetricSample } from '../core/observe.ts';
@@ -68,6 +67,7 @@ import { checkUsedParts, recordUsedParts } from './storage/used-parts.ts';
 import { getAddresses, type Addresses } from './threads/web-socket-url.ts';
 import { Workers } from './workers/workers.ts';
 import { createBackups } from './workers/backups.ts';
+import { WorkProbe } from '../services/database/work-probe.ts';
 
 export interface NodeOptions {
   readonly config: Config;
@@ -79,8 +79,6 @@ export interface NodeOptions {
 }
 
 type SharedComponents = { readonly audit: AuditWriter; readonly membership: Membership };
-
-const SWEEP_MS = 1000;
 
 export class ParleyNode {
   /** Always reflects the current configuration. */
@@ -111,7 +109,7 @@ export class ParleyNode {
   /** Set once the node starts serving requests. */
   #addresses: Addresses | undefined;
   readonly #startTimeMs = REAL_CLOCK.nowMs();
-  #sweepTimer: Timer | undefined;
+  readonly #probe = new WorkProbe(() => this.#accounts?.opened?.database, REAL_TIMERS);
   #storeWatch: StoreWatch | undefined;
   #starting: Promise<unknown> | undefined;
   #isStopping = false;
@@ -229,7 +227,7 @@ export class ParleyNode {
     );
     if (store !== undefined) void links?.finishBootstrap(store.waitForLeaders());
     recordUsedParts(data.path);
-    await Promise.all([this.#settings.start(), this.#storeWatch?.start()]);
+    await Promise.all([this.#settings.start(this.#probe), this.#storeWatch?.start()]);
     this.#addresses =
       keys !== undefined && isServing
         ? await this.#startEdge(cluster, await keys)
@@ -278,8 +276,7 @@ export class ParleyNode {
       ...{ secret: this.#keyFile?.secret, stores: this.#grpc.stores, log },
       areNodesUpgraded: () => this.#clusterService.haveAllReached(FEATURE_LEVEL.hardening),
     });
-    this.#sweepTimer = REAL_TIMERS.every(SWEEP_MS, () => this.#accountWatcher.poll());
-    this.#accountWatcher.poll();
+    this.#accountWatcher.start(this.#probe);
     this.#clusterService.watchGateways((others) => gateway.calls.setRemoteGateways(others));
     return getAddresses(this.#options.config, ports, this.#grpc.port);
   }
@@ -290,7 +287,7 @@ export class ParleyNode {
     this.#isStopping = true;
     this.#options.membership.stop();
     await this.#starting;
-    this.#sweepTimer?.cancel();
+    this.#probe.stop();
     this.#storeWatch?.stop();
     this.#clusterService.stop();
     this.#backups?.stop();
@@ -458,6 +455,7 @@ export class ParleyNode {
       secret: this.#keyFile?.secret,
       stores,
       getRowCount,
+      probe: this.#probe,
       cluster,
     });
   }

@@ -58,6 +58,7 @@ export interface AccountsOptions {
 
 export interface Accounts {
   readonly target: DatabaseTarget;
+  readonly database: Pick<Database, 'query'>;
   readonly identity: Identity;
   /** The account operations used by operator commands. */
   readonly administration: Administration;
@@ -140,8 +141,8 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
       mailer,
       publicUrl: config.publicUrl,
     });
-    const { audit, settings: live } = opened;
-    return { target, identity, administration, audit, settings: live, provider, stop };
+    const { audit, settings: live, database } = opened;
+    return { target, database, identity, administration, audit, settings: live, provider, stop };
   } catch (thrown) {
     await stop();
     throw postgres === undefined ? withAdvice(toParleyError(thrown)) : thrown;

@@ -80,6 +80,21 @@ function settle(): Promise<void> {
 }
 
 describe('revocations', () => {
+  it('need a poll until one has succeeded, and after that only for a recent revocation', async () => {
+    const fixture = new Fixture();
+    const { revocations, clock } = fixture;
+    for (const down of ['nothing', 'database', 'nothing'] as const) {
+      fixture.down = down;
+      revocations.poll();
+      await clock.settle();
+      assert.equal(revocations.needsPoll(NaN), down === 'database');
+    }
+    const polledMs = clock.nowMs();
+    clock.skip(600_000);
+    assert.ok(revocations.needsPoll(polledMs - 59_000), 'a late write, found after a long stall');
+    assert.ok(!revocations.needsPoll(polledMs - 61_000));
+  });
+
   it('reject and announce a thousand sessions that end at once, without any failures', async () => {
     const fixture = new Fixture();
     for (let i = 0; i < 1000; i++) fixture.end();

@@ -54,6 +54,7 @@ export class Revocations {
   readonly #reported = new Map<SessionId, number>();
   /** True if a session was revoked after the current sweep fetched the pending revocations. */
   #needsSweep = false;
+  #hasPollSucceeded = false;
   #isStopped = false;
   #failedMs = -Infinity;
 
@@ -87,6 +88,7 @@ export class Revocations {
     if (this.#isStopped || this.#polling !== undefined) return;
     const { clock, outages } = this.#options;
     const startMs = clock.nowMs();
+    this.#hasPollSucceeded = false;
     this.#polling = this.#rejectNewlyRevoked()
       .then(() => outages?.onPollSuccess())
       .catch((error: unknown) => {
@@ -99,6 +101,16 @@ export class Revocations {
       });
   }
 
+  /** `latestMs` is the time of the newest revocation. A failed poll is always repeated, because only a poll ends an outage. */
+  needsPoll(latestMs: number): boolean {
+    return !this.#hasPollSucceeded || latestMs >= this.#sinceMs;
+  }
+
+  /** The clock may have been set back since the last poll. */
+  get #sinceMs(): number {
+    return Math.min(this.#polledMs, this.#options.clock.nowMs()) - LATE_MS;
+  }
+
   /** Prevents new work from starting and waits for in-flight work to finish. */
   async stop(): Promise<void> {
     this.#isStopped = true;
@@ -108,7 +120,7 @@ export class Revocations {
   async #rejectNewlyRevoked(): Promise<void> {
     const { listRevokedSince, rejectSessions, clock } = this.#options;
     const nowMs = clock.nowMs();
-    const sinceMs = this.#polledMs - LATE_MS;
+    const sinceMs = this.#sinceMs;
     const found = await listRevokedSince(sinceMs);
     const fresh = found.filter(({ sessionId }) => !this.#reported.has(sessionId));
     if (fresh.length > 0) await rejectSessions(fresh);
@@ -116,6 +128,7 @@ export class Revocations {
     for (const [sessionId, timeMs] of this.#reported)
       if (timeMs < sinceMs) this.#reported.delete(sessionId);
     this.#polledMs = nowMs;
+    this.#hasPollSucceeded = true;
   }
 
   async #run(): Promise<void> {

@@ -89,6 +89,18 @@ export class UserWatcher {
       });
   }
 
+  /** `latestMs` is the time of the newest change to a profile or contact. */
+  needsPoll(latestMs: number): boolean {
+    return (
+      latestMs >= this.#sinceMs || this.#deps.clock.monotonicMs() - this.#settledMs >= SETTLE_MS
+    );
+  }
+
+  /** The clock may have been set back since the last poll. */
+  get #sinceMs(): number {
+    return Math.min(this.#polledMs, this.#deps.clock.nowMs()) - LATE_MS;
+  }
+
   /** Prevents new work from starting and waits for in-flight work to finish. */
   async stop(): Promise<void> {
     this.#isStopped = true;
@@ -109,7 +121,7 @@ export class UserWatcher {
   async #notifyChanges(): Promise<void> {
     const { identity, notifyGateway, clock } = this.#deps;
     const nowMs = clock.nowMs();
-    const sinceMs = this.#polledMs - LATE_MS;
+    const sinceMs = this.#sinceMs;
     const changes = await identity().listEventsSince(sinceMs);
     const isNew = (name: string, timeMs: number): boolean => this.#notified.get(name) !== timeMs;
     const contacts = changes.contacts.filter((one) => isNew(contactKey(one), one.updateTimeMs));

@@ -13,6 +13,7 @@ import type { StoreCalls } from '../threads/store-host.ts';
 import { LiveSettings } from './live-settings.ts';
 import { SettingsWatcher } from './settings-watcher.ts';
 import { auditStartup } from './startup-audit.ts';
+import type { WorkProbe } from '../../services/database/work-probe.ts';
 
 interface NodeSettingsOptions {
   readonly config: Config;
@@ -56,8 +57,8 @@ export class NodeSettings {
   }
 
   /** Resolves once the node has fetched the current settings, or has failed to fetch them. */
-  async start(): Promise<void> {
-    this.#watcher.start();
+  async start(probe: WorkProbe): Promise<void> {
+    this.#watcher.start(this.#usesDatabase ? probe : undefined);
     await this.#watcher.poll();
   }
 
@@ -69,9 +70,14 @@ export class NodeSettings {
     return this.#watcher.stop();
   }
 
+  get #usesDatabase(): boolean {
+    const { config } = this.#options;
+    return hasRole(config, 'gateway') || hasRole(config, 'worker');
+  }
+
   async #read(): Promise<readonly StoredSetting[] | undefined> {
     const { config, accounts, fetchRemote, secret, audit } = this.#options;
-    if (!hasRole(config, 'gateway') && !hasRole(config, 'worker')) return fetchRemote();
+    if (!this.#usesDatabase) return fetchRemote();
     const opened = accounts();
     if (opened === undefined) return undefined;
     const key = secret();

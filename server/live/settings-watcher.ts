@@ -1,5 +1,5 @@
 /**
- * Keeps a node's live settings in sync with the cluster. Every few seconds it polls the accounts database, or another
+ * Keeps a node's live settings in sync with the cluster. It reads changes from the accounts database, or polls another
  * node if this node does not have access to that database. The last known values are stored in the data directory, so
  * startup does not depend on either source.
  */
@@ -11,6 +11,7 @@ import type { Logger } from '../../core/observe.ts';
 import type { StoredSetting } from '../../services/identity/adapters/pg-settings.ts';
 import { writeFileAtomic } from '../../services/system/atomic-write.ts';
 import { getVersion, type LiveSettings } from './live-settings.ts';
+import type { WorkProbe } from '../../services/database/work-probe.ts';
 
 interface SettingsWatcherOptions {
   readonly live: LiveSettings;
@@ -25,10 +26,15 @@ interface SettingsWatcherOptions {
 
 const FILE = 'settings.json';
 const POLL_MS = 2_000;
+const LAST_CHANGE = 'select max(set_at) from live_settings';
+/** Polling continues after a change, because a concurrent change with an earlier timestamp may commit later. */
+const POLLS_PER_CHANGE = 60;
 
 export class SettingsWatcher {
   readonly #options: SettingsWatcherOptions;
   #timer: Timer | undefined;
+  #latestMs = NaN;
+  #pollsLeft = 1;
   #polling: Promise<void> | undefined;
   /**
    * The values that have been applied to the node's components. If two changes are made concurrently, the one that
@@ -60,8 +66,20 @@ export class SettingsWatcher {
     this.#saved = live.set;
   }
 
-  start(): void {
-    this.#timer ??= this.#options.timers.every(POLL_MS, () => void this.poll());
+  /** Pass the probe if the settings are read from the accounts database. */
+  start(probe?: WorkProbe): void {
+    const poll = (): void => {
+      if (this.#polling === undefined) void this.poll();
+    };
+    this.#timer ??=
+      probe?.whenTime(LAST_CHANGE, (timeMs) => this.#needsPoll(timeMs))(poll) ??
+      this.#options.timers.every(POLL_MS, poll);
+  }
+
+  #needsPoll(latestMs: number): boolean {
+    if (!Object.is(latestMs, this.#latestMs)) this.#pollsLeft = POLLS_PER_CHANGE;
+    this.#latestMs = latestMs;
+    return this.#pollsLeft > 0 || this.#saved !== this.#options.live.set;
   }
 
   async stop(): Promise<void> {
@@ -85,6 +103,7 @@ export class SettingsWatcher {
       const set = await read();
       // Another node may have older settings than this one.
       if (set !== undefined && getVersion(set) >= live.version) live.apply(set);
+      if (set !== undefined) this.#pollsLeft--;
       const { set: now } = live;
       if (now !== this.#applied) {
         await apply();

@@ -12,6 +12,7 @@ import { OutageDetector, probeDatabase } from '../accounts/outage-detector.ts';
 import { UserWatcher } from '../accounts/user-watcher.ts';
 import { Revocations, appendRevocation } from '../accounts/revocations.ts';
 import type { GatewayCalls } from '../threads/gateway-thread.ts';
+import type { WorkProbe } from '../../services/database/work-probe.ts';
 
 interface AccountWatcherDependencies {
   readonly identity: () => IdentityService;
@@ -24,6 +25,12 @@ interface AccountWatcherDependencies {
   readonly tokenTtlMs: number;
   readonly log: Logger;
 }
+
+const OLDEST_UNANNOUNCED =
+  'select min(revoked_at) from sessions where revoked_at is not null and announced_at is null';
+const LAST_REVOCATION = 'select max(revoked_at) from sessions where revoked_at is not null';
+const LAST_USER_CHANGE =
+  'select greatest((select max(updated_at) from users), (select max(changed_at) from contacts))';
 
 export class AccountWatcher {
   readonly #revocations: Revocations;
@@ -65,11 +72,15 @@ export class AccountWatcher {
     return this.#users.propagateContact(contact);
   }
 
-  /** Call this about once per second. Never throws. */
-  poll(): void {
-    this.#revocations.sweep();
-    this.#revocations.poll();
-    this.#users.poll();
+  /** Polls now, and then whenever the probe finds something to read. */
+  start(probe: WorkProbe): void {
+    const [revocations, users] = [this.#revocations, this.#users];
+    probe.whenTime(OLDEST_UNANNOUNCED, Number.isFinite)(() => revocations.sweep());
+    probe.whenTime(LAST_REVOCATION, (ms) => revocations.needsPoll(ms))(() => revocations.poll());
+    probe.whenTime(LAST_USER_CHANGE, (ms) => users.needsPoll(ms))(() => users.poll());
+    revocations.sweep();
+    revocations.poll();
+    users.poll();
   }
 
   async stop(): Promise<void> {

@@ -37,6 +37,8 @@ interface MediaRuntimeOptions {
 
 const COLLECT_MS = 60_000;
 const POOL_MAX = 4;
+/** Longer than the interval at which the processing queues are polled, because connecting costs more than a poll. */
+const IDLE_MS = 40_000;
 /** During an upgrade, an upload waits at most this long for an unavailable node to report its version. */
 const NODES_WAIT_MS = 1_000;
 
@@ -71,7 +73,7 @@ export class MediaRuntime {
     const { secret, files, stores, log } = options;
     this.#log = log;
     this.#previewFetcher = new PreviewFetcher(config, getMediaPriority(config));
-    this.#database = new Database({ target, poolMax: POOL_MAX });
+    this.#database = new Database({ target, poolMax: POOL_MAX, idleMs: IDLE_MS });
     this.#names = new NameEncryption(this.#database, secret, () =>
       Promise.race([options.areNodesUpgraded(), sleep(NODES_WAIT_MS, false, { ref: false })]),
     );

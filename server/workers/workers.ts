@@ -36,6 +36,7 @@ import { ServiceTopics } from '../../services/events/topic-service.ts';
 import { MessageTrace } from '../trace/message-trace.ts';
 import { Webhooks } from '../../services/webhooks/webhooks.ts';
 import { createSendContext } from '../broker-client/send-context.ts';
+import type { WorkProbe } from '../../services/database/work-probe.ts';
 
 export interface WorkersOptions {
   readonly config: Config;
@@ -52,6 +53,7 @@ export interface WorkersOptions {
   /** Queries each node about the users that it serves. */
   readonly nodes: Pick<ClusterService, 'getLiveConnections' | 'fetchHops'>;
   readonly audit: Pick<AuditLog, 'enqueue'> & Pick<AuditStore, 'list'>;
+  readonly probe: WorkProbe;
   readonly log: Logger;
 }
 
@@ -78,7 +80,7 @@ export class Workers {
   #isStopping = false;
 
   constructor(options: WorkersOptions) {
-    const { config, stores, cluster, identity, keyWrap, secret, nodes, log } = options;
+    const { config, stores, cluster, identity, keyWrap, secret, nodes, probe, log } = options;
     this.#config = config;
     this.#cluster = cluster;
     if (config.sendHookUrl !== '') this.sendHook = createSendHook(config, log);
@@ -87,7 +89,7 @@ export class Workers {
     const { shards } = cluster;
     const worker = `node ${config.nodeId} of ${encodeUuid(cluster.clusterId)}`;
     const broker = new BrokerReader(stores);
-    this.topics = new ServiceTopics({ target, broker, shards, identity, worker, log });
+    this.topics = new ServiceTopics({ target, broker, shards, identity, worker, probe, log });
     this.history = new History({
       ...options,
       target,
@@ -111,7 +113,7 @@ export class Workers {
     const isHelper = !hasRole(config, 'worker');
     const { topics } = this.topics;
     const allowsPrivate = config.webhookPrivate === 'on';
-    const shared = { target, worker, isHelper, log };
+    const shared = { target, worker, isHelper, probe, log };
     this.webhooks = new Webhooks({ ...shared, topics, keyWrap, allowsPrivate });
     if (!config.kafkaUrl.isEmpty()) {
       const { kafkaUrl: url, publicUrl } = config;

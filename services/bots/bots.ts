@@ -3,7 +3,7 @@
  * bot exists.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { msUntilNextPeriod } from '../../core/clock.ts';
+import type { Timer } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';
@@ -19,6 +19,7 @@ import { PublicFetch } from '../outbound/public-fetch.ts';
 import { parseSecret, buildSignedHeaders } from '../outbound/signature.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
 import type { Journal } from '../consumers/contract.ts';
+import type { WorkProbe } from '../database/work-probe.ts';
 
 interface BotsOptions {
   readonly target: DatabaseTarget;
@@ -37,10 +38,14 @@ interface BotsOptions {
   readonly isHelper: boolean;
   /** Whether bot URLs may point to private networks. */
   readonly allowsPrivate: boolean;
+  readonly probe: WorkProbe;
   readonly log: Logger;
 }
 
-const POLL_MS = 2_000;
+/** Has a row if a bot has a callback URL or an incoming webhook. */
+const BOTS_TO_SERVE = `(select from bot_urls join users using (user_id) where suspended_at is null
+  union all select from bot_tokens join sessions using (session_id)
+    where conversation_id is not null and revoked_at is null) as bots`;
 const STOP_MS = 1_000;
 const DEADLINE_MS = 10_000;
 const ANSWER_BYTES_MAX = 64 * 1024;
@@ -48,14 +53,14 @@ const ANSWER_BYTES_MAX = 64 * 1024;
 export class Bots {
   readonly #options: BotsOptions;
   readonly #publicFetch: PublicFetch;
-  #pollTimer: NodeJS.Timeout | undefined;
+  #pollTimer: Timer | undefined;
   #dispatcher: BotDispatcher | undefined;
   #follower: JournalFollower | undefined;
   #isStopped = false;
   /** URLs that were blocked locally, as opposed to rejected by the remote host. Each one is only logged once. */
   readonly #rejectedUrls = new Set<string>();
 
-  /** Most servers do not have any such bots. In that case the journal is not tailed, and only an occasional query runs. */
+  /** Most servers do not have any such bots. In that case the journal is not tailed. */
   constructor(options: BotsOptions) {
     const { allowsPrivate } = options;
     const setting = 'PARLEY_WEBHOOK_PRIVATE';
@@ -66,7 +71,7 @@ export class Bots {
 
   async stop(): Promise<void> {
     this.#isStopped = true;
-    clearTimeout(this.#pollTimer);
+    this.#pollTimer?.cancel();
     this.#dispatcher?.stop();
     await Promise.race([this.#follower?.stop(), sleep(STOP_MS, undefined, { ref: false })]);
     this.#publicFetch.stop();
@@ -77,22 +82,20 @@ export class Bots {
   }
 
   #schedulePoll(): void {
-    this.#pollTimer = setTimeout(
-      () => {
-        Promise.all([this.#listPosters(), this.#listCallbackBots()]).then(
-          ([posters, called]) => {
-            if (this.#isStopped) return;
-            if (posters.length + called.length > 0) this.#start();
-            else this.#schedulePoll();
-          },
-          // The accounts service is unavailable.
-          () => {
-            if (!this.#isStopped) this.#schedulePoll();
-          },
-        );
-      },
-      msUntilNextPeriod(REAL_CLOCK, POLL_MS),
-    ).unref();
+    this.#pollTimer = this.#options.probe.whenExists(BOTS_TO_SERVE)(() => {
+      this.#pollTimer?.cancel();
+      Promise.all([this.#listPosters(), this.#listCallbackBots()]).then(
+        ([posters, called]) => {
+          if (this.#isStopped) return;
+          if (posters.length + called.length > 0) this.#start();
+          else this.#schedulePoll();
+        },
+        // The accounts service is unavailable.
+        () => {
+          if (!this.#isStopped) this.#schedulePoll();
+        },
+      );
+    });
   }
 
   #start(): void {

@@ -32,15 +32,17 @@ export interface PositionStore {
   /** Creates anything that does not exist yet. Safe to call from several workers at once. */
   prepare(): Promise<void>;
   /**
-   * Acquires, renews and releases shards. Must be called again within RENEW_MS. Returns the position of each shard that
+   * Acquires, renews and releases shards. Must be called again within LEASE_MS. Returns the position of each shard that
    * this worker holds, or just the shard number if the consumer has not started on that shard.
    */
   acquire(): Promise<readonly (ShardPosition | number)[]>;
   /**
-   * A cheaper alternative to `acquire`. If it returns true, there are no other workers and no position was reset, so
-   * `acquire` can be skipped.
+   * A cheaper alternative to `acquire`. If it returns true, this worker still holds exactly its share and no position
+   * was reset, so `acquire` can be skipped.
    */
   renewIfSettled?(): Promise<boolean>;
+  /** True if the last `renewIfSettled` found no other worker. */
+  isAlone?(): boolean;
   /** Rejects with LeaseLostError, and saves nothing, if another worker now holds one of the shards. */
   save(positions: readonly ShardPosition[]): Promise<void>;
   /** Renews this worker's leases while it is busy. */
@@ -71,6 +73,8 @@ export interface Consumer {
    * fit in one journal page. This is needed because a new server accepts messages before its consumers have a position.
    */
   readonly replaysShortJournal?: boolean;
+  /** True if processing a change twice has no effect. Positions are then saved with each lease renewal instead of each round. */
+  readonly isIdempotent?: boolean;
   /**
    * Processes the changes from several shards. Each change is delivered at least once. Returns the shards that could
    * not be fully processed, so that their changes are redelivered. If the promise rejects, all shards are treated as

@@ -188,6 +188,21 @@ describe('the journal follower', () => {
     assert.deepEqual(taker.taken, ['0:2', '0:2']);
   });
 
+  it('saves the positions of an idempotent consumer with the next lease renewal', async () => {
+    const [journal, positions] = [new FakeJournal(1), new FakePositionStore(0)];
+    const taker = Object.assign(new RecordingConsumer(), { isIdempotent: true });
+    const time = follow(journal, positions, taker);
+    await time.advance(300);
+    positions.acquire = () => assert.fail('settled leases are only renewed');
+    journal.heads[0] = 2;
+    await time.advance(500);
+    assert.deepEqual([taker.taken, positions.saved.get(0)?.position], [['0:2'], 1]);
+    await time.advance(1500);
+    journal.heads[0] = 3;
+    await time.advance(500);
+    assert.deepEqual([taker.taken, positions.saved.get(0)?.position], [['0:2', '0:3'], 2]);
+  });
+
   it('continues with new changes after a new epoch', async () => {
     const [journal, taker, positions] = [
       new FakeJournal(50),
@@ -233,6 +248,9 @@ describe('the journal follower when idle', () => {
     assert.equal(journal.requestCount, 0);
     assert.equal(renewed, 5);
     assert.ok(rounds.length >= 20 && !rounds.includes(true), String(rounds));
+    Object.assign(positions, { isAlone: () => true });
+    await time.advance(20_000);
+    assert.equal(renewed, 10, 'a worker that is alone renews half as often');
   });
 
   it('processes a change immediately after a hint, and later changes without one', async () => {

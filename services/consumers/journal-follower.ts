@@ -64,6 +64,8 @@ const AGAIN_MS: number = RENEW_MS;
 const CALM_AFTER_MS = 2_000;
 /** Idle shards are still polled at this interval, because a hint may be lost. */
 const IDLE_POLL_MS = 30_000;
+/** An idle worker that is alone has nobody to take over from, so it only has to keep its leases from expiring. */
+const ALONE_RENEW_MS = 2 * RENEW_MS;
 const CALM_STEP_MS = 250;
 /**
  * A log starts with internal entries, such as elections. These entries are not in the journal, which makes the journal
@@ -78,6 +80,8 @@ export class JournalFollower {
   readonly #options: FollowerOptions;
   readonly #tasks: Tasks;
   readonly #held = new Map<number, ShardPosition | undefined>();
+  /** Positions that have advanced since they were last saved. */
+  readonly #unsaved = new Map<number, ShardPosition>();
   readonly #requests = new Map<number, ShardRequest>();
   /** The error for each shard that could not be read. */
   readonly #shardErrors = new Map<number, string>();
@@ -124,6 +128,11 @@ export class JournalFollower {
     await this.#tasks.stop();
   }
 
+  /** Ends the pause of an idle follower, so that the consumer's `onRoundEnd` runs now. */
+  wake(): void {
+    if (this.#isIdle) this.#wake();
+  }
+
   /** Wakes the consumer only if it is idle. A busy consumer continues on its normal schedule. */
   #onHint(): void {
     this.#lastHintMs = this.#options.clock.monotonicMs();
@@ -156,7 +165,9 @@ export class JournalFollower {
       if (waitMs > 0) await this.#pause(waitMs);
     }
     // Skip releasing the shards if the database was recently unavailable, because the attempt would delay shutdown.
-    if (this.#lastError === '') await positions.release().catch(() => undefined);
+    if (this.#lastError !== '') return;
+    await this.#savePositions().catch(() => undefined);
+    await positions.release().catch(() => undefined);
   }
 
   #logFailure(cause: string): void {
@@ -218,13 +229,16 @@ export class JournalFollower {
   async #renewLeases(): Promise<void> {
     const { positions, clock } = this.#options;
     const nowMs = clock.monotonicMs();
+    const idleMs = positions.isAlone?.() === true ? ALONE_RENEW_MS : RENEW_MS;
     // Idle rounds are aligned with the other timers, so a round may start slightly early.
-    if (nowMs - this.#renewMs < RENEW_MS - (this.#isIdle ? CALM_STEP_MS / 2 : 0)) return;
-    if (this.#isIdle && (await positions.renewIfSettled?.()) === true) {
+    if (nowMs - this.#renewMs < (this.#isIdle ? idleMs - CALM_STEP_MS / 2 : RENEW_MS)) return;
+    await this.#savePositions();
+    const mustReload = this.#renewMs === -Infinity;
+    if (!mustReload && (await positions.renewIfSettled?.()) === true) {
       this.#renewMs = nowMs;
       return;
     }
-    // `hold` may return different shards or positions.
+    // `acquire` may return different shards or positions.
     this.#isIdle = false;
     const held = await positions.acquire();
     const before = new Map(this.#held);
@@ -337,6 +351,7 @@ export class JournalFollower {
 
   async #resetShard(shard: number): Promise<PollResult | undefined> {
     const { consumer } = this.#options;
+    this.#unsaved.delete(shard);
     await consumer.onEpochChange(shard);
     if (consumer.begins === 'new') return this.#startAtEnd(shard);
     // Reload the positions to find out where the consumer should restart.
@@ -381,14 +396,22 @@ export class JournalFollower {
     // Interrupted work must not advance a position.
     if (this.#isStopped) throw new LeaseLostError('the server is stopping');
     const taken = results.filter(({ changes }) => !failed.has(changes.shard));
-    // Do not save a position that has not changed.
-    const moved = taken.filter(
-      ({ changes, next }) =>
-        changes.conversations.length > 0 || hasStateChanged(this.#held.get(next.shard), next),
-    );
-    if (moved.length > 0) await positions.save(moved.map(({ next }) => next));
+    let mustSave = consumer.isIdempotent !== true;
+    for (const { changes, next } of taken) {
+      const isNewState = hasStateChanged(this.#held.get(next.shard), next);
+      if (isNewState || changes.conversations.length > 0) this.#unsaved.set(next.shard, next);
+      mustSave ||= isNewState;
+    }
+    if (mustSave) await this.#savePositions();
     for (const { next } of taken) this.#held.set(next.shard, next);
     return failed;
+  }
+
+  /** A failed save is not retried. The stored positions stay behind, which at worst repeats work. */
+  async #savePositions(): Promise<void> {
+    const unsaved = [...this.#unsaved.values()];
+    this.#unsaved.clear();
+    if (unsaved.length > 0) await this.#options.positions.save(unsaved);
   }
 }
 

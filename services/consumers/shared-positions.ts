@@ -58,6 +58,9 @@ const TRANSACTION_MS_MAX = 30_000;
 
 export class SharedPositions implements PositionStore {
   readonly #options: SharedPositionsOptions;
+  /** The number of shards that `acquire` last returned. */
+  #heldCount = 0;
+  #isAlone = false;
 
   constructor(options: SharedPositionsOptions) {
     this.#options = options;
@@ -102,6 +105,7 @@ export class SharedPositions implements PositionStore {
         [consumer, worker],
       );
     });
+    this.#heldCount = rows.length;
     return rows.map(toPosition);
   }
 
@@ -147,7 +151,7 @@ export class SharedPositions implements PositionStore {
   }
 
   async renewIfSettled(): Promise<boolean> {
-    const { consumer, worker, shards } = this.#options;
+    const { consumer, worker } = this.#options;
     const [row] = await this.#options.database.query(
       {
         name: 'consumer_hold_as_before',
@@ -157,12 +161,22 @@ export class SharedPositions implements PositionStore {
           kept as (
             update ${SCHEMA}.positions set held_until = clock_timestamp() + interval '${LEASE_MS} ms'
             where consumer = $1 and holder = $2 and held_until > clock_timestamp() returning epoch)
-          select (select count(epoch) from kept) as begun, count(*) as others from ${SCHEMA}.workers
-          where consumer = $1 and worker <> $2 and seen_until > clock_timestamp()`,
+          select (select count(epoch) from kept) as begun, count(*) as all,
+            count(*) filter (where not is_helper) as own, bool_or(worker = $2) as is_seen,
+            (select count(*) from ${SCHEMA}.positions
+              where consumer = $1 and held_until < clock_timestamp()) as free
+          from ${SCHEMA}.workers where consumer = $1 and seen_until > clock_timestamp()`,
       },
       [consumer, worker],
     );
-    return Number(row?.['begun']) === shards && Number(row?.['others']) === 0;
+    const held = this.#heldCount;
+    this.#isAlone = Number(row?.['all']) === 1;
+    if (row?.['is_seen'] !== true || Number(row['begun']) !== held) return false;
+    return held === Math.min(this.#toFairShare(row), held + Number(row['free']));
+  }
+
+  isAlone(): boolean {
+    return this.#isAlone;
   }
 
   /** Whether calling `acquire` would leave this worker's set of shards unchanged. Intended for workers that stay busy for a long time. */
@@ -228,7 +242,7 @@ export class SharedPositions implements PositionStore {
 
   /** Records this worker's heartbeat and returns how many shards it may hold. */
   async #computeFairShare(session: DatabaseSession): Promise<number> {
-    const { consumer, worker, isHelper, shards } = this.#options;
+    const { consumer, worker, isHelper } = this.#options;
     await session.run(
       `insert into ${SCHEMA}.workers as w (consumer, worker, is_helper, seen_until)
        values ($1, $2, $3, clock_timestamp() + interval '${SEEN_MS} ms')
@@ -241,6 +255,12 @@ export class SharedPositions implements PositionStore {
        from ${SCHEMA}.workers where consumer = $1 and seen_until > clock_timestamp()`,
       [consumer],
     );
+    return this.#toFairShare(counted);
+  }
+
+  /** `counted` has the number of live workers in `all`, and the number of dedicated workers in `own`. */
+  #toFairShare(counted: Row | undefined): number {
+    const { isHelper, shards } = this.#options;
     const own = Number(counted?.['own']);
     if (isHelper && own > 0) return 0;
     return Math.ceil(shards / (own > 0 ? own : Number(counted?.['all'])));

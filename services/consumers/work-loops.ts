@@ -6,6 +6,7 @@ import type { Timers } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import type { LogFields, Logger } from '../../core/observe.ts';
 import { Tasks } from '../../core/tasks.ts';
+import type { WorkTrigger } from '../database/work-probe.ts';
 
 interface WorkLoopsOptions {
   /** The name used in logs, such as "erasing accounts". */
@@ -35,8 +36,8 @@ export class WorkLoops {
     return this.#isStopped;
   }
 
-  /** `turn` returns how long to wait before the next iteration. */
-  repeat(turn: () => Promise<number>): void {
+  /** `turn` returns how long to wait before the next iteration, or a trigger to wait for. */
+  repeat(turn: () => Promise<number | WorkTrigger>): void {
     this.#tasks.run(this.#options.name, () => this.#runLoop(turn));
   }
 
@@ -52,12 +53,12 @@ export class WorkLoops {
     await this.#tasks.stop();
   }
 
-  async #runLoop(turn: () => Promise<number>): Promise<void> {
+  async #runLoop(turn: () => Promise<number | WorkTrigger>): Promise<void> {
     const { name, fields, log } = this.#options;
     for (let lastError = ''; !this.#isStopped; ) {
-      let waitMs = AGAIN_MS;
+      let wait: number | WorkTrigger = AGAIN_MS;
       try {
-        waitMs = await turn();
+        wait = await turn();
         if (lastError !== '') log.info(`${name} resumed`, fields);
         lastError = '';
       } catch (thrown) {
@@ -66,18 +67,18 @@ export class WorkLoops {
           log.warn(`${name} is delayed; messaging is not affected`, { ...fields, cause });
         lastError = cause;
       }
-      if (waitMs > 0 && !this.#isStopped) await this.#pause(waitMs);
+      if ((typeof wait !== 'number' || wait > 0) && !this.#isStopped) await this.#pause(wait);
     }
   }
 
-  #pause(ms: number): Promise<void> {
+  #pause(wait: number | WorkTrigger): Promise<void> {
     return new Promise((done) => {
       const wake = (): void => {
         timer.cancel();
         this.#wakers.delete(wake);
         done();
       };
-      const timer = this.#options.timers.after(ms, wake);
+      const timer = typeof wait === 'number' ? this.#options.timers.after(wait, wake) : wait(wake);
       this.#wakers.add(wake);
     });
   }

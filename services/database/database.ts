@@ -13,6 +13,8 @@ export interface DatabaseOptions {
   readonly target: DatabaseTarget;
   /** The maximum number of connections. Idle connections close automatically. */
   readonly poolMax: number;
+  /** How long an idle connection stays open. The default is 10 s. */
+  readonly idleMs?: number;
   /** The deadline for a single query outside a session. The default is 10 s. */
   readonly queryDeadlineMs?: number;
   /** The connection timeout. Defaults to 5 s. */
@@ -55,7 +57,7 @@ export class Database {
     this.#queryDeadlineMs = options.queryDeadlineMs ?? QUERY_DEADLINE_MS;
     this.#pool = createPool(target, {
       max: poolMax,
-      idleTimeoutMillis: IDLE_MS,
+      idleTimeoutMillis: options.idleMs ?? IDLE_MS,
       connectionTimeoutMillis: options.connectDeadlineMs ?? CONNECT_DEADLINE_MS,
       query_timeout: this.#queryDeadlineMs,
       // TCP keepalive ends a session that has no deadline if the database host disappears. The OS default would take

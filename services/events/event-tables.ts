@@ -50,6 +50,7 @@ export const MIGRATIONS: readonly Migration[] = [
   { number: 3, name: 'recorded-events', sql: RECORDED_SQL },
 ];
 const DAY = "interval '1 day'";
+export const ACTIVE_GROUPS: string = `${SCHEMA}.groups where read_at > now() - 7 * ${DAY}`;
 const LOCK_MS = 120_000;
 
 export class EventTables {
@@ -96,8 +97,7 @@ export class EventTables {
   /** Returns true if any group has read the topic in the last week. */
   async isFollowed(topic: string): Promise<boolean> {
     await this.prepare();
-    const text = `select 1 from ${SCHEMA}.groups
-      where name like $1 and read_at > now() - 7 * ${DAY} limit 1`;
+    const text = `select 1 from ${ACTIVE_GROUPS} and name like $1 limit 1`;
     const query = { name: 'topic_followed', text, isRead: true };
     return (await this.#database.query(query, [`${topic} %`])).length > 0;
   }

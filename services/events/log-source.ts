@@ -2,8 +2,8 @@
  * Topics that are computed from the shards' logs at read time, so that nothing has to be stored in case a reader shows
  * up. A position is an index in a shard's log.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { Clock } from '../../core/clock.ts';
+import type { Clock, Timers } from '../../core/clock.ts';
+import type { Journal } from '../consumers/contract.ts';
 import type { Conversations } from '../push/contract.ts';
 import type { EventSource, GroupPosition, ShardLogs, SourcePage } from './contract.ts';
 import { buildEvents, toKindMask, LOG_TOPICS } from './log-events.ts';
@@ -11,21 +11,33 @@ import { NOTIFICATION_TOPIC, buildNotifications, NOTIFYING_ROWS } from './notifi
 
 interface LogSourceOptions {
   readonly logs: ShardLogs;
-  readonly conversations: Pick<Conversations, 'queryNotices'>;
+  readonly conversations: Pick<Conversations, 'queryNotices'> & Pick<Journal, 'listen'>;
   readonly shards: number;
   readonly clock: Clock;
+  readonly timers: Timers;
 }
 
 const POLL_INTERVAL_MS = 100;
+/** Without a hint for this long, the shards are idle. They are still polled at this interval, because a hint may be lost. */
+const IDLE_MS = 2_000;
+/** Limits how long an idle read can exceed its requested wait. */
+const IDLE_WAIT_MS = 250;
 const NOW = Number.MAX_SAFE_INTEGER;
 
 export class LogSource implements EventSource {
   readonly topics: readonly string[] = [...Object.keys(LOG_TOPICS), NOTIFICATION_TOPIC];
   readonly #options: LogSourceOptions;
   #ends: Promise<ReadonlyMap<number, number>> | undefined;
+  #hintMs = -Infinity;
+  #fetchedMs = -Infinity;
+  #wake: (() => void) | undefined;
 
   constructor(options: LogSourceOptions) {
     this.#options = options;
+    options.conversations.listen?.(() => {
+      this.#hintMs = options.clock.monotonicMs();
+      this.#wake?.();
+    });
   }
 
   get shards(): number {
@@ -58,10 +70,20 @@ export class LogSource implements EventSource {
   }
 
   pollEnds(): Promise<ReadonlyMap<number, number>> {
-    this.#ends ??= sleep(POLL_INTERVAL_MS)
-      .then(() => this.#fetchEnds())
-      .finally(() => (this.#ends = undefined));
+    this.#ends ??= this.#waitForEnds().finally(() => (this.#ends = undefined));
     return this.#ends;
+  }
+
+  async #waitForEnds(): Promise<ReadonlyMap<number, number>> {
+    const { clock, timers } = this.#options;
+    const isIdle = (): boolean => clock.monotonicMs() - this.#hintMs >= IDLE_MS;
+    await new Promise<void>((done) => {
+      this.#wake = isIdle() ? done : undefined;
+      timers.after(isIdle() ? IDLE_WAIT_MS : POLL_INTERVAL_MS, done);
+    });
+    if (isIdle() && clock.monotonicMs() - this.#fetchedMs < IDLE_MS) return new Map();
+    this.#fetchedMs = clock.monotonicMs();
+    return this.#fetchEnds();
   }
 
   /** Omits shards that do not currently have a leader. */

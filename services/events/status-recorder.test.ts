@@ -18,6 +18,7 @@ class Fixture {
   readonly recorded: string[] = [];
   readonly #lastRecorded = new Map<string, { readonly status: string; readonly atMs: number }>();
   readonly recorder = new StatusRecorder({
+    whenFollowed: () => assert.fail('this test runs the rounds itself'),
     tables: {
       isFollowed: async () => this.isFollowed,
       deleteExpired: async () => undefined,

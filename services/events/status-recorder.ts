@@ -8,6 +8,7 @@ import type { PositionStore } from '../consumers/contract.ts';
 import { WorkLoops } from '../consumers/work-loops.ts';
 import type { EventTables, UserStatus } from './event-tables.ts';
 import { STATUS_TOPIC } from './recorded-source.ts';
+import type { WorkTrigger } from '../database/work-probe.ts';
 
 /** An interface to the shard leaders, which track users' presence. */
 export interface StatusSource {
@@ -28,6 +29,8 @@ interface StatusRecorderDependencies {
   /** The lease for the topic's only shard. The server that holds it records the changes. */
   readonly lease: Pick<PositionStore, 'prepare' | 'acquire' | 'release'>;
   readonly board: StatusSource;
+  /** Fires when a group consumes the presence topic. */
+  readonly whenFollowed: WorkTrigger;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Logger;
@@ -52,20 +55,25 @@ export class StatusRecorder {
   readonly #loops: WorkLoops;
   readonly #pending = new Map<string, PendingStatus>();
   #isPrepared = false;
+  #isFollowed = false;
   #isRecording = false;
   /** When to check for users who went offline while recording was interrupted. Infinity if nothing was missed. */
   #reconcileMs = Infinity;
-  #cleanupMs = 0;
 
   constructor(deps: StatusRecorderDependencies) {
     const { timers, log } = deps;
     this.#deps = deps;
-    this.#loops = new WorkLoops({ name: 'publishing status events', max: 1, timers, log });
+    this.#loops = new WorkLoops({ name: 'publishing status events', max: 2, timers, log });
   }
 
   start(): void {
     this.#loops.repeat(async () => {
+      await this.#deps.tables.deleteExpired();
+      return DROP_MS;
+    });
+    this.#loops.repeat(async () => {
       await this.runRound();
+      if (!this.#isFollowed) return this.#deps.whenFollowed;
       return msUntilNextPeriod(this.#deps.clock, ROUND_MS);
     });
   }
@@ -78,12 +86,9 @@ export class StatusRecorder {
   async runRound(): Promise<void> {
     const { tables, clock, board } = this.#deps;
     const nowMs = clock.monotonicMs();
-    if (nowMs >= this.#cleanupMs) {
-      await tables.deleteExpired();
-      this.#cleanupMs = nowMs + DROP_MS;
-    }
     const wasRecording = this.#isRecording;
-    this.#isRecording = (await tables.isFollowed(STATUS_TOPIC)) && (await this.#acquireLease());
+    this.#isFollowed = await tables.isFollowed(STATUS_TOPIC);
+    this.#isRecording = this.#isFollowed && (await this.#acquireLease());
     if (!this.#isRecording) return this.#pending.clear();
     const { isAnew: isReset, people: users } = await board.pollChanges();
     if (isReset || !wasRecording) this.#reconcileMs = nowMs + SETTLED_MS;

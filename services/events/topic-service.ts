@@ -5,16 +5,17 @@ import type { IdentityService } from '../identity/contract.ts';
 import type { Logger } from '../../core/observe.ts';
 import { SharedPositions } from '../consumers/shared-positions.ts';
 import type { TopicCalls, ShardLogs } from './contract.ts';
-import { EventTables } from './event-tables.ts';
+import { ACTIVE_GROUPS, EventTables } from './event-tables.ts';
 import { GroupMembers } from './group-members.ts';
 import { LogSource } from './log-source.ts';
-import { RecordedSource } from './recorded-source.ts';
+import { RecordedSource, STATUS_TOPIC } from './recorded-source.ts';
 import { StatusRecorder, type StatusSource } from './status-recorder.ts';
 import { Topics } from './topics.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
 import { requireScope } from '../identity/service-scope.ts';
 import type { Journal } from '../consumers/contract.ts';
 import type { Conversations } from '../push/contract.ts';
+import type { WorkProbe } from '../database/work-probe.ts';
 
 interface ServiceTopicsOptions {
   readonly target: DatabaseTarget;
@@ -27,6 +28,7 @@ interface ServiceTopicsOptions {
   readonly identity: Pick<IdentityService, 'verifyServiceToken'>;
   /** A name for this node that is unique within the cluster. */
   readonly worker: string;
+  readonly probe: WorkProbe;
   readonly log: Logger;
 }
 
@@ -37,7 +39,7 @@ export class ServiceTopics implements TopicCalls {
   /** For internal server components, which do not need a token. */
   readonly topics: Topics;
 
-  constructor({ target, broker, shards, identity, worker, log }: ServiceTopicsOptions) {
+  constructor({ target, broker, shards, identity, worker, probe, log }: ServiceTopicsOptions) {
     const database = new Database({ target, poolMax: 3 });
     const tables = new EventTables(database);
     const lease = { database, isHelper: false };
@@ -48,6 +50,7 @@ export class ServiceTopics implements TopicCalls {
       conversations: broker.createEventSource(shards),
       shards,
       clock: REAL_CLOCK,
+      timers: REAL_TIMERS,
     });
     this.topics = new Topics({
       tables,
@@ -67,6 +70,7 @@ export class ServiceTopics implements TopicCalls {
     this.#recorder = new StatusRecorder({
       tables,
       lease: new SharedPositions({ ...lease, consumer: 'statuses', worker, shards: 1 }),
+      whenFollowed: probe.whenExists(`${ACTIVE_GROUPS} and name like '${STATUS_TOPIC} %'`),
       board: broker.createPresenceBoard(shards),
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,

@@ -51,7 +51,17 @@ export class PublicFetch {
    * BACKEND_UNAVAILABLE if the host does not respond.
    */
   async fetch(request: PublicRequest): Promise<PublicResponse> {
-    const signal = AbortSignal.timeout(request.deadlineMs);
+    // `AbortSignal.timeout` would retain each finished request until its deadline, and then wake the thread.
+    const deadline = new AbortController();
+    const timer = setTimeout(() => deadline.abort(), request.deadlineMs).unref();
+    try {
+      return await this.#followRedirects(request, deadline.signal);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  async #followRedirects(request: PublicRequest, signal: AbortSignal): Promise<PublicResponse> {
     const redirectsMax = request.method === 'GET' ? (request.redirectsMax ?? 0) : 0;
     let { url } = request;
     for (let redirects = 0; ; redirects++) {

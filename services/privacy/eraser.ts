@@ -2,7 +2,7 @@
  * Erases accounts in a series of idempotent steps. If a server is killed, the next server to poll resumes the erasure.
  * The user appears as deleted to everyone from the start (services/identity/account-eraser.ts).
  */
-import { msUntilNextPeriod, type Clock, type Timers } from '../../core/clock.ts';
+import type { Clock, Timers } from '../../core/clock.ts';
 import type { UserId } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { AuditLog } from '../audit/contract.ts';
@@ -16,6 +16,7 @@ import {
 import type { HoldStore } from '../identity/hold-store.ts';
 import type { UserConversations } from './contract.ts';
 import { listHeldConversations } from './held-conversations.ts';
+import type { WorkTrigger } from '../database/work-probe.ts';
 
 interface EraserOptions {
   /** Opens the database if it is not open yet. */
@@ -24,12 +25,13 @@ interface EraserOptions {
   readonly holds: Pick<HoldStore, 'listHolds'>;
   readonly chats: UserConversations;
   readonly audit: Pick<AuditLog, 'enqueue'>;
+  /** Fires when an erasure is due. */
+  readonly whenDue: WorkTrigger;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Logger;
 }
 
-const POLL_MS = 2_000;
 /** The lease is long because a single conversation may have many messages. */
 const LEASE_MS = 5 * 60_000;
 const AGAIN_MS = 10_000;
@@ -62,11 +64,11 @@ export class Eraser {
     return this.#loop.stop();
   }
 
-  async #processNext(): Promise<number> {
+  async #processNext(): Promise<number | WorkTrigger> {
     const { store, clock } = this.#options;
     const nowMs = clock.nowMs();
     const claimed = await store.claim(nowMs, nowMs + LEASE_MS);
-    if (claimed === undefined) return msUntilNextPeriod(clock, POLL_MS);
+    if (claimed === undefined) return this.#options.whenDue;
     const step = new ClaimedErasure(claimed, store, clock);
     try {
       await this.#runStage(step);

@@ -10,6 +10,7 @@ import { WorkLoops } from '../consumers/work-loops.ts';
 import type { HoldStore } from '../identity/hold-store.ts';
 import type { UserConversations } from './contract.ts';
 import { listHeldConversations } from './held-conversations.ts';
+import type { WorkTrigger } from '../database/work-probe.ts';
 
 interface HoldManagerOptions {
   /** Opens the database if it is not open yet. */
@@ -20,12 +21,14 @@ interface HoldManagerOptions {
   readonly shards: number;
   /** Writes the current holds to a shard's log. Returns false if the shard cannot accept them right now. */
   readonly writeHolds: (shard: number, held: Uint8Array) => Promise<boolean>;
+  /** Fires if this server has ever had a legal hold. */
+  readonly whenUsed: WorkTrigger;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Logger;
 }
 
-const POLL_MS = 5_000;
+const POLL_MS = 4_000;
 /**
  * How often holds are applied to files that were added since the last check. A file is never deleted this soon after it
  * was added.
@@ -45,8 +48,14 @@ export class HoldManager {
   }
 
   start(): void {
+    let isSynced = false;
     this.#loop.repeat(async () => {
-      await this.sync();
+      // A successful sync is followed by two waits: the poll interval, and then the trigger.
+      if (isSynced) {
+        isSynced = false;
+        return this.#options.whenUsed;
+      }
+      isSynced = await this.sync();
       return POLL_MS;
     });
   }

@@ -21,6 +21,7 @@ import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
 import { LoggedChats } from './personal-chats.ts';
 import type { PrivacyOperations } from './contract.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
+import type { WorkProbe } from '../database/work-probe.ts';
 
 interface PrivacyOptions {
   readonly target: DatabaseTarget;
@@ -31,6 +32,7 @@ interface PrivacyOptions {
   readonly files: MediaService;
   readonly audit: Pick<AuditLog, 'enqueue'>;
   readonly cluster: { readonly shards: number; readonly epoch: number };
+  readonly probe: WorkProbe;
   readonly log: Logger;
 }
 
@@ -52,10 +54,16 @@ export class Privacy implements PrivacyOperations {
     const prepare = (): Promise<void> => this.#prepare();
     const chats = new LoggedChats({ ...options, erasures });
     const shared = { ...options, ...times, prepare, chats };
-    this.#eraser = new Eraser({ ...shared, store: erasures, holds });
+    const { probe } = options;
+    const whenDue = probe.whenTime(
+      'select min(due_at) from erasures',
+      (dueMs) => dueMs <= REAL_CLOCK.nowMs(),
+    );
+    this.#eraser = new Eraser({ ...shared, store: erasures, holds, whenDue });
     this.#holds = new HoldManager({
       ...shared,
       store: holds,
+      whenUsed: probe.whenExists('(select from holds union all select from hold_shards) as used'),
       shards: options.cluster.shards,
       epoch: options.cluster.epoch,
       writeHolds: (shard, held) => this.#sendHolds(shard, held),

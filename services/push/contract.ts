@@ -73,8 +73,8 @@ export interface LiveUsers {
 export interface UserLookup {
   /** Returns display names. */
   getNames(users: readonly string[]): Promise<ReadonlyMap<string, string>>;
-  /** Returns the users who have blocked the sender or have been blocked by the sender. */
-  findBlocked(sender: string, users: readonly string[]): Promise<ReadonlySet<string>>;
+  /** Returns, for each pair of users, whether either has blocked the other. */
+  areBlocked(pairs: readonly (readonly [string, string])[]): Promise<readonly boolean[]>;
 }
 
 export interface NoticeQuery {

@@ -183,32 +183,6 @@ export class PushTables {
     return new Map(rows.map((row) => [readText(row, 'user_id'), readNumber(row, 'badge')]));
   }
 
-  async count(counts: readonly UnreadCount[]): Promise<void> {
-    if (counts.length === 0) return;
-    const rows = counts.map((one) => ({
-      user_id: one.user,
-      conversation_id: one.conversation,
-      unread: one.unread,
-      mentions: one.mentions,
-      notify: one.notify,
-      mute_until: one.muteUntilMs === 0 ? null : new Date(one.muteUntilMs),
-      epoch: one.epoch,
-      position: one.position,
-    }));
-    // Write in a consistent order so that two workers cannot deadlock.
-    await this.#write(
-      'count',
-      `insert into ${SCHEMA}.unread as t
-       select * from json_populate_recordset(null::${SCHEMA}.unread, $1::json)
-       order by user_id, conversation_id
-       on conflict (user_id, conversation_id) do update
-       set (unread, mentions, notify, mute_until, epoch, position) = row(excluded.unread,
-         excluded.mentions, excluded.notify, excluded.mute_until, excluded.epoch, excluded.position)
-       where (t.epoch, t.position) <= (excluded.epoch, excluded.position)`,
-      [JSON.stringify(rows)],
-    );
-  }
-
   /** Records that all conversations of these users have been counted. */
   async counted(users: readonly string[]): Promise<void> {
     await this.#write(
@@ -230,17 +204,28 @@ export class PushTables {
 
   /**
    * Inserts the new deliveries and returns their keys. If another worker has already inserted a delivery, that worker
-   * is responsible for it.
+   * is responsible for it. Stores the unread counts in the same transaction.
    */
-  async add(writes: readonly DeliveryWrite[]): Promise<ReadonlySet<string>> {
-    if (writes.length === 0) return new Set();
+  async add(
+    writes: readonly DeliveryWrite[],
+    counts: readonly UnreadCount[] = [],
+  ): Promise<ReadonlySet<string>> {
+    if (writes.length + counts.length === 0) return new Set();
+    // Write in a consistent order so that two workers cannot deadlock.
     const rows = await this.#write(
       'add',
-      `insert into ${SCHEMA}.deliveries (${KEYS}, user_id, message_at, state, due_at, log)
+      `with counts as (insert into ${SCHEMA}.unread as t
+         select * from json_populate_recordset(null::${SCHEMA}.unread, $2::json)
+         order by user_id, conversation_id
+         on conflict (user_id, conversation_id) do update
+         set (unread, mentions, notify, mute_until, epoch, position) = row(excluded.unread,
+           excluded.mentions, excluded.notify, excluded.mute_until, excluded.epoch, excluded.position)
+         where (t.epoch, t.position) <= (excluded.epoch, excluded.position))
+       insert into ${SCHEMA}.deliveries (${KEYS}, user_id, message_at, state, due_at, log)
        select ${KEYS}, user_id, message_at, state, due_at, log
        from json_to_recordset($1::json) as ${RECORD} order by ${KEYS}
        on conflict do nothing returning ${KEYS}`,
-      [JSON.stringify(writes.map(toRecord))],
+      [JSON.stringify(writes.map(toRecord)), JSON.stringify(counts.map(toCountRecord))],
     );
     return new Set(rows.map((row) => getDeliveryKey(readDeliveryKey(row))));
   }
@@ -459,6 +444,19 @@ export function getDeliveryKey(
 ): string {
   const { device, conversation, sequence, kind } = delivery;
   return `${device} ${conversation} ${sequence} ${kind}`;
+}
+
+function toCountRecord(one: UnreadCount): object {
+  return {
+    user_id: one.user,
+    conversation_id: one.conversation,
+    unread: one.unread,
+    mentions: one.mentions,
+    notify: one.notify,
+    mute_until: one.muteUntilMs === 0 ? null : new Date(one.muteUntilMs),
+    epoch: one.epoch,
+    position: one.position,
+  };
 }
 
 function toRecord(write: DeliveryWrite): object {

@@ -57,6 +57,7 @@ class Fixture {
     for (const worker of this.#workers) {
       if (changed.length > 0)
         await worker.process([{ shard: 0, epoch: 1, since: 0, conversations, firstRows }]);
+      worker.expectDue();
       await worker.onRoundEnd(true, this.time.nowMs());
     }
     await this.time.advance(ms);
@@ -94,12 +95,13 @@ class Fixture {
       tables: ledger,
       people: {
         getNames: () => Promise.resolve(new Map()),
-        findBlocked: () => Promise.resolve(new Set()),
+        areBlocked: () => Promise.resolve([]),
       },
       live: { getDevices: () => Promise.resolve(new Map()) },
       sender: new Sender({ providers: { fcm: provider }, clock: time, random }),
       keyWrap: { wrap: (bytes) => bytes, unwrap: (bytes) => bytes },
       canary,
+      whenDue: (fire) => time.every(1_000, fire),
       clock: time,
       timers: time,
       random,

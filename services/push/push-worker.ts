@@ -8,7 +8,7 @@
  * - A message has one ledger entry per device, and only the worker that wrote the entry sends it.
  * - A device is only notified of messages that were unread when the broker was last queried.
  */
-import type { Clock, Random, Timers } from '../../core/clock.ts';
+import type { Clock, Random, Timer, Timers } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { encodeId, encodeUuid } from '../../core/ids.ts';
 import type { Logger, Metered, MetricSample } from '../../core/observe.ts';
@@ -50,6 +50,8 @@ import { Retractions } from './retractions.ts';
 import type { Sender } from './sender.ts';
 import { Settlements } from './settlements.ts';
 import { UnreadCounts } from './unread-counts.ts';
+import { findBlockedCandidates } from './blocked-pairs.ts';
+import type { WorkTrigger } from '../database/work-probe.ts';
 
 interface PushWorkerOptions {
   readonly journal: Journal;
@@ -62,17 +64,23 @@ interface PushWorkerOptions {
   readonly keyWrap: KeyWrap;
   /** The UUID of a canary device that receives one notification per minute, or '' if there is none. */
   readonly canary: string;
+  /** Fires when a delivery in the ledger is due or about to be due. */
+  readonly whenDue: WorkTrigger;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
   readonly log: Logger;
 }
 
-/** A round costs about ten queries however few messages it covers. After a quiet period, a message starts one at once. */
-const POLL_MS = 250;
-const NO_TARGETS_POLL_MS = 1_000;
-/** Slightly less than two poll intervals, so that the check runs on every second poll. */
-const DUE_MS = 490;
+/** A round costs several queries however few messages it covers. After a quiet period, a message starts one at once. */
+const POLL_MS = 350;
+const IDLE_POLL_MS = 1_000;
+/** How long the ledger is polled after `whenDue` fires. This is longer than the interval at which it fires. */
+const EXPECT_DUE_MS = 1_600;
+/** Slightly less than the poll interval, so that every round checks while a delivery is due. */
+const DUE_MS = 340;
+/** How often to check whether the last push device is gone. */
+const TARGETS_MS = 60_000;
 const DUE_AT_ONCE = 256;
 /** Must be longer than the provider timeout. If this worker dies, another worker sends the notification after this long. */
 const CLAIM_MS = 15_000;
@@ -86,6 +94,7 @@ const EMPTY_SET: ReadonlySet<number> = new Set();
 export class PushWorker implements Consumer, Metered {
   readonly begins = 'new';
   readonly replaysShortJournal = true;
+  readonly isIdempotent = true;
   readonly #options: PushWorkerOptions;
   readonly #follower: JournalFollower;
   readonly #notices: NoticeFetcher;
@@ -96,6 +105,8 @@ export class PushWorker implements Consumer, Metered {
   readonly #retractions: Retractions;
   #inFlight: Promise<void> = Promise.resolve();
   #hasTargets = false;
+  #dueTimer: Timer | undefined;
+  #dueUntilMs = -Infinity;
   #polledMs = -Infinity;
   #prunedMs = -Infinity;
   #canaryMs = -Infinity;
@@ -125,11 +136,19 @@ export class PushWorker implements Consumer, Metered {
   }
 
   start(): void {
+    this.#dueTimer = this.#options.whenDue(() => this.expectDue());
     this.#follower.start();
+  }
+
+  /** Polls the ledger for due deliveries for a short time. */
+  expectDue(): void {
+    this.#dueUntilMs = this.#options.clock.monotonicMs() + EXPECT_DUE_MS;
+    this.#follower.wake();
   }
 
   /** Aborts in-flight deliveries, which are already recorded in the ledger. */
   async stop(): Promise<void> {
+    this.#dueTimer?.cancel();
     await this.#follower.stop();
     await this.#inFlight;
     this.#retractions.clear();
@@ -170,9 +189,11 @@ export class PushWorker implements Consumer, Metered {
   }
 
   async onRoundEnd(_isComplete: boolean, beganMs: number): Promise<number> {
-    const { tables, clock } = this.#options;
+    const { tables, clock, canary } = this.#options;
     const nowMs = clock.monotonicMs();
-    if (nowMs - this.#polledMs >= DUE_MS) {
+    const isDue =
+      nowMs < this.#dueUntilMs || (canary !== '' && nowMs - this.#canaryMs >= CANARY_MS);
+    if (nowMs - this.#polledMs >= (isDue ? DUE_MS : TARGETS_MS)) {
       this.#polledMs = nowMs;
       this.#hasTargets = await tables.hasTargets();
       if (this.#hasTargets) await this.#processDue(nowMs);
@@ -181,7 +202,7 @@ export class PushWorker implements Consumer, Metered {
       this.#prunedMs = nowMs;
       await tables.prune();
     }
-    if (!this.#hasTargets) return NO_TARGETS_POLL_MS;
+    if (!this.#hasTargets || (this.#follower.isCalm && !isDue)) return IDLE_POLL_MS;
     const spentMs = clock.nowMs() - beganMs;
     return Math.max(1, POLL_MS - Math.max(0, spentMs));
   }
@@ -197,13 +218,13 @@ export class PushWorker implements Consumer, Metered {
     const { tables } = this.#options;
     const users = found.flatMap(({ notice }) => notice.members.map(({ user }) => encodeUuid(user)));
     const people = await tables.people([...new Set(users)]);
-    await this.#counts.handleChanges(found, people);
+    const counts = await this.#counts.handleChanges(found, people);
     if (people.size === 0) return;
     const evaluated = await this.#evaluateCandidates(
       found.flatMap((one) => findCandidates(one, people)),
     );
     const writes = evaluated.map((one) => this.#toDeliveryWrite(one));
-    const own = await tables.add(coalesceWrites(writes));
+    const own = await tables.add(coalesceWrites(writes), counts);
     const sent = evaluated.filter(
       ({ decision, delivery }) => decision.is === 'push' && own.has(getDeliveryKey(delivery)),
     );
@@ -328,7 +349,7 @@ export class PushWorker implements Consumer, Metered {
     const users = [...new Set(unread.map(({ delivery }) => delivery.user))];
     const [present, blocked] = await Promise.all([
       live.getDevices(users),
-      this.#findBlocked(unread),
+      findBlockedCandidates(this.#options.people, unread),
     ]);
     const nowMs = clock.nowMs();
     return candidates.map((one) => {
@@ -340,31 +361,11 @@ export class PushWorker implements Consumer, Metered {
         deliveredThrough: member.deliveredThrough,
         level: getNotifyLevel(member, nowMs),
         live: present.get(user) ?? [],
-        isBlocked: blocked.has(`${getSenderUuid(message)} ${user}`),
+        isBlocked: blocked.has(one),
       };
       const decision = decide({ sequence, timeMs, isMention }, reader, device, nowMs);
       return { ...one, decision, isMention };
     });
-  }
-
-  /**
-   * Returns the blocked pairs as `sender user` strings. For direct conversations, the log already rejects messages from
-   * a blocked sender.
-   */
-  async #findBlocked(candidates: readonly Candidate[]): Promise<ReadonlySet<string>> {
-    const bySender = new Map<string, string[]>();
-    for (const { found, message, delivery } of candidates) {
-      if (found.notice.kind !== 'group') continue;
-      const sender = getSenderUuid(message);
-      const users = bySender.get(sender) ?? [];
-      users.push(delivery.user);
-      bySender.set(sender, users);
-    }
-    const requests = [...bySender].map(async ([sender, users]) => {
-      const blocked = await this.#options.people.findBlocked(sender, [...new Set(users)]);
-      return [...blocked].map((user) => `${sender} ${user}`);
-    });
-    return new Set((await Promise.all(requests)).flat());
   }
 
   /**

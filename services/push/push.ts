@@ -39,6 +39,9 @@ import { requireScope } from '../identity/service-scope.ts';
 import { ANONYMOUS_CALLER } from '../identity/nobody.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../system/real-time.ts';
 import type { AdminHandlers } from '../admin/admin-calls.ts';
+import type { WorkProbe } from '../database/work-probe.ts';
+import { PgContacts } from '../identity/adapters/pg-contacts.ts';
+import { SCHEMA } from './push-schema.ts';
 
 /** The server settings that push notifications use. */
 interface PushSettings {
@@ -70,9 +73,12 @@ export interface PushOptions {
   /** If true, this node only sends notifications while no dedicated worker node is available. */
   readonly isHelper: boolean;
   readonly live: LiveUsers;
+  readonly probe: WorkProbe;
   readonly log: Logger;
 }
 
+/** Looks ahead to the next probe, so that a deferred notification is not delayed. */
+const NEXT_DUE = `select min(due_at) from ${SCHEMA}.deliveries where due_at <= now() + interval '1 second'`;
 const AGAIN_MS = 3_000;
 const STOP_MS = 1_000;
 const NAMES_AT_ONCE = 200;
@@ -121,6 +127,7 @@ export class Push implements PushCalls, PushHandlers {
     deviceId: string,
   ): Promise<{ readonly taken: boolean; readonly answer: string }> {
     await this.#open();
+    this.#worker?.expectDue();
     return this.#service.testPush(caller, deviceId);
   }
 
@@ -130,6 +137,7 @@ export class Push implements PushCalls, PushHandlers {
   ): Promise<{ readonly notificationId: string; readonly devices: number }> {
     const { name } = await requireScope(this.#options.identity, serviceToken, 'notify');
     await this.#open();
+    this.#worker?.expectDue();
     return this.#service.notify(request, name);
   }
 
@@ -200,6 +208,7 @@ export class Push implements PushCalls, PushHandlers {
       conversations: changes,
       positions,
       tables: this.#tables,
+      whenDue: this.#options.probe.whenTime(NEXT_DUE, Number.isFinite),
       people: this.#createUserLookup(),
       live,
       sender,
@@ -210,15 +219,14 @@ export class Push implements PushCalls, PushHandlers {
   }
 
   #createUserLookup(): UserLookup {
+    const contacts = new PgContacts(this.#database, this.#sealing.sealer);
     return {
       getNames: (users) => this.#fetchNames(users),
-      findBlocked: async (sender, users) => {
-        const blocked = new Set<string>();
-        for (let at = 0; at < users.length; at += RELATIONS_AT_ONCE) {
-          const ids = users.slice(at, at + RELATIONS_AT_ONCE).map(toUserId);
-          for (const one of await this.#options.identity.getRelations(toUserId(sender), ids))
-            if (one.isBlocked) blocked.add(encodeUuid(parseId('usr', one.userId, 'userId')));
-        }
+      areBlocked: async (pairs) => {
+        const ids = pairs.map(([a, b]) => [toUserId(a), toUserId(b)] as const);
+        const blocked: boolean[] = [];
+        for (let at = 0; at < ids.length; at += RELATIONS_AT_ONCE)
+          blocked.push(...(await contacts.areBlocked(ids.slice(at, at + RELATIONS_AT_ONCE))));
         return blocked;
       },
     };

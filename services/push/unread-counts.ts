@@ -35,12 +35,12 @@ export class UnreadCounts {
     this.#notices = notices;
   }
 
+  /** Returns the changed counts, which the caller stores together with the round's deliveries. */
   async handleChanges(
     found: readonly FetchedNotice[],
     users: ReadonlyMap<string, Recipient>,
-  ): Promise<void> {
+  ): Promise<readonly UnreadCount[]> {
     const counts = extractCounts(found);
-    await this.#tables.count(counts.filter(({ user }) => users.has(user)));
     await this.#markStale(counts.map(({ user }) => user).filter((user) => !users.has(user)));
     this.#isAllStale = false;
     for (const { conversation, notice } of found)
@@ -53,11 +53,12 @@ export class UnreadCounts {
       this.#staleUsers.delete(user);
       if (!isCounted && this.#pending.size < WAITING_MAX) this.#pending.add(user);
     }
-    if (this.#pending.size === 0) return;
-    this.#counting ??= this.#countPending().finally(() => {
-      this.#counting = undefined;
-    });
+    if (this.#pending.size > 0)
+      this.#counting ??= this.#countPending().finally(() => {
+        this.#counting = undefined;
+      });
     if (this.#pending.size <= WAITED_FOR_MAX) await this.#counting;
+    return counts.filter(({ user }) => users.has(user));
   }
 
   /** Marks all counts as stale. Called when there are no push-enabled devices, in which case nothing is being counted. */
@@ -88,7 +89,7 @@ export class UnreadCounts {
         }),
       );
       await this.#tables
-        .count([...counts.values()].flat())
+        .add([], [...counts.values()].flat())
         .then(() => this.#tables.counted([...counts.keys()]))
         .catch(() => undefined);
       for (const user of users) this.#pending.delete(user);

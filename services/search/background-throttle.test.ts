@@ -5,7 +5,7 @@ import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { BackgroundThrottle } from './background-throttle.ts';
 
 /** Creates a node that has been handling sends at the given rate for one second. */
-async function createNode(rowsPerSecond: number, cores = 2) {
+async function createNode(rowsPerSecond: number, cores = 2, idleShare = 0.5) {
   const time = new VirtualTime();
   const store = { rowsPerSecond, rows: 0, isAway: false };
   time.every(50, () => (store.rows += store.rowsPerSecond / 20));
@@ -13,7 +13,17 @@ async function createNode(rowsPerSecond: number, cores = 2) {
     store.isAway
       ? Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'the store is starting'))
       : Promise.resolve(store.rows);
-  const way = new BackgroundThrottle({ getRowCount, cores, clock: time, timers: time });
+  const getCpuTimes = () => ({
+    idleMs: time.monotonicMs() * idleShare,
+    totalMs: time.monotonicMs(),
+  });
+  const way = new BackgroundThrottle({
+    getRowCount,
+    getCpuTimes,
+    cores,
+    clock: time,
+    timers: time,
+  });
   await way.pause(0);
   await time.advance(1_000);
   /** Measures the pause after a step. */
@@ -38,6 +48,18 @@ describe('background work throttling', () => {
     const full = await createNode(100_000);
     assert.equal(await full.restMs(100), 3_900);
     assert.equal(full.way.restedMs, 3_900);
+  });
+
+  it('starts at a third of the rate if the CPU is saturated', async () => {
+    for (const [rate, idleShare, expected] of [
+      [3_000, 0.05, 3_900],
+      [3_000, 0.3, 0],
+      [1_000, 0, 0],
+    ] as const) {
+      const { restMs } = await createNode(rate, 2, idleShare);
+      await restMs(0);
+      assert.equal(await restMs(100), expected);
+    }
   });
 
   it('resumes within half a minute', async () => {

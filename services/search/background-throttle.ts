@@ -1,12 +1,20 @@
 /**
  * Throttles background work while the node is busy with sends. Load is measured by how many rows the local store
- * appends rather than by CPU usage, so that other programs on the machine do not cause throttling.
+ * appends. A saturated CPU lowers the thresholds, but other programs on the machine cannot cause throttling on their own.
  */
+import { cpus } from 'node:os';
 import type { Clock, Timers } from '../../core/clock.ts';
+
+/** The time that the machine's cores have spent since it started. */
+interface CpuTimes {
+  readonly idleMs: number;
+  readonly totalMs: number;
+}
 
 interface BackgroundThrottleOptions {
   /** Returns the number of rows that the node's store has appended so far, or 0 if the node does not have a store. */
   readonly getRowCount: () => Promise<number>;
+  readonly getCpuTimes: () => CpuTimes;
   readonly cores: number;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -16,6 +24,9 @@ interface BackgroundThrottleOptions {
 const CALM_ROWS = 2_000;
 /** At or above this rate, background work is limited to its minimum share. Between the two thresholds, the share decreases linearly. */
 const FULL_ROWS = 3_500;
+/** With less idle time than this, the CPU is saturated and each row counts `SATURATED_WEIGHT` times. */
+const SATURATED_IDLE_SHARE = 0.15;
+const SATURATED_WEIGHT = 3;
 const SHARE_MIN = 1 / 40;
 /**
  * The minimum period over which the rate is measured. It is also the longest that a pause can continue after sends have
@@ -27,6 +38,7 @@ const REST_MS_MAX = 30_000;
 export class BackgroundThrottle {
   readonly #options: BackgroundThrottleOptions;
   #lastSample: { readonly rows: number; readonly atMs: number } | undefined;
+  #lastCpuTimes: CpuTimes | undefined;
   #share = 1;
   #isStopped = false;
   /** The total time spent paused. */
@@ -65,7 +77,26 @@ export class BackgroundThrottle {
     this.#lastSample = { rows, atMs };
     if (before === undefined) return;
     const rate = ((rows - before.rows) * 1000) / (atMs - before.atMs) / cores;
-    const share = (FULL_ROWS - rate) / (FULL_ROWS - CALM_ROWS);
+    const weight = this.#sampleSaturation(rate) ? SATURATED_WEIGHT : 1;
+    const share = (FULL_ROWS - rate * weight) / (FULL_ROWS - CALM_ROWS);
     this.#share = Math.min(1, Math.max(SHARE_MIN, share));
   }
+
+  /** Reads the CPU times only at rates at which they matter, because the call reads a file for each core. */
+  #sampleSaturation(rate: number): boolean {
+    const before = this.#lastCpuTimes;
+    const now = rate * SATURATED_WEIGHT > CALM_ROWS ? this.#options.getCpuTimes() : undefined;
+    this.#lastCpuTimes = now;
+    if (before === undefined || now === undefined) return false;
+    return now.idleMs - before.idleMs < (now.totalMs - before.totalMs) * SATURATED_IDLE_SHARE;
+  }
+}
+
+export function getCpuTimes(): CpuTimes {
+  let [idleMs, totalMs] = [0, 0];
+  for (const { times } of cpus()) {
+    idleMs += times.idle;
+    totalMs += times.idle + times.user + times.nice + times.sys + times.irq;
+  }
+  return { idleMs, totalMs };
 }

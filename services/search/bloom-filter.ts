@@ -23,9 +23,10 @@ const BYTES_MAX = 7_000;
 const TOKENS_PER_FORM_MAX = 12;
 const PROBES_PER_QUERY_MAX = 600;
 
-export function buildFilter(hashes: ReadonlySet<number>, textBytes: number): Uint8Array {
-  const least = (hashes.size * BITS_PER_TOKEN_MIN) / 8;
-  const most = (hashes.size * BITS_PER_TOKEN_MAX) / 8;
+/** `hashes` must be distinct. */
+export function buildFilter(hashes: Int32Array, textBytes: number): Uint8Array {
+  const least = (hashes.length * BITS_PER_TOKEN_MIN) / 8;
+  const most = (hashes.length * BITS_PER_TOKEN_MAX) / 8;
   const wanted = Math.ceil(Math.min(most, Math.max(least, textBytes * SHARE_OF_TEXT)));
   const filter = new Uint8Array(Math.min(BYTES_MAX, Math.max(BYTES_MIN, wanted)));
   const bits = filter.length * 8;

@@ -34,7 +34,7 @@ export interface IndexProgress {
   readonly epoch: number;
   readonly through: number;
   readonly changesThrough: number;
-  /** The number of steps that have written to the newest block since it was last fully rebuilt. */
+  /** The number of small appends to the newest block since it was last fully rebuilt. */
   readonly fragments: number;
 }
 

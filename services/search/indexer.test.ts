@@ -150,6 +150,18 @@ describe('the message index', () => {
     assert.ok(parts.length <= 7, `${parts.length} parts`);
   });
 
+  it('reads large appends only once', async () => {
+    const texts: object[] = [];
+    const { take, meanwhile } = createFixture(texts, 40);
+    let reads = 0;
+    meanwhile.reading = () => void reads++;
+    for (let sequence = 1; sequence <= 70; sequence++) {
+      texts.push(createMessage(sequence, 'word '.repeat(500)));
+      await take();
+    }
+    assert.equal(reads, 70);
+  });
+
   it('splits a block of long messages, so that every filter fits into a database page', async () => {
     const han = (n: number): string => String.fromCodePoint(0x4e00 + (n % 20_000));
     const long = (i: number): string => Array.from({ length: 6000 }, (_, n) => han(i + n)).join('');

@@ -7,6 +7,7 @@ import { sameBytes } from '../../core/bytes.ts';
 import type { Clock } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { encodeUuid } from '../../core/ids.ts';
+import { getSearchText } from '../../core/search-normalization.ts';
 import { LeaseLostError, type Consumer, type ShardChanges } from '../consumers/contract.ts';
 import { BLOCK_ROWS, type IndexedBlock, type IndexedPart, type IndexProgress } from './contract.ts';
 import { getBlockNumber, type PartBuilder, type ConversationState } from './part-builder.ts';
@@ -43,23 +44,32 @@ interface FetchedPage extends Required<PendingConversation> {
 
 const NOTHING = { through: 0, changesThrough: 0 };
 
-/** The poll interval for idle journals. A new message becomes searchable within a second. */
+/** The pause between rounds. A new message becomes searchable within a second. */
 const POLL_MS = 500;
+/** While this many conversations change per round, rounds start less often, so that each read covers more messages. */
+const BUSY_CONVERSATIONS = 16;
+const BUSY_ROUND_MS = 850;
+/** A change ends this pause early. */
+const IDLE_MS = 1_000;
 /** The number of conversations read concurrently. Each may use half a megabyte. */
 const CONVERSATIONS_AT_ONCE = 32;
 /**
  * When messages arrive one at a time, each is stored in its own part. Once a block has this many parts, it is rebuilt
  * into a few large ones.
  */
-const FRAGMENTS_MAX = 5;
+const FRAGMENTS_MAX = 8;
+/** An append with this much text is not a fragment: it nearly fills a part, so rebuilding would save little space. */
+const FRAGMENT_UNITS = 2_000;
 /** A full block has a lower rebuild threshold, because nothing more will be appended to it. */
 const FULL_BLOCK_FRAGMENTS_MAX = 3;
 
 export class SearchIndexer implements Consumer {
   readonly begins = 'all';
+  readonly isIdempotent = true;
   readonly #options: IndexerOptions;
   /** Everything committed before this time is searchable. Until the first round ends, this is that round's start time. */
   #completeTimeMs: number | undefined;
+  #isBusy = false;
 
   constructor(options: IndexerOptions) {
     this.#options = options;
@@ -73,6 +83,7 @@ export class SearchIndexer implements Consumer {
 
   async process(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>> {
     this.#completeTimeMs ??= this.#options.clock.nowMs();
+    this.#isBusy = changes.flatMap((one) => one.conversations).length >= BUSY_CONVERSATIONS;
     const failed = new Set<number>();
     for (const epoch of new Set(changes.map((one) => one.epoch))) {
       const shards = changes.filter((one) => one.epoch === epoch);
@@ -84,8 +95,12 @@ export class SearchIndexer implements Consumer {
   }
 
   async onRoundEnd(isComplete: boolean, beganMs: number): Promise<number> {
-    if (isComplete || this.#options.isIdle()) this.#completeTimeMs = beganMs;
-    return (await this.#options.upgrade()) ? 0 : POLL_MS;
+    const { isIdle, upgrade, clock } = this.#options;
+    if (isComplete || isIdle()) this.#completeTimeMs = beganMs;
+    const restMs = this.#isBusy ? BUSY_ROUND_MS - Math.max(0, clock.nowMs() - beganMs) : 0;
+    this.#isBusy = false;
+    if (await upgrade()) return 0;
+    return isIdle() ? IDLE_MS : Math.max(POLL_MS, restMs);
   }
 
   /** After a backup is restored, sequence numbers refer to different messages, so the whole shard is reindexed. */
@@ -175,7 +190,7 @@ export class SearchIndexer implements Consumer {
     ]);
     const open = getBlockNumber(known + 1);
     const isFull = getBlockNumber(through + 1) > open;
-    const fragments = (before?.fragments ?? 0) + Math.min(1, added.length);
+    const fragments = (before?.fragments ?? 0) + (isFragment(added) ? 1 : 0);
     if (fragments >= (isFull ? FULL_BLOCK_FRAGMENTS_MAX : FRAGMENTS_MAX)) blocks.add(open);
     const appended = added.filter(({ sequence }) => !blocks.has(getBlockNumber(sequence)));
     const parts = [...builder.build(conversation, appended)];
@@ -199,6 +214,11 @@ export class SearchIndexer implements Consumer {
  */
 function isUnfinished({ head, answer }: FetchedPage): boolean {
   return answer.hasMore && Math.min(answer.through, answer.changesThrough) < head;
+}
+
+function isFragment(added: ConversationState['messages']): boolean {
+  const units = added.reduce((sum, message) => sum + getSearchText(message).length, 0);
+  return added.length > 0 && units < FRAGMENT_UNITS;
 }
 
 function hasAdvanced({ before, answer }: FetchedPage): boolean {

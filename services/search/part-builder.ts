@@ -1,6 +1,7 @@
 /** Builds index parts from messages. */
 import { buildFilter } from './bloom-filter.ts';
 import { BLOCK_ROWS, type IndexedBlock, type IndexedPart } from './contract.ts';
+import { HashSet } from './hash-set.ts';
 import type { TokenHashes } from './token-hashes.ts';
 import type { BrokerJournal } from '../consumers/broker-queries.ts';
 
@@ -19,6 +20,7 @@ const ALL_CHANGES = 2 ** 40;
 export class PartBuilder {
   readonly #journal: Pick<BrokerJournal, 'standing'>;
   readonly #hashes: TokenHashes;
+  readonly #partHashes = new HashSet();
 
   constructor(journal: Pick<BrokerJournal, 'standing'>, hashes: TokenHashes) {
     this.#journal = journal;
@@ -31,8 +33,10 @@ export class PartBuilder {
     const live = messages.filter(
       ({ deleted, content }) => !deleted && content?.message !== undefined,
     );
-    let [hashes, textBytes, start] = [new Set<number>(), 0, 0];
+    const hashes = this.#partHashes;
+    let [textBytes, start] = [0, 0];
     for (const [i, message] of live.entries()) {
+      if (i === start) hashes.clear();
       textBytes += this.#hashes.addMessage(message, hashes);
       const block = getBlockNumber(message.sequence);
       if (hashes.size < PART_TOKENS && getBlockNumber(live[i + 1]?.sequence ?? -1) === block)
@@ -45,9 +49,9 @@ export class PartBuilder {
         last: message.sequence,
         firstTimeMs: Math.min(...times),
         lastTimeMs: Math.max(...times),
-        filter: buildFilter(hashes, textBytes),
+        filter: buildFilter(hashes.values, textBytes),
       });
-      [hashes, textBytes, start] = [new Set(), 0, i + 1];
+      [textBytes, start] = [0, i + 1];
     }
     return parts;
   }

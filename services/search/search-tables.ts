@@ -1,6 +1,6 @@
 /** Reads and writes the search index, which is stored in the PostgreSQL accounts database. */
 import { encodeUuid } from '../../core/ids.ts';
-import type { Database, DatabaseSession } from '../database/database.ts';
+import type { Database, Statement, Value } from '../database/database.ts';
 import { inTransaction, migrate } from '../database/migrate.ts';
 import { buildFilterCondition } from './bloom-filter.ts';
 import {
@@ -31,6 +31,26 @@ const FIND_MS_MAX = 10_000;
 /** Computes a conversation's shard in the same way as `getSlot` in core/ids.ts. $1 is the number of shards. */
 const SHARD = `((get_byte(uuid_send(conversation_id), 14) & 15) * 256
   + get_byte(uuid_send(conversation_id), 15)) % $1::integer`;
+
+/**
+ * Locks `progress` before `filters`, as `clear` does. A new epoch is indexed from its first row, so it does not need a
+ * backfill.
+ */
+const PUT: Statement = {
+  name: 'search_put',
+  text: `with kept as (select count(*) = cardinality($5::uuid[]) as is_intact
+      from ${SCHEMA}.progress where conversation_id = any($5::uuid[])),
+    ${buildReplaceParts('(select is_intact from kept)')},
+    advanced as (
+      insert into ${SCHEMA}.progress as p (conversation_id, epoch, through, changes_through, fragments)
+      select * from json_to_recordset($6::json)
+        as t (conversation uuid, epoch bigint, through bigint, "changesThrough" bigint, fragments integer)
+      where (select is_intact from kept) order by conversation
+      on conflict (conversation_id) do update set epoch = excluded.epoch, through = excluded.through,
+        changes_through = excluded.changes_through, fragments = excluded.fragments,
+        legacy_through = case when p.epoch = excluded.epoch then p.legacy_through else 0 end)
+    select is_intact from kept`,
+};
 
 export class SearchTables {
   readonly #database: Database;
@@ -100,41 +120,15 @@ export class SearchTables {
    * without writing if the index was cleared after the step began, because the earlier rows would then never be
    * indexed.
    */
-  put({ parts, through, stale, continued }: IndexStep): Promise<boolean> {
-    return this.#database.session(
-      (session) =>
-        inTransaction(session, async () => {
-          // From this point on, `clear` has to wait for this transaction.
-          const kept = await session.run(
-            `select from ${SCHEMA}.progress where conversation_id = any($1::uuid[])`,
-            [continued.map(encodeUuid)],
-          );
-          if (kept.length < continued.length) return false;
-          await replaceParts(session, stale, parts);
-          await session.run(
-            // A new epoch is indexed from its first row, so it does not need a backfill.
-            `insert into ${SCHEMA}.progress as p (conversation_id, epoch, through, changes_through, fragments)
-             select conversation_id, epoch, through, changes_through, fragments
-             from json_populate_recordset(null::${SCHEMA}.progress, $1::json) order by conversation_id
-             on conflict (conversation_id) do update set epoch = excluded.epoch, through = excluded.through,
-               changes_through = excluded.changes_through, fragments = excluded.fragments,
-               legacy_through = case when p.epoch = excluded.epoch then p.legacy_through else 0 end`,
-            [
-              JSON.stringify(
-                through.map((one) => ({
-                  conversation_id: encodeUuid(one.conversation),
-                  epoch: one.epoch,
-                  through: one.through,
-                  changes_through: one.changesThrough,
-                  fragments: one.fragments,
-                })),
-              ),
-            ],
-          );
-          return true;
-        }),
-      AbortSignal.timeout(WRITE_MS_MAX),
-    );
+  async put({ parts, through, stale, continued }: IndexStep): Promise<boolean> {
+    const [row] = await this.#database.query(PUT, [
+      ...toReplaceValues(stale, parts),
+      continued.map(encodeUuid),
+      JSON.stringify(
+        through.map((one) => ({ ...one, conversation: encodeUuid(one.conversation) })),
+      ),
+    ]);
+    return row?.['is_intact'] === true;
   }
 
   /** Returns the conversations in this worker's shards that still have rows to backfill. */
@@ -204,7 +198,10 @@ export class SearchTables {
           const ids = new Set(moved.map((row) => String(row['conversation_id'])));
           const isMoved = ({ conversation }: IndexedBlock): boolean =>
             ids.has(encodeUuid(conversation));
-          await replaceParts(session, stale.filter(isMoved), parts.filter(isMoved));
+          await session.run(
+            `with ${buildReplaceParts('true')} select`,
+            toReplaceValues(stale.filter(isMoved), parts.filter(isMoved)),
+          );
         }),
       AbortSignal.timeout(WRITE_MS_MAX),
     );
@@ -254,38 +251,50 @@ export class SearchTables {
   }
 }
 
-async function replaceParts(
-  session: DatabaseSession,
+/** Builds the CTEs that replace the parts of stale blocks if `condition` holds. `toReplaceValues` supplies $1 to $4. */
+function buildReplaceParts(condition: string): string {
+  return `removed as (
+      delete from ${SCHEMA}.filters p using unnest($1::uuid[], $2::bigint[]) as t (conversation_id, block)
+      where p.conversation_id = t.conversation_id and p.block = t.block and ${condition}),
+    added as (
+      insert into ${SCHEMA}.filters
+      select conversation, block, first, last, to_timestamp(first_ms / 1000), to_timestamp(last_ms / 1000),
+        bytes * 8, substring($4::bytea from start for bytes)
+      from json_to_recordset($3::json) as t (conversation uuid, block bigint, first bigint, last bigint,
+        first_ms float8, last_ms float8, start integer, bytes integer)
+      where ${condition})`;
+}
+
+/** The filters are sent as one binary value, which neither side has to encode or parse. */
+function toReplaceValues(
   stale: readonly IndexedBlock[],
   parts: readonly IndexedPart[],
-): Promise<void> {
-  if (stale.length > 0)
-    await session.run(
-      `delete from ${SCHEMA}.filters p
-       using unnest($1::uuid[], $2::bigint[]) as t (conversation_id, block)
-       where p.conversation_id = t.conversation_id and p.block = t.block`,
-      [stale.map(({ conversation }) => encodeUuid(conversation)), stale.map(({ block }) => block)],
-    );
-  if (parts.length > 0)
-    await session.run(
-      `insert into ${SCHEMA}.filters
-       select * from json_populate_recordset(null::${SCHEMA}.filters, $1::json)`,
-      [JSON.stringify(parts.map(toPartRow))],
-    );
+): readonly Value[] {
+  let end = 1;
+  const rows = parts.map(
+    ({ conversation, block, first, last, firstTimeMs, lastTimeMs, filter }) => {
+      const start = end;
+      end += filter.length;
+      return {
+        conversation: encodeUuid(conversation),
+        block,
+        first,
+        last,
+        first_ms: firstTimeMs,
+        last_ms: lastTimeMs,
+        start,
+        bytes: filter.length,
+      };
+    },
+  );
+  return [
+    stale.map(({ conversation }) => encodeUuid(conversation)),
+    stale.map(({ block }) => block),
+    JSON.stringify(rows),
+    Buffer.concat(parts.map(({ filter }) => filter)),
+  ];
 }
 
 function toBlockRow({ conversation, block }: IndexedBlock): object {
   return { conversation_id: encodeUuid(conversation), block };
-}
-
-function toPartRow(part: IndexedPart): object {
-  return {
-    ...toBlockRow(part),
-    first_sequence: part.first,
-    last_sequence: part.last,
-    first_at: new Date(part.firstTimeMs),
-    last_at: new Date(part.lastTimeMs),
-    bits: part.filter.length * 8,
-    filter: `\\x${Buffer.from(part.filter).toString('hex')}`,
-  };
 }

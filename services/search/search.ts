@@ -20,7 +20,7 @@ import { LegacyIndex } from './legacy-index.ts';
 import { PartBuilder } from './part-builder.ts';
 import { SearchTables } from './search-tables.ts';
 import { TokenHashes } from './token-hashes.ts';
-import { BackgroundThrottle } from './background-throttle.ts';
+import { BackgroundThrottle, getCpuTimes } from './background-throttle.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
 import type { AdminHandlers } from '../admin/admin-calls.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
@@ -96,6 +96,7 @@ export class Search implements SearchPort, SearchHandlers {
     const cores = availableParallelism();
     this.#throttle = new BackgroundThrottle({
       getRowCount,
+      getCpuTimes,
       cores,
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,
@@ -130,6 +131,7 @@ export class Search implements SearchPort, SearchHandlers {
       },
       acquire: () => this.#positions.acquire(),
       renewIfSettled: () => this.#positions.renewIfSettled(),
+      isAlone: () => this.#positions.isAlone(),
       save: (positions) => this.#positions.save(positions),
       renew: () => this.#renewLeases(),
       release: () => this.#positions.release(),

@@ -4,6 +4,7 @@ import { findSnippet, parseQuery, toSearchableTexts } from '../../core/message-q
 import { SEARCH_CASES, textMessage } from '../../core/testing/search-cases.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { TokenHashes } from './token-hashes.ts';
+import { tokenizeText } from './tokens.ts';
 
 const HASHES = new TokenHashes(new Uint8Array(32));
 
@@ -16,6 +17,11 @@ function isCandidate(query: string, text: string): boolean {
 }
 
 describe('search index tokens', () => {
+  it('gives a plain word the same tokens as when it needs normalizing', () => {
+    for (const word of ['a', 'ab', 'abc', 'meeting', '7', '2026', 'v2x10'])
+      assert.deepEqual(tokenizeText(word), tokenizeText(`(${word.toUpperCase()})`));
+  });
+
   it('cover every example that a query must find', () => {
     for (const [query, matches] of Object.values(SEARCH_CASES).flat())
       for (const text of matches) assert.ok(isCandidate(query, text), `${query} in ${text}`);

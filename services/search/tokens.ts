@@ -21,10 +21,13 @@ import {
 export type TokenQuery<Token> = readonly (readonly (readonly Token[])[])[];
 
 const GRAM = 4;
+/** Normalization leaves such a word unchanged, and it is a single piece. */
+const PLAIN_WORD = /^[a-z\d]+$/;
 
 export function tokenizeText(text: string): ReadonlySet<string> {
   const tokens = new Set<string>();
-  for (const piece of getSpellings(text).flatMap(splitPieces)) {
+  const pieces = PLAIN_WORD.test(text) ? [text] : getSpellings(text).flatMap(splitPieces);
+  for (const piece of pieces) {
     const joined = piece.replaceAll(JOINER, '');
     if (isUnspaced(piece)) {
       for (const token of [...toNgrams(joined, 1), ...toNgrams(joined, 2)]) tokens.add(token);

@@ -28,6 +28,7 @@ describe('a worker’s webhooks', () => {
     const clock = { nowMs: () => 1_000, monotonicMs: () => 1_000 };
     const read = new Set<string>();
     return new WebhookWorker({
+      whenConfigured: () => ({ cancel: () => undefined }),
       ledger,
       positions: {
         prepare: async () => undefined,

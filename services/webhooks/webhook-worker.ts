@@ -13,6 +13,7 @@ import type { KeyedWebhook, WebhookLedger } from './contract.ts';
 import type { WebhookClient } from './webhook-client.ts';
 import { getGroupName, WebhookRunner } from './webhook-runner.ts';
 import { WebhookSender } from './webhook-sender.ts';
+import type { WorkTrigger } from '../database/work-probe.ts';
 
 interface WebhookWorkerOptions {
   readonly ledger: WebhookLedger & {
@@ -25,6 +26,8 @@ interface WebhookWorkerOptions {
   readonly positions: Pick<PositionStore, 'prepare' | 'acquire' | 'release'>;
   readonly topics: Pick<Topics, 'read' | 'commit' | 'deleteGroup'>;
   readonly post: WebhookClient;
+  /** Fires when a webhook exists. */
+  readonly whenConfigured: WorkTrigger;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -58,6 +61,7 @@ export class WebhookWorker implements Metered {
   start(): void {
     this.#loops.repeat(async () => {
       await this.#runRound();
+      if (!this.#holdsLeases) return this.#options.whenConfigured;
       return msUntilNextPeriod(this.#options.clock, RENEW_MS);
     });
   }

@@ -18,6 +18,8 @@ import { WebhookTables } from './webhook-tables.ts';
 import { SLOTS, WebhookWorker } from './webhook-worker.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../system/real-time.ts';
 import type { AdminHandlers } from '../admin/admin-calls.ts';
+import type { WorkProbe } from '../database/work-probe.ts';
+import { SCHEMA } from './webhook-schema.ts';
 
 export type WebhookHandlers = Pick<
   AdminHandlers,
@@ -40,6 +42,7 @@ interface WebhooksOptions {
   readonly worker: string;
   /** If true, this node sends webhooks only when no dedicated node is available. */
   readonly isHelper: boolean;
+  readonly probe: WorkProbe;
   readonly log: Logger;
 }
 
@@ -53,7 +56,8 @@ export class Webhooks implements WebhookHandlers {
   #prepared: Promise<void> | undefined;
 
   /** Starts sending on construction. */
-  constructor({ target, keyWrap, topics, allowsPrivate, worker, isHelper, log }: WebhooksOptions) {
+  constructor(options: WebhooksOptions) {
+    const { target, keyWrap, topics, allowsPrivate, worker, isHelper, probe, log } = options;
     const database = new Database({ target, poolMax: 3 });
     const rules = { ...REAL_NETWORK, allowsPrivate, setting: 'PARLEY_WEBHOOK_PRIVATE' };
     this.#tables = new WebhookTables(database, keyWrap);
@@ -64,6 +68,7 @@ export class Webhooks implements WebhookHandlers {
     this.#worker = new WebhookWorker({
       ...shared,
       ledger: this.#tables,
+      whenConfigured: probe.whenExists(`${SCHEMA}.webhooks`),
       positions: new SharedPositions({
         ...{ database, consumer: 'webhooks', worker, isHelper },
         shards: SLOTS,

@@ -129,6 +129,17 @@ describe('workers that share shards', () => {
     assert.ok(!(await one.renewIfSettled()), 'another one waits for its part');
   });
 
+  it('renew their shares with one statement, until another worker dies', async () => {
+    const [one, two] = [await worker('one'), await worker('two')];
+    for (const each of [one, two, one, two])
+      await each.save((await acquireShards(each)).map((shard) => at(shard, 7)));
+    assert.deepEqual([await one.renewIfSettled(), one.isAlone()], [true, false]);
+    await pass(4000);
+    await one.renew();
+    await pass(4000);
+    assert.ok(!(await one.renewIfSettled()));
+  });
+
   it('detect a shard reassignment during long-running work', async () => {
     const one = await worker('one');
     await one.acquire();

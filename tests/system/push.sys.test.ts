@@ -227,6 +227,28 @@ describe('push notifications', () => {
     assert.equal(service.taken.length, 1);
   });
 
+  it('skip group members who have blocked the sender or whom the sender has blocked', async () => {
+    const [ana, ben] = [await createUser(), await createUser()];
+    const [cem, dan] = [await createUser(), await createUser()];
+    for (const user of [ben, cem]) await user.registerPush(service.subscribe(), 'none');
+    await dan.registerPush(service.subscribe());
+    const group = {
+      requestId: randomUUID(),
+      name: 'crew',
+      members: [ben.userId, cem.userId, dan.userId],
+    };
+    const { conversationId } = await ana.request('POST', '/v1/conversations', group);
+    await ben.request('PUT', `/v1/contacts/${ana.userId}`, { state: 'blocked' });
+    await ana.request('PUT', `/v1/contacts/${cem.userId}`, { state: 'blocked' });
+    await dan.request('PUT', `/v1/contacts/${ana.userId}`, { state: 'friend' });
+    await ana.sendText(String(conversationId), 'hello');
+    await workerCaughtUp();
+    assert.deepEqual(
+      service.taken.map(({ payload }) => 'body' in payload),
+      [true],
+    );
+  });
+
   it('are silent during quiet hours', async () => {
     const [ana, ben] = [await createUser(), await createUser()];
     await ben.registerPush(service.subscribe());

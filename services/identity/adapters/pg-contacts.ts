@@ -111,6 +111,17 @@ export class PgContacts implements ContactStore {
     return this.#toContacts(await this.#database.query(BETWEEN, [keys]));
   }
 
+  /** Returns, for each pair of users, whether either has blocked the other. */
+  async areBlocked(pairs: readonly (readonly [UserId, UserId])[]): Promise<readonly boolean[]> {
+    const keys = pairs.flatMap(([a, b]) => [this.#hashPair(a, b), this.#hashPair(b, a)]);
+    const blocks = new Set(
+      this.#toContacts(await this.#database.query(BETWEEN, [keys]))
+        .filter(({ state }) => state === 'blocked')
+        .map(({ ownerId, userId }) => `${ownerId} ${userId}`),
+    );
+    return pairs.map(([a, b]) => blocks.has(`${a} ${b}`) || blocks.has(`${b} ${a}`));
+  }
+
   async listChangedContacts(sinceMs: number, limit: number): Promise<readonly ContactChange[]> {
     return this.#toContacts(await this.#database.query(CHANGED, [new Date(sinceMs), limit]));
   }

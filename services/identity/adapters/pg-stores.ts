@@ -90,7 +90,7 @@ export class PgStores implements IdentityStores {
   readonly erasures: PgErasures;
   readonly holds: PgHolds;
   readonly factors: PgFactors;
-  readonly #database: Database;
+  readonly database: Database;
   readonly #encryption: NameEncryption;
   readonly #keyWrap: KeyWrap;
 
@@ -98,7 +98,7 @@ export class PgStores implements IdentityStores {
     const database = new Database(options);
     const sealing = new NameEncryption(database);
     const { sealer } = sealing;
-    this.#database = database;
+    this.database = database;
     this.#encryption = sealing;
     this.#keyWrap = options.keyWrap;
     this.accounts = new PgAccounts(database, sealing);
@@ -122,7 +122,7 @@ export class PgStores implements IdentityStores {
 
   /** Migrates the schema to this version. Safe if several nodes start at once. */
   async start(): Promise<void> {
-    await migrate(this.#database, MIGRATIONS);
+    await migrate(this.database, MIGRATIONS);
     await this.#encryption.open(this.#keyWrap);
   }
 
@@ -133,7 +133,7 @@ export class PgStores implements IdentityStores {
 
   /** Encrypts existing names. Safe to repeat and to run on several nodes. */
   encryptNames(signal: AbortSignal): Promise<EncryptionOutcome> {
-    return encryptRows(this.#database, this.#encryption.sealer, NAMES, signal);
+    return encryptRows(this.database, this.#encryption.sealer, NAMES, signal);
   }
 
   /**
@@ -141,8 +141,8 @@ export class PgStores implements IdentityStores {
    * encrypted tokens. Idempotent.
    */
   async encryptPushTokens(signal: AbortSignal): Promise<EncryptionOutcome> {
-    await beginPushEncryption(this.#database);
-    return encryptRows(this.#database, this.#encryption.sealer, PUSH_TOKENS, signal);
+    await beginPushEncryption(this.database);
+    return encryptRows(this.database, this.#encryption.sealer, PUSH_TOKENS, signal);
   }
 
   /**
@@ -150,10 +150,10 @@ export class PgStores implements IdentityStores {
    * and to run on several nodes.
    */
   async runBackfills(signal: AbortSignal): Promise<void> {
-    await refoldNames(this.#database, signal);
+    await refoldNames(this.database, signal);
   }
 
   async stop(): Promise<void> {
-    await this.#database.stop();
+    await this.database.stop();
   }
 }

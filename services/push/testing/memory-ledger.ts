@@ -86,7 +86,6 @@ export class MemoryLedger implements Ledger {
   readonly badges = (): Promise<ReadonlyMap<string, number>> => Promise.resolve(new Map());
   readonly findAlreadyRead = (): Promise<readonly ReadDelivery[]> => Promise.resolve([]);
   readonly retractDeleted = (): Promise<readonly Delivery[]> => Promise.resolve([]);
-  readonly count = (): Promise<void> => Promise.resolve();
   readonly counted = (): Promise<void> => Promise.resolve();
   readonly uncount = (): Promise<void> => Promise.resolve();
   readonly left = (): Promise<void> => Promise.resolve();
