@@ -202,7 +202,7 @@ function computeLoad(question: PlanRequest, traffic: Traffic, users: number): Lo
   const diskBytes = LOG_BYTES + (users * storedBytesPerUser(habits) * heldShare) / UTILIZATION_MAX;
   const used = {
     gateway: cores.most.gateway / UTILIZATION_MAX,
-    store: cores.most.store / UTILIZATION_MAX,
+    store: (cores.most.store + cores.most.nodes) / UTILIZATION_MAX,
     nodes: cores.most.nodes / UTILIZATION_MAX,
     main: cores.most.main / UTILIZATION_MAX,
     cores: cores.busiest / machine.cores / UTILIZATION_MAX,
