@@ -35,7 +35,7 @@ describe('the receipt times of a message', () => {
     mark(chat, { delivered: 3 });
     mark(chat, { read: 1 });
     mark(chat, { read: 3 });
-    assert.equal(flushHistories(chat), '06c5a907' + '04c1a907' + '0285d30e');
+    assert.equal(flushHistories(chat), '06c5a907' + '04c1a907' + '0200');
   });
 
   it('become unknown, but never wrong, when the history is full', () => {
@@ -51,7 +51,8 @@ describe('the receipt times of a message', () => {
     assert.equal(flushHistories(chat), '');
     chat.shard.settings({});
     const after = mark(chat, { read: 4 });
-    assert.deepEqual(listReadTimes(chat, 4), [0, before, after, after]);
+    assert.deepEqual(listReadTimes(chat, 4), [0, 0, after, after]);
+    assert.deepEqual(getTimes(chat, 2), [before, 0]);
   });
 
   it('survive the growth of a group into pages, and other members leaving', () => {
@@ -92,10 +93,11 @@ describe('the privacy of receipt times', () => {
     mark(chat, { read: 1 });
     mark(chat, { read: 2, hidesReads: true });
     assert.deepEqual(listReadTimes(chat, 2), [0, 0]);
+    const delivered = mark(chat, { delivered: 4 });
     const visible = mark(chat, { read: 4 });
     assert.deepEqual(listReadTimes(chat, 4), [0, 0, visible, visible]);
     mark(chat, { hidesReads: true }, ANA);
-    assert.deepEqual(getTimes(chat, 4), [visible, 0]);
+    assert.deepEqual(getTimes(chat, 4), [delivered, 0]);
   });
 
   it('does not reveal activity during a block', () => {

@@ -61,8 +61,7 @@ export function recordMove(context: MoveContext, kind: MarkerKind, through: numb
   const { member } = live;
   // Recording during a block would push out old times, which would show the other user that this member is active.
   if (live.header.hasFrozen) return;
-  const wasHidden = kind === MARKER.read && member.has(MEMBER_FLAG.hidesReads);
-  const interval = wasHidden ? END : encodeInterval(nowMs - getTimeMs(member, kind));
+  const interval = encodeInterval(nowMs - getTimeMs(member, kind));
   prependMove(context, kind, (through - getThrough(member, kind)) * 2, interval);
 }
 
@@ -131,7 +130,9 @@ function prependMove(
   interval: number,
 ): void {
   if (settings.featureLevel < FEATURE_LEVEL.hardening) return;
-  const moveBytes = writeVarint(writeVarint(0, rowsField), interval);
+  // A read that left no history may have been hidden, so the history must not lead back to its time.
+  const isFirstRead = kind === MARKER.read && getLength(live, kind) === 0;
+  const moveBytes = writeVarint(writeVarint(0, rowsField), isFirstRead ? END : interval);
   const limit =
     live.header.slotCount > PAGE_SLOTS ? LARGE_GROUP_HISTORY_BYTES_MAX : HISTORY_BYTES_MAX;
   const length = Math.min(getLength(live, kind) + moveBytes, limit);

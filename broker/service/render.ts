@@ -6,7 +6,7 @@ import { encodeId, encodeUuid, messageIdRaw, type IdPrefix } from '../../core/id
 import { ROLES } from '../../core/facts.ts';
 import { isZero } from '../../core/bytes.ts';
 import { BODY_KIND, ROW_FLAG, RowView, revealsDevice, type BodyKind } from '../../core/row.ts';
-import { getCodec, type Fields, type Sparse } from '../../proto/codec.ts';
+import { getCodec, type Fields } from '../../proto/codec.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import {
   ConversationSchema,

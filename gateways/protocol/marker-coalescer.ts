@@ -1,6 +1,7 @@
 /**
  * Coalesces a connection's read and delivery markers before they are sent to the log. Only the highest marker per
- * conversation is sent, at most once every 200 ms (2 s in large groups), except for the first read. Markers never decrease, so merging them is
+ * conversation is sent, at most once every 200 ms (2 s in large groups). Outside large groups, a read is
+ * not delayed by an earlier delivery. Markers never decrease, so merging them is
  * lossless and resending them is harmless. Markers are not acknowledged, so all recent markers are resent periodically
  * in case they were lost in a Link failure or rejected by a busy store.
  */

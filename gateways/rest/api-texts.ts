@@ -219,8 +219,10 @@ Row.body: Absent if the row is redacted or is a stub on the sending connection.
 Message: The current state of a row after edits and deletes.
 Message.content: The content including edits. Absent if the message is deleted.
 Message.changeSequence: The sequence of the last row that changed the message, or its own sequence if it is unchanged.
-Receipt.deliveredTimeMs: When each marker last moved.
-Receipt.messageDeliveredTimeMs: When the user received and read the requested message. Only \`Messages.ListReceipts\` sets these times, and it omits a time that is no longer known.
+Receipt.deliveredTimeMs: When the delivery marker last moved.
+Receipt.readTimeMs: When the read marker last moved.
+Receipt.messageDeliveredTimeMs: When the user received the requested message. Only \`Messages.ListReceipts\` sets this, if the time is known.
+Receipt.messageReadTimeMs: When the user read the requested message. Only \`Messages.ListReceipts\` sets this, if the time is known.
 ReceiptCounts.of: The number of recipients.
 Media: An uploaded file.
 Media.kind: \`image\`, \`video\`, \`audio\` or \`file\`.

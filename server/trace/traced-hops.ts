@@ -121,7 +121,11 @@ export function describeMissingTimes(
       (receipt.deliveredThrough >= sequence && receipt.messageDeliveredTimeMs === 0) ||
       (receipt.readThrough >= sequence && receipt.messageReadTimeMs === 0),
   );
-  return isMissing ? ['some delivery and read times: they are kept only for recent messages'] : [];
+  return isMissing
+    ? [
+        'some delivery and read times: they are kept only for recent messages, and not during an upgrade',
+      ]
+    : [];
 }
 
 /** The first delivery takes its time from the log, which survives restarts. The gateways' records add the devices. */

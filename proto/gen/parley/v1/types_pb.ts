@@ -1024,26 +1024,29 @@ export type Receipt = Message$1<"parley.v1.Receipt"> & {
   readThrough: bigint;
 
   /**
-   * When each marker last moved.
+   * When the delivery marker last moved.
    *
    * @generated from field: int64 delivered_time_ms = 4;
    */
   deliveredTimeMs: bigint;
 
   /**
+   * When the read marker last moved.
+   *
    * @generated from field: int64 read_time_ms = 5;
    */
   readTimeMs: bigint;
 
   /**
-   * When the user received and read the requested message. Only `Messages.ListReceipts` sets these times, and it omits
-   * a time that is no longer known.
+   * When the user received the requested message. Only `Messages.ListReceipts` sets this, if the time is known.
    *
    * @generated from field: int64 message_delivered_time_ms = 6;
    */
   messageDeliveredTimeMs: bigint;
 
   /**
+   * When the user read the requested message. Only `Messages.ListReceipts` sets this, if the time is known.
+   *
    * @generated from field: int64 message_read_time_ms = 7;
    */
   messageReadTimeMs: bigint;
