@@ -119,10 +119,11 @@ class SendRun implements Run {
     const { users, marks, focus, transport, natsPorts = [] } = this.#load;
     await connectAll(this.#clients, async (client, i) => {
       if (client instanceof NatsClient)
-        return client.connect(natsPorts[i % natsPorts.length] ?? 0, [
-          users[i]?.userId ?? '',
-          ...focus,
-        ]);
+        return client.connect(
+          natsPorts[i % natsPorts.length] ?? 0,
+          [users[i]?.userId ?? '', ...focus],
+          marks,
+        );
       await client.connect(this.#load, users[i] as Account, { marks, turn: i, transport });
       if (focus.length > 0) client.sendRaw(encodeFocus(focus));
     });

@@ -19,7 +19,7 @@ import type { Transport } from './load.ts';
 import { openPoll } from './polling-client.ts';
 import { openSocket, type RawSocket, type RawSocketEvents } from './raw-socket.ts';
 
-const MARKS_PERIOD_MS = 100;
+export const MARKS_PERIOD_MS = 100;
 
 export interface LoadEvents {
   /** Called when a row with a body arrives. The text is in bytes [start, end). */

@@ -1,7 +1,7 @@
 /** A NATS client for the load generator. Like the Parley client, it is hand-written to use little CPU. */
 import { randomUUID } from 'node:crypto';
 import { connect, type Socket } from 'node:net';
-import type { LoadEvents, SendCallback } from './load-client.ts';
+import { MARKS_PERIOD_MS, type LoadEvents, type SendCallback } from './load-client.ts';
 
 const CONNECT = { verbose: false, echo: false, headers: true, no_responders: true, protocol: 1 };
 
@@ -16,6 +16,8 @@ export class NatsClient {
   #socket: Socket | undefined;
   #unparsed: Buffer = Buffer.alloc(0);
   #requests = 0;
+  #sendsReceipts = false;
+  #unacknowledged: string | undefined;
   #onPong: (() => void) | undefined;
 
   constructor(events: LoadEvents) {
@@ -23,7 +25,8 @@ export class NatsClient {
   }
 
   /** Resolves once the server has processed the subscriptions. */
-  connect(port: number, subjects: readonly string[]): Promise<void> {
+  connect(port: number, subjects: readonly string[], sendsReceipts = false): Promise<void> {
+    this.#sendsReceipts = sendsReceipts;
     const socket = connect({ host: '127.0.0.1', port, noDelay: true });
     this.#socket = socket;
     socket.on('data', (bytes: Buffer) => this.#parse(bytes));
@@ -48,6 +51,16 @@ export class NatsClient {
 
   close(): void {
     this.#socket?.destroy();
+  }
+
+  /** Acknowledges cumulatively, at most as often as the Parley client does. */
+  #acknowledge(reply: string): void {
+    if (this.#unacknowledged === undefined)
+      setTimeout(() => {
+        this.#write(`PUB ${this.#unacknowledged} 0\r\n\r\n`);
+        this.#unacknowledged = undefined;
+      }, MARKS_PERIOD_MS);
+    this.#unacknowledged = reply;
   }
 
   #write(text: string): void {
@@ -86,7 +99,7 @@ export class NatsClient {
   ): void {
     const answer = this.#pending.get(subject);
     if (answer === undefined) {
-      if (reply.startsWith('$JS.ACK.')) this.#write(`PUB ${reply} 0\r\n\r\n`);
+      if (this.#sendsReceipts && reply.startsWith('$JS.ACK.')) this.#acknowledge(reply);
       return this.#events.onRow(subject, 0, body);
     }
     this.#pending.delete(subject);

@@ -12,8 +12,8 @@ import { NatsClient } from './nats-client.ts';
 
 export interface NatsServer extends MeasuredServer {
   readonly ports: readonly number[];
-  /** Creates a durable consumer that pushes the subject's messages to the user, who acknowledges each one. */
-  addConsumer(user: string, subject: string): Promise<void>;
+  /** Creates a consumer that pushes the subject's messages to the user. Without receipts, its position is not stored. */
+  addConsumer(user: string, subject: string, hasReceipts: boolean): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -23,7 +23,15 @@ const ATTEMPTS_MAX = 60;
 const RETRY_MS = 250;
 const RESPONSE_MS = 2000;
 
+/** Earlier versions sync replicated streams twice or not at all, so their results are not comparable. */
 export function getNatsVersion(): string {
+  const version = runNatsVersion();
+  if (/v(1\.|2\.(\d|1[0-4])\.)/.test(version))
+    throw new TypeError(`${version} is too old: see bench/README.md to install 2.15 or later`);
+  return version;
+}
+
+function runNatsVersion(): string {
   try {
     return execFileSync('nats-server', ['--version'], { encoding: 'utf8' }).trim();
   } catch (cause) {
@@ -67,15 +75,16 @@ export async function startNats(nodes: number): Promise<NatsServer> {
     await stop();
     throw error;
   }
-  const addConsumer = (user: string, subject: string): Promise<void> =>
+  const addConsumer = (user: string, subject: string, hasReceipts: boolean): Promise<void> =>
     callApi(port, `CONSUMER.DURABLE.CREATE.${STREAM}.${user}`, {
       stream_name: STREAM,
       config: {
         durable_name: user,
         filter_subject: subject,
         deliver_subject: user,
-        ack_policy: 'explicit',
-        max_ack_pending: 10_000,
+        ...(hasReceipts
+          ? { ack_policy: 'all', max_ack_pending: 10_000 }
+          : { ack_policy: 'none', mem_storage: true, num_replicas: 1 }),
       },
     });
   return { pid: parent.pid, nodeUrls: [], ports, addConsumer, stop };

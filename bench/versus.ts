@@ -85,7 +85,9 @@ async function measureNats(options: BenchOptions): Promise<Results> {
     }));
     const getTarget = ({ userId }: Account): string => `${STREAM}.${userId}`;
     const recipients = users.slice(0, 2 * pairs).filter((_, i) => i % 2 === 1);
-    await Promise.all(recipients.map((user) => server.addConsumer(user.userId, getTarget(user))));
+    await Promise.all(
+      recipients.map((user) => server.addConsumer(user.userId, getTarget(user), options.marks)),
+    );
     const common = buildSendLoad(options, { url: '', webSocketUrls: [] });
     const load = { ...common, users, natsPorts: server.ports };
     return await measure({ server, load, group: `${STREAM}.group`, getTarget }, options);
