@@ -16,13 +16,14 @@ import type { RestoredReplica } from '../consensus/contract.ts';
 import type { RaftShardLog } from './log/raft-shard-log.ts';
 import { packReset } from './log/wal-records.ts';
 import type { Shard } from './shard/shard.ts';
+import type { StoreOptions } from './store-options.ts';
 
 interface LoopShard {
   readonly shard: Shard;
   readonly log: RaftShardLog;
 }
 
-interface StoreLoopOptions {
+interface StoreLoopOptions extends Pick<StoreOptions, 'rounds'> {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly tickMs: number;
@@ -45,6 +46,7 @@ export class StoreLoop implements WalListener {
   #wal: Wal | undefined;
   #ticker: IdleTimer | undefined;
   #isArmed = false;
+  #isRoundArmed = false;
   #isInFlight = false;
   #isFlushArmed = false;
   #isStopped = false;
@@ -147,7 +149,22 @@ export class StoreLoop implements WalListener {
 
   // ---- internals
 
+  #waitsForRound(): boolean {
+    const { rounds, timers } = this.#options;
+    if (rounds === undefined || !this.#shards.some(({ shard }) => shard.hasCommands)) return false;
+    const waitMs = rounds.acquire();
+    if (waitMs > 0 && !this.#isRoundArmed) {
+      this.#isRoundArmed = true;
+      timers.after(waitMs, () => {
+        this.#isRoundArmed = false;
+        this.arm();
+      });
+    }
+    return waitMs > 0;
+  }
+
   #propose(): void {
+    if (this.#waitsForRound()) return;
     for (const { shard } of this.#shards) if (shard.hasCommands) shard.proposeAll();
   }
 

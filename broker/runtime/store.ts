@@ -107,6 +107,7 @@ export class Store implements Metered {
       clock,
       timers,
       tickMs: limits.tickMs,
+      rounds: options.rounds,
       canIdle: () => this.#canIdle(),
       onApplied: () => {
         this.#progressTimer?.wake();

@@ -42,6 +42,7 @@ import { createSnapshotOptions, type SnapshotSlice } from '../snapshots/snapshot
 import { createStoreFiles } from '../storage/store-storage.ts';
 import { sampleThreadTime } from '../monitoring/thread-time.ts';
 import { toSyncPort } from './port.ts';
+import { ProposalRounds } from './proposal-rounds.ts';
 import type { SyncThreadOptions } from './sync-thread.ts';
 
 export interface StoreThreadOptions {
@@ -183,6 +184,7 @@ export class StoreHost implements StoreCalls {
       nodes: nodes.map(toReplicaId),
       isJoining,
       ...(cluster && {
+        rounds: new ProposalRounds(REAL_CLOCK),
         cluster: {
           list: cluster.list,
           cached: cluster.cached,
