@@ -33,7 +33,7 @@ export type Row = Readonly<Record<string, unknown>>;
 
 /** A connection reserved for the duration of a `session`, for locks and transactions. */
 export interface DatabaseSession {
-  run(text: string, values?: readonly Value[]): Promise<readonly Row[]>;
+  run(statement: string | Statement, values?: readonly Value[]): Promise<readonly Row[]>;
 }
 
 type Pool = Pick<FailoverPool, 'ending' | 'waitingCount' | 'connect' | 'query' | 'end'>;
@@ -129,8 +129,9 @@ export class Database {
     if (signal?.aborted === true) abort();
     try {
       return await work({
-        run: async (text, values = []) => {
-          const config = { text, values: [...values], query_timeout: statementDeadlineMs };
+        run: async (statement, values = []) => {
+          const query = typeof statement === 'string' ? { text: statement } : statement;
+          const config = { ...query, values: [...values], query_timeout: statementDeadlineMs };
           const result = await client.query<Row>(config);
           return result.rows;
         },

@@ -2,7 +2,7 @@
  * Throttles background work while the node is busy with sends. Load is measured by how many rows the local store
  * appends. A saturated CPU lowers the thresholds, but other programs on the machine cannot cause throttling on their own.
  */
-import { cpus } from 'node:os';
+import { existsSync, readFileSync } from 'node:fs';
 import type { Clock, Timers } from '../../core/clock.ts';
 
 /** The time that the machine's cores have spent since it started. */
@@ -82,7 +82,7 @@ export class BackgroundThrottle {
     this.#share = Math.min(1, Math.max(SHARE_MIN, share));
   }
 
-  /** Reads the CPU times only at rates at which they matter, because the call reads a file for each core. */
+  /** Reads the CPU times only at rates at which they matter. */
   #sampleSaturation(rate: number): boolean {
     const before = this.#lastCpuTimes;
     const now = rate * SATURATED_WEIGHT > CALM_ROWS ? this.#options.getCpuTimes() : undefined;
@@ -92,11 +92,16 @@ export class BackgroundThrottle {
   }
 }
 
+/** Returns zeros outside Linux. `os.cpus()` is portable, but can block for half a second on a large host. */
 export function getCpuTimes(): CpuTimes {
-  let [idleMs, totalMs] = [0, 0];
-  for (const { times } of cpus()) {
-    idleMs += times.idle;
-    totalMs += times.idle + times.user + times.nice + times.sys + times.irq;
-  }
-  return { idleMs, totalMs };
+  const text = existsSync('/proc/stat') ? readFileSync('/proc/stat', 'latin1') : '';
+  // The columns count ticks of 10 ms: user, nice, system, idle, iowait, irq, softirq and steal.
+  const times = text
+    .split(/\s+/, 9)
+    .slice(1)
+    .map((ticks) => 10 * Number(ticks));
+  return {
+    idleMs: (times[3] ?? 0) + (times[4] ?? 0),
+    totalMs: times.reduce((sum, ms) => sum + ms, 0),
+  };
 }

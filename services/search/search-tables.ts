@@ -121,13 +121,18 @@ export class SearchTables {
    * indexed.
    */
   async put({ parts, through, stale, continued }: IndexStep): Promise<boolean> {
-    const [row] = await this.#database.query(PUT, [
+    const values = [
       ...toReplaceValues(stale, parts),
       continued.map(encodeUuid),
       JSON.stringify(
         through.map((one) => ({ ...one, conversation: encodeUuid(one.conversation) })),
       ),
-    ]);
+    ];
+    // Outside a transaction, a statement that timed out could still commit after its retry.
+    const [row] = await this.#database.session(
+      (session) => inTransaction(session, () => session.run(PUT, values)),
+      AbortSignal.timeout(WRITE_MS_MAX),
+    );
     return row?.['is_intact'] === true;
   }
 

@@ -5,7 +5,7 @@
 import { Worker } from 'node:worker_threads';
 import { BoundedQueue } from '../../../core/bounded-queue.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { resolveThreadFile } from '../../../core/thread-file.ts';
+import { resolveThreadFile, SMALL_HEAP } from '../../../core/thread-file.ts';
 import type { PasswordHasher } from '../ports.ts';
 import type { ArgonResult, ArgonJob, ArgonThreadOptions } from './argon-worker.ts';
 
@@ -97,6 +97,7 @@ export class ArgonPasswords implements PasswordHasher {
     const options: ArgonThreadOptions = { memoryKib: this.#options.memoryKib ?? MEMORY_KIB };
     const worker = new Worker(resolveThreadFile('./argon-worker', import.meta.url), {
       workerData: options,
+      resourceLimits: SMALL_HEAP,
     });
     const thread: Thread = { worker, running: undefined, idle: undefined };
     worker.unref();

@@ -7,7 +7,7 @@ describe('tables that are rewritten when an account is erased', () => {
   it('include only the server’s tables, not those of another program in the same database', async () => {
     const session: DatabaseSession = {
       run: async (text) =>
-        text.includes('as needs')
+        typeof text === 'string' && text.includes('as needs')
           ? [
               { name: 'users', bare: 'users', needs: [] },
               { name: 'invoices', bare: 'invoices', needs: [] },
