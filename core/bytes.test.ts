@@ -50,6 +50,6 @@ describe('transient bytes', () => {
       [0, 1, 7, 8192, 8191, 8192, 8192, 0, 3],
     );
     for (const [i, bytes] of all.entries())
-      assert.ok(bytes.length === 0 || bytes.every((byte) => byte === i));
+      if (bytes.length > 0) assert.ok(bytes.every((byte) => byte === i));
   });
 });

@@ -19,7 +19,8 @@ else if (!fs.existsSync(path.join(__dirname, PROGRAM)))
   );
 else {
   process.env.UV_THREADPOOL_SIZE ??= '16';
-  if (['start', 'cluster'].some((command) => process.argv.includes(command))) limitMainHeap();
+  if (['start', 'cluster', 'capacity'].some((command) => process.argv.includes(command)))
+    limitMainHeap();
   import(PROGRAM);
 }
 

@@ -10,6 +10,7 @@ import { parseHostUrls } from '../../core/postgres-hosts.ts';
 import type { ConfigEntry } from './config-entry.ts';
 import { CLUSTER_NODE, CONFIG_TABLE, type Config, type Role } from './config-table.ts';
 import { toPlainText } from './config-text.ts';
+import { SHARE_MINIMUMS } from './memory-budget.ts';
 import { Secret } from '../../services/system/secret.ts';
 import { validateSignInConfig } from './sign-in-settings.ts';
 
@@ -296,6 +297,9 @@ function toConfig(values: Record<string, Value>): Config {
 
 /** Validates constraints between settings. */
 function checkConstraints(config: Config, problems: string[]): void {
+  for (const [name, min] of SHARE_MINIMUMS)
+    if (config[name] > 0 && config[name] < min)
+      problems.push(`${toEnvName(name)} is in bytes, and must be 0 or at least ${min}`);
   const atMost = (low: ConfigName, high: ConfigName): void => {
     if (Number(config[low]) > Number(config[high]))
       problems.push(`${toEnvName(low)} must not exceed ${toEnvName(high)}`);

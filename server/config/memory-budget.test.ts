@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { GIB, MIB } from '../../core/units.ts';
+import { loadConfig } from './config.ts';
 import { divideMemory } from './memory-budget.ts';
 
 const UNSET = { flushBytesMax: 0, stateCacheBytes: 0, residentBytesMax: 0 };
@@ -10,6 +11,14 @@ describe('divideMemory', () => {
     const small = divideMemory({ ...UNSET, memoryBytes: 512 * MIB });
     const doubled = Object.entries(small).map(([name, value]) => [name, 2 * value]);
     assert.deepEqual(divideMemory({ ...UNSET, memoryBytes: GIB }), Object.fromEntries(doubled));
+  });
+
+  it('is never given a size that was meant in MiB', () => {
+    const env = { PARLEY_FLUSH_BYTES_MAX: '256' };
+    assert.throws(
+      () => loadConfig({ flags: [], env, workingDir: '/srv', readText: () => '' }),
+      /PARLEY_FLUSH_BYTES_MAX is in bytes, and must be 0 or at least 65536/,
+    );
   });
 
   it('bounds crash recovery however large the budget is', () => {

@@ -1,5 +1,5 @@
 /** Divides PARLEY_MEMORY_BYTES among a node's caches, buffers and heaps (docs/decisions/0014). */
-import { GIB, MIB } from '../../core/units.ts';
+import { GIB, KIB, MIB } from '../../core/units.ts';
 import type { Config } from './config-table.ts';
 
 type MemorySettings = Pick<
@@ -11,7 +11,7 @@ interface MemoryShares extends Omit<MemorySettings, 'memoryBytes'> {
   readonly unflushedBytesMax: number;
   readonly hotTailBytesMax: number;
   readonly blockCacheBytesMax: number;
-  /** The flushed log of all shards that stays in memory for lagging replicas. */
+  /** The flushed log that each shard keeps in memory for lagging replicas. */
   readonly retainedLogBytes: number;
   /** RocksDB has two write buffers of this size. */
   readonly writeBufferBytes: number;
@@ -19,6 +19,12 @@ interface MemoryShares extends Omit<MemorySettings, 'memoryBytes'> {
   readonly youngGenerationMb: number;
   readonly heapGrowthPercent: number;
 }
+
+export const SHARE_MINIMUMS: readonly (readonly [keyof MemorySettings, number])[] = [
+  ['flushBytesMax', 64 * KIB],
+  ['stateCacheBytes', MIB],
+  ['residentBytesMax', 4 * MIB],
+];
 
 /** A setting other than 0 overrides its share. Shares that stop paying off at some size are capped there. */
 export function divideMemory(config: MemorySettings): MemoryShares {
@@ -32,9 +38,10 @@ export function divideMemory(config: MemorySettings): MemoryShares {
     residentBytesMax: config.residentBytesMax || share(4),
     blockCacheBytesMax: share(32),
     stateCacheBytes: config.stateCacheBytes || share(64),
-    retainedLogBytes: share(64, 64 * MIB),
+    retainedLogBytes: share(1024, 4 * MIB),
     writeBufferBytes: share(32, 64 * MIB),
     heapGrowthPercent: Math.min(300, Math.round((150 * config.memoryBytes) / GIB)),
-    youngGenerationMb: Math.floor(share(21, 96 * MIB) / MIB),
+    // V8 would round up to three times a power of two.
+    youngGenerationMb: 3 * 2 ** Math.floor(Math.log2(share(64, 32 * MIB) / MIB)),
   };
 }

@@ -84,7 +84,7 @@ export function buildStoreOptions({
       blockCacheBytesMax: memory.blockCacheBytesMax,
       uncommittedShardBytesMax: config.uncommittedShardBytesMax,
       uncommittedStoreBytesMax: config.uncommittedStoreBytesMax,
-      keptLogBytes: Math.floor(memory.retainedLogBytes / cluster.shards),
+      keptLogBytes: memory.retainedLogBytes,
       groupHeadsMembersMin: config.groupHeadsMembersMin,
       historyMs: config.historyMs,
       undeliveredMs: config.undeliveredMs,

@@ -71,6 +71,7 @@ settleSeconds: 30
 # `required` never schedules two nodes on one machine. `preferred` separates them if there are enough machines.
 spread: required
 
+# If you raise the memory limit, set PARLEY_MEMORY_BYTES in `settings` to at most half of it.
 resources:
   requests:
     cpu: 500m
