@@ -1,15 +1,16 @@
 /** The checkout whose server the benchmarks start. `--against` alternates between this one and another. */
-import { existsSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { MAIN_HEAP_FLAG } from '../server/threads/heap-flags.ts';
 
 let root = fileURLToPath(new URL('..', import.meta.url));
 
 /** Returns the arguments with which the checkout's npm scripts pass one of its programs to Node. */
 export function getNodeArguments(program: string): readonly string[] {
-  const limitsHeap = existsSync(join(root, 'server/threads/heap-flags.ts'));
-  return [...(limitsHeap ? [MAIN_HEAP_FLAG] : []), join(root, program)];
+  const heapFlag = /--max-semi-space-size=\d+/.exec(
+    readFileSync(join(root, 'package.json'), 'utf8'),
+  );
+  return [...(heapFlag ?? []), join(root, program)];
 }
 
 export async function withCheckout<T>(directory: string, run: () => Promise<T>): Promise<T> {

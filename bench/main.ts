@@ -10,6 +10,7 @@ import { countDiskFlushes } from './machine.ts';
 import { K6_SCRIPTS, runK6 } from './k6-scripts.ts';
 import { computeMedians, computeRatios } from './medians.ts';
 import type { BenchOptions, Report, Scenario } from './options.ts';
+import { getNatsVersion } from './nats-server.ts';
 import { SCENARIOS } from './scenarios.ts';
 import { waitForBalance, startCluster } from './cluster-process.ts';
 import { setUpTls } from './tls.ts';
@@ -40,6 +41,7 @@ async function run(name: string, options: RunOptions): Promise<void> {
     program.error('--log-url holds the logs of one server: use a separate location for each run');
   const reports: Report[] = [];
   for (let i = 0; i < options.runs; i++) {
+    process.stderr.write(`Running ${name} (${i + 1} of ${options.runs}) ...\n`);
     const report = await runTurn(name, options);
     reports.push(report);
     // Print individual runs to stderr. The last line of stdout is reserved for the medians.
@@ -87,7 +89,7 @@ async function runOnce(name: string, options: RunOptions): Promise<Report> {
   if (name === 'capacity') return runCapacity(options, options.costs);
   // `carriers` is the former name of `transports`.
   const scenario = SCENARIOS[name === 'carriers' ? 'transports' : name];
-  if (scenario === undefined) throw new TypeError(`unknown scenario ${name}`);
+  if (scenario === undefined) program.error(`unknown scenario ${name}: --help lists the scenarios`);
   // When logs are stored in an external engine, their snapshots are written to media storage, which all nodes share.
   const mediaDir = mkdtempSync(join(tmpdir(), 'parley-bench-media-'));
   const { logUrl } = options;
@@ -131,6 +133,14 @@ function createNumberOption(name: string, fallback: number, doc: string): Option
 function parseWholeNumber(given: string): number {
   if (!/^\d+$/.test(given)) throw new InvalidArgumentError('It must be a whole number.');
   return Number(given);
+}
+
+function checkNats(): void {
+  try {
+    getNatsVersion();
+  } catch (error) {
+    program.error((error as Error).message);
+  }
 }
 
 function parseCheckout(given: string): string {
@@ -183,7 +193,7 @@ const program: Command = new Command('bench')
     createNumberOption(
       'rate',
       1000,
-      'sends per second (rate, team, versus, failover, rejoin, resize, push)',
+      `sends per second (rate, versus, failover, rejoin, resize, push; team: ${TEAM_RATE})`,
     ),
   )
   .addOption(createNumberOption('kills', 20, 'number of times to kill a leader (failover)'))
@@ -192,7 +202,7 @@ const program: Command = new Command('bench')
     createNumberOption('away', 600, 'seconds of traffic at `rate` that the node misses (rejoin)'),
   )
   .option('--wiped', 'also wipe the node’s disk (rejoin)', false)
-  .addOption(createNumberOption('members', 500, 'members online (group)'))
+  .addOption(createNumberOption('members', 500, 'members online (group, versus)'))
   .addOption(
     createNumberOption(
       'megabytes',
@@ -259,6 +269,8 @@ const program: Command = new Command('bench')
   })
   .action(async (name: string, script: string, options: RunOptions, command: Command) => {
     const isGiven = (option: string): boolean => command.getOptionValueSource(option) === 'cli';
+    if (name === 'versus') checkNats();
+    if (name === 'team' && options.rate === 0) program.error('--rate must be at least 1');
     if (name === 'k6') process.exitCode = await runK6(script, options, isGiven);
     else if (name === 'rate' && !isGiven('seconds'))
       await run(name, { ...options, seconds: RATE_SECONDS });

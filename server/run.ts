@@ -4,7 +4,7 @@
  * fails, prints the cause and the fix on one line.
  */
 import { flushCompileCache } from 'node:module';
-import { networkInterfaces } from 'node:os';
+import { networkInterfaces, totalmem } from 'node:os';
 import { readFileSync } from 'node:fs';
 import { ParleyError } from '../core/errors.ts';
 import { InvariantViolation } from '../core/invariant.ts';
@@ -16,7 +16,7 @@ import {
   type Config,
   type ConfigOrigins,
 } from './config/config.ts';
-import { divideMemory } from './config/memory-budget.ts';
+import { divideMemory, getMemoryWarnings } from './config/memory-budget.ts';
 import { clearMainHeapFlag, limitHeapGrowth } from './threads/heap-flags.ts';
 import { createLogger } from './monitoring/log.ts';
 import { ParleyNode } from './node.ts';
@@ -148,6 +148,8 @@ export async function runService(options: RunOptions): Promise<void> {
   const { config, origins, warnings } = readConfig(options);
   const log = createLogger(config.logLevel, 'main');
   for (const warning of [...warnings, ...(await getCleartextWarnings(config))]) log.warn(warning);
+  const availableBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
+  for (const warning of getMemoryWarnings(config.memoryBytes, availableBytes)) log.warn(warning);
   process.on('uncaughtException', (error) => {
     const rule = error instanceof InvariantViolation ? error.rule : undefined;
     log.error('unexpected error; exiting', { cause: error.stack ?? String(error), rule });

@@ -1,4 +1,5 @@
-/** Formats setting descriptions and values for display. */
+/** Converts setting descriptions and values to and from the text that operators see. */
+import type { IntegerEntry } from './config-entry.ts';
 import { DAY, GIB, MIB, MINUTE } from '../../core/units.ts';
 
 /** Removes the Markdown links and backticks from a description. Only the manual renders them. */
@@ -24,4 +25,18 @@ export function formatLargerUnit(value: number, unit: string): string {
   if (larger === undefined) return '';
   const [size, name] = larger;
   return ` (${value / size} ${name}${unit === 'ms' && value > size ? 's' : ''})`;
+}
+
+/**
+ * Returns NaN for invalid text. A size may have a unit, as in `2GiB` or `1.5 GB`, unless the setting is live: older nodes
+ * read those values too.
+ */
+export function parseInteger({ unit, reloadable }: IntegerEntry, text: string): number {
+  if (/^-?\d{1,15}$/.test(text.trim())) return Number(text);
+  const [, amount, prefix, binary] =
+    /^(\d{1,9}(?:\.\d{1,3})?) ?([kmgt])(i?)b?$/.exec(text.trim().toLowerCase()) ?? [];
+  if (prefix === undefined || unit !== 'bytes' || reloadable) return Number.NaN;
+  return Math.round(
+    Number(amount) * (binary === 'i' ? 1024 : 1000) ** ('kmgt'.indexOf(prefix) + 1),
+  );
 }

@@ -9,7 +9,7 @@ import { getErrorCode, ParleyError } from '../../core/errors.ts';
 import { parseHostUrls } from '../../core/postgres-hosts.ts';
 import type { ConfigEntry } from './config-entry.ts';
 import { CLUSTER_NODE, CONFIG_TABLE, type Config, type Role } from './config-table.ts';
-import { toPlainText } from './config-text.ts';
+import { parseInteger, toPlainText } from './config-text.ts';
 import { SHARE_MINIMUMS } from './memory-budget.ts';
 import { Secret } from '../../services/system/secret.ts';
 import { validateSignInConfig } from './sign-in-settings.ts';
@@ -222,7 +222,7 @@ function validateValue(entry: ConfigEntry, text: string): string | undefined {
   const quoted = JSON.stringify(text);
   switch (entry.type) {
     case 'integer': {
-      const number = /^-?\d{1,15}$/.test(text.trim()) ? Number(text) : Number.NaN;
+      const number = parseInteger(entry, text);
       if (number >= entry.min && number <= entry.max) return undefined;
       const unit = ['port', 'number'].includes(entry.unit) ? '' : ` (${entry.unit})`;
       return `${quoted} is not an integer from ${entry.min} to ${entry.max}${unit}`;
@@ -251,7 +251,7 @@ function validateValue(entry: ConfigEntry, text: string): string | undefined {
 function parseValue(entry: ConfigEntry, text: string, workingDir: string): Value {
   switch (entry.type) {
     case 'integer':
-      return Number(text);
+      return parseInteger(entry, text);
     case 'list':
       return Object.freeze(parseList(text));
     case 'path':

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { GIB, MIB } from '../../core/units.ts';
 import { loadConfig } from './config.ts';
-import { divideMemory } from './memory-budget.ts';
+import { divideMemory, getMemoryWarnings } from './memory-budget.ts';
 
 const UNSET = { flushBytesMax: 0, stateCacheBytes: 0, residentBytesMax: 0 };
 
@@ -29,5 +29,22 @@ describe('divideMemory', () => {
     const given = { flushBytesMax: MIB, stateCacheBytes: 3 * MIB, residentBytesMax: 5 * MIB };
     const shares = divideMemory({ ...given, memoryBytes: GIB });
     assert.deepEqual(shares, { ...shares, ...given, unflushedBytesMax: 2 * MIB });
+  });
+});
+
+describe('PARLEY_MEMORY_BYTES', () => {
+  const load = (text: string) =>
+    loadConfig({ flags: ['--memory-bytes', text], env: {}, workingDir: '/srv', readText: () => '' })
+      .config.memoryBytes;
+
+  it('accepts units', () => {
+    assert.deepEqual(['512MiB', '2Gi', '1.5 GB', '1g'].map(load), [512 * MIB, 2 * GIB, 1.5e9, 1e9]);
+    for (const text of ['512', '1 MB', '1,5GB', 'GB', '-1GB'])
+      assert.throws(() => load(text), /bytes\)/);
+  });
+
+  it('causes a warning if it exceeds the available memory', () => {
+    assert.deepEqual(getMemoryWarnings(GIB, 2 * GIB), []);
+    assert.match(getMemoryWarnings(4 * GIB, GIB).join(), /4096 MiB, but only 1024 MiB/);
   });
 });

@@ -45,3 +45,10 @@ export function divideMemory(config: MemorySettings): MemoryShares {
     youngGenerationMb: 3 * 2 ** Math.floor(Math.log2(share(64, 32 * MIB) / MIB)),
   };
 }
+
+export function getMemoryWarnings(memoryBytes: number, availableBytes: number): readonly string[] {
+  if (memoryBytes <= availableBytes) return [];
+  return [
+    `PARLEY_MEMORY_BYTES is ${Math.round(memoryBytes / MIB)} MiB, but only ${Math.round(availableBytes / MIB)} MiB are available: lower it, or the node may run out of memory`,
+  ];
+}
