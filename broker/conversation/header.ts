@@ -394,7 +394,8 @@ export class HeaderCursor {
   }
   /** The expected total length of the unit in bytes. */
   get lengthBytes(): number {
-    const slots = this.isPaged ? 0 : this.slotCount;
+    // A corrupt header can claim billions of slots.
+    const slots = this.isPaged ? 0 : Math.min(this.slotCount, PAGE_SLOTS);
     return this.historiesOffset + sumHistoryBytes(this.bytes, this.at + HEADER_FIXED_BYTES, slots);
   }
 
