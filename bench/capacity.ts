@@ -175,6 +175,7 @@ async function compareToModel(run: {
     shards: 16,
     cores: round(cores),
     'round-trip': 0,
+    reconnects: 0,
   };
   const flags = Object.entries(inputs).map(([name, value]) => `--${name}=${value}`);
   const output = await runCapacityCommand([

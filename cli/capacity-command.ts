@@ -12,7 +12,7 @@ import {
   DEFAULT_USAGE,
   type UsageProfile,
 } from './capacity/usage-profile.ts';
-import { SIMULATED_NODES_MAX, planCapacity, type PlanRequest } from './capacity/plan.ts';
+import { DEFAULT_CLUSTER, planCapacity, type PlanRequest } from './capacity/plan.ts';
 import type { TrialContext } from './capacity/trial-nodes.ts';
 import { CONFIG_TABLE } from '../server/config/config-table.ts';
 import { findOwnerPid } from '../server/storage/data-directory.ts';
@@ -41,6 +41,9 @@ interface Options extends JsonOption, Omit<UsageProfile, 'onlineShare' | 'hasSea
   readonly disk?: number;
   readonly connections: number;
   readonly roundTrip: number;
+  readonly reconnects: number;
+  readonly databaseCores: number;
+  readonly steps: number;
   readonly costs?: string;
   readonly saveCosts?: string;
   readonly directory?: string;
@@ -76,8 +79,14 @@ export function capacityCommand(): Command {
       'directory on the disk to measure (default: next to the data directory)',
     )
     .option(
+      '--steps <count>',
+      'maximum number of message rates to try',
+      countParser({ min: 1, max: 10 }),
+      6,
+    )
+    .option(
       '--save-costs <file>',
-      'measure one, two and three nodes on this machine and save the results for --costs',
+      'measure one and three nodes on this machine and save the results for --costs',
     );
   return command.action(async (options: Options) => {
     const isPlan = options.users !== undefined || options.messagesPerDay !== undefined;
@@ -89,14 +98,15 @@ export function capacityCommand(): Command {
     };
     if (options.saveCosts !== undefined) {
       refuse(
-        ({ helpGroupHeading, long }) => helpGroupHeading !== MEASURING && long !== '--json',
+        ({ helpGroupHeading, long }) =>
+          long === '--steps' || (helpGroupHeading !== MEASURING && long !== '--json'),
         'cannot be used with --save-costs, which measures its own workloads',
       );
       return saveCosts(command, options, options.saveCosts);
     }
     if (isPlan) {
       refuse(
-        ({ long }) => long === '--directory',
+        ({ helpGroupHeading }) => helpGroupHeading === MEASURING,
         'applies to measurements, but --users runs a simulation',
       );
       return planCluster(command, options);
@@ -145,7 +155,7 @@ function clusterOptions(): readonly Option[] {
     new Option(
       '--nodes <count>',
       'number of nodes to simulate (default: the minimum required)',
-    ).argParser(countParser({ min: 1, max: SIMULATED_NODES_MAX })),
+    ).argParser(countParser({ min: 1, max: 1000 })),
     new Option(
       '--shards <count>',
       'number of shards (default: four per node, 16 to 256)',
@@ -155,10 +165,10 @@ function clusterOptions(): readonly Option[] {
       .default(CONFIG_TABLE.clusterReplicas.default),
     new Option('--cores <n>', 'CPU cores per node')
       .argParser(quantityParser({ min: 0.1, max: 1024 }))
-      .default(8),
+      .default(DEFAULT_CLUSTER.machine.cores),
     new Option('--memory <size>', 'memory per node')
       .argParser(bytesParser({ min: 2e9, max: 1e14 }))
-      .default(16e9, '16 GB'),
+      .default(DEFAULT_CLUSTER.machine.memoryBytes, '16 GB'),
     new Option('--disk <size>', 'disk size per node (default: as large as required)').argParser(
       bytesParser({ min: 2e9, max: 1e18 }),
     ),
@@ -167,7 +177,13 @@ function clusterOptions(): readonly Option[] {
       .default(CONFIG_TABLE.connectionsMax.default),
     new Option('--round-trip <ms>', 'round-trip time between nodes')
       .argParser(quantityParser({ min: 0, max: 1000 }, 'ms'))
-      .default(0.5),
+      .default(DEFAULT_CLUSTER.machine.roundTripMs),
+    new Option('--reconnects <n>', 'reconnects per online user per hour')
+      .argParser(quantityParser({ min: 0, max: 3600 }))
+      .default(DEFAULT_CLUSTER.reconnectsPerHour),
+    new Option('--database-cores <n>', 'CPU cores of the PostgreSQL server')
+      .argParser(quantityParser({ min: 0.1, max: 1024 }))
+      .default(DEFAULT_CLUSTER.databaseCoresMax),
     new Option('--costs <file>', 'file from --save-costs (default: built-in measurements)'),
   ];
 }
@@ -207,6 +223,8 @@ function planCluster(command: Command, options: Options): void {
       roundTripMs: options.roundTrip,
     },
     replicas,
+    reconnectsPerHour: options.reconnects,
+    databaseCoresMax: options.databaseCores,
     nodes,
     shards: options.shards,
     costs: parseCosts(readText(costs), costs),
@@ -228,7 +246,7 @@ async function measure(command: Command, options: Options): Promise<void> {
   const habits = { ...toWorkload(options), hasSearch };
   const fitting = await withTrialDirectory(command, options, (place) => {
     printMessage(`Measuring for up to a minute, using a temporary server in ${place.directory}.`);
-    return measureMachine(place, { habits, connectionsMax }, (tried) =>
+    return measureMachine(place, { habits, connectionsMax, stepsMax: options.steps }, (tried) =>
       printMessage(formatTrial(tried)),
     );
   });
@@ -244,9 +262,7 @@ async function saveCosts(command: Command, options: Options, file: string): Prom
     );
   const { calibrate } = await import('./capacity/calibration.ts');
   const runs = await withTrialDirectory(command, options, (place) => {
-    printMessage(
-      `Measuring for about four minutes, using temporary servers in ${place.directory}.`,
-    );
+    printMessage(`Measuring for about two minutes, using temporary servers in ${place.directory}.`);
     return calibrate(place, printMessage);
   });
   const saved = { ...fitCosts(runs), ...runs };

@@ -3,6 +3,7 @@ import type { Costs } from './capacity/costs.ts';
 import { SIZES, UTILIZATION_MAX, type UsageProfile } from './capacity/usage-profile.ts';
 import { NODES_MAX, type Limit, type Plan, type PlanRequest } from './capacity/plan.ts';
 import type { MachineCapacity, MachineLimit, StepResult } from './capacity/measure-machine.ts';
+import { SIMULATED_NODES_MAX } from './capacity/simulated-counts.ts';
 import { HEARTBEAT_MS, PARTS, UNITS } from './capacity/work.ts';
 import { formatApproximate, formatExact, formatPercent, formatSize } from './amounts.ts';
 import { pluralize, formatTable } from './output.ts';
@@ -11,18 +12,19 @@ const LIMITS: Readonly<Record<MachineLimit, string>> = {
   gateway: 'the gateway thread (one per node)',
   store: 'the store thread (one per node)',
   nodes: 'the thread that handles Links to other nodes',
-  main: 'the main thread, which builds the search index',
+  main: 'the main thread, which refreshes tokens and builds the search index',
   cores: 'the CPU',
   connections: 'connections per node (PARLEY_CONNECTIONS_MAX)',
   memory: 'memory',
-  routes: 'routes (each store tracks every online user)',
+  routes: 'memory for routes to online users',
+  database: 'the CPU of the PostgreSQL server (--database-cores)',
   disk: 'disk space',
   files: 'open files (ulimit -n)',
   delay: 'message latency (a slow disk, or other load on this machine)',
   trial: 'the highest rate tested',
 };
 const NOT_COUNTED =
-  'Not included: files, push notifications, sign-ins, reconnects, history reads, presence, typing, client TLS.';
+  'Not included: files, push notifications, sign-ins, account changes, history reads, presence, typing, client TLS.';
 
 export function formatTrial(tried: StepResult): string {
   const { messagesPerSecond, p99Ms, cores, used, limit } = tried;
@@ -48,6 +50,7 @@ export function formatCapacity(fitting: MachineCapacity, habits: UsageProfile): 
     '',
     `Machine: ${machine.name}, ${formatSize(machine.memoryBytes)} of memory, ${formatSize(machine.diskFreeBytes)} of free disk space.`,
     ...formatAssumptions(habits),
+    'To include reconnects and token refreshes, run: parley capacity --users <count> --nodes 1',
   ].join('\n');
 }
 
@@ -66,7 +69,7 @@ export function formatPlan(
     ['memory', `${formatSize(plan.memoryBytes)} required per node`],
     ['P99', plan.p99Ms === null ? 'unbounded: messages arrive faster than they are processed' : `${formatApproximate(plan.p99Ms)} ms from sender to receiver`],
     ['PostgreSQL', `${formatApproximate(plan.databaseCores)} cores, on one server shared by all nodes`],
-    ['peak load', `${formatApproximate(plan.messagesPerSecond)} messages per second, ${formatApproximate(plan.connections)} connections`],
+    ['peak load', `${formatApproximate(plan.messagesPerSecond)} messages per second, ${formatApproximate(plan.connections)} connections, ${formatApproximate(plan.reconnectsPerSecond)} reconnects per second`],
     ['capacity', `${formatApproximate(plan.usersMax)} users; the limit is ${LIMITS[plan.limit]}`],
   ] as const; // biome-ignore format: one row per line
   return [
@@ -95,7 +98,7 @@ function formatVerdict(plan: Plan, users: number, isFound: boolean): readonly st
   else if (!isFound) lines.push(`${formatExact(users)} users do not fit on ${nodes}.`);
   else
     lines.push(
-      `${formatExact(users)} users do not fit into one cluster of any size. Of the sizes tested, ${nodes} support the most users: ${formatApproximate(plan.usersMax)}.`,
+      `${formatExact(users)} users do not fit into one cluster of up to ${SIMULATED_NODES_MAX} nodes, the largest simulated size. Of the sizes tested, ${nodes} support the most users: ${formatApproximate(plan.usersMax)}.`,
       'Separate clusters cannot communicate with each other. The figures below assume that all users are on that cluster:',
     );
   if (plan.fits && plan.nodes === 1)
@@ -103,6 +106,10 @@ function formatVerdict(plan: Plan, users: number, isFound: boolean): readonly st
   if (plan.leadingNothing > 0)
     lines.push(
       `${formatExact(plan.leadingNothing)} of the nodes lead no shard, because there are too few shards.`,
+    );
+  if (!plan.isSimulated)
+    lines.push(
+      `This size was not simulated. The figures reuse the counts of ${SIMULATED_NODES_MAX} nodes and are too optimistic.`,
     );
   if (plan.nodes > 3)
     lines.push(
@@ -118,14 +125,15 @@ function formatAssumptions(habits: UsageProfile): readonly string[] {
     `- Each user sends ${formatApproximate(messagesEach)} messages per day. Peak load is ${formatExact(peak)} times the average, with ${formatPercent(onlineShare)} of users online.`,
     `- ${formatPercent(groupShare)} of messages go to groups of ${formatExact(groupMembers)}. Every recipient receives each message immediately and sends ${formatExact(marks)} receipts for it.`,
     `- Each message is ${formatExact(habits.messageBytes)} bytes plus ${SIZES.rowBytes} bytes of storage overhead, and is kept for ${pluralize(habits.days, 'day')}. Search is ${habits.hasSearch ? 'on' : 'off'}.`,
-    `- Memory use is ${formatSize(SIZES.nodeBytes)} per node, ${formatSize(SIZES.connectionBytes)} per connection, and ${formatSize(SIZES.routeBytes)} on every node per online user.`,
+    `- Memory use is ${formatSize(SIZES.nodeBytes)} per node, ${formatSize(SIZES.connectionBytes)} per connection, and ${formatSize(SIZES.routeBytes)} per route to an online user.`,
     `- Threads, CPU, memory and disk may be used up to ${formatPercent(UTILIZATION_MAX)}. A cluster reserves capacity for the connections of one failed node.`,
     NOT_COUNTED,
   ];
 }
 
 function formatCosts(costs: Costs): string[] {
-  const { machine, unitUs, searchUs, gatherMs, fullGatherMs, furtherNodeMs, p99Ms } = costs;
+  const { machine, unitUs, searchUs, sessionUs, gatherMs, fullGatherMs, furtherNodeMs, p99Ms } =
+    costs;
   const titles = UNITS.map((unit) => unit.replace(/[A-Z]/, ' $&').toUpperCase());
   const cell = (us: number | undefined): string => (us === undefined ? '-' : formatApproximate(us));
   const rows = PARTS.map((part) => [
@@ -133,11 +141,17 @@ function formatCosts(costs: Costs): string[] {
     ...UNITS.map((unit) => cell(unitUs[part][unit])),
     cell(searchUs[part].seconds),
     cell(searchUs[part].messages),
+    cell(sessionUs.reconnect[part]),
+    cell(sessionUs.refresh[part]),
   ]);
   return [
     '',
     `Costs in µs of CPU time per unit, measured on ${machine.replace(/\p{C}/gu, '')}:`,
-    formatTable(['PART', ...titles, 'SEARCH: SHARD', 'MESSAGE'], rows, Infinity),
+    formatTable(
+      ['PART', ...titles, 'SEARCH: SHARD', 'MESSAGE', 'RECONNECT', 'REFRESH'],
+      rows,
+      Infinity,
+    ),
     'PART: a thread of a node; "rest" is its other threads, and "database" is its share of PostgreSQL.',
     'SECONDS: one idle second. TURNS: one wakeup. SLABS: one batch of records between threads or nodes.',
     'DELIVERIES: one message to one connection. MARKS: one delivery or read receipt. COPIES: one message or receipt sent to another replica.',

@@ -13,8 +13,8 @@ setup({ dev: true, quiet: true });
 rmSync(PACKAGE, { recursive: true, force: true });
 node('node_modules/typescript/bin/tsc', ['-p', 'tsconfig.package.json']);
 cpSync(join(ROOT, 'package.json'), join(PACKAGE, 'package.json'));
-const COSTS = 'cli/capacity/measured-costs.json';
-cpSync(join(ROOT, COSTS), join(PACKAGE, COSTS));
+for (const file of ['cli/capacity/measured-costs.json', 'cli/capacity/simulated-counts.json'])
+  cpSync(join(ROOT, file), join(PACKAGE, file));
 cpSync(join(ROOT, 'clients/web/dist'), join(PACKAGE, 'clients/web/dist'), { recursive: true });
 cpSync(join(ROOT, 'proto/parley'), join(PACKAGE, 'proto/parley'), {
   recursive: true,

@@ -21,7 +21,7 @@ export interface ClusterHealth {
 
 const MOVING_SHARDS_MAX = 2;
 /** The first shard holds the map, so it has more replicas than the others, but not so many that commits get slow. */
-const FIRST_SHARD_REPLICAS = 5;
+export const FIRST_SHARD_REPLICAS = 5;
 
 /** Returns the same object if there is nothing to do. Does not change the version. */
 export function rebalance(map: ClusterMap, health: ClusterHealth): ClusterMap {

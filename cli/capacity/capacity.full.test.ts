@@ -1,8 +1,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
-import { seededRandom } from '../../core/testing/seeded-random.ts';
-import { computeCores, parseCosts, getBundledCostsPath, type Costs } from './costs.ts';
+import {
+  computeCores,
+  parseCosts,
+  getBundledCostsPath,
+  readBundledCosts,
+  type Costs,
+} from './costs.ts';
 import { computeUtilization, fitCosts, type Run, type Runs } from './fit.ts';
 import { DEFAULT_USAGE, type MessageMix } from './usage-profile.ts';
 import { planCapacity, type Plan, type PlanRequest } from './plan.ts';
@@ -13,7 +18,8 @@ import {
   type MachineInfo,
   type StepResult,
 } from './measure-machine.ts';
-import { simulateTraffic } from './traffic.ts';
+import { readSimulatedCounts } from './simulated-counts.ts';
+import { computeTraffic } from './traffic.ts';
 import { mapParts, computeSearchWork, sumBy, computeWork } from './work.ts';
 
 const DIRECTS: MessageMix = { groupShare: 0, groupMembers: 10, marks: 0 };
@@ -32,6 +38,7 @@ const COSTS: Costs = {
     database: { seconds: 1000 },
   },
   searchUs: mapParts((part) => ({ seconds: 0, messages: part === 'main' ? 200 : 0 })),
+  sessionUs: { reconnect: mapParts(() => 100), refresh: mapParts(() => 30) },
   p99Ms: { calm: 5, busy: 50, full: 120 },
 };
 const QUESTION: PlanRequest = {
@@ -45,6 +52,8 @@ const QUESTION: PlanRequest = {
     roundTripMs: 0,
   },
   replicas: 3,
+  reconnectsPerHour: 0,
+  databaseCoresMax: 32,
   nodes: undefined,
   shards: undefined,
   costs: COSTS,
@@ -54,58 +63,27 @@ function assertNear(value: number, wanted: number, share = 1e-9): void {
   assert.ok(Math.abs(value - wanted) <= wanted * share, `${value} is not near ${wanted}`);
 }
 
-describe('simulated cluster traffic', () => {
-  it('has one leader process each message, stores it on its replicas, and delivers it to all members in any cluster', () => {
-    const random = seededRandom(7);
-    const below = (count: number): number => Math.floor(random.unit() * count);
-    for (let seed = 0; seed < 8; seed++) {
-      const [nodes, shards, groupMembers] = [3 + below(60), 2 ** below(9), 2 + below(40)];
-      const mix = { groupShare: 0.5, groupMembers, marks: 2 };
-      const { stores, deliveries } = simulateTraffic({ nodes, shards, replicas: 3 }, mix, seed);
-      const sum = (of: (store: (typeof stores)[number]) => number): number => sumBy(stores, of);
-      assertNear(
-        sum(({ led }) => led.messages),
-        1,
-      );
-      assertNear(
-        sum(({ led }) => led.marks),
-        groupMembers,
-      );
-      // The first shard is on every node.
-      assertNear(
-        sum(({ held }) => held.messages),
-        (3 * (shards - 1) + nodes) / shards,
-      );
-      assertNear(deliveries, (2 + groupMembers) / 2);
-    }
+describe('cluster traffic', () => {
+  it('gives each shard one leader and its replicas', () => {
+    const { stores } = computeTraffic({ nodes: 20, shards: 128, replicas: 3 }, DIRECTS);
+    const held = sumBy(stores, (store) => store.held);
+    assertNear(
+      sumBy(stores, ({ led }) => led),
+      1,
+    );
+    // The first shard has five replicas.
+    assertNear(held, 3 + 2 / 128);
+    assertNear(
+      sumBy(stores, ({ peers }) => sumBy(peers.values(), Number)),
+      2 * (held - 1),
+    );
   });
 
-  it('sends a row once to each gateway that has a member, at the rate that random placement predicts', () => {
-    for (const nodes of [1, 3, 30, 1000]) {
-      const mix = { groupShare: 1, groupMembers: 20, marks: 0 };
-      const { stores } = simulateTraffic({ nodes, shards: 16, replicas: 3 }, mix);
-      assertNear(
-        sumBy(stores, ({ rows }) => rows),
-        nodes * (1 - (1 - 1 / nodes) ** 20),
-        0.03,
-      );
-    }
-  });
-
-  it('sends a marker to its author, and also to the peer in a direct conversation', () => {
-    const receipts = (groupShare: number): number | undefined =>
-      simulateTraffic(
-        { nodes: 1, shards: 1, replicas: 1 },
-        { groupShare, groupMembers: 2, marks: 1 },
-      ).stores[0]?.receipts;
-    assert.deepEqual([receipts(0), receipts(1)], [2, 1]);
-  });
-
-  it('is deterministic for a given seed', () => {
-    const of = (seed: number): unknown =>
-      simulateTraffic({ nodes: 9, shards: 64, replicas: 3 }, DEFAULT_USAGE, seed);
-    assert.deepEqual(of(1), of(1));
-    assert.notDeepEqual(of(1), of(2));
+  it('interpolates between simulated sizes, but never beyond them', () => {
+    const getRows = (nodes: number): number => readSimulatedCounts(nodes).rowRecords;
+    assert.ok(getRows(3) > getRows(1));
+    assertNear(getRows(2), (getRows(1) + getRows(3)) / 2);
+    assert.equal(getRows(1000), getRows(128));
   });
 });
 
@@ -120,7 +98,7 @@ describe('fitting costs to benchmark runs', () => {
     const demand = { messagesPerSecond, connections: 200 };
     const isPaced = messagesPerSecond < 6000;
     const gatherMs = isPaced ? COSTS.gatherMs : 14 + 2 * nodes;
-    const works = computeWork(simulateTraffic(shape, mix), demand, gatherMs);
+    const works = computeWork(computeTraffic(shape, mix), demand, gatherMs);
     const entries = messagesPerSecond * (1 + mix.marks);
     const syncsPerSecond = 1000 / (gatherMs + 1000 / entries);
     const search = hasSearch ? computeSearchWork(shape, demand) : {};
@@ -141,7 +119,7 @@ describe('fitting costs to benchmark runs', () => {
       createRun(nodes, 400, { ...DIRECTS, groupShare: 1 }),
     ]);
     const withSearch = [0, 500].map((rate) => createRun(1, rate, DIRECTS, true));
-    return { machine: 'made up', runs, withSearch };
+    return { machine: 'made up', sessionUs: COSTS.sessionUs, runs, withSearch };
   }
 
   it('keeps P99 unchanged when two of the runs stall', () => {
@@ -161,6 +139,11 @@ describe('fitting costs to benchmark runs', () => {
     const text = readFileSync(getBundledCostsPath(), 'utf8');
     const [shipped, found] = [parseCosts(text, ''), fitCosts(JSON.parse(text) as Runs)];
     assert.deepEqual(found, shipped);
+  });
+
+  it('reads a file from version 0.2.0, which has no session costs', () => {
+    const costs = parseCosts(JSON.stringify({ ...COSTS, sessionUs: undefined }), 'a.json');
+    assert.deepEqual(costs, { ...COSTS, sessionUs: readBundledCosts().sessionUs });
   });
 
   it('rejects an unrelated file and reports what is missing', () => {
@@ -192,32 +175,33 @@ describe('a capacity plan', () => {
     assert.ok(most(3, 1) < most(3, 8));
     assert.equal(most(3, 8), most(3, 64));
     assert.ok(most(12, 8) > most(3, 8));
-    assert.ok(most(120, 8) < 5 * most(12, 8));
+    assert.ok(most(120, 8) < 10 * most(12, 8));
   });
 
-  it('grows batches with the number of Links, so that many Links alone do not saturate a node', () => {
-    // The leader of the first shard has 254 Links. At 16 ms per loop iteration, they would produce more slabs than its
-    // thread can handle.
-    const store = { seconds: 9000, slabs: 40, messages: 30 };
-    const costs = { ...COSTS, unitUs: { ...mapParts(() => ({})), store } };
-    const most = (nodes: number, furtherNodeMs: number): number =>
-      planCapacity({ ...QUESTION, nodes, costs: { ...costs, furtherNodeMs } }).messagesPerSecondMax;
-    assert.ok(most(255, 2) > 10 * most(3, 2));
-    assert.ok(most(255, 2) > 2 * most(255, 0));
+  it('charges PostgreSQL for token refreshes and reconnects, and reports it as a limit', () => {
+    const query = { ...QUESTION, users: 30e6, nodes: 32 };
+    const quiet = planCapacity(query);
+    // 300,000 online users refresh 1,000 tokens per second.
+    assertNear(quiet.databaseCores, 32 * 0.001 + 0.03);
+    const busy = planCapacity({ ...query, reconnectsPerHour: 12, databaseCoresMax: 0.1 });
+    assertNear(busy.databaseCores - quiet.databaseCores, 0.1);
+    assert.ok(busy.used.store > quiet.used.store && busy.used.gateway > quiet.used.gateway);
+    assert.deepEqual([busy.fits, busy.limit], [false, 'database']);
   });
 
-  it('simulates 1,000 nodes, and reports that they cannot be built and that most would lead no shard', () => {
+  it('reports that 1,000 nodes were not simulated and cannot be built', () => {
     const plan = planCapacity({ ...QUESTION, nodes: 1000 });
     assert.deepEqual([plan.canBeBuilt, plan.fits, plan.shards], [false, false, 256]);
+    assert.equal(plan.isSimulated, false);
     assert.equal(plan.leadingNothing, 1000 - 256);
   });
 
-  it('finds no cluster size for fifty million connections, because every store tracks all of them', () => {
+  it('finds no cluster size for fifty million connections, and suggests only a simulated size', () => {
     const habits = { ...QUESTION.habits, onlineShare: 1, messagesEach: 0.01 };
     const machine = { ...QUESTION.machine, connectionsMax: 1e7, memoryBytes: 1e12, cores: 64 };
     const plan = planCapacity({ ...QUESTION, users: 50e6, habits, machine });
-    assert.deepEqual([plan.fits, plan.limit], [false, 'routes']);
-    assert.ok(plan.usersMax < 50e6 && plan.nodes <= 255);
+    assert.deepEqual([plan.fits, plan.isSimulated], [false, true]);
+    assert.ok(plan.usersMax < 50e6);
   });
 
   it('sizes disks for every replica with headroom, and needs more nodes for small disks', () => {
@@ -274,7 +258,7 @@ describe('measuring a machine', () => {
 
   it('reports a sustained rate just below the overload point, and identifies the bottleneck thread', async () => {
     for (const most of [120, 1500, 9000]) {
-      const tried = await rampUp((rate) =>
+      const tried = await rampUp(6, (rate) =>
         Promise.resolve(triedAt(rate, 0.7 * (rate / most) ** 0.5)),
       );
       const { carried: sustained, limit, users } = computeCapacity(tried, MACHINE, DEFAULT_USAGE);
@@ -286,7 +270,7 @@ describe('measuring a machine', () => {
   });
 
   it('reports zero users when all messages are late', async () => {
-    const tried = await rampUp((rate) => Promise.resolve(triedAt(rate, 0.1, 900)));
+    const tried = await rampUp(6, (rate) => Promise.resolve(triedAt(rate, 0.1, 900)));
     const { carried: sustained, limit, users } = computeCapacity(tried, MACHINE, DEFAULT_USAGE);
     assert.deepEqual([sustained, limit, users], [null, 'delay', 0]);
   });

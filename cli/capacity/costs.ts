@@ -1,4 +1,5 @@
 /** The cost of each unit of work (work.ts) on one type of machine, and a parser for cost files. */
+import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { ParleyError } from '../../core/errors.ts';
 import { HEARTBEAT_MS, PARTS, UNITS, mapParts, sumBy, type Part, type Units } from './work.ts';
@@ -19,6 +20,8 @@ export interface Costs {
   readonly unitUs: Readonly<Record<Part, Units>>;
   /** The extra cost of the search index: `seconds` is charged for each shard that it follows, and `messages` for each message. */
   readonly searchUs: Readonly<Record<Part, Units>>;
+  /** The CPU time of one reconnect and one token refresh, summed over a cluster of three nodes. */
+  readonly sessionUs: Readonly<Record<'reconnect' | 'refresh', Readonly<Record<Part, number>>>>;
   /**
    * End-to-end latency on a single node when it is idle, when it has just run out of spare capacity, and when it is
    * saturated.
@@ -29,6 +32,11 @@ export interface Costs {
 /** The costs shipped with Parley: the output of `--save-costs` on the machine described in docs/reference/benchmarks.md. */
 export function getBundledCostsPath(): string {
   return fileURLToPath(new URL('./measured-costs.json', import.meta.url));
+}
+
+export function readBundledCosts(): Costs {
+  const file = getBundledCostsPath();
+  return parseCosts(readFileSync(file, 'utf8'), file);
 }
 
 export function computeCores(work: Units, unitUs: Units): number {
@@ -86,6 +94,14 @@ export function parseCosts(text: string, file: string): Costs {
     furtherNodeMs: amount('furtherNodeMs'),
     unitUs,
     searchUs: unitsAt('searchUs'),
+    // Files from version 0.2.0 have no session costs.
+    sessionUs:
+      at('sessionUs') === undefined
+        ? readBundledCosts().sessionUs
+        : {
+            reconnect: mapParts((part) => amount('sessionUs', 'reconnect', part)),
+            refresh: mapParts((part) => amount('sessionUs', 'refresh', part)),
+          },
     p99Ms: {
       calm: amount('p99Ms', 'calm'),
       busy: amount('p99Ms', 'busy'),

@@ -1,7 +1,7 @@
 /** Fits the costs so that the simulation matches the real runs as closely as possible. */
 import { computeCores, countWaits, type Costs } from './costs.ts';
 import type { MessageMix } from './usage-profile.ts';
-import { simulateTraffic, type Topology } from './traffic.ts';
+import { computeTraffic, type Topology } from './traffic.ts';
 import {
   PARTS,
   THREADS,
@@ -77,8 +77,8 @@ export function fitCosts({ machine, sessionUs, runs, withSearch }: Runs): Costs 
 
 /** Simulates the work done by an average node in a run, using the batch sizes observed in that run. */
 function simulateRun(run: Run): { run: Run; gatherMs: number; work: Work } {
-  const traffic = simulateTraffic(run.shape, run.mix);
-  const held = sumBy(traffic.stores, ({ held: { messages, marks } }) => messages + marks);
+  const traffic = computeTraffic(run.shape, run.mix);
+  const held = sumBy(traffic.stores, (store) => store.held * (1 + traffic.marks));
   const entries = (run.messagesPerSecond * held) / run.shape.nodes;
   // Between two syncs, a store waits for an entry and then batches the entries that follow it.
   const betweenMs = 1000 / run.syncsPerSecond - 1000 / entries;

@@ -53,10 +53,15 @@ export interface MachineCapacity {
   readonly machine: MachineInfo;
 }
 
+interface MeasureOptions {
+  readonly habits: UsageProfile;
+  readonly connectionsMax: number;
+  readonly stepsMax: number;
+}
+
 /** The maximum acceptable end-to-end latency. */
 const P99_MS_MAX = 100;
 const FIRST_RATE = 200;
-const STEPS_MAX = 6;
 const STEP_SECONDS = 3;
 /** Warm-up time, during which code is JIT-compiled and the search index processes the first message of each conversation. */
 const WARM_SECONDS = 5;
@@ -68,7 +73,7 @@ const OWN_FILES = 1000;
 
 export async function measureMachine(
   context: TrialContext,
-  { habits, connectionsMax }: { readonly habits: UsageProfile; readonly connectionsMax: number },
+  { habits, connectionsMax, stepsMax }: MeasureOptions,
   onStep: (tried: StepResult) => void,
 ): Promise<MachineCapacity> {
   const { bavail, bsize } = statfsSync(context.directory);
@@ -86,7 +91,7 @@ export async function measureMachine(
   const wanted = { ...habits, nodes: 1, flushIntervalMs: STEP_SECONDS * 1000 };
   const tried = await withTrial(context, wanted, async (trial) => {
     await trial.run({ groupShare, marks, messagesPerSecond: FIRST_RATE, seconds: WARM_SECONDS });
-    return rampUp(async (messagesPerSecond) => {
+    return rampUp(stepsMax, async (messagesPerSecond) => {
       const ran = await trial.run({ groupShare, marks, messagesPerSecond, seconds: STEP_SECONDS });
       const one = evaluateRun(ran, messagesPerSecond, machine.cores);
       onStep(one);
@@ -124,11 +129,12 @@ export function evaluateRun(
 
 /** Raises the rate until it is too high, then bisects between that rate and the highest sustained rate. */
 export async function rampUp(
+  stepsMax: number,
   step: (perSecond: number) => Promise<StepResult>,
 ): Promise<StepResult[]> {
   const tried: StepResult[] = [];
   let [sustained, tooMuch, next] = [0, Infinity, FIRST_RATE];
-  while (tried.length < STEPS_MAX && sustained * CLOSE_ENOUGH < tooMuch) {
+  while (tried.length < stepsMax && sustained * CLOSE_ENOUGH < tooMuch) {
     const one = await step(next);
     tried.push(one);
     if (one.used <= 1) sustained = next;

@@ -14,7 +14,9 @@ import {
   storedBytesPerUser,
   type UsageProfile,
 } from './usage-profile.ts';
-import { simulateTraffic, type Topology, type Traffic } from './traffic.ts';
+import { computeSessionCores } from './session-work.ts';
+import { SIMULATED_NODES_MAX } from './simulated-counts.ts';
+import { MEASURED_NODES, computeTraffic, type Topology, type Traffic } from './traffic.ts';
 import {
   PARTS,
   THREADS,
@@ -42,6 +44,10 @@ export interface PlanRequest {
   readonly habits: UsageProfile;
   readonly machine: Machine;
   readonly replicas: number;
+  /** Per online user. */
+  readonly reconnectsPerHour: number;
+  /** The size of the PostgreSQL server. */
+  readonly databaseCoresMax: number;
   /** If undefined, the planner chooses the value. */
   readonly nodes: number | undefined;
   readonly shards: number | undefined;
@@ -54,12 +60,15 @@ export type Limit =
   | 'connections'
   | 'memory'
   | 'routes'
+  | 'database'
   | 'disk';
 
-export interface Plan extends Topology, Demand {
+export interface Plan extends Topology, Required<Demand> {
   /** True if a cluster of this size can be built and no limit is exceeded. */
   readonly fits: boolean;
   readonly canBeBuilt: boolean;
+  /** False if the cluster is larger than any simulated one. */
+  readonly isSimulated: boolean;
   /** The utilization of each resource on its most heavily loaded node. A value above 1 means the limit is exceeded. */
   readonly used: Readonly<Record<Limit, number>>;
   /** The first limit reached as the number of users grows, and the user count at which it is reached. */
@@ -81,19 +90,31 @@ export interface Plan extends Topology, Demand {
 
 /** Node numbers must fit in one byte in settings and connection IDs. */
 export const NODES_MAX: number = CONFIG_TABLE.nodeId.max;
-export const SIMULATED_NODES_MAX = 1000;
+export const DEFAULT_CLUSTER: Pick<
+  PlanRequest,
+  'machine' | 'replicas' | 'reconnectsPerHour' | 'databaseCoresMax'
+> = {
+  machine: {
+    cores: 8,
+    memoryBytes: 16e9,
+    diskBytes: undefined,
+    connectionsMax: CONFIG_TABLE.connectionsMax.default,
+    roundTripMs: 0.5,
+  },
+  replicas: CONFIG_TABLE.clusterReplicas.default,
+  reconnectsPerHour: 2,
+  databaseCoresMax: 32,
+};
 /** Two is skipped, because a two-node cluster is no more fault-tolerant than a single node. */
-const SIZES_TRIED = [1, 3, 4, 5, 6, 8, 12, 16, 24, 32, 48, 64, 96, 128, 192, NODES_MAX];
+const SIZES_TRIED = [1, 3, 4, 5, 6, 8, 12, 16, 24, 32, 48, 64, 96, SIMULATED_NODES_MAX];
 /** With fewer shards per node than this, some nodes would lead far more shards than others. */
 const SHARDS_EACH = 4;
 /** Gateway to leader, leader to follower and back, leader to gateway. */
 const ROUND_TRIPS = 2;
-/** The size of the largest cluster on which costs are measured. */
-const MEASURED_NODES = 3;
 const HALVINGS = 40;
 const SEARCHED_MAX = 1e12;
 
-/** If no cluster size can support all users, returns the size that supports the most. */
+/** If no simulated cluster size can support all users, returns the size that supports the most. */
 export function planCapacity(question: PlanRequest): Plan {
   if (question.nodes !== undefined) return computePlan(question, question.nodes);
   const tooSmall: Plan[] = [];
@@ -119,7 +140,7 @@ function computePlan(question: PlanRequest, nodes: number): Plan {
   const shards = Math.min(SHARDS_MAX, Math.max(CONFIG_TABLE.shards.default, even));
   const replicas = Math.min(nodes, question.replicas);
   const shape = { nodes, shards: question.shards ?? shards, replicas };
-  const traffic = simulateTraffic(shape, habits);
+  const traffic = computeTraffic(shape, habits);
   const loadWith = (count: number): Load => computeLoad(question, traffic, count);
   const { demand, used, diskBytes, memoryBytes } = loadWith(users);
   const usersMax = Math.floor(findLargest((count) => findBottleneck(loadWith(count).used)[1] <= 1));
@@ -133,9 +154,11 @@ function computePlan(question: PlanRequest, nodes: number): Plan {
   return {
     fits: canBeBuilt && findBottleneck(used)[1] <= 1,
     canBeBuilt,
+    isSimulated: nodes <= SIMULATED_NODES_MAX,
     ...shape,
     messagesPerSecond: roundSignificant(demand.messagesPerSecond),
     connections: Math.round(demand.connections),
+    reconnectsPerSecond: roundSignificant(demand.reconnectsPerSecond),
     p99Ms: isTaken(demand.messagesPerSecond)
       ? estimateP99Ms(question, nodes, { longerMs, ...cores })
       : null,
@@ -149,7 +172,7 @@ function computePlan(question: PlanRequest, nodes: number): Plan {
     limit: findBottleneck(loadWith(usersMax + 1).used)[0],
     usersMax,
     messagesPerSecondMax: Math.floor(findLargest(isTaken)),
-    leadingNothing: traffic.stores.filter(({ led }) => led.messages === 0).length,
+    leadingNothing: traffic.stores.filter(({ led }) => led === 0).length,
   };
 }
 
@@ -179,7 +202,7 @@ function estimateP99Ms(
 }
 
 interface Load {
-  readonly demand: Demand;
+  readonly demand: Required<Demand>;
   readonly used: Plan['used'];
   readonly diskBytes: number;
   readonly memoryBytes: number;
@@ -188,17 +211,21 @@ interface Load {
 function computeLoad(question: PlanRequest, traffic: Traffic, users: number): Load {
   const { habits, machine } = question;
   const connections = users * habits.onlineShare;
-  const demand = { messagesPerSecond: users * peakRatePerUser(habits), connections };
+  const demand = {
+    messagesPerSecond: users * peakRatePerUser(habits),
+    connections,
+    reconnectsPerSecond: (connections * question.reconnectsPerHour) / 3600,
+  };
   // A lightly loaded node uses its spare capacity to process smaller batches. That capacity becomes available again
   // under load, so we do not count it as used.
   const gatherMs = maxIterationMs(question.costs, traffic.shape.nodes);
   const cores = computeCoreUsage(question, traffic, demand, gatherMs);
   const connectionsEach = connections / traffic.stores.length;
-  // Every gateway registers all of its users with every store, so adding nodes does not reduce the number of routes.
-  const routeBytes = connections * SIZES.routeBytes;
+  const ledShare = Math.max(...traffic.stores.map(({ led }) => led));
+  const routeBytes = connections * Math.min(1, traffic.routesPerUser * ledShare) * SIZES.routeBytes;
   const memoryBytes =
     SIZES.nodeBytes + (connectionsEach * SIZES.connectionBytes + routeBytes) / UTILIZATION_MAX;
-  const heldShare = Math.max(...traffic.stores.map(({ held }) => held.messages));
+  const heldShare = Math.max(...traffic.stores.map(({ held }) => held));
   const diskBytes = LOG_BYTES + (users * storedBytesPerUser(habits) * heldShare) / UTILIZATION_MAX;
   const used = {
     gateway: cores.most.gateway / UTILIZATION_MAX,
@@ -210,6 +237,7 @@ function computeLoad(question: PlanRequest, traffic: Traffic, users: number): Lo
     connections: connections / Math.max(1, traffic.shape.nodes - 1) / machine.connectionsMax,
     memory: memoryBytes / machine.memoryBytes,
     routes: routeBytes / SIZES.heapBytes / UTILIZATION_MAX,
+    database: cores.database / question.databaseCoresMax / UTILIZATION_MAX,
     disk: diskBytes / (machine.diskBytes ?? Infinity),
   };
   return { demand, used, diskBytes, memoryBytes };
@@ -233,11 +261,16 @@ function computeCoreUsage(
   gatherMs: number,
 ): CoreUsage {
   const search = habits.hasSearch ? computeSearchWork(traffic.shape, demand) : {};
-  const nodes = computeWork(traffic, demand, gatherMs).map((work) =>
-    mapParts(
-      (part) =>
-        computeCores(work[part], costs.unitUs[part]) + computeCores(search, costs.searchUs[part]),
-    ),
+  const sessions = computeSessionCores(costs, traffic, demand);
+  const nodes = computeWork(traffic, demand, gatherMs).map((work, i) =>
+    mapParts((part) => {
+      const share = part === 'store' ? (traffic.stores[i]?.led ?? 0) : 1 / traffic.shape.nodes;
+      return (
+        computeCores(work[part], costs.unitUs[part]) +
+        computeCores(search, costs.searchUs[part]) +
+        share * sessions[part]
+      );
+    }),
   );
   // In a single-node deployment, the database runs on the same machine.
   const own = PARTS.filter((part) => part !== 'database' || nodes.length === 1);

@@ -1,17 +1,9 @@
-/**
- * Computes how the work for a message is distributed across a cluster of any size. Rather than reimplementing
- * placement, routing and fan-out, this module runs the production code and counts the records that it writes.
- */
-import { createHash } from 'node:crypto';
-import type { ConversationView } from '../../broker/conversation/contract.ts';
-import { Planner } from '../../broker/fanout/planner.ts';
-import { Routes, type Outlet } from '../../broker/fanout/routes.ts';
-import { placeShards, type Placement } from '../../broker/placement/replica-placement.ts';
-import { SHARDS_MAX, ShardMap } from '../../broker/placement/shard-map.ts';
-import { ID_BYTES, SLOT_COUNT, type ReplicaId } from '../../core/ids.ts';
-import { RECORD, SlabWriter, countAt, forEachRecord, kindAt } from '../../core/record.ts';
-import { ShardLeaders } from '../../gateways/shard-leaders.ts';
-import type { MessageMix } from './usage-profile.ts';
+/** Adjusts the simulator's counts to a message mix, and divides them among the nodes by the real shard placement. */
+import { FIRST_SHARD_REPLICAS } from '../../broker/placement/rebalance.ts';
+import { placeShards } from '../../broker/placement/replica-placement.ts';
+import type { ReplicaId } from '../../core/ids.ts';
+import { readSimulatedCounts, type SimulatedCounts } from './simulated-counts.ts';
+import { DEFAULT_USAGE, type MessageMix } from './usage-profile.ts';
 
 /** Every node stores conversations and serves users. */
 export interface Topology {
@@ -20,183 +12,68 @@ export interface Topology {
   readonly replicas: number;
 }
 
-/** Log entry counts. */
-export interface EntryCounts {
-  messages: number;
-  marks: number;
+/** Shares of all shards, from 0 to 1. */
+export interface StoreShares {
+  led: number;
+  held: number;
+  /** For each other store, the shards that one of the two leads and the other follows. */
+  readonly peers: Map<number, number>;
 }
 
-/** All counts are per message sent anywhere in the cluster. */
-export interface StoreTraffic {
-  readonly led: EntryCounts;
-  /** Entries that the store replicates, as leader or follower. */
-  readonly held: EntryCounts;
-  /** Records sent to gateways, counted separately for rows and receipts. */
-  rows: number;
-  receipts: number;
-  /** Entries exchanged with each store that shares a shard with this one. */
-  readonly peers: Map<number, EntryCounts>;
-}
-
-export interface Traffic {
+export interface Traffic extends Omit<SimulatedCounts, 'nodes'> {
   readonly shape: Topology;
-  readonly stores: readonly StoreTraffic[];
+  readonly stores: readonly StoreShares[];
   /** Connections that receive a message, including the sender's. */
   readonly deliveries: number;
+  /** Markers per message. */
+  readonly marks: number;
+  /** The records of a reconnect in the cluster on which its CPU time is measured. */
+  readonly measuredReconnectRecords: number;
 }
 
-/**
- * The number of simulated users, equal to the size of the largest group. Users are assigned to gateways at random, so
- * adding more would not change the averages.
- */
-const USERS = 10_000;
-/** The maximum number of member lookups. With large groups, fewer slots are sampled, with the same number from each shard. */
-const LOOKUPS_MAX = 200_000;
-const NOTHING = new Uint8Array(0);
-const PLACE = { shard: 0, epoch: 1, index: 1 };
-const MARKS = {
-  deliveredThrough: 1,
-  readThrough: 1,
-  unreadCount: 0,
-  mentionCount: 0,
-  deliveredTimeMs: 0,
-  readTimeMs: 0,
-};
+/** The size of the largest cluster on which costs are measured. */
+export const MEASURED_NODES = 3;
 
-export function simulateTraffic(shape: Topology, mix: MessageMix, seed = 1): Traffic {
-  const nodes = Array.from({ length: shape.nodes }, (_, i) => (i + 1) as ReplicaId);
-  const places = placeShards({ ...shape, nodes });
-  const map = new ShardMap(shape.shards);
-  const leaders = new ShardLeaders(shape.shards, shape.nodes);
-  for (const [shard, [first = 1]] of places.entries()) leaders.setLeader(shard, first - 1, 1);
-  const stores = nodes.map(createIdleStore);
-  const users = new SimulatedUsers(shape.nodes, seed);
-  const kinds = [
-    { kind: 'direct', members: 2, share: 1 - mix.groupShare },
-    { kind: 'group', members: mix.groupMembers, share: mix.groupShare },
-  ] as const;
-  let deliveries = 0;
-  for (const { kind, members, share } of kinds.filter((one) => one.share > 0)) {
-    const slots = countSampleSlots(members);
-    const weight = share / slots;
-    const entries = { messages: weight, marks: weight * (members - 1) * mix.marks };
-    const ofShards = places.map(() => ({ messages: 0, marks: 0 }));
-    for (let slot = 0; slot < slots; slot++) {
-      const shard = map.getSlotShard(slot);
-      const leader = stores[leaders.get(shard)] as StoreTraffic;
-      const written = users.simulateMessage(kind, members);
-      leader.rows += weight * written.rows;
-      leader.receipts += entries.marks * written.receipts;
-      deliveries += weight * written.deliveries;
-      addEntries(ofShards[shard] as EntryCounts, entries);
-    }
-    for (const [shard, place] of places.entries())
-      replicate(stores, place, ofShards[shard] as EntryCounts);
-  }
-  return { shape, stores, deliveries };
-}
-
-function createIdleStore(): StoreTraffic {
-  const [led, held] = [
-    { messages: 0, marks: 0 },
-    { messages: 0, marks: 0 },
-  ];
-  return { led, held, rows: 0, receipts: 0, peers: new Map() };
-}
-
-function countSampleSlots(members: number): number {
-  const rounds = Math.max(1, Math.floor(LOOKUPS_MAX / members / SHARDS_MAX));
-  return Math.min(SLOT_COUNT, rounds * SHARDS_MAX);
-}
-
-function addEntries(sum: EntryCounts, { messages, marks }: EntryCounts): void {
-  sum.messages += messages;
-  sum.marks += marks;
-}
-
-function replicate(stores: readonly StoreTraffic[], place: Placement, entries: EntryCounts): void {
-  const [leader = 0, ...followers] = place.map((node) => node - 1);
-  const storeAt = (at: number): StoreTraffic => stores[at] as StoreTraffic;
-  const pass = (from: number, to: number): void => {
-    const sum = storeAt(from).peers.get(to) ?? { messages: 0, marks: 0 };
-    addEntries(sum, entries);
-    storeAt(from).peers.set(to, sum);
+export function computeTraffic(shape: Topology, mix: MessageMix): Traffic {
+  const { nodes, ...counts } = readSimulatedCounts(shape.nodes);
+  const deliveries = 2 * (1 - mix.groupShare) + mix.groupMembers * mix.groupShare;
+  return {
+    ...counts,
+    shape,
+    stores: divideShards(shape),
+    deliveries,
+    marks: (deliveries - 1) * mix.marks,
+    rowRecords:
+      (counts.rowRecords * countGateways(mix, nodes)) / countGateways(DEFAULT_USAGE, nodes),
+    markerRecords: (counts.markerRecords * countMarkerHops(mix)) / countMarkerHops(DEFAULT_USAGE),
+    measuredReconnectRecords: readSimulatedCounts(MEASURED_NODES).reconnectRecords,
   };
-  addEntries(storeAt(leader).led, entries);
-  addEntries(storeAt(leader).held, entries);
-  for (const follower of followers) {
-    addEntries(storeAt(follower).held, entries);
-    pass(leader, follower);
-    pass(follower, leader);
-  }
 }
 
-interface FanOutCounts {
-  rows: number;
-  deliveries: number;
-  /** Receipts per marker. */
-  receipts: number;
+/** Returns the expected number of gateways that serve a member of a message's conversation. */
+function countGateways({ groupShare, groupMembers }: MessageMix, nodes: number): number {
+  const reach = (members: number): number => nodes * (1 - (1 - 1 / nodes) ** members);
+  return (1 - groupShare) * reach(2) + groupShare * reach(groupMembers);
 }
 
-/** The assignment of users to gateways, as every store sees it. */
-class SimulatedUsers {
-  readonly #ids: readonly Uint8Array[];
-  readonly #planner: Planner;
-  readonly #out: SlabWriter;
-  #counts: FanOutCounts = { rows: 0, deliveries: 0, receipts: 0 };
-  #next = 0;
+/** A marker travels to the leader and back to its author. In a direct conversation, it also reaches the peer. */
+function countMarkerHops({ groupShare, groupMembers, marks }: MessageMix): number {
+  return marks * (3 * (1 - groupShare) + 2 * groupShare * (groupMembers - 1));
+}
 
-  constructor(gateways: number, seed: number) {
-    const outputLength = USERS * ID_BYTES;
-    const randomBytes = createHash('shake256', { outputLength }).update(String(seed)).digest();
-    this.#ids = Array.from({ length: USERS }, (_, i) =>
-      randomBytes.subarray(i * ID_BYTES, (i + 1) * ID_BYTES),
-    );
-    this.#out = new SlabWriter(
-      (slab) => {
-        forEachRecord(slab, (at) => {
-          if (kindAt(slab, at) === RECORD.receipts) this.#counts.receipts++;
-          else this.#counts.rows++;
-          this.#counts.deliveries += countAt(slab, at);
-        });
-        this.#out.recycle(slab);
-      },
-      () => undefined,
-    );
-    const outlets = Array.from({ length: gateways }, (): Outlet => {
-      const admit = (): boolean => true;
-      return { out: this.#out, isWritable: true, takesArrivals: true, planned: [], admit };
-    });
-    const routes = new Routes();
-    for (const [i, id] of this.#ids.entries())
-      routes.add(outlets[randomBytes.readUInt32LE(i * ID_BYTES) % gateways] as Outlet, i + 1, id);
-    this.#planner = new Planner({ routes, render: () => undefined, headsMembersMin: Infinity });
-  }
-
-  /** Takes the next `memberCount` users. One sends a message to the others, and one recipient sends a marker for it. */
-  simulateMessage(kind: ConversationView['kind'], memberCount: number): FanOutCounts {
-    const members = Array.from(
-      { length: memberCount },
-      () => this.#ids[this.#next++ % USERS] as Uint8Array,
-    );
-    const [sender = NOTHING, reader = NOTHING] = members;
-    // These are the only conversation fields that the planner needs to handle a row and a marker.
-    const view = {
-      conversation: sender,
-      kind,
-      memberCount,
-      head: 1,
-      blocked: false,
-      forEachMember: (each: (user: Uint8Array) => unknown) => members.forEach((user) => each(user)),
-      me: () => MARKS,
-      member: () => MARKS,
-      peer: () => sender,
-    } as unknown as ConversationView;
-    this.#counts = { rows: 0, deliveries: 0, receipts: 0 };
-    this.#planner.gather(view, sender);
-    this.#planner.deliver(PLACE, view, NOTHING, view.head);
-    this.#planner.sendRegisterChange(PLACE, view, { user: reader, what: 'marks' });
-    this.#out.flush();
-    return this.#counts;
-  }
+function divideShards(shape: Topology): readonly StoreShares[] {
+  const nodes = Array.from({ length: shape.nodes }, (_, i) => (i + 1) as ReplicaId);
+  const stores = nodes.map((): StoreShares => ({ led: 0, held: 0, peers: new Map() }));
+  const share = 1 / shape.shards;
+  // A new cluster has its first shard on every node until the cluster map removes the surplus replicas.
+  const [first = [], ...others] = placeShards({ ...shape, nodes });
+  for (const replicas of [first.slice(0, FIRST_SHARD_REPLICAS), ...others])
+    for (const [rank, node] of replicas.entries()) {
+      const store = stores[node - 1] as StoreShares;
+      store.held += share;
+      if (rank === 0) store.led += share;
+      for (const peer of rank === 0 ? replicas.slice(1) : replicas.slice(0, 1))
+        store.peers.set(peer, (store.peers.get(peer) ?? 0) + share);
+    }
+  return stores;
 }

@@ -92,6 +92,7 @@ export class TrialNodes {
     openKeyFile(keyFile, { isDataDirectoryNew: true, random: REAL_RANDOM });
     this.#postgres = new EmbeddedPostgres({ dataDir: this.#root, orphanLingerMs: STOP_MS });
     const postgresUrl = formatPostgresUrl(await this.#postgres.start());
+    this.assertRunning();
     const ports = await findNodePorts(this.shape.nodes);
     const peers = ports.map((one, i) => `${i + 1}=${LOOPBACK}:${one.peers}`);
     const foreign = Object.entries(process.env).filter(([name]) => !/^(PARLEY|OTEL)_/.test(name));

@@ -6,7 +6,7 @@ export interface MessageMix {
   /** The share of messages sent to groups. The rest are direct messages. */
   readonly groupShare: number;
   readonly groupMembers: number;
-  /** The number of markers that a recipient sends per message (2 = delivered, then read). Each marker is a log entry. */
+  /** The number of markers that a recipient sends per message (2 = delivered, then read). */
   readonly marks: number;
 }
 
@@ -43,7 +43,7 @@ export const SIZES = {
   /** The memory usage of a node under load, excluding connections. */
   nodeBytes: 1.5e9,
   connectionBytes: 6000,
-  /** The size of one online user's route in each store, regardless of which node the user is connected to. */
+  /** The size of one online user's route in each store that holds it. */
   routeBytes: 600,
   /** V8's heap limit per thread. */
   heapBytes: 4_294_967_296,

@@ -6,7 +6,7 @@
  * the same traffic is spread over more Links.
  */
 import { LAN_TICKS } from '../../broker/runtime/store-options.ts';
-import type { Topology, StoreTraffic, Traffic } from './traffic.ts';
+import type { Topology, Traffic } from './traffic.ts';
 import { CONFIG_TABLE } from '../../server/config/config-table.ts';
 
 /**
@@ -44,6 +44,7 @@ export type Work = Readonly<Record<Part, Units>>;
 export interface Demand {
   readonly messagesPerSecond: number;
   readonly connections: number;
+  readonly reconnectsPerSecond?: number;
 }
 
 export const HEARTBEAT_MS: number = LAN_TICKS.tickMs * LAN_TICKS.heartbeatTicks;
@@ -52,10 +53,8 @@ export const HEARTBEAT_MS: number = LAN_TICKS.tickMs * LAN_TICKS.heartbeatTicks;
  * shards.
  */
 const HEARTBEATS_PER_SECOND = 2000 / HEARTBEAT_MS;
-/** Every pair of stores exchanges clock readings. */
-const CLOCKS_PER_SECOND = 2;
-/** A store that leads shards reports its progress to every gateway. */
-const PROGRESS_PER_SECOND = 5;
+/** Each connection checks for missed changes at this interval, with the same reads as a resume. */
+export const CHECK_SECONDS = 300;
 
 export function mapParts<T>(of: (part: Part) => T): Record<Part, T> {
   return Object.fromEntries(PARTS.map((part) => [part, of(part)])) as Record<Part, T>;
@@ -67,23 +66,24 @@ export function sumBy<T>(items: Iterable<T>, of: (item: T) => number): number {
   return sum;
 }
 
+/** Returns the number of reconnects and sync checks per second. */
+export function countResumes({ connections, reconnectsPerSecond = 0 }: Demand): number {
+  return reconnectsPerSecond + connections / CHECK_SECONDS;
+}
+
 /** Returns the work that each node does. Records that arrive within `gatherMs` of the first one are batched together. */
 export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number): readonly Work[] {
   const { stores } = traffic;
   const rate = demand.messagesPerSecond;
   const nodes = stores.length;
   const gathered = (records: number): number => records / (1 + (records * gatherMs) / 1000);
-  // The traffic between a store and one gateway. Users are spread evenly, so it is the same for all gateways.
-  const getRowRate = ({ led, rows }: StoreTraffic): number =>
-    (rate * (led.messages + rows)) / nodes;
-  const getMarkerRate = (store: StoreTraffic): number =>
-    (rate * (store.led.marks + store.receipts)) / nodes;
-  const getRecordRate = (store: StoreTraffic): number =>
-    store.led.messages === 0 ? 0 : getRowRate(store) + getMarkerRate(store) + PROGRESS_PER_SECOND;
   const pings = (demand.connections / nodes) * (1000 / CONFIG_TABLE.pingIntervalMs.default);
-  const [rows, marks] = [sumBy(stores, getRowRate), sumBy(stores, getMarkerRate)];
-  const records = sumBy(stores, getRecordRate);
-  const slabs = sumBy(stores, (store) => gathered(getRecordRate(store)));
+  // The records of one gateway. Users are spread evenly, so all gateways have the same traffic.
+  const rows = (rate * (1 + traffic.rowRecords)) / nodes;
+  const marks = (rate * traffic.markerRecords) / nodes;
+  const resumeRecords = (countResumes(demand) * traffic.reconnectRecords) / nodes;
+  const records = rows + marks + resumeRecords + traffic.idleGatewayRecords;
+  const slabs = sumBy(stores, ({ led }) => gathered(led * records));
   const gateway = {
     seconds: 1,
     turns: gathered(records + pings),
@@ -95,15 +95,15 @@ export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number):
     marks: marks + pings,
   };
   const shared = { seconds: 1, messages: rate / nodes };
-  return stores.map((store) => {
-    const peers = [...store.peers.values()];
-    const raft = peers.map((one) => 2 * rate * (one.messages + one.marks) + HEARTBEATS_PER_SECOND);
-    const clocks = (nodes - 1) * CLOCKS_PER_SECOND;
-    const peerRecords = sumBy(raft, (count) => count) + clocks;
-    const peerSlabs = sumBy(raft, gathered) + clocks;
-    const copies = (rate * sumBy(peers, (one) => one.messages)) / 2;
-    const markCopies = (rate * sumBy(peers, (one) => one.marks)) / 2;
-    const own = getRecordRate(store);
+  return stores.map(({ led, held, peers }) => {
+    const raft = [...peers.values()].map(
+      (share) => 2 * rate * share * (1 + traffic.marks) + HEARTBEATS_PER_SECOND,
+    );
+    const peerRecords = sumBy(raft, (count) => count) + traffic.idlePeerRecords;
+    const peerSlabs = sumBy(raft, gathered) + traffic.idlePeerRecords;
+    const copies = (rate * sumBy(peers.values(), (share) => share)) / 2;
+    const markCopies = copies * traffic.marks;
+    const own = led * records;
     const turns = gathered(nodes * own + peerRecords);
     // Cross-node traffic, both between this gateway and other stores and between this store and other gateways.
     const crossing = (all: number, ofStore: number): number => all + (nodes - 2) * ofStore;
@@ -111,8 +111,8 @@ export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number):
       seconds: 1,
       turns: gathered(crossing(records, own) + peerRecords),
       slabs: crossing(slabs, gathered(own)) + peerSlabs,
-      messages: crossing(rows, getRowRate(store)) + 2 * copies,
-      marks: crossing(marks, getMarkerRate(store)) + 2 * markCopies,
+      messages: crossing(rows, led * rows) + 2 * copies,
+      marks: crossing(marks, led * marks) + 2 * markCopies,
     };
     return {
       gateway,
@@ -120,9 +120,9 @@ export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number):
         seconds: 1,
         turns,
         slabs: nodes * gathered(own) + peerSlabs,
-        messages: rate * store.led.messages,
-        deliveries: rate * store.rows,
-        marks: rate * store.led.marks,
+        messages: rate * led,
+        deliveries: rate * led * traffic.rowRecords,
+        marks: rate * led * traffic.marks,
         copies,
         markCopies,
       },
@@ -131,8 +131,8 @@ export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number):
       rest: {
         seconds: 1,
         turns,
-        messages: rate * store.held.messages,
-        marks: rate * store.held.marks,
+        messages: rate * held,
+        marks: rate * held * traffic.marks,
       },
       database: shared,
     };

@@ -49,7 +49,7 @@ describe('parley capacity', function () {
   }
 
   it('measures with its own server next to the data directory, and leaves nothing behind', async () => {
-    const { status, out, said: stderr } = await capacity('--json');
+    const { status, out, said: stderr } = await capacity('--steps 2 --json');
     assert.equal(status, 0, stderr);
     assert.ok(stderr.includes(`a temporary server in ${folder}.`), stderr);
     const { users, limits, tried } = JSON.parse(out) as MachineCapacity;

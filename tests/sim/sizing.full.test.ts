@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { describe, it } from 'mocha';
+import { computeTraffic } from '../../cli/capacity/traffic.ts';
+import { CHECK_SECONDS } from '../../cli/capacity/work.ts';
+import { CHECK_INTERVAL_MS } from '../../gateways/api/limits.ts';
+import { simulateScale } from './scale-world.ts';
+import { GUIDE_FILE, renderGuide, toSimulatedCounts } from './sizing-table.ts';
+
+describe('the sizing model', () => {
+  it('matches the tables in the guide', () => {
+    const guide = readFileSync(GUIDE_FILE, 'utf8');
+    const emptied = guide.replaceAll(/^\| (\d+|Chat|Backend) \|.*\n/gm, '');
+    assert.notEqual(emptied, guide);
+    assert.equal(renderGuide(emptied), guide, 'the guide is outdated: run `npm run sizing`');
+  });
+
+  it('predicts the counts of a cluster size and message mix that are not in its table', async () => {
+    const mix = { groupShare: 0.1, groupMembers: 5, marks: 1 };
+    const simulated = toSimulatedCounts(await simulateScale({ nodes: 4, ...mix }));
+    const predicted = computeTraffic({ nodes: 4, shards: 4, replicas: 3 }, mix);
+    for (const name of ['rowRecords', 'markerRecords', 'routesPerUser'] as const) {
+      const ratio = predicted[name] / simulated[name];
+      assert.ok(ratio > 0.6 && ratio < 1.4, `${name}: ${predicted[name]}, not ${simulated[name]}`);
+    }
+  });
+
+  it('uses the gateway’s interval for sync checks', () => {
+    assert.equal(CHECK_SECONDS * 1000, CHECK_INTERVAL_MS);
+  });
+});
