@@ -9,7 +9,7 @@ export interface SimulatedCounts {
   readonly rowRecords: number;
   /** Records between gateways and stores for one message's markers and receipts. */
   readonly markerRecords: number;
-  /** Records for one disconnect and resume. */
+  /** Records for one disconnect and resume, without Raft rounds. */
   readonly reconnectRecords: number;
   /** Records per idle node and second, between gateways and stores. */
   readonly idleGatewayRecords: number;

@@ -41,7 +41,8 @@ export function toSimulatedCounts(result: ScaleResult): SimulatedCounts {
     rowRecords: count(message, ['row']),
     // One command is the message itself.
     markerRecords: roundSignificant(count(message, ['command', 'receipts']) - 1),
-    reconnectRecords: roundSignificant(resume.records + presence.records),
+    // Under load, many reads share one Raft round.
+    reconnectRecords: roundSignificant(resume.records - count(resume, ['raft']) + presence.records),
     idleGatewayRecords: roundSignificant(idle.records - count(idle, [...PEER_KINDS, 'raft'])),
     idlePeerRecords: count(idle, PEER_KINDS),
     routesPerUser: roundSignificant(result.routesPerNode / usersPerNode),
