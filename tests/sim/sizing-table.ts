@@ -18,9 +18,10 @@ import { mapParts, sumBy } from '../../cli/capacity/work.ts';
 import type { Cost } from './scale-meter.ts';
 import type { ScaleResult } from './scale-world.ts';
 
-export const TABLE_SIZES: readonly number[] = [1, 3, 8, 16, 32, 64, SIMULATED_NODES_MAX];
+export const TABLE_SIZES: readonly number[] = [1, 3, 8, 16, 32, SIMULATED_NODES_MAX];
 export const GUIDE_FILE: URL = new URL('../../docs/operate/sizing.md', import.meta.url);
 
+const GUIDE_SIZES = [...TABLE_SIZES, 64].toSorted((a, b) => a - b);
 const TARGET_PER_SECOND = 500_000;
 const BACKEND_USAGE = {
   ...DEFAULT_USAGE,
@@ -51,7 +52,7 @@ export function toSimulatedCounts(result: ScaleResult): SimulatedCounts {
 
 /** Replaces the rows of the guide's two generated tables. */
 export function renderGuide(guide: string): string {
-  const sizes = TABLE_SIZES.map((nodes) => {
+  const sizes = GUIDE_SIZES.map((nodes) => {
     const chat = planAtLimit(createRequest(nodes, DEFAULT_USAGE));
     const backend = planAtLimit(createRequest(nodes, BACKEND_USAGE));
     return formatRow(String(nodes), [
