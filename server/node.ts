@@ -153,7 +153,7 @@ export class ParleyNode {
     });
     this.#accountWatcher = new AccountWatcher({
       identity: () => this.#requireAccounts().identity,
-      target: () => this.#requireAccounts().requireOpen().target,
+      accounts: () => this.#requireAccounts().requireOpen(),
       gateway: () => this.#gateway?.calls,
       stores: () => this.#grpc?.stores,
       clock: REAL_CLOCK,

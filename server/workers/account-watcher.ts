@@ -2,6 +2,8 @@
 import type { Clock } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { Stores } from '../../gateways/stores.ts';
+import { readChangeHorizon } from '../../services/database/change-horizon.ts';
+import type { Database } from '../../services/database/database.ts';
 import type { DatabaseTarget } from '../../services/database/database-target.ts';
 import type {
   ContactChange,
@@ -16,7 +18,7 @@ import type { WorkProbe } from '../../services/database/work-probe.ts';
 
 interface AccountWatcherDependencies {
   readonly identity: () => IdentityService;
-  readonly target: () => DatabaseTarget;
+  readonly accounts: () => { readonly target: DatabaseTarget; readonly database: Database };
   readonly gateway: () =>
     | Pick<GatewayCalls, 'onRevoked' | 'onUserEvents' | 'setDatabaseOutage'>
     | undefined;
@@ -39,7 +41,7 @@ export class AccountWatcher {
   constructor(deps: AccountWatcherDependencies) {
     const { identity, gateway, stores, log } = deps;
     const outages = new OutageDetector({
-      probe: async () => probeDatabase(deps.target()),
+      probe: async () => probeDatabase(deps.accounts().target),
       onChange: (startMs) => {
         gateway()
           ?.setDatabaseOutage(startMs)
@@ -49,7 +51,7 @@ export class AccountWatcher {
       },
       log,
     });
-    const readHorizon = (): Promise<number> => identity().readChangeHorizon();
+    const readHorizon = (): Promise<number> => readChangeHorizon(deps.accounts().database);
     this.#revocations = new Revocations({
       ...deps,
       outages,

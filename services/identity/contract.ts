@@ -453,14 +453,9 @@ export interface IdentityService {
   markAnnounced(sessionIds: readonly SessionId[]): Promise<void>;
   /**
    * Returns all sessions revoked since the given time. A gateway that is starting up must reject their tokens until
-   * they expire.
+   * they expire. A `horizon` (change-horizon.ts) omits the changes of older transactions.
    */
   listRevokedSince(timeMs: number, horizon?: number): Promise<readonly Revocation[]>;
-  /**
-   * Returns a transaction ID below which every transaction has ended. Pass it to `listRevokedSince` or `listEventsSince`
-   * to omit the changes that those transactions made.
-   */
-  readChangeHorizon(): Promise<number>;
 
   listDevices(caller: Caller): Promise<readonly Device[]>;
   updateDevice(

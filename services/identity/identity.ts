@@ -330,10 +330,6 @@ export class Identity implements IdentityService {
     return this.#options.stores.sessions.listRevokedSince(timeMs, horizon);
   }
 
-  readChangeHorizon(): Promise<number> {
-    return this.#options.stores.sessions.readChangeHorizon();
-  }
-
   listDevices(caller: Caller): Promise<readonly Device[]> {
     return this.#devices.list(caller);
   }

@@ -226,7 +226,6 @@ export interface SessionStore {
   listPendingRevocations(limit: number): Promise<readonly Revocation[]>;
   markAnnounced(sessionIds: readonly SessionId[], timeMs: number): Promise<void>;
   listRevokedSince(timeMs: number, horizon?: number): Promise<readonly Revocation[]>;
-  readChangeHorizon(): Promise<number>;
   /** Deletes sessions that expired before the given time, except those whose revocation has not been published yet. */
   prune(expiredBeforeMs: number): Promise<void>;
 }

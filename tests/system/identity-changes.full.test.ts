@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
+import { readChangeHorizon } from '../../services/database/change-horizon.ts';
 import { toCaller } from './identity-fixture.ts';
 import { useFreshIdentity } from './identity-setup.ts';
 
@@ -17,7 +18,7 @@ describe('account changes since a transaction horizon', () => {
   async function waitForNoChanges(): Promise<number> {
     let horizon = 0;
     await waitFor(async () => {
-      horizon = await fixture.node.identity.readChangeHorizon();
+      horizon = await readChangeHorizon(fixture.stores.database);
       return (await countChanges(horizon)).every((count) => count === 0);
     }, 'the horizon to pass all changes');
     return horizon;
@@ -44,7 +45,7 @@ describe('account changes since a transaction horizon', () => {
       await slow.run('begin');
       await slow.run('update sessions set revoked_at = created_at');
       await fixture.signUp('bob');
-      const duringWrite = await identity.readChangeHorizon();
+      const duringWrite = await readChangeHorizon(fixture.stores.database);
       assert.deepEqual(await identity.listRevokedSince(0), []);
       await slow.run('commit');
       return duringWrite;

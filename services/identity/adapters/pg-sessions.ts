@@ -7,7 +7,7 @@ import type { Revocation } from '../contract.ts';
 import type { ListedSession, RevokeMatch, Rotation, SessionRow, SessionStore } from '../ports.ts';
 import type { FieldCipher } from '../../database/field-cipher.ts';
 import type { Database, Row, Statement } from '../../database/database.ts';
-import { buildHorizonFilter, readChangeHorizon } from '../../database/change-horizon.ts';
+import { buildHorizonFilter } from '../../database/change-horizon.ts';
 import { readDeviceNames } from './name-columns.ts';
 import {
   readDeviceId,
@@ -184,10 +184,6 @@ export class PgSessions implements SessionStore {
   async listRevokedSince(timeMs: number, horizon?: number): Promise<readonly Revocation[]> {
     const rows = await this.#database.query(REVOKED_SINCE, [new Date(timeMs), horizon ?? null]);
     return rows.map(toRevocation);
-  }
-
-  readChangeHorizon(): Promise<number> {
-    return readChangeHorizon(this.#database);
   }
 
   async prune(expiredBeforeMs: number): Promise<void> {
