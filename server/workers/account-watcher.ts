@@ -18,7 +18,10 @@ import type { WorkProbe } from '../../services/database/work-probe.ts';
 
 interface AccountWatcherDependencies {
   readonly identity: () => IdentityService;
-  readonly accounts: () => { readonly target: DatabaseTarget; readonly database: Database };
+  readonly accounts: () => {
+    readonly target: DatabaseTarget;
+    readonly database: Pick<Database, 'query'>;
+  };
   readonly gateway: () =>
     | Pick<GatewayCalls, 'onRevoked' | 'onUserEvents' | 'setDatabaseOutage'>
     | undefined;

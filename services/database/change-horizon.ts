@@ -8,7 +8,7 @@ const HORIZON: Statement = {
 };
 
 /** Returns a 64-bit transaction ID below which every transaction has ended. */
-export async function readChangeHorizon(database: Database): Promise<number> {
+export async function readChangeHorizon(database: Pick<Database, 'query'>): Promise<number> {
   const [row] = await database.query(HORIZON, []);
   return Number(row?.['horizon']);
 }
