@@ -6,3 +6,4 @@ export {
   type MediaFilesOptions,
   mediaFiles,
 } from './media/media-files.ts';
+export { type PutPart, putPart } from './media/put-part.ts';

@@ -116,7 +116,7 @@ export function compareKeys(a: StoreKey, b: StoreKey): number {
   return a.length - b.length;
 }
 
-function serializeValue(put: StorePut<string>): string | undefined {
+export function serializeValue(put: StorePut<string>): string | undefined {
   if (put.value === undefined) return undefined;
   const text = JSON.stringify(put.value);
   if (text.length > VALUE_BYTES_MAX)
