@@ -15,7 +15,7 @@ const ROOT = fileURLToPath(new URL('..', import.meta.url));
 /** Most specific first. A file belongs to the first folder in this list that contains it. */
 const MODULES = [
   'broker/consensus', 'broker/conversation', 'broker/account', 'broker/fanout', 'broker/placement', 'broker/runtime', 'broker/service',
-  'gateways/api', 'gateways/protocol', 'gateways', 'services', 'storage-engine', 'core', 'proto', 'server', 'cli', 'clients/sdk', 'clients/web', 'bench', 'conformance', 'examples', 'tools', 'tests',
+  'gateways/api', 'gateways/protocol', 'gateways', 'services', 'storage-engine', 'core', 'proto', 'server', 'cli', 'clients/sdk', 'clients/web', 'clients/mobile', 'bench', 'conformance', 'examples', 'tools', 'tests',
 ] as const; // biome-ignore format: a list
 type Module = (typeof MODULES)[number];
 
@@ -71,6 +71,7 @@ const MAY_IMPORT: Readonly<Record<Module, readonly Module[]>> = {
   ],
   'clients/sdk': [],
   'clients/web': ['clients/sdk'],
+  'clients/mobile': [],
   bench: ['core', 'proto', 'clients/sdk'],
   conformance: ['proto'],
   examples: [],

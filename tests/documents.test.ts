@@ -10,7 +10,7 @@ import { getCodec } from '../proto/codec.ts';
 import { ClientFrameSchema, ServerFrameSchema } from '../proto/gen/parley/client/v1/session_pb.ts';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
-const SKIPPED = /^(node_modules|dist.*|data.*|\..*)$/;
+const SKIPPED = /^(node_modules|Pods|dist.*|data.*|\..*)$/;
 const LINK = /\[[^\]]*\]\(([^()\s]+)\)/g;
 const HTTP_EXAMPLE = /^```http\n([\s\S]*?)\n\n(\d{3})\n([\s\S]*?)```/gm;
 const CODE = /^```[\s\S]*?^```|`[^`\n]+`/gm;

@@ -21,10 +21,15 @@ interface WithAxe {
 /** The only axe rules whose results differ between themes are the color rules. */
 const OF_THEMES = { runOnly: ['color-contrast', 'link-in-text-block'] };
 
-export async function checkAccessibility(page: Page, screen: string): Promise<void> {
+export async function checkAccessibility(
+  page: Page,
+  screen: string,
+  waitForTheme?: () => Promise<unknown>,
+): Promise<void> {
   if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(AXE);
   for (const colorScheme of ['light', 'dark'] as const) {
     await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
+    await waitForTheme?.();
     if (SCREENSHOTS !== undefined) {
       const name = `${screen} ${page.viewportSize()?.width} ${colorScheme}`.replace(/\W+/g, '-');
       await page.screenshot({ path: `${SCREENSHOTS}/${name}.png` });

@@ -1,0 +1,30 @@
+/** Checks that an address belongs to a Parley server before the app sends a password to it. */
+const TIMEOUT_MS = 15_000;
+
+interface Meta {
+  readonly features?: unknown;
+  readonly signIn?: { readonly passwords?: boolean };
+}
+
+/** Returns the server's origin, or rejects with a message for the user. */
+export async function findServer(address: string): Promise<string> {
+  const text = address.includes('://') ? address.trim() : `https://${address.trim()}`;
+  if (!/^https?:\/\/\S+$/i.test(text) || !URL.canParse(text))
+    throw new Error('Enter an address such as chat.example.com.');
+  const { origin, host, protocol } = new URL(text);
+  const response = await fetch(`${origin}/v1/meta`, {
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+  }).catch(() => {
+    const hint = protocol === 'http:' ? ' Phones may block servers without HTTPS.' : '';
+    throw new Error(`Could not reach ${host}. Check the address and your connection.${hint}`);
+  });
+  if (response.status >= 500) throw new Error(`${host} is unavailable. Try again later.`);
+  const meta = (await response.json().catch(() => null)) as Meta | null;
+  if (!Array.isArray(meta?.features))
+    throw new Error(`${host} is not a Parley server. Check the address.`);
+  if (meta.signIn?.passwords === false)
+    throw new Error(
+      'This server requires single sign-on, which this app does not support. Use Parley in your browser.',
+    );
+  return origin;
+}

@@ -1,0 +1,194 @@
+/** The sign-in steps: server, password and two-factor authentication. */
+import { type Auth, type WantedStep, wantedStep } from '@parley/sdk/auth';
+import { type ReactNode, useEffect, useState } from 'react';
+import { BackHandler, Platform, ScrollView, StyleSheet, View } from 'react-native';
+import { Button, Field, Label } from '../ui/controls.tsx';
+import { useAction } from '../ui/errors.ts';
+import { Icon } from '../ui/icon.tsx';
+import { Screen } from '../ui/screen.tsx';
+import { useColors } from '../ui/theme.ts';
+import { findServer } from './find-server.ts';
+import type { Account } from './session.ts';
+
+interface SignInProps {
+  readonly account: Account;
+  readonly url: string | undefined;
+  readonly notice: string | undefined;
+  readonly onDone: () => void;
+}
+
+interface StepProps {
+  readonly auth: Auth;
+  readonly onBack: () => void;
+  readonly onDone: () => void;
+}
+
+export function SignIn({ account, url = '', notice, onDone }: SignInProps) {
+  const [address, setAddress] = useState(url);
+  const [auth, setAuth] = useState<Auth>();
+  const action = useAction(async () => {
+    const origin = await findServer(address);
+    setAddress(origin);
+    setAuth(await account.chooseServer(origin));
+  });
+  if (auth !== undefined)
+    return (
+      <PasswordStep auth={auth} url={address} onBack={() => setAuth(undefined)} onDone={onDone} />
+    );
+  return (
+    <Form
+      title="Welcome to Parley"
+      hint={notice ?? 'Enter the address of your Parley server.'}
+      submit="Continue"
+      action={action}
+    >
+      <Field
+        label="Server address"
+        placeholder="chat.example.com"
+        inputMode="url"
+        value={address}
+        onChangeText={setAddress}
+        onSubmitEditing={action.run}
+      />
+    </Form>
+  );
+}
+
+function PasswordStep({ auth, url, onBack, onDone }: StepProps & { url: string }) {
+  const [username, setUsername] = useState('');
+  const [password, setPassword] = useState('');
+  const [step, setStep] = useState<WantedStep>();
+  const action = useAction(async () => {
+    if (username.trim() === '' || password === '')
+      throw new Error('Enter your username and password.');
+    await auth.logIn({ username: username.trim(), password }).then(onDone, (error: unknown) => {
+      const next = wantedStep(error);
+      if (next === undefined) throw error;
+      if (next.wants === 'second-factor' && next.setUp !== undefined)
+        throw new Error(
+          'Your account requires two-factor authentication. Set it up in your browser, then sign in here.',
+        );
+      setStep(next);
+    });
+  });
+  if (step !== undefined)
+    return <CodeStep auth={auth} step={step} onBack={() => setStep(undefined)} onDone={onDone} />;
+  const hint = url.startsWith('http:')
+    ? `${url}\nThis connection is not encrypted.`
+    : new URL(url).host;
+  return (
+    <Form title="Sign in" hint={hint} submit="Sign in" action={action} onBack={onBack}>
+      <Field
+        label="Username"
+        autoComplete="username"
+        autoFocus
+        value={username}
+        onChangeText={setUsername}
+      />
+      <Field
+        label="Password"
+        autoComplete="current-password"
+        secureTextEntry
+        value={password}
+        onChangeText={setPassword}
+        onSubmitEditing={action.run}
+      />
+      <Label size="small" color="muted">
+        To create an account or reset your password, open this server in your browser.
+      </Label>
+    </Form>
+  );
+}
+
+function CodeStep({ auth, step, onBack, onDone }: StepProps & { step: WantedStep }) {
+  const [code, setCode] = useState('');
+  const action = useAction(async () => {
+    await auth.continueSignIn({ ticket: step.ticket, code: code.trim() });
+    onDone();
+  });
+  return (
+    <Form
+      title="Verify your sign-in"
+      hint={describeStep(step)}
+      submit="Verify"
+      action={action}
+      onBack={onBack}
+    >
+      <Field
+        label="Code"
+        autoComplete="one-time-code"
+        autoFocus
+        value={code}
+        onChangeText={setCode}
+        onSubmitEditing={action.run}
+      />
+    </Form>
+  );
+}
+
+function describeStep(step: WantedStep): string {
+  if (step.wants === 'email-code') return `Enter the code that was sent to ${step.email}.`;
+  return step.hasApp
+    ? 'Enter the code from your authenticator app, or a recovery code.'
+    : 'This app does not support passkeys. Enter a recovery code.';
+}
+
+interface FormProps {
+  readonly title: string;
+  readonly hint: string;
+  readonly submit: string;
+  readonly action: ReturnType<typeof useAction>;
+  readonly onBack?: () => void;
+  readonly children: ReactNode;
+}
+
+function Form({ title, hint, submit, action, onBack, children }: FormProps) {
+  const colors = useColors();
+  // Leaving during a request would store this server's tokens under the next server's address.
+  const goBack = (): boolean => {
+    if (!action.isBusy) onBack?.();
+    return onBack !== undefined;
+  };
+  useEffect(() => {
+    if (Platform.OS !== 'android') return undefined;
+    const subscription = BackHandler.addEventListener('hardwareBackPress', goBack);
+    return () => subscription.remove();
+  });
+  return (
+    <Screen>
+      <ScrollView contentContainerStyle={styles.form} keyboardShouldPersistTaps="handled">
+        <View style={[styles.logo, { backgroundColor: colors.accent }]}>
+          <Icon name="chat" color="onAccent" size={38} />
+        </View>
+        <Label role="heading" aria-level={1} size="large" style={styles.centered}>
+          {title}
+        </Label>
+        <Label color="muted" style={styles.centered}>
+          {hint}
+        </Label>
+        {children}
+        {action.error !== undefined && (
+          <Label role="alert" color="danger">
+            {action.error}
+          </Label>
+        )}
+        <Button label={submit} kind="primary" isBusy={action.isBusy} onPress={action.run} />
+        {onBack && <Button label="Back" onPress={goBack} />}
+      </ScrollView>
+    </Screen>
+  );
+}
+
+const styles = StyleSheet.create({
+  form: {
+    flexGrow: 1,
+    justifyContent: 'center',
+    alignSelf: 'center',
+    width: '100%',
+    maxWidth: 440,
+    padding: 24,
+    gap: 16,
+  },
+  logo: { alignSelf: 'center', padding: 18, borderRadius: 22 },
+  centered: { textAlign: 'center' },
+});

@@ -1,0 +1,72 @@
+/** The root component, which shows either the sign-in steps or the signed-in app. */
+import { ClientProvider } from '@parley/sdk/react';
+import { useEffect, useState } from 'react';
+import { StatusBar, useColorScheme } from 'react-native';
+import { SafeAreaProvider } from 'react-native-safe-area-context';
+import { SessionContext } from './account/session-context.ts';
+import { Account, type AccountState, hasSessionEnded } from './account/session.ts';
+import { SignIn } from './account/sign-in.tsx';
+import { Navigator } from './navigator.tsx';
+import { Button } from './ui/controls.tsx';
+import { describeError } from './ui/errors.ts';
+import { EmptyState, Screen, Spinner } from './ui/screen.tsx';
+
+/** Android can recreate the root component while JavaScript keeps running, and the client must not start twice. */
+const account = new Account();
+
+export function App() {
+  return (
+    <SafeAreaProvider>
+      <StatusBar barStyle={useColorScheme() === 'dark' ? 'light-content' : 'dark-content'} />
+      <Content />
+    </SafeAreaProvider>
+  );
+}
+
+function Content() {
+  const [state, setState] = useState<AccountState & { error?: string }>();
+  const [notice, setNotice] = useState<string>();
+  const fail = (error: unknown): void => setState({ error: describeError(error) });
+  const load = (): void => {
+    setState(undefined);
+    account.load().then(setState, fail);
+  };
+  const signOut = (why?: string): void => {
+    setState(undefined);
+    setNotice(why);
+    account.signOut().then(load, fail);
+  };
+  const session = state?.session;
+  useEffect(load, []);
+  useEffect(() => {
+    if (session === undefined) return undefined;
+    const onEnded = (): void => signOut('Your session has ended. Sign in again.');
+    const { phase, reason } = session.client.connection.get();
+    if (phase === 'stopped' && reason !== undefined && hasSessionEnded(reason)) onEnded();
+    return session.client.on('signedOut', onEnded);
+  }, [session]);
+
+  if (state === undefined)
+    return (
+      <Screen>
+        <Spinner />
+      </Screen>
+    );
+  if (state.error !== undefined)
+    return (
+      <Screen>
+        <EmptyState title="Parley could not start" text={state.error}>
+          <Button label="Try again" onPress={load} />
+        </EmptyState>
+      </Screen>
+    );
+  if (session === undefined)
+    return <SignIn account={account} url={state.url} notice={notice} onDone={load} />;
+  return (
+    <SessionContext value={session}>
+      <ClientProvider value={session.client}>
+        <Navigator onSignOut={() => signOut()} />
+      </ClientProvider>
+    </SessionContext>
+  );
+}

@@ -1,0 +1,189 @@
+/** A message with its quote, photos, receipt and reactions. */
+import type { Conversation, MessageRef, MessageRow, Quote } from '@parley/sdk';
+import { useSendState } from '@parley/sdk/react';
+import { Pressable, StyleSheet, View } from 'react-native';
+import { Photo } from '../photos/photo.tsx';
+import { useName } from '../ui/avatar.tsx';
+import { Button, Label } from '../ui/controls.tsx';
+import { describeReason } from '../ui/errors.ts';
+import { useColors } from '../ui/theme.ts';
+import { formatTime } from '../ui/time.ts';
+import { findMissingFeature, isPhoto, summarize } from './content.ts';
+import { FormattedText } from './formatted-text.tsx';
+import { Receipt } from './receipt.tsx';
+
+interface BubbleProps {
+  readonly conversation: Conversation;
+  readonly row: MessageRow;
+  /** Whether the previous row is a message from the same sender. */
+  readonly isContinuation: boolean;
+  readonly onActions: () => void;
+  readonly onJump: (sequence: number) => void;
+}
+
+export function Bubble({ conversation, row, isContinuation, onActions, onJump }: BubbleProps) {
+  const colors = useColors();
+  const sender = useName(row.sender);
+  const { mine, quote, content = {} } = row;
+  const missing = findMissingFeature(content);
+  const text = content.text?.body ? content.text : { body: content.fallback ?? '' };
+  const pending = row.pending ?? row.change;
+  const showsSender = !mine && !isContinuation && conversation.info.get().kind === 'group';
+  return (
+    <View
+      testID="message"
+      style={[
+        styles.row,
+        { alignItems: mine ? 'flex-end' : 'flex-start', paddingTop: isContinuation ? 1 : 7 },
+      ]}
+    >
+      <Pressable
+        accessible={false}
+        tabIndex={-1}
+        onLongPress={onActions}
+        style={[
+          styles.bubble,
+          mine ? styles.outgoing : styles.incoming,
+          { backgroundColor: mine ? colors.outgoing : colors.incoming },
+        ]}
+      >
+        {showsSender && (
+          <Label size="small" color="accent" style={styles.bold}>
+            {sender}
+          </Label>
+        )}
+        {content.forwardOf ? <Note text="Forwarded" /> : null}
+        {row.threadRoot ? <Note text="Replied in a thread" /> : null}
+        {quote && <QuoteButton quote={quote} onPress={() => onJump(quote.sequence)} />}
+        {content.attachments?.filter(isPhoto).map((attachment, index) => (
+          <Photo
+            key={index}
+            conversationId={conversation.id}
+            row={row}
+            attachment={attachment}
+            onLongPress={onActions}
+          />
+        ))}
+        <View style={styles.body}>
+          {row.deleted && <Note text="Message deleted" />}
+          {text.body !== '' && <FormattedText {...text} />}
+          {missing !== undefined && (
+            <Note text={`${missing} are not available in this app. Use Parley in your browser.`} />
+          )}
+          <View style={styles.status}>
+            <Pressable
+              role="button"
+              aria-label={`${sender}, ${formatTime(row.timeMs)}, message actions`}
+              hitSlop={12}
+              onPress={onActions}
+            >
+              <Label size="small" color="muted" style={{ fontSize: 12 }}>
+                {row.edited ? 'Edited ' : ''}
+                {formatTime(row.timeMs)}
+              </Label>
+            </Pressable>
+            <Receipt state={row.state} />
+          </View>
+        </View>
+      </Pressable>
+      {row.reactions.length > 0 && <Reactions conversation={conversation} row={row} />}
+      {pending && <Failure pending={pending} />}
+    </View>
+  );
+}
+
+function Note({ text }: { text: string }) {
+  return (
+    <Label size="small" color="muted" style={{ fontStyle: 'italic', flexShrink: 1 }}>
+      {text}
+    </Label>
+  );
+}
+
+function QuoteButton({ quote, onPress }: { quote: Quote; onPress: () => void }) {
+  return (
+    <Pressable role="button" onPress={onPress}>
+      <QuoteView title={useName(quote.sender)} text={summarize(quote)} />
+    </Pressable>
+  );
+}
+
+export function QuoteView({ title, text }: { title: string; text: string }) {
+  const { inset, accent } = useColors();
+  return (
+    <View style={[styles.quote, { backgroundColor: inset, borderColor: accent }]}>
+      <Label size="small" color="accent" style={styles.bold}>
+        {title}
+      </Label>
+      <Label size="small" numberOfLines={2}>
+        {text}
+      </Label>
+    </View>
+  );
+}
+
+function Reactions({ conversation, row }: Pick<BubbleProps, 'conversation' | 'row'>) {
+  const colors = useColors();
+  return (
+    <View style={styles.reactions}>
+      {row.reactions.map(({ emoji, count = 0, me = false }) => (
+        <Pressable
+          key={emoji}
+          role="checkbox"
+          aria-checked={me}
+          hitSlop={8}
+          onPress={() => conversation.react(row.key, emoji, !me)}
+          style={[
+            styles.reaction,
+            { backgroundColor: colors.incoming, borderColor: me ? colors.accent : colors.canvas },
+          ]}
+        >
+          <Label size="small">
+            {emoji} {count}
+          </Label>
+        </Pressable>
+      ))}
+    </View>
+  );
+}
+
+function Failure({ pending }: { pending: MessageRef }) {
+  const state = useSendState(pending);
+  if (state?.is !== 'FAILED') return null;
+  return (
+    <>
+      <Label role="alert" size="small" color="danger">
+        Not sent. {describeReason(state.reason)}
+      </Label>
+      <View style={{ flexDirection: 'row' }}>
+        {state.retryable && <Button label="Retry" onPress={() => pending.retry()} />}
+        <Button label="Discard" onPress={() => pending.cancel()} />
+      </View>
+    </>
+  );
+}
+
+const styles = StyleSheet.create({
+  row: { paddingHorizontal: 12, paddingBottom: 2 },
+  bubble: { maxWidth: '82%', paddingHorizontal: 12, paddingVertical: 7, borderRadius: 18 },
+  incoming: { borderBottomLeftRadius: 6 },
+  outgoing: { borderBottomRightRadius: 6 },
+  body: { flexDirection: 'row', flexWrap: 'wrap', alignItems: 'flex-end', columnGap: 8 },
+  status: { flexDirection: 'row', alignItems: 'center', gap: 3, marginLeft: 'auto' },
+  quote: {
+    marginVertical: 4,
+    paddingHorizontal: 10,
+    paddingVertical: 5,
+    borderLeftWidth: 3,
+    borderRadius: 8,
+  },
+  reactions: {
+    flexDirection: 'row',
+    flexWrap: 'wrap',
+    gap: 4,
+    marginTop: -4,
+    paddingHorizontal: 8,
+  },
+  reaction: { paddingHorizontal: 8, paddingVertical: 3, borderRadius: 14, borderWidth: 1.5 },
+  bold: { fontWeight: '600' },
+});

@@ -1,0 +1,120 @@
+/** The message field, with the quoted message and the attached photo. */
+import type { Conversation, MessageRow, Row } from '@parley/sdk';
+import { useDraft } from '@parley/sdk/react';
+import { useState } from 'react';
+import { Image, Platform, StyleSheet, TextInput, View } from 'react-native';
+import { type PickedPhoto, pickPhoto } from '../photos/pick-photo.ts';
+import { useName } from '../ui/avatar.tsx';
+import { IconButton } from '../ui/controls.tsx';
+import { useAction } from '../ui/errors.ts';
+import { Banner } from '../ui/screen.tsx';
+import { useColors } from '../ui/theme.ts';
+import { QuoteView } from './bubble.tsx';
+import { summarizeRow } from './content.ts';
+
+interface ComposerProps {
+  readonly conversation: Conversation;
+  readonly rows: readonly Row[];
+  readonly onSent: () => void;
+}
+
+export function Composer({ conversation, rows, onSent }: ComposerProps) {
+  const colors = useColors();
+  const [draft, setDraft] = useDraft(conversation);
+  // A native field loses its cursor position unless its value changes synchronously.
+  const [text, setText] = useState(draft.text);
+  const [photo, setPhoto] = useState<PickedPhoto>();
+  const { replyTo } = draft;
+  const body = text.trim();
+  const canSend = body !== '' || photo !== undefined;
+  const pick = useAction(async () => setPhoto((await pickPhoto()) ?? photo));
+  const send = useAction(async () => {
+    conversation.send(body === '' ? {} : { text: { body } }, {
+      ...(replyTo && { replyTo }),
+      ...(photo && { files: [photo.file] }),
+    });
+    setText('');
+    setPhoto(undefined);
+    onSent();
+  });
+  const change = (next: string): void => {
+    setText(next);
+    setDraft({ ...draft, text: next });
+    if (next !== '') conversation.setTyping();
+  };
+  return (
+    <>
+      {pick.error !== undefined && <Banner text="Could not read this photo. Choose another one." />}
+      {send.error !== undefined && <Banner text={send.error} />}
+      {replyTo !== undefined && (
+        <ReplyBar rows={rows} replyTo={replyTo} onCancel={() => setDraft({ text })} />
+      )}
+      {photo && (
+        <View style={styles.attachment}>
+          <Image source={{ uri: photo.uri }} style={styles.thumbnail} />
+          <IconButton icon="close" label="Remove photo" onPress={() => setPhoto(undefined)} />
+        </View>
+      )}
+      <View style={styles.bar}>
+        <IconButton icon={pick.isBusy ? 'clock' : 'photo'} label="Add photo" onPress={pick.run} />
+        <TextInput
+          aria-label="Message"
+          placeholder="Message"
+          placeholderTextColor={colors.muted}
+          multiline
+          {...(Platform.OS === 'web' && { rows: 1 })}
+          value={text}
+          onChangeText={change}
+          style={[styles.input, { color: colors.text, backgroundColor: colors.field }]}
+        />
+        {canSend && <IconButton icon="send" label="Send" kind="primary" onPress={send.run} />}
+      </View>
+    </>
+  );
+}
+
+function ReplyBar({
+  rows,
+  replyTo,
+  onCancel,
+}: {
+  rows: readonly Row[];
+  replyTo: string;
+  onCancel: () => void;
+}) {
+  const quoted = rows.find((row): row is MessageRow => row.is === 'message' && row.key === replyTo);
+  const name = useName(quoted?.sender);
+  return (
+    <View style={styles.attachment}>
+      <View style={{ flex: 1 }}>
+        <QuoteView
+          title={quoted ? `Replying to ${name}` : 'Replying'}
+          text={quoted ? summarizeRow(quoted) : 'An earlier message'}
+        />
+      </View>
+      <IconButton icon="close" label="Cancel reply" onPress={onCancel} />
+    </View>
+  );
+}
+
+const styles = StyleSheet.create({
+  bar: { flexDirection: 'row', alignItems: 'flex-end', gap: 6, padding: 8 },
+  input: {
+    flex: 1,
+    minHeight: 44,
+    maxHeight: 140,
+    paddingHorizontal: 16,
+    paddingTop: 12,
+    paddingBottom: 12,
+    borderRadius: 22,
+    fontSize: 16,
+  },
+  attachment: {
+    flexDirection: 'row',
+    alignItems: 'center',
+    paddingLeft: 16,
+    paddingRight: 8,
+    paddingTop: 8,
+  },
+  thumbnail: { width: 72, height: 72, borderRadius: 12 },
+});

@@ -1,0 +1,52 @@
+/** Decides which parts of a message the app can show, and describes the others. */
+import type { Attachment, MessageRow, TextMessage } from '@parley/sdk';
+
+/** Photos are decrypted in JavaScript and held in memory. */
+const PHOTO_BYTES_MAX = 5 * 1024 * 1024;
+
+export function isPhoto({ mimeType = '', sizeBytes = 0 }: Attachment): boolean {
+  return /^image\/(jpeg|png|gif|webp)$/.test(mimeType) && sizeBytes <= PHOTO_BYTES_MAX;
+}
+
+/** Returns the name of a feature that the message needs and the app lacks. */
+export function findMissingFeature({
+  custom,
+  poll,
+  buttons = [],
+  attachments = [],
+}: TextMessage): string | undefined {
+  if (custom?.schema.startsWith('parley.call/')) return 'Calls';
+  if (custom?.schema.startsWith('parley.reminder/')) return 'Reminder actions';
+  if (custom !== undefined) return 'Messages of this type';
+  if (poll !== undefined) return 'Polls';
+  if (buttons.length > 0) return 'Buttons';
+  const file = attachments.find((attachment) => !isPhoto(attachment));
+  return file && `${describeFile(file)}s`;
+}
+
+export function summarize({
+  deleted,
+  text,
+  file,
+}: {
+  deleted?: boolean;
+  text?: string | undefined;
+  file?: Attachment | undefined;
+}): string {
+  if (deleted) return 'Message deleted';
+  return text || (file === undefined ? 'Message' : describeFile(file));
+}
+
+export function summarizeRow({ deleted, content }: MessageRow): string {
+  return summarize({
+    deleted,
+    text: content?.text?.body || content?.fallback,
+    file: content?.attachments?.[0],
+  });
+}
+
+function describeFile(file: Attachment): string {
+  if (isPhoto(file)) return 'Photo';
+  if (file.mimeType?.startsWith('video/')) return 'Video';
+  return file.waveform ? 'Voice message' : 'File';
+}

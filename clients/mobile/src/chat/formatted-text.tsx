@@ -1,0 +1,48 @@
+/** Renders a message's text with its inline formatting and links. */
+import type { Entity, Text as MessageText } from '@parley/sdk';
+import { Platform, Text, type TextStyle } from 'react-native';
+import { Label, openLink } from '../ui/controls.tsx';
+import { useColors } from '../ui/theme.ts';
+
+const MONOSPACE = { fontFamily: Platform.OS === 'ios' ? 'Menlo' : 'monospace', fontSize: 14 };
+const STYLES = new Map<string, TextStyle>([
+  ['bold', { fontWeight: '700' }],
+  ['mention', { fontWeight: '600' }],
+  ['italic', { fontStyle: 'italic' }],
+  ['quote', { fontStyle: 'italic' }],
+  ['strike', { textDecorationLine: 'line-through' }],
+  ['link', { textDecorationLine: 'underline' }],
+  ['code', MONOSPACE],
+  ['pre', MONOSPACE],
+]);
+
+export function FormattedText({ body, entities = [] }: MessageText) {
+  const { accent } = useColors();
+  const edges = [...new Set([0, ...entities.flatMap(getRange)])].sort((a, b) => a - b);
+  return (
+    <Label style={{ flexShrink: 1 }}>
+      {edges.map((start, index) => {
+        const active = entities.filter(
+          ({ offset = 0, length = 0 }) => offset <= start && start < offset + length,
+        );
+        const link = active.find(({ type }) => type === 'link');
+        return (
+          <Text
+            key={start}
+            style={[active.map(({ type }) => STYLES.get(type)), link && { color: accent }]}
+            {...(link && {
+              role: 'link',
+              onPress: () => openLink(link.url || body.slice(...getRange(link))),
+            })}
+          >
+            {body.slice(start, edges[index + 1])}
+          </Text>
+        );
+      })}
+    </Label>
+  );
+}
+
+function getRange({ offset = 0, length = 0 }: Entity): [number, number] {
+  return [offset, offset + length];
+}

@@ -1,0 +1,175 @@
+/** The scrolling list of messages, which loads history and marks visible messages as read. */
+import type { Conversation, MessageRow, Row, Timeline, TimelineState } from '@parley/sdk';
+import { useStore } from '@parley/sdk/react';
+import { useCallback, useEffect, useMemo, useState } from 'react';
+import { FlatList, View } from 'react-native';
+import { FOREGROUND } from '../platform/host.ts';
+import { Button, IconButton } from '../ui/controls.tsx';
+import { EmptyState, Spinner } from '../ui/screen.tsx';
+import { useColors } from '../ui/theme.ts';
+import { formatDay, isSameDay } from '../ui/time.ts';
+import { Bubble } from './bubble.tsx';
+import { MessageActions } from './message-actions.tsx';
+import { Line, ServiceLine } from './service-line.tsx';
+import { type Jump, useScroll } from './use-scroll.ts';
+
+interface MessageListProps {
+  readonly conversation: Conversation;
+  readonly timeline: Timeline;
+  readonly jump: Jump;
+  readonly onJump: (to: Jump['to']) => void;
+}
+
+interface ItemProps extends MessageListProps {
+  readonly row: Row;
+  readonly previous: Row | undefined;
+  readonly isFirstUnread: boolean;
+  readonly onActions: (key: string) => void;
+}
+
+const NEAR_END_PIXELS = 80;
+/** Rows that only pass by during a jump are not marked as read. */
+const READ_DELAY_MS = 400;
+const VIEWABILITY = { viewAreaCoveragePercentThreshold: 1 };
+
+export function MessageList(props: MessageListProps) {
+  const { conversation, timeline, jump, onJump } = props;
+  const state = useStore(timeline);
+  const rows = useMemo(() => [...state.rows].reverse(), [state.rows]);
+  const [isScrolledUp, setScrolledUp] = useState(false);
+  const [selectedKey, select] = useState<string>();
+  const selected = rows.find(
+    (row): row is MessageRow => row.key === selectedKey && row.is === 'message' && !row.deleted,
+  );
+  const { hasArrived, listProps } = useScroll<Row>(jump, findIndex(state, jump));
+  const onViewableItemsChanged = useReadMarker(conversation, state, hasArrived);
+  // The list reports each edge only once, so the handlers are absent while they could not load anything.
+  const canLoad = hasArrived && state.loading === undefined;
+  const firstUnread = findRow(state, state.newFrom);
+  useEffect(() => timeline.follow(!isScrolledUp), [timeline, isScrolledUp]);
+  if (rows.length === 0) return <NoMessages state={state} jump={jump} />;
+  return (
+    <>
+      <FlatList
+        {...listProps}
+        inverted
+        data={rows}
+        initialNumToRender={20}
+        keyboardShouldPersistTaps="handled"
+        contentContainerStyle={{ paddingVertical: 8 }}
+        maintainVisibleContentPosition={{
+          minIndexForVisible: 0,
+          ...(state.atEnd && { autoscrollToTopThreshold: NEAR_END_PIXELS }),
+        }}
+        onScroll={({ nativeEvent }) => setScrolledUp(nativeEvent.contentOffset.y > NEAR_END_PIXELS)}
+        onEndReached={canLoad ? () => void timeline.more('older') : undefined}
+        onStartReached={canLoad && !state.atEnd ? () => void timeline.more('newer') : undefined}
+        viewabilityConfig={VIEWABILITY}
+        onViewableItemsChanged={onViewableItemsChanged}
+        renderItem={({ item, index }) => (
+          <Item
+            {...props}
+            row={item}
+            previous={rows[index + 1]}
+            isFirstUnread={item === firstUnread}
+            onActions={select}
+          />
+        )}
+      />
+      {(isScrolledUp || !state.atEnd) && (
+        <View style={{ position: 'absolute', right: 12, bottom: 12 }}>
+          <IconButton
+            icon="down"
+            kind="primary"
+            label="Go to latest message"
+            onPress={() => onJump('latest')}
+          />
+        </View>
+      )}
+      {selected && (
+        <MessageActions
+          conversation={conversation}
+          row={selected}
+          onClose={() => select(undefined)}
+        />
+      )}
+    </>
+  );
+}
+
+function NoMessages({ state, jump }: { state: TimelineState; jump: Jump }) {
+  if (state.failed !== undefined) return null;
+  if (state.loading !== undefined || (typeof jump.to === 'number' && jump.to > state.head))
+    return <Spinner />;
+  return <EmptyState title="No messages yet" text="New messages will appear here." />;
+}
+
+function Item({ conversation, jump, row, previous, isFirstUnread, onJump, onActions }: ItemProps) {
+  const { highlight } = useColors();
+  if (row.is === 'hole')
+    return <Button label="Load more messages" onPress={() => onJump(row.before - 1)} />;
+  const isNewDay =
+    previous === undefined || previous.is === 'hole' || !isSameDay(previous.timeMs, row.timeMs);
+  return (
+    <View>
+      {isNewDay && <Line text={formatDay(row.timeMs)} />}
+      {isFirstUnread && <Line text="New messages" />}
+      {row.is === 'service' && <ServiceLine row={row} />}
+      {row.is === 'message' && (
+        <View
+          {...(row.sequence === jump.to && {
+            testID: 'target',
+            style: { backgroundColor: highlight },
+          })}
+        >
+          <Bubble
+            conversation={conversation}
+            row={row}
+            isContinuation={
+              !isNewDay && previous.is === 'message' && previous.sender === row.sender
+            }
+            onJump={onJump}
+            onActions={() => onActions(row.key)}
+          />
+        </View>
+      )}
+    </View>
+  );
+}
+
+/** Tracks keys and not sequence numbers, because a pending row gets its number while it is visible. */
+function useReadMarker(conversation: Conversation, { rows }: TimelineState, hasArrived: boolean) {
+  const isForeground = useStore(FOREGROUND);
+  const [visibleKeys, setVisibleKeys] = useState<readonly string[]>([]);
+  const newest = Math.max(
+    0,
+    ...rows.filter(({ key }) => visibleKeys.includes(key)).map(getSequence),
+  );
+  useEffect(() => {
+    if (!isForeground || !hasArrived || newest === 0) return undefined;
+    const timer = setTimeout(() => conversation.markRead(newest), READ_DELAY_MS);
+    return () => clearTimeout(timer);
+  }, [conversation, isForeground, hasArrived, newest]);
+  return useCallback(
+    ({ viewableItems }: { viewableItems: { key: string }[] }) =>
+      setVisibleKeys(viewableItems.map(({ key }) => key)),
+    [],
+  );
+}
+
+/** Returns the target's index in the inverted list, or undefined while the target is loading. */
+function findIndex(state: TimelineState, { to }: Jump): number | undefined {
+  if (state.loading === 'jump' || state.rows.length === 0) return undefined;
+  if (to === 'latest') return 0;
+  const row = findRow(state, to === 'first-unread' ? state.newFrom : to);
+  if (row !== undefined) return state.rows.length - 1 - state.rows.indexOf(row);
+  return to === 'first-unread' ? 0 : undefined;
+}
+
+function findRow({ rows }: TimelineState, sequence: number | undefined): Row | undefined {
+  return sequence === undefined ? undefined : rows.find((row) => getSequence(row) >= sequence);
+}
+
+function getSequence(row: Row): number {
+  return row.is === 'hole' ? 0 : (row.sequence ?? 0);
+}

@@ -1,0 +1,5 @@
+import './platform/globals.ts';
+import { registerRootComponent } from 'expo';
+import { App } from './app.tsx';
+
+registerRootComponent(App);

@@ -1,0 +1,18 @@
+/** The web build has no push notifications. `?conversationId=…&sequence=…` opens a message as a notification would. */
+import { parseTarget } from './message-target.ts';
+import type { PushPort } from './push-port.ts';
+
+export function createPush(): PushPort {
+  return {
+    register: async () => 'unsupported',
+    listen(open) {
+      const target = parseTarget(Object.fromEntries(new URLSearchParams(location.search)));
+      history.replaceState(null, '', location.pathname);
+      if (target !== undefined) open(target);
+      return () => undefined;
+    },
+    dismiss: async () => undefined,
+    setBadge: async () => undefined,
+    unregister: async () => undefined,
+  };
+}

@@ -1,0 +1,123 @@
+/** R136: the mock returns the server's payloads in the shapes of expo-notifications' iOS and Android serializers. */
+import assert from 'node:assert/strict';
+import type * as Expo from 'expo-notifications';
+import fc from 'fast-check';
+import { describe, it } from 'mocha';
+import { parseTarget } from './message-target.ts';
+import { NativePush } from './native-push.ts';
+
+const conversationId = 'cnv_00000000000000000000000001';
+const REQUESTS = {
+  apns: {
+    identifier: conversationId,
+    content: { data: null },
+    trigger: { type: 'push', payload: { aps: {}, kind: 'message', conversationId, sequence: 7 } },
+  },
+  fcm: {
+    identifier: `expo-notifications://foreign_notifications?tag=${conversationId}&id=0`,
+    content: { data: { kind: 'message', conversationId, sequence: '7', badge: '3' } },
+    trigger: { type: 'push', channelId: null },
+  },
+};
+
+function createFixture(provider: 'apns' | 'fcm') {
+  const response = { notification: { request: REQUESTS[provider] } };
+  const state = { granted: true, isOnline: true, last: response as object | null, prompts: 0 };
+  const calls: unknown[] = [];
+  const listeners = new Map<string, (event: object) => void>();
+  const listen = (name: string) => (listener: (event: object) => void) => {
+    listeners.set(name, listener);
+    return { remove: () => listeners.delete(name) };
+  };
+  const expo = {
+    AndroidImportance: {},
+    setNotificationChannelAsync: async (id: string) => calls.push(id),
+    getPermissionsAsync: async () => ({ granted: state.granted, canAskAgain: true }),
+    requestPermissionsAsync: async () => {
+      state.prompts++;
+      return { granted: state.granted };
+    },
+    getDevicePushTokenAsync: async () => {
+      listeners.get('token')?.({ data: 'first' });
+      return { data: 'first' };
+    },
+    addPushTokenListener: listen('token'),
+    addNotificationResponseReceivedListener: listen('tap'),
+    getLastNotificationResponse: () => state.last,
+    clearLastNotificationResponse: () => (state.last = null),
+    getPresentedNotificationsAsync: async () => [
+      { request: { identifier: 'other' } },
+      response.notification,
+    ],
+    dismissNotificationAsync: async (id: string) => calls.push(id),
+  } as unknown as typeof Expo;
+  const registerDevice = async (target: unknown): Promise<void> => {
+    if (!state.isOnline) throw new Error('offline');
+    calls.push(target);
+  };
+  return {
+    push: new NativePush({ expo, provider, server: { registerDevice } }),
+    response,
+    state,
+    calls,
+    listeners,
+  };
+}
+
+for (const provider of ['apns', 'fcm'] as const)
+  describe(`mobile push with ${provider}`, () => {
+    it('opens the message once after a cold start, and again on a later tap', () => {
+      const { push, listeners, response } = createFixture(provider);
+      const opened: object[] = [];
+      push.listen((target) => opened.push(target))();
+      push.listen((target) => opened.push(target));
+      assert.deepEqual(opened, [{ conversationId, sequence: 7 }]);
+      listeners.get('tap')?.(response);
+      assert.equal(opened.length, 2);
+    });
+
+    it('registers the native token and its replacement', async () => {
+      const { push, listeners, calls } = createFixture(provider);
+      push.listen(() => undefined);
+      assert.equal(await push.register(), 'on');
+      listeners.get('token')?.({ data: 'second' });
+      const channels = provider === 'fcm' ? ['parley_messages', 'parley_quiet'] : [];
+      assert.deepEqual(calls, [
+        ...channels,
+        { provider, token: 'first' },
+        { provider, token: 'second' },
+      ]);
+    });
+
+    it('prompts only once, and recovers from a denial and a failed request', async () => {
+      const { push, state, calls } = createFixture(provider);
+      state.granted = false;
+      assert.deepEqual(
+        [await push.register(), await push.register(), state.prompts],
+        ['denied', 'denied', 1],
+      );
+      Object.assign(state, { granted: true, isOnline: false });
+      assert.equal(await push.register(), 'failed');
+      state.isOnline = true;
+      assert.equal(await push.register(), 'on');
+      assert.deepEqual(calls.at(-1), { provider, token: 'first' });
+    });
+
+    it("dismisses only the open conversation's notification", async () => {
+      const { push, calls } = createFixture(provider);
+      await push.dismiss(conversationId);
+      assert.deepEqual(calls, [REQUESTS[provider].identifier]);
+    });
+  });
+
+describe('the target of a notification', () => {
+  it('is valid or absent for any payload', () => {
+    fc.assert(
+      fc.property(fc.jsonValue(), (value) => {
+        assert.equal(parseTarget(value) ?? parseTarget({ conversationId: value }), undefined);
+        const sequence = parseTarget({ conversationId, sequence: value })?.sequence ?? 1;
+        assert.ok(Number.isSafeInteger(sequence) && sequence > 0);
+      }),
+    );
+  });
+});

@@ -1,0 +1,113 @@
+/** Push notifications with the device's own APNs or FCM token. Expo's push service is not involved. */
+import type { Push } from '@parley/sdk';
+import type * as Expo from 'expo-notifications';
+import { type MessageTarget, parseTarget } from './message-target.ts';
+import type { PushPort, PushStatus } from './push-port.ts';
+
+interface NativePushDependencies {
+  readonly expo: typeof Expo;
+  readonly provider: 'apns' | 'fcm';
+  readonly server: Pick<Push, 'registerDevice'>;
+}
+
+export class NativePush implements PushPort {
+  readonly #deps: NativePushDependencies;
+  /** The token that the server has confirmed since the app started. */
+  #token: string | undefined;
+  /** Android's prompt sends the app to the background, so a denial is followed by a reconnect and another `register`. */
+  #hasAsked = false;
+
+  constructor(deps: NativePushDependencies) {
+    this.#deps = deps;
+  }
+
+  async register(): Promise<PushStatus> {
+    const { expo, provider } = this.#deps;
+    try {
+      if (provider === 'fcm') await this.#createChannels();
+      let permission = await expo.getPermissionsAsync();
+      if (!permission.granted && permission.canAskAgain && !this.#hasAsked) {
+        this.#hasAsked = true;
+        permission = await expo.requestPermissionsAsync();
+      }
+      if (!permission.granted) return 'denied';
+      await this.#sendToken(await expo.getDevicePushTokenAsync());
+      return 'on';
+    } catch {
+      return 'failed';
+    }
+  }
+
+  listen(open: (target: MessageTarget) => void): () => void {
+    const { expo } = this.#deps;
+    const onResponse = (response: Expo.NotificationResponse | null): void => {
+      if (response === null) return;
+      expo.clearLastNotificationResponse();
+      const target = findTarget(response.notification.request);
+      if (target !== undefined) open(target);
+    };
+    const taps = expo.addNotificationResponseReceivedListener(onResponse);
+    // Requesting the token fires this listener, so it must not call `register`. A failure is retried after a reconnect.
+    const tokens = expo.addPushTokenListener((token) => {
+      if (this.#token !== undefined) this.#sendToken(token).catch(() => undefined);
+    });
+    // In a cold start, the tap happened before JavaScript ran.
+    onResponse(expo.getLastNotificationResponse());
+    return () => {
+      taps.remove();
+      tokens.remove();
+    };
+  }
+
+  async dismiss(conversationId: string): Promise<void> {
+    const { expo } = this.#deps;
+    // The server uses the conversation ID as APNs collapse ID and as FCM tag, and both end up in the identifier.
+    for (const { request } of await expo.getPresentedNotificationsAsync())
+      if (request.identifier.includes(conversationId))
+        await expo.dismissNotificationAsync(request.identifier);
+  }
+
+  async setBadge(count: number): Promise<void> {
+    // Android derives the badge from the notifications.
+    if (this.#deps.provider === 'apns') await this.#deps.expo.setBadgeCountAsync(count);
+  }
+
+  async unregister(): Promise<void> {
+    const { expo } = this.#deps;
+    this.#token = undefined;
+    await Promise.allSettled([
+      expo.unregisterForNotificationsAsync(),
+      expo.dismissAllNotificationsAsync(),
+      this.setBadge(0),
+    ]);
+  }
+
+  async #sendToken({ data }: Expo.DevicePushToken): Promise<void> {
+    const { server, provider } = this.#deps;
+    const token = String(data);
+    if (token === this.#token) return;
+    await server.registerDevice({ provider, token });
+    this.#token = token;
+  }
+
+  /** The server names these channels. Android 13 shows the permission prompt only after a channel exists. */
+  async #createChannels(): Promise<void> {
+    const { expo } = this.#deps;
+    const { HIGH, LOW } = expo.AndroidImportance;
+    await expo.setNotificationChannelAsync('parley_messages', {
+      name: 'Messages',
+      importance: HIGH,
+    });
+    await expo.setNotificationChannelAsync('parley_quiet', {
+      name: 'Silent messages',
+      importance: LOW,
+    });
+  }
+}
+
+/** On iOS, Expo fills `content.data` only from a `body` field, and the complete payload is in the trigger. */
+function findTarget({ trigger, content }: Expo.NotificationRequest): MessageTarget | undefined {
+  return (
+    parseTarget((trigger as { payload?: unknown } | null)?.payload) ?? parseTarget(content.data)
+  );
+}

@@ -1,0 +1,15 @@
+/** The push interface that the screens use. */
+import type { MessageTarget } from './message-target.ts';
+
+export type PushStatus = 'on' | 'denied' | 'unsupported' | 'failed';
+
+export interface PushPort {
+  /** Requests permission if the user has not decided yet, and sends the device's token to the server. */
+  register(): Promise<PushStatus>;
+  /** Reports tapped notifications, including the one that launched the app. Returns an unsubscribe function. */
+  listen(open: (target: MessageTarget) => void): () => void;
+  dismiss(conversationId: string): Promise<void>;
+  setBadge(count: number): Promise<void>;
+  /** Invalidates the device's token, and removes its notifications. */
+  unregister(): Promise<void>;
+}

@@ -1,0 +1,57 @@
+/** Names and profile pictures. */
+import type { User } from '@parley/sdk';
+import { usePerson } from '@parley/sdk/react';
+import { Image, StyleSheet, Text, View } from 'react-native';
+import { useSession } from '../account/session-context.ts';
+
+interface AvatarProps {
+  readonly id: string;
+  readonly name: string;
+  readonly peer?: string | undefined;
+  readonly picture?: string | undefined;
+  readonly size?: number;
+}
+
+const COLORS = ['#0a6670', '#3558b8', '#7a45a8', '#a8386b', '#a34d12', '#2f7035'];
+
+export function Avatar({ id, name, peer, picture, size = 52 }: AvatarProps) {
+  const { url } = useSession();
+  const mediaId = usePerson(peer)?.pictureMediaId ?? picture;
+  const hash = Array.from(peer ?? id).reduce((sum, character) => sum + character.charCodeAt(0), 0);
+  const initials = name
+    .split(/\s+/, 2)
+    .map((word) => Array.from(word)[0])
+    .join('')
+    .toUpperCase();
+  return (
+    <View
+      aria-hidden
+      style={[
+        styles.circle,
+        { width: size, height: size, backgroundColor: COLORS[hash % COLORS.length] },
+      ]}
+    >
+      <Text allowFontScaling={false} style={[styles.initials, { fontSize: size * 0.38 }]}>
+        {initials}
+      </Text>
+      {mediaId ? (
+        <Image source={{ uri: `${url}/v1/pictures/${mediaId}` }} style={StyleSheet.absoluteFill} />
+      ) : null}
+    </View>
+  );
+}
+
+export function getName(user: User | undefined): string {
+  return user?.kind === 'deleted'
+    ? 'Deleted account'
+    : user?.displayName || user?.username || 'Someone';
+}
+
+export function useName(userId: string | undefined): string {
+  return getName(usePerson(userId || undefined));
+}
+
+const styles = StyleSheet.create({
+  circle: { borderRadius: 999, overflow: 'hidden', alignItems: 'center', justifyContent: 'center' },
+  initials: { color: '#ffffff', fontWeight: '600' },
+});

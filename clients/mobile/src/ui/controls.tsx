@@ -1,0 +1,120 @@
+/** Text, buttons and fields in the app's style. */
+import {
+  ActivityIndicator,
+  Linking,
+  Pressable,
+  StyleSheet,
+  Text,
+  TextInput,
+  type TextInputProps,
+  type TextProps,
+  View,
+} from 'react-native';
+import { Icon, type IconName } from './icon.tsx';
+import { type Color, useColors } from './theme.ts';
+
+const SIZES = StyleSheet.create({
+  small: { fontSize: 13, lineHeight: 18 },
+  body: { fontSize: 16, lineHeight: 22 },
+  title: { fontSize: 17, lineHeight: 22, fontWeight: '600' },
+  large: { fontSize: 28, lineHeight: 34, fontWeight: '700' },
+});
+
+interface ButtonProps {
+  readonly label: string;
+  readonly kind?: 'primary' | 'danger' | undefined;
+  readonly onPress: () => void;
+}
+
+export function Label({
+  size = 'body',
+  color = 'text',
+  style,
+  ...props
+}: TextProps & { size?: keyof typeof SIZES; color?: Color }) {
+  return <Text {...props} style={[SIZES[size], { color: useColors()[color] }, style]} />;
+}
+
+export function Button({
+  label,
+  kind,
+  isBusy = false,
+  onPress,
+}: ButtonProps & { isBusy?: boolean }) {
+  const colors = useColors();
+  const color = kind === 'primary' ? 'onAccent' : (kind ?? 'accent');
+  const fill = kind && { backgroundColor: kind === 'primary' ? colors.accent : colors.field };
+  return (
+    <Pressable
+      role="button"
+      aria-label={label}
+      disabled={isBusy}
+      onPress={onPress}
+      style={({ pressed }) => [styles.button, fill, pressed && styles.pressed]}
+    >
+      {isBusy ? (
+        <ActivityIndicator aria-hidden color={colors[color]} />
+      ) : (
+        <Label size="title" color={color}>
+          {label}
+        </Label>
+      )}
+    </Pressable>
+  );
+}
+
+export function IconButton({ icon, label, kind, onPress }: ButtonProps & { icon: IconName }) {
+  const colors = useColors();
+  const isFilled = kind === 'primary';
+  return (
+    <Pressable
+      role="button"
+      aria-label={label}
+      onPress={onPress}
+      style={({ pressed }) => [
+        styles.icon,
+        isFilled && { backgroundColor: colors.accent },
+        pressed && styles.pressed,
+      ]}
+    >
+      <Icon name={icon} color={isFilled ? 'onAccent' : 'accent'} />
+    </Pressable>
+  );
+}
+
+export function Field({ label, ...props }: TextInputProps & { label: string }) {
+  const colors = useColors();
+  return (
+    <View style={{ gap: 6 }}>
+      <Label aria-hidden size="small" color="muted">
+        {label}
+      </Label>
+      <TextInput
+        aria-label={label}
+        autoCapitalize="none"
+        autoCorrect={false}
+        placeholderTextColor={colors.muted}
+        style={[styles.field, { color: colors.text, backgroundColor: colors.field }]}
+        {...props}
+      />
+    </View>
+  );
+}
+
+/** Ignores other schemes, because a link in a message must not launch an arbitrary app. */
+export function openLink(url: string): void {
+  if (/^(https?|mailto):/i.test(url)) Linking.openURL(url).catch(() => undefined);
+}
+
+const styles = StyleSheet.create({
+  button: {
+    minHeight: 50,
+    paddingHorizontal: 20,
+    borderRadius: 14,
+    alignItems: 'center',
+    justifyContent: 'center',
+  },
+  icon: { width: 44, height: 44, borderRadius: 22, alignItems: 'center', justifyContent: 'center' },
+  field: { minHeight: 50, paddingHorizontal: 16, borderRadius: 14, fontSize: 17 },
+  pressed: { opacity: 0.6 },
+});

@@ -1,0 +1,144 @@
+/** The layout elements that all screens share. */
+import { useConnection } from '@parley/sdk/react';
+import type { ReactNode } from 'react';
+import { ActivityIndicator, KeyboardAvoidingView, Modal, StyleSheet, View } from 'react-native';
+import { SafeAreaView, useSafeAreaInsets } from 'react-native-safe-area-context';
+import { Button, IconButton, Label } from './controls.tsx';
+import { useColors } from './theme.ts';
+
+interface HeaderProps {
+  readonly title: string;
+  readonly subtitle?: string;
+  readonly avatar?: ReactNode;
+  readonly onBack?: () => void;
+  readonly children?: ReactNode;
+}
+
+/** Android draws edge to edge and does not resize the window for the keyboard, so both platforms need padding. */
+export function Screen({ children }: { children: ReactNode }) {
+  return (
+    <SafeAreaView role="main" style={{ flex: 1, backgroundColor: useColors().surface }}>
+      <KeyboardAvoidingView behavior="padding" style={{ flex: 1 }}>
+        {children}
+      </KeyboardAvoidingView>
+    </SafeAreaView>
+  );
+}
+
+export function Header({ title, subtitle = '', avatar, onBack, children }: HeaderProps) {
+  const { phase, slow, saved, unavailable } = useConnection();
+  const isDisconnected = phase === 'offline' || (phase === 'connecting' && slow);
+  return (
+    <>
+      <View style={[styles.header, { borderColor: useColors().border }]}>
+        {onBack && <IconButton icon="back" label="Back" onPress={onBack} />}
+        {avatar}
+        <View style={{ flex: 1, paddingHorizontal: 10 }}>
+          <Label role="heading" aria-level={1} size={onBack ? 'title' : 'large'} numberOfLines={1}>
+            {title}
+          </Label>
+          {subtitle !== '' && (
+            <Label size="small" color="muted" numberOfLines={1}>
+              {subtitle}
+            </Label>
+          )}
+        </View>
+        {children}
+      </View>
+      {isDisconnected && <Banner text="No connection. Messages will send when you reconnect." />}
+      {unavailable && <Banner text="Some conversations are temporarily unavailable." />}
+      {!saved && (
+        <Banner text="Could not save to this device. Unsent messages will be lost if you close the app. Free up some space." />
+      )}
+    </>
+  );
+}
+
+export function Banner({ text }: { text: string }) {
+  return (
+    <Label
+      role="alert"
+      size="small"
+      color="warning"
+      style={[styles.banner, { backgroundColor: useColors().highlight }]}
+    >
+      {text}
+    </Label>
+  );
+}
+
+export function EmptyState({
+  title,
+  text,
+  children,
+}: {
+  title: string;
+  text: string;
+  children?: ReactNode;
+}) {
+  return (
+    <View style={styles.empty}>
+      <Label size="title">{title}</Label>
+      <Label color="muted" style={{ textAlign: 'center' }}>
+        {text}
+      </Label>
+      {children}
+    </View>
+  );
+}
+
+export function Spinner() {
+  return <ActivityIndicator aria-label="Loading" color={useColors().accent} style={styles.empty} />;
+}
+
+export function Sheet({
+  title,
+  onClose,
+  children,
+}: {
+  title: string;
+  onClose: () => void;
+  children: ReactNode;
+}) {
+  const paddingBottom = useSafeAreaInsets().bottom + 8;
+  return (
+    <Modal aria-label={title} transparent animationType="fade" onRequestClose={onClose}>
+      <View style={styles.backdrop}>
+        <View
+          style={{ flex: 1 }}
+          onStartShouldSetResponder={() => true}
+          onResponderRelease={onClose}
+        />
+        <View style={[styles.sheet, { paddingBottom, backgroundColor: useColors().surface }]}>
+          <Label role="heading" aria-level={1} size="title">
+            {title}
+          </Label>
+          {children}
+          <Button label="Cancel" onPress={onClose} />
+        </View>
+      </View>
+    </Modal>
+  );
+}
+
+const styles = StyleSheet.create({
+  header: {
+    flexDirection: 'row',
+    alignItems: 'center',
+    minHeight: 60,
+    paddingHorizontal: 6,
+    borderBottomWidth: StyleSheet.hairlineWidth,
+  },
+  banner: { padding: 8, textAlign: 'center' },
+  empty: { flex: 1, alignItems: 'center', justifyContent: 'center', padding: 32, gap: 8 },
+  backdrop: { flex: 1, backgroundColor: '#00000080' },
+  sheet: {
+    alignSelf: 'center',
+    width: '100%',
+    maxWidth: 520,
+    padding: 20,
+    gap: 12,
+    borderTopLeftRadius: 24,
+    borderTopRightRadius: 24,
+  },
+});

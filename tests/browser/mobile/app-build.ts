@@ -1,0 +1,53 @@
+/** Runs commands in the mobile app's folder, and serves its web build. */
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { extname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+export const APP: string = fileURLToPath(new URL('../../../clients/mobile', import.meta.url));
+
+const TYPES: Readonly<Record<string, string>> = {
+  '.html': 'text/html',
+  '.js': 'text/javascript',
+  '.wasm': 'application/wasm',
+};
+
+export interface StaticSite {
+  readonly url: string;
+  stop(): void;
+}
+
+export async function installApp(): Promise<void> {
+  await runInApp('npm install --no-save --ignore-scripts --prefer-offline --include=dev');
+}
+
+export function runInApp(command: string): Promise<string> {
+  const [file = '', ...args] = command.split(' ');
+  // An enclosing `npm run` exports settings that point to the repository root.
+  const env = { ...process.env, npm_config_local_prefix: undefined, NODE_OPTIONS: undefined };
+  return new Promise((resolve, reject) => {
+    execFile(file, args, { cwd: APP, env, maxBuffer: 64 << 20 }, (error, stdout, stderr) => {
+      if (error === null) resolve(stdout);
+      else reject(new Error(`${command} failed:\n${(stdout + stderr).slice(-5000)}`));
+    });
+  });
+}
+
+export async function serveWebBuild(): Promise<StaticSite> {
+  const server = createServer((request, response) => {
+    const { pathname } = new URL(request.url ?? '/', 'http://localhost');
+    const path = join(APP, 'dist', pathname === '/' ? 'index.html' : pathname);
+    readFile(path).then(
+      (body) => response.writeHead(200, { 'content-type': TYPES[extname(path)] ?? '' }).end(body),
+      () => response.writeHead(404).end(),
+    );
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    stop: () => server.close().closeAllConnections(),
+  };
+}

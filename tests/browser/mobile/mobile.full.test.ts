@@ -1,0 +1,45 @@
+// @requires chromium
+/** R136: installs, checks and builds the mobile app, and then uses its web build. */
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { before, describe, it } from 'mocha';
+import { APP, installApp, runInApp } from './app-build.ts';
+import { testWebBuild } from './walkthrough.ts';
+
+function readDependencies(folder: string): Record<string, string> {
+  const text = readFileSync(join(APP, folder, 'package.json'), 'utf8');
+  return (JSON.parse(text) as { dependencies: Record<string, string> }).dependencies;
+}
+
+describe('the mobile app', () => {
+  before(async () => {
+    await installApp();
+    await runInApp('npm run export -- --platform web --no-minify --max-workers 1');
+  });
+
+  it('passes the type check and the linter', () => runInApp('npm run check'));
+
+  it("bundles the same versions of the SDK's dependencies as the SDK", () => {
+    const [app, sdk] = [readDependencies('.'), readDependencies('../sdk')];
+    for (const name of ['@noble/ciphers', '@noble/hashes', 'idb'])
+      assert.equal(app[name], sdk[name], name);
+  });
+
+  it("runs the SDK's outbox, sync and file encryption in Hermes", async () => {
+    assert.deepEqual(JSON.parse(await runInApp('node testing/run-hermes.mjs')), {
+      version: '0.12.0',
+      whileOffline: ['Grüße 👋'],
+      received: ['Grüße 👋', 'offline'],
+      quote: 'Grüße 👋',
+      reaction: '👍',
+      states: ['READ', 'READ'],
+      list: ['Bo'],
+      decrypted: 'abc',
+      sha256: [...createHash('sha256').update('abc').digest()],
+    });
+  });
+
+  describe('in Chromium', testWebBuild);
+});
