@@ -20,7 +20,7 @@ export type Sequence = Brand<number, 'Sequence'>;
 export type Term = Brand<number, 'Term'>;
 /** The position of an entry in a shard's log. The first entry has index 1. */
 export type Index = Brand<number, 'Index'>;
-/** A zero-based shard number, fixed at creation. */
+/** A zero-based shard number. */
 export type ShardId = Brand<number, 'ShardId'>;
 /** Permanently identifies one replica of a shard. A replica whose disk was wiped rejoins under a new ID. 0 = none. */
 export type ReplicaId = Brand<number, 'ReplicaId'>;
