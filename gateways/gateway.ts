@@ -170,8 +170,8 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       onSplit: (shardCount) => this.#feed.grow(shardCount),
       onLeader: (shard, features) => this.#scopes.onLeader(shard, features),
     });
-    const storesMin = options.limits.scopedRoutesNodesMin;
-    this.#scopes = new RouteScopes({ ...options, stores: this.stores, storesMin });
+    const nodesMin = options.limits.scopedRoutesNodesMin;
+    this.#scopes = new RouteScopes({ ...options, stores: this.stores, nodesMin });
     this.#fanOut = this.#createFanOut();
     this.#arrivals = new Arrivals({ ...options, stores: this.stores, nowMs: () => this.nowMs() });
     this.readsPrivacy = new ReadsPrivacy(options);
@@ -487,7 +487,10 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
 
   /** Repeats what an interruption of the shard's feed may have lost. After a gap, connections also check for missed data. */
   #recover(shard: number, feed: 'resumed' | 'resync'): void {
-    if (feed === 'resync') this.#scopes.onResync(shard);
+    if (feed === 'resync')
+      this.#scopes.onResync(shard, (handle) =>
+        this.#routes.getByHandle(handle).every(({ protocol }) => protocol.hasSyncPosition),
+      );
     const nowMs = this.nowMs();
     for (const connection of this.#connections) {
       if (feed === 'resync') connection.protocol.resync(nowMs);

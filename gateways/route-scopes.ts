@@ -16,30 +16,38 @@ import type { Route, StoreLink } from './store-link.ts';
 import type { Stores } from './stores.ts';
 
 interface RouteScopesOptions {
-  readonly stores: Pick<Stores, 'shardCount' | 'getShardLeader' | 'isUnavailable' | 'isCutOff'> & {
+  readonly stores: Pick<
+    Stores,
+    'shardCount' | 'getShardLeader' | 'isUnavailable' | 'brokerCount'
+  > & {
     readonly links: readonly Pick<StoreLink, 'addRoutes' | 'removeRoutes'>[];
   };
   readonly timers: Timers;
-  /** Routes are scoped if the cluster has at least this many stores. */
-  readonly storesMin: number;
+  /** Routes are scoped if the cluster has at least this many brokers. */
+  readonly nodesMin: number;
 }
 
 interface Scope {
   readonly route: Route;
-  /** The slots of the user and of the user's conversations. Unlike shard numbers, slots survive a split. */
-  readonly slots: Set<number>;
+  /** The slots of the user and of every conversation since the user connected. Unlike shards, slots survive a split. */
+  readonly slots: number[];
   /** The stores that hold the route. Undefined while the route is global. */
   holders: Set<number> | undefined;
   /** False until the directory has been read, and again after a gap in the home shard's feed. */
   isComplete: boolean;
+  /** The number of gaps in the home shard's feed. */
+  gaps: number;
 }
 
 const HOME_CHECK_MS = 500;
+/** The routes that one check may send to all stores together. The remaining users wait for the next check. */
+const WIDENED_ROUTES_MAX = 100_000;
 
 export class RouteScopes {
   readonly #options: RouteScopesOptions;
   /** Keyed by handle. A route without an entry is global. */
   readonly #scopes = new Map<number, Scope>();
+  readonly #bySlot = new Map<number, Set<Scope>>();
   /** The stores that have announced LEADS_FEATURE.scopes. */
   readonly #supporting = new Set<number>();
   #timer: Timer | undefined;
@@ -60,8 +68,8 @@ export class RouteScopes {
 
   /** Whether the cluster is large and the store supports scoped routes and presence. */
   isEnabled(store: number): boolean {
-    const { stores, storesMin } = this.#options;
-    return stores.links.length >= storesMin && this.#supporting.has(store);
+    const { stores, nodesMin } = this.#options;
+    return stores.brokerCount >= nodesMin && this.#supporting.has(store);
   }
 
   /** A connection that resumes is about to read the directory. Any other connection expects pushes immediately. */
@@ -69,15 +77,17 @@ export class RouteScopes {
     const { isFirst, isResuming } = connection;
     if (!isFirst) {
       const scope = this.#scopes.get(route.handle);
-      if (scope?.isComplete === false && !isResuming) this.#widen(scope);
+      if (scope?.isComplete === false && !isResuming) this.#widen([scope]);
     } else if (isResuming && this.#canScope(route)) this.#createScope(route, new Set());
     else for (const link of this.#options.stores.links) link.addRoutes([route], 0);
   }
 
   remove(handle: number): void {
     const { links } = this.#options.stores;
-    for (const store of this.#scopes.get(handle)?.holders ?? links.keys())
-      links[store]?.removeRoutes([handle]);
+    const scope = this.#scopes.get(handle);
+    for (const store of scope?.holders ?? links.keys()) links[store]?.removeRoutes([handle]);
+    if (scope === undefined) return;
+    for (const slot of scope.slots) this.#bySlot.get(slot)?.delete(scope);
     this.#scopes.delete(handle);
   }
 
@@ -87,10 +97,15 @@ export class RouteScopes {
       this.#scopes.get(route.handle) ??
       (this.#canScope(route) ? this.#createScope(route, undefined) : undefined);
     if (scope === undefined) return undefined;
+    const { gaps } = scope;
     return (open) => {
       if (this.#scopes.get(route.handle) !== scope) return;
-      if (open !== undefined && this.#canScope(route)) this.#narrow(scope, open);
-      else if (open !== undefined || !scope.isComplete) this.#widen(scope);
+      if (open === undefined) {
+        if (!scope.isComplete) this.#widen([scope]);
+      } else if (!this.#canScope(route)) this.#widen([scope]);
+      else if (scope.gaps === gaps) this.#narrow(scope, open);
+      // The result may lack a join that was lost in a gap during the read.
+      else for (const conversation of splitIds(open)) this.include(route.handle, conversation);
     };
   }
 
@@ -104,7 +119,7 @@ export class RouteScopes {
     const scope = this.#scopes.get(handle);
     if (scope === undefined) return false;
     const slot = getSlot(conversation);
-    scope.slots.add(slot);
+    this.#addSlot(scope, slot);
     return this.#register(scope, this.#getLeader(slot));
   }
 
@@ -122,27 +137,32 @@ export class RouteScopes {
     const { stores } = this.#options;
     const store = stores.getShardLeader(shard);
     if ((features & LEADS_FEATURE.scopes) !== 0) this.#supporting.add(store);
-    else this.#widenHomes((home) => home === shard);
+    else this.#widen(this.#listByHome(shard));
     if (this.#scopes.size === 0) return;
     const added: Route[] = [];
-    for (const { route, slots, holders } of this.#scopes.values()) {
-      if (holders === undefined || holders.has(store) || !this.#hasShard(slots, shard)) continue;
+    for (const { route, holders } of this.#listByShard(shard)) {
+      if (holders === undefined || holders.has(store)) continue;
       holders.add(store);
       added.push(route);
     }
     stores.links[store]?.addRoutes(added, ROUTES_FLAG.scoped);
   }
 
-  /** The gap may include joins. The connections find those when they read the directory again. */
-  onResync(shard: number): void {
-    for (const scope of this.#scopes.values())
-      if (this.#getHome(scope.route) === shard) scope.isComplete = false;
+  /** The gap may include joins, so a route stays scoped only if the user's connections read the directory again. */
+  onResync(shard: number, rereadsDirectory: (handle: number) => boolean): void {
+    const scopes = this.#listByHome(shard);
+    for (const scope of scopes) {
+      scope.isComplete = false;
+      scope.gaps++;
+    }
+    this.#widen(scopes.filter(({ route }) => !rereadsDirectory(route.handle)));
   }
 
   #createScope(route: Route, holders: Set<number> | undefined): Scope {
     const { stores, timers } = this.#options;
     const slot = getSlot(route.user);
-    const scope = { route, slots: new Set([slot]), holders, isComplete: false };
+    const scope = { route, slots: [], holders, isComplete: false, gaps: 0 };
+    this.#addSlot(scope, slot);
     this.#scopes.set(route.handle, scope);
     const home = this.#getLeader(slot);
     holders?.add(home);
@@ -153,8 +173,8 @@ export class RouteScopes {
 
   #narrow(scope: Scope, open: Uint8Array): void {
     const { links } = this.#options.stores;
-    for (const conversation of splitIds(open)) scope.slots.add(getSlot(conversation));
-    const leaders = [...scope.slots].map((slot) => this.#getLeader(slot));
+    for (const conversation of splitIds(open)) this.#addSlot(scope, getSlot(conversation));
+    const leaders = scope.slots.map((slot) => this.#getLeader(slot));
     const needed = new Set(leaders.filter((store) => store >= 0));
     for (const store of needed) this.#register(scope, store);
     for (const store of scope.holders ?? links.keys())
@@ -163,10 +183,13 @@ export class RouteScopes {
     scope.isComplete = true;
   }
 
-  #widen(scope: Scope): void {
-    if (scope.holders === undefined) return;
-    for (const store of this.#options.stores.links.keys()) this.#register(scope, store);
-    scope.holders = undefined;
+  #widen(scopes: readonly Scope[]): void {
+    for (const [store, link] of this.#options.stores.links.entries()) {
+      const missing = scopes.filter(({ holders }) => holders?.has(store) === false);
+      const routes = missing.map(({ route }) => route);
+      if (routes.length > 0) link.addRoutes(routes, ROUTES_FLAG.scoped);
+    }
+    for (const scope of scopes) scope.holders = undefined;
   }
 
   /** Returns true if the store did not hold the route. A leaderless shard gets its routes in `onLeader`. */
@@ -180,24 +203,39 @@ export class RouteScopes {
   /** An unavailable home shard must not keep its users from new conversations in healthy shards. */
   #checkHomes(): void {
     const { stores } = this.#options;
-    if (stores.isCutOff) return;
     const isDown = Array.from({ length: stores.shardCount }, (_, i) => stores.isUnavailable(i));
-    if (isDown.includes(true)) this.#widenHomes((home) => isDown[home] === true);
+    const downCount = isDown.filter(Boolean).length;
+    // In a wider outage, every store would hold most users for the benefit of few conversations.
+    if (downCount === 0 || downCount > stores.shardCount / 2) return;
+    const affected = [...this.#scopes.values()].filter(
+      ({ route, holders }) => holders !== undefined && isDown[this.#getHome(route)] === true,
+    );
+    this.#widen(affected.slice(0, Math.floor(WIDENED_ROUTES_MAX / stores.links.length)));
   }
 
-  #widenHomes(isAffected: (home: number) => boolean): void {
-    for (const scope of this.#scopes.values())
-      if (isAffected(this.#getHome(scope.route))) this.#widen(scope);
+  #addSlot(scope: Scope, slot: number): void {
+    const scopes = this.#bySlot.get(slot) ?? new Set<Scope>();
+    if (scopes.has(scope)) return;
+    this.#bySlot.set(slot, scopes.add(scope));
+    scope.slots.push(slot);
   }
 
-  #hasShard(slots: ReadonlySet<number>, shard: number): boolean {
+  /** Yields a scope once for each of its slots in the shard. */
+  *#listByShard(shard: number): Generator<Scope> {
     const { shardCount } = this.#options.stores;
-    for (const slot of slots) if (slot % shardCount === shard) return true;
-    return false;
+    for (const [slot, scopes] of this.#bySlot) if (slot % shardCount === shard) yield* scopes;
   }
 
-  #canScope({ user }: Route): boolean {
-    return this.isEnabled(this.#getLeader(getSlot(user)));
+  #listByHome(shard: number): Scope[] {
+    const scopes = [...this.#listByShard(shard)];
+    return [...new Set(scopes.filter(({ route }) => this.#getHome(route) === shard))];
+  }
+
+  /** A shard counts as unavailable for a moment after its leader returns, and a resume then skips the directory. */
+  #canScope(route: Route): boolean {
+    const { stores } = this.#options;
+    const home = this.#getHome(route);
+    return this.isEnabled(stores.getShardLeader(home)) && !stores.isUnavailable(home);
   }
 
   #getHome({ user }: Route): number {

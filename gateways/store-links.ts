@@ -50,6 +50,10 @@ export class StoreLinks {
     this.all = connect.map((connectOne, store) => this.#create(store, connectOne, true));
   }
 
+  get brokerCount(): number {
+    return this.#nodes.length - this.#removed.size;
+  }
+
   /** Handles a `clusterMap` record. */
   onMap(at: number, slab: Slab): void {
     const { cluster } = this.#options;

@@ -177,6 +177,11 @@ export class Stores implements Metered {
     return this.#rounds.length;
   }
 
+  /** Unlike `count`, this excludes nodes that have left. */
+  get brokerCount(): number {
+    return this.#storeLinks.brokerCount;
+  }
+
   get count(): number {
     return this.#links.length;
   }

@@ -7,8 +7,8 @@ const PERIOD_MS = 300_000;
 const INTERESTS_MAX = 2_000_000;
 
 interface Period {
-  /** Keyed by gateway. */
-  readonly users: Map<string, Set<string>>;
+  /** Hashes of user IDs, keyed by gateway. A collision only sends a gateway a change that it ignores. */
+  readonly users: Map<string, Set<number>>;
   count: number;
 }
 
@@ -31,7 +31,7 @@ export class PresenceInterests {
     }
     const period = this.#current;
     if (includes(period, server, user)) return;
-    period.users.set(server, (period.users.get(server) ?? new Set<string>()).add(user));
+    period.users.set(server, (period.users.get(server) ?? new Set<number>()).add(hashUser(user)));
     period.count++;
   }
 
@@ -40,10 +40,17 @@ export class PresenceInterests {
   }
 }
 
+/** FNV-1a, shortened to 30 bits so that a Set stores the value without allocating. */
+function hashUser(user: string): number {
+  let hash = 0x811c9dc5;
+  for (let i = 0; i < user.length; i++) hash = Math.imul(hash ^ user.charCodeAt(i), 0x01000193);
+  return hash >>> 2;
+}
+
 function createPeriod(): Period {
   return { users: new Map(), count: 0 };
 }
 
 function includes({ users, count }: Period, server: string, user: string): boolean {
-  return count >= INTERESTS_MAX || users.get(server)?.has(user) === true;
+  return count >= INTERESTS_MAX || users.get(server)?.has(hashUser(user)) === true;
 }

@@ -130,7 +130,7 @@ export interface ConnectionLimits {
   readonly socketBufferSoftBytes: number;
   readonly socketBufferHardBytes: number;
   readonly connectionsMax: number;
-  /** The number of brokers from which routes and presence are scoped. */
+  /** The minimum number of brokers at which routes and presence are scoped. */
   readonly scopedRoutesNodesMin: number;
   readonly syncTokenTtlMs: number;
 }

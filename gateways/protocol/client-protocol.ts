@@ -184,10 +184,14 @@ export class ClientProtocol {
   conversation(conversationId: string, bytes: Uint8Array | undefined): void {
     if (this.#phase !== 'live') return;
     this.#parts().progress.onWrite();
-    const items = bytes === undefined ? {} : { items: [bytes] };
-    const removed = bytes === undefined ? { removed: [conversationId] } : {};
-    this.push({ conversations: { ...items, ...removed } });
+    const conversations = bytes === undefined ? { removed: [conversationId] } : { items: [bytes] };
+    this.push({ conversations });
     this.#focus?.check();
+  }
+
+  /** If true, `resync` reads the directory. Otherwise, it only reports a gap to the client. */
+  get hasSyncPosition(): boolean {
+    return this.#phase === 'live' && this.#parts().progress.hasPosition;
   }
 
   /** Called when the user's home shard reports a join or a departure. */

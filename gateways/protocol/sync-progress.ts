@@ -93,6 +93,10 @@ export class SyncProgress implements ResumeSink {
     return this.#isRunning;
   }
 
+  get hasPosition(): boolean {
+    return this.#base !== undefined;
+  }
+
   get nextMs(): number {
     return Math.min(this.#tokenDueMs, this.#checkDueMs, this.#retryDueMs);
   }

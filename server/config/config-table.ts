@@ -343,7 +343,7 @@ export const CONFIG_TABLE: ConfigTable = {
     17,
     'nodes',
     { min: 2, max: 256 },
-    'Number of brokers from which a connected user is registered only with the brokers that lead their conversations. This saves memory and traffic, but the first message of a new conversation arrives a few round trips later.',
+    'Minimum number of brokers at which a connected user is registered only with the brokers that lead their conversations. This saves memory and traffic, but the first message of a new conversation arrives a few round trips later.',
   ),
   nodeTlsCertFile: path(
     '',

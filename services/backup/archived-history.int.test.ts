@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'mocha';
 import { ARCHIVE_MARKER } from '../../storage-engine/contract.ts';
-import { restoreArchive, storeArchive } from './archived-history.ts';
+import { restoreArchive, storeArchive, verifyArchive } from './archived-history.ts';
 
 describe('archived history in backups', () => {
   it('requires the URL only on a node that has archived', async () => {
@@ -18,6 +18,12 @@ describe('archived history in backups', () => {
     } finally {
       rmSync(dataDir, { recursive: true });
     }
+  });
+
+  it('fails verification if the restored data references segments and the backup has none', async () => {
+    const verify = (keys: Uint8Array[]) => verifyArchive({} as never, [], keys, {} as never);
+    await verify([]);
+    await assert.rejects(verify([new Uint8Array(32)]), /missing or corrupt segments: 1/);
   });
 
   it('overwrites a redirect only in a full restore', async () => {

@@ -67,15 +67,13 @@ export async function* storeArchive(
 
 /** Rejects unless the segment of every key can be decrypted from the backup's files alone. */
 export async function verifyArchive(
-  { node, backups }: ArchiveCopyOptions,
+  { backups }: Pick<ArchiveCopyOptions, 'backups'>,
   files: Iterable<BackupFile> | AsyncIterable<BackupFile>,
   keys: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
   throttle: Pick<Throttle, 'wait'>,
 ): Promise<void> {
   const stored = new Map<string, string | undefined>();
   for await (const { path, parts } of files) if (isArchived(path)) stored.set(path, parts[0]);
-  // Listing the keys scans every block.
-  if (stored.size === 0 && !existsSync(join(node.config.dataDir, ARCHIVE_MARKER))) return;
   const get = async (id: Uint8Array): Promise<Uint8Array | undefined> => {
     const path = `${FOLDER}${hex(id)}`;
     const part = stored.get(path);

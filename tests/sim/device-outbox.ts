@@ -40,7 +40,7 @@ export const EXPECTED_REJECTIONS: ReadonlySet<string> = new Set([
   'TARGET_DELETED',
   'MESSAGE_UNKNOWN',
   'EDIT_WINDOW_PASSED',
-  // The target is in an unavailable history archive.
+  // The target is in an unavailable history archive. `checkVeto` reports any other cause.
   'MESSAGE_REFUSED',
 ]);
 

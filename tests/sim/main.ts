@@ -1,5 +1,5 @@
 /**
- * npm run sim -- --seed 42 [--acts N] [--nodes N|5..9] [--engine|--splits] [--scoped] [--trace] | --seeds 1..200
+ * npm run sim -- --seed 42 [--acts N] [--nodes N|5..9] [--engine|--splits] [--scoped] [--regions] [--trace] | --seeds 1..200
  * npm run sim -- --hours 200 [--nodes 5..9] [--seed 1] [--minutes 20] [--workers 2]
  * npm run sim -- --case all|NAME [--seed 1] [--trace]
  * npm run sim -- --scale 8,32,128 [--json]
@@ -12,6 +12,7 @@ import { formatScaleResult, simulateScale } from './scale-world.ts';
 import { SimRandom } from './sim-random.ts';
 import { createLongSwarm } from './long-scenarios.ts';
 import { LongRun, pickNodeCount } from './long-run.ts';
+import { withRegions } from './regions.ts';
 import { withSplits } from './split-faults.ts';
 import { withEngine, withScopedRoutes, createSwarm, type Swarm } from './swarm.ts';
 import { Simulation } from './simulation.ts';
@@ -33,6 +34,7 @@ const { values } = parseArgs({
     workers: { type: 'string' },
     scale: { type: 'string' },
     scoped: { type: 'boolean' },
+    regions: { type: 'boolean' },
     json: { type: 'boolean' },
     case: { type: 'string' },
     engine: { type: 'boolean' },
@@ -77,7 +79,8 @@ for (let seed = first; seed <= last; seed++) {
     values.minutes === undefined
       ? createShortSwarm(seed, nodes)
       : createLongSwarm({ seed, nodes: count, minutes: Number(values.minutes), hasEngine });
-  const swarm = values.splits === true ? withSplits(plain) : plain;
+  const placed = values.regions === true ? withRegions(plain) : plain;
+  const swarm = values.splits === true ? withSplits(placed) : placed;
   const trace = values.trace === true ? print : undefined;
   const outcome = await new Simulation(
     values.scoped === true ? withScopedRoutes(swarm) : swarm,
@@ -95,7 +98,7 @@ for (let seed = first; seed <= last; seed++) {
   failed++;
   process.exitCode = 1;
   print(
-    `seed ${seed} FAILED: npm run sim -- --seed ${seed}${acts === ACTS ? '' : ` --acts ${acts}`}${values.minutes === undefined ? '' : ` --minutes ${values.minutes}`}${nodes === undefined ? '' : ` --nodes ${nodes}`}${hasEngine ? ' --engine' : ''}${values.splits === true ? ' --splits' : ''}${values.scoped === true ? ' --scoped' : ''}`,
+    `seed ${seed} FAILED: npm run sim -- --seed ${seed}${acts === ACTS ? '' : ` --acts ${acts}`}${values.minutes === undefined ? '' : ` --minutes ${values.minutes}`}${nodes === undefined ? '' : ` --nodes ${nodes}`}${hasEngine ? ' --engine' : ''}${values.splits === true ? ' --splits' : ''}${values.scoped === true ? ' --scoped' : ''}${values.regions === true ? ' --regions' : ''}`,
   );
   for (const violation of outcome.violations.slice(0, 8)) print(`    ${violation}`);
 }

@@ -18,7 +18,7 @@ export class ScaleDevice {
   rows = 0;
   readonly #world: Simulation;
   readonly #gateway: VirtualGateway;
-  readonly #token: string;
+  #token: string;
   readonly #pending = new Set<number>();
   #socket: VirtualSocket | undefined;
   #syncToken = '';
@@ -34,6 +34,11 @@ export class ScaleDevice {
 
   get isSettled(): boolean {
     return !this.#isConnecting && this.#pending.size === 0;
+  }
+
+  /** Later connections act as another device of the same user. */
+  signInAgain(): void {
+    this.#token = this.#world.accounts.signIn(this.account).token;
   }
 
   connect(then: 'wait' | 'list' | 'resume'): void {

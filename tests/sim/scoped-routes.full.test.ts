@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { directConversationRaw, encodeUuid, getSlot } from '../../core/ids.ts';
+import { RECORD } from '../../core/record.ts';
 import { createCaseSwarm, spreadLeaders } from './case-world.ts';
 import { ScaleDevice } from './scale-device.ts';
 import { simulateScale } from './scale-world.ts';
@@ -99,6 +100,20 @@ describe('scoped routes (R191)', () => {
     for (const link of links) link?.cut();
     await fixture.advance(2000);
     assert.equal(fixture.reader.rows, 1);
+  });
+
+  it('become global after a gap if a connection has no sync position', async () => {
+    const fixture = await new Fixture().start();
+    const { world, reader } = fixture;
+    // A second device shares the scoped route of the device that listed.
+    reader.signInAgain();
+    reader.connect('wait');
+    await fixture.advance(500);
+    assert.equal(fixture.countRoutes(), 1);
+    for (const link of world.cluster.getLeader(HOME)?.store?.gateways.links ?? [])
+      link.out.begin({ kind: RECORD.resync, shard: HOME }, 0);
+    await world.time.runUntil(world.time.nowMs + 1000, () => fixture.countRoutes() === 7);
+    assert.equal(fixture.countRoutes(), 7);
   });
 
   it('deliver a first message while the home shard has no majority', async () => {

@@ -13,7 +13,7 @@ import type {
 } from './device-environment.ts';
 import { type DeviceConversation, DeviceConversations } from './device-conversations.ts';
 import type { DeviceSocketEvents } from './virtual-socket.ts';
-import { asNumber, asList, asObject, asString, type Json } from './wire.ts';
+import { asNumber, asList, asObject, asString, checkVeto, type Json } from './wire.ts';
 
 const RECONNECT_MS = 300;
 const SILENCE_MS = 40_000;
@@ -201,6 +201,7 @@ export class ScriptedDevice<S extends DeviceSocket = DeviceSocket> {
   }
 
   #frame(frame: Json): void {
+    checkVeto(frame, this.#options.world);
     const id = asNumber(frame['id']);
     if ('ready' in frame) this.#ready(asObject(frame['ready']));
     else if ('commit' in frame) this.#outbox.committed(id, asObject(frame['commit']));

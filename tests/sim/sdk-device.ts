@@ -26,6 +26,7 @@ import {
   toSeenRow,
   asString,
   asStrings,
+  checkVeto,
   type Json,
 } from './wire.ts';
 
@@ -481,6 +482,7 @@ export class SdkDevice {
 
   /** Records what the connection delivered, for the checker. */
   #watch(reader: string, frame: Json): void {
+    checkVeto(frame, this.#options.world);
     const at = this.#options.world.nowMs();
     const { events } = this.#options.world;
     const jumped = (conversation: string): void => {

@@ -22,6 +22,12 @@ describe('the simulation', () => {
     }
   });
 
+  for (const flags of ['--scoped', '--scoped --splits', '--scoped --splits --regions'])
+    it(`finds no violation in 6 clusters with ${flags}`, async () => {
+      const output = await runProgram('sim/main.ts', `${flags} --nodes 3..5 --seeds 1..6`);
+      assert.match(output, /^6 worlds, 0 failed/m);
+    });
+
   it('finds no violation in 12 clusters that each run for five virtual minutes', async () => {
     const output = await runProgram('sim/main.ts', '--nodes 3 --minutes 5 --seeds 1..12');
     assert.match(output, /^12 worlds, 0 failed/m);

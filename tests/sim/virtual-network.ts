@@ -11,6 +11,7 @@ import {
   type RouteEvents,
 } from '../../server/links/link-router.ts';
 import type { Counters } from './counters.ts';
+import { getRegion } from './regions.ts';
 import { VirtualLink } from './virtual-link.ts';
 import type { VirtualNode, VirtualNodeOptions } from './virtual-node.ts';
 import type { Scope } from './virtual-time.ts';
@@ -47,6 +48,7 @@ export const KEEPALIVE_MS = 3000;
 const SYN_RETRY_MS = 1000;
 /** The TCP and TLS handshakes take two round trips. */
 const HANDSHAKE_TRIPS = 4;
+const LOCAL_LATENCY_MS = 0.5;
 const SCANNED_LINKS_MAX = 1024;
 
 export class VirtualNetwork {
@@ -251,6 +253,10 @@ export class VirtualNetwork {
   #getLatencyMs(hops: readonly Hop[]): number {
     const { random, settings } = this.#options;
     return hops.reduce((sum, hop) => {
+      if (settings.hasRegions === true)
+        return (
+          sum + (getRegion(hop[0]) === getRegion(hop[1]) ? LOCAL_LATENCY_MS : settings.latencyMaxMs)
+        );
       const pair = String(hop.map(({ replica }) => replica).sort((a, b) => a - b));
       return sum + settings.latencyMaxMs * (0.25 + 0.75 * random.fork(`latency ${pair}`).unit());
     }, 0);

@@ -37,6 +37,7 @@ import { IDLE_MARK_MS } from '../../storage-engine/wal/sync-loop.ts';
 import { WalWriter, type WalOptions } from '../../storage-engine/wal/wal-writer.ts';
 import type { SimRandom } from './sim-random.ts';
 import type { VirtualAccounts } from './virtual-accounts.ts';
+import { publishRegion } from './regions.ts';
 import type { VirtualCluster } from './virtual-cluster.ts';
 import type { VirtualEngine } from './virtual-engine.ts';
 import type { VirtualLink } from './virtual-link.ts';
@@ -56,6 +57,8 @@ export interface NodeSettings {
   readonly linkDelayMaxMs: number;
   /** Each pair of nodes has its own one-way latency, between a quarter of this value and this value. */
   readonly latencyMaxMs: number;
+  /** If true, nodes have region labels, and `latencyMaxMs` is the exact latency between regions. */
+  readonly hasRegions?: boolean;
   readonly syncMaxMs: number;
   readonly stateMaxMs: number;
   /** Takes over each slab that is sent on any Link, and returns the bytes to deliver. */
@@ -229,6 +232,7 @@ export class VirtualNode {
     });
     this.#earlierTransfers = this.transfers;
     this.#store = store;
+    if (settings.hasRegions === true) scope.every(1000, () => publishRegion(this));
     store.start().then(
       () => {
         if (scope.isDead) return;

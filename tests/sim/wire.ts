@@ -63,3 +63,10 @@ export function toSeenRow(
     timeMs: asNumber(row['timeMs']),
   };
 }
+
+/** The simulation has no moderator, so only an unavailable history archive may cause MESSAGE_REFUSED. */
+export function checkVeto(frame: Json, world: { reportViolation(text: string): void }): void {
+  const { reason, metadata } = asObject(frame['error']);
+  if (reason === 'MESSAGE_REFUSED' && asObject(metadata)['cause'] !== 'history_unavailable')
+    world.reportViolation(`a send was rejected without a cause: ${JSON.stringify(frame)}`);
+}

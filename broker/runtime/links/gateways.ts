@@ -32,7 +32,7 @@ interface RecoveredStore {
   readonly queries: QueryHandler;
 }
 
-/** In a large cluster, Links take turns to receive progress. Late progress only makes a resume repeat more. */
+/** With scoped routes, Links take turns to receive progress. Resumes then repeat more, and journal consumers wake later. */
 const PROGRESS_LINKS_MAX = 16;
 
 export class Gateways {
@@ -116,7 +116,10 @@ export class Gateways {
 
   /** Reports the index up to which everything has been sent, along with any gaps. */
   reportProgress(): void {
-    const turns = Math.ceil(this.links.size / PROGRESS_LINKS_MAX);
+    const { size } = this.links;
+    const isThrottled =
+      size > PROGRESS_LINKS_MAX && [...this.links].some((link) => link.takesMemberships);
+    const turns = isThrottled ? Math.ceil(size / PROGRESS_LINKS_MAX) : 1;
     let turn = this.#progressRounds++;
     for (const link of this.links) {
       const isDue = turn++ % turns === 0;
