@@ -949,9 +949,9 @@ export const CONFIG_TABLE: ConfigTable = {
     unit: 'https:// URL',
     pattern: { test: (text) => text === '' || isSearchUrl(text) },
     expected:
-      'a URL such as https://user:password@host:9200/parley, with a lowercase index prefix and only the options shards and (for https) ca',
+      'a URL such as https://user:password@host:9200/parley, with a lowercase index prefix and only the options shards, replicas and (for https) ca',
     reloadable: false,
-    doc: 'URL of an [OpenSearch or Elasticsearch](../operate/opensearch.md) cluster that stores the search index, such as https://parley:secret@search.example:9200/parley?shards=4&ca=/etc/parley/search-ca.pem. The path is the index prefix, `shards` is the number of primary shards of a new index (1 to 1024, default 4), and `ca` is the certificate of a private CA. If empty, the index is stored in PostgreSQL.',
+    doc: 'URL of an [OpenSearch or Elasticsearch](../operate/opensearch.md) cluster that stores the search index, such as https://parley:secret@search.example:9200/parley?shards=4&ca=/etc/parley/search-ca.pem. The path is the index prefix, `shards` is the number of primary shards of a new index (1 to 1024, default 4), `replicas` is its maximum replica count (0 to 9, default 1), and `ca` is the certificate of a private CA. If empty, the index is stored in PostgreSQL.',
   },
   searchPreviousUrl: {
     type: 'secret',
@@ -959,7 +959,7 @@ export const CONFIG_TABLE: ConfigTable = {
     unit: 'https:// URL',
     pattern: { test: (text) => text === '' || isSearchUrl(text) },
     expected:
-      'a URL such as https://user:password@host:9200/parley, with a lowercase index prefix and only the options shards and (for https) ca',
+      'a URL such as https://user:password@host:9200/parley, with a lowercase index prefix and only the options shards, replicas and (for https) ca',
     reloadable: false,
     doc: 'The former value of `PARLEY_SEARCH_URL` while you switch to PostgreSQL or another cluster. That index serves searches until the new index is complete, and is then deleted.',
   },

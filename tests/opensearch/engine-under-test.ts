@@ -34,7 +34,7 @@ export class EngineUnderTest {
   }
 
   getUrl(prefix = 'parley'): string {
-    return `https://parley:s%40cret@127.0.0.1:${this.#port}/${prefix}?shards=2&ca=${this.#home}/config/cert.pem`;
+    return `https://parley:s%40cret@127.0.0.1:${this.#port}/${prefix}?shards=2&replicas=2&ca=${this.#home}/config/cert.pem`;
   }
 
   createClient(prefix?: string): RestClient {
@@ -71,7 +71,9 @@ export class EngineUnderTest {
       'transport.port': await findFreePort(),
       'discovery.type': 'single-node',
       'cluster.routing.allocation.disk.threshold_enabled': false,
-      ...(product === 'opensearch' ? await this.#secureOpenSearch() : this.#secureElasticsearch()),
+      ...(product === 'opensearch'
+        ? await this.#configureOpenSearch()
+        : this.#configureElasticsearch()),
     });
     if (ACCOUNT) await this.#run('chown', '-R', `${ACCOUNT.uid}:${ACCOUNT.gid}`, this.#directory);
   }
@@ -118,7 +120,7 @@ export class EngineUnderTest {
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
-  async #secureOpenSearch(): Promise<object> {
+  async #configureOpenSearch(): Promise<object> {
     await this.#unpack(
       `org.opensearch.plugin:opensearch-security:${VERSIONS.opensearch}.0`,
       join(this.#home, 'plugins/opensearch-security'),
@@ -152,6 +154,13 @@ export class EngineUnderTest {
       pemtrustedcas_filepath: 'cert.pem',
     };
     return {
+      // A cluster that balances three zones rejects an index with two copies.
+      'node.attr.zone': 'a',
+      'cluster.routing.allocation.awareness': {
+        attributes: 'zone',
+        'force.zone.values': 'a,b,c',
+        balance: true,
+      },
       'plugins.security': {
         allow_default_init_securityindex: true,
         ssl: { transport: tls, http: { enabled: true, ...tls } },
@@ -159,7 +168,7 @@ export class EngineUnderTest {
     };
   }
 
-  #secureElasticsearch(): object {
+  #configureElasticsearch(): object {
     this.#writeConfig('users', `parley:${PASSWORD_HASH}\n`);
     this.#writeConfig('users_roles', 'parley:parley\n');
     this.#writeConfig(

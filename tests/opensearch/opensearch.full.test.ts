@@ -11,7 +11,7 @@ import { BackupRunner } from '../system/backup-runner.ts';
 import { MediaClient } from '../system/media-client.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { EngineUnderTest, type Product } from './engine-under-test.ts';
-import { testConnectionCheck, testStore } from './store-tests.ts';
+import { testConnectionCheck, testStore, testZoneBalance } from './store-tests.ts';
 
 const PRODUCTS: readonly Product[] = IS_SOAK ? ['opensearch', 'elasticsearch'] : ['opensearch'];
 const SLOW = { timeoutMs: 100_000, intervalMs: 500 };
@@ -24,6 +24,7 @@ for (const product of PRODUCTS)
     after(() => engine.remove());
 
     testConnectionCheck(engine);
+    if (product === 'opensearch') testZoneBalance(engine);
     describe('the index store', () => testStore(engine));
     describe('a server', () => testServer(engine));
   });

@@ -20,8 +20,8 @@ export function testStore(engine: EngineUnderTest): void {
       'parley-store-1',
       async () => void epochChanges++,
     );
-    await store.create(2);
-    await store.create(2);
+    await store.create({ shards: 2, replicas: 2 });
+    await store.create({ shards: 2, replicas: 2 });
   });
 
   testIndexStore(create);
@@ -74,6 +74,13 @@ export function testStore(engine: EngineUnderTest): void {
     await assert.rejects(indexed, /index_not_found_exception/);
     assert.equal(await store.exists(), false);
     assert.deepEqual(await engine.createClient('parley-store').listIndexes(), []);
+  });
+}
+
+export function testZoneBalance(engine: EngineUnderTest): void {
+  it('names the option to change when the replica count does not match the zones', async () => {
+    const store = new OpenSearchStore(engine.createClient(), 'parley-zones-1', async () => {});
+    await assert.rejects(store.create({ shards: 2, replicas: 1 }), /set replicas= in the URL/);
   });
 }
 

@@ -111,7 +111,7 @@ export class OpenSearchIndex implements SearchIndex {
     const { broker, hashes, log } = this.#dependencies;
     const store = this.#createStore(id);
     if (state === 'new') {
-      await store.create(this.#target.shards);
+      await store.create(this.#target);
       await this.#generations.setState(id, 'created');
     }
     if (this.#active?.id !== id) {

@@ -27,6 +27,7 @@ import {
   type PartDocument,
 } from './documents.ts';
 import { EngineError, toEngineError, type EngineFailure, type RestClient } from './rest-client.ts';
+import type { SearchTarget } from './search-url.ts';
 
 /** `routing` is the conversation's UUID, which keeps all of its documents in one shard. */
 interface DocumentKey {
@@ -46,6 +47,7 @@ const BATCH_DOCUMENTS = 2_048;
 /** A bulk request ends after the document that exceeds this size. Hosted services accept as little as 10 MB. */
 const BULK_BYTES = 4 * 1024 * 1024;
 const CONFLICT = 409;
+const INVALID_SETTINGS = /^(illegal_argument|validation)_exception$/;
 
 export class OpenSearchStore implements IndexStore {
   readonly lacksTransactions = true;
@@ -61,13 +63,25 @@ export class OpenSearchStore implements IndexStore {
   }
 
   /** Several nodes may call this at once. */
-  async create(shards: number): Promise<void> {
+  async create({ shards, replicas }: Pick<SearchTarget, 'shards' | 'replicas'>): Promise<void> {
     const created = this.#client.request('PUT', `/${this.#name}`, {
-      settings: { number_of_shards: shards, auto_expand_replicas: '0-1', refresh_interval: '1s' },
+      settings: {
+        number_of_shards: shards,
+        auto_expand_replicas: `0-${replicas}`,
+        refresh_interval: '1s',
+      },
       mappings: MAPPINGS,
       aliases: { [`${this.#name}-write`]: {} },
     });
-    await succeedsUnless(created, 'resource_already_exists_exception');
+    try {
+      await succeedsUnless(created, 'resource_already_exists_exception');
+    } catch (thrown) {
+      if (!(thrown instanceof EngineError && INVALID_SETTINGS.test(thrown.type))) throw thrown;
+      throw new EngineError({
+        cause: `it rejected a new index with shards=${shards} and replicas=${replicas} (${thrown.type})`,
+        fix: 'check the shard limit of the search cluster, and set replicas= in the URL to its number of zones minus one',
+      });
+    }
   }
 
   /** Uses a search, which a cluster that is still starting rejects instead of reporting that the index is missing. */

@@ -5,13 +5,14 @@ import { isSearchUrl, parseSearchUrl } from './search-url.ts';
 describe('the search URL', () => {
   it('has credentials, a prefix and options, all of which are optional', () => {
     assert.deepEqual(
-      parseSearchUrl('https://ana:s%40c@search.example:9200/chat?shards=8&ca=/ca.pem'),
+      parseSearchUrl('https://ana:s%40c@search.example:9200/chat?shards=8&replicas=2&ca=/ca.pem'),
       {
         origin: 'https://search.example:9200',
         prefix: 'chat',
         authorization: `Basic ${btoa('ana:s@c')}`,
         caFile: '/ca.pem',
         shards: 8,
+        replicas: 2,
       },
     );
     assert.deepEqual(parseSearchUrl('http://search.example'), {
@@ -20,6 +21,7 @@ describe('the search URL', () => {
       authorization: '',
       caFile: '',
       shards: 4,
+      replicas: 1,
     });
   });
 
@@ -33,6 +35,8 @@ describe('the search URL', () => {
       '?shards=0',
       '?shards=1025',
       '?shard=2',
+      '?replicas=',
+      '?replicas=10',
       '?ca=/ca.pem',
       '#a',
     ];

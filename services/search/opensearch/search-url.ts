@@ -1,4 +1,4 @@
-/** Parses PARLEY_SEARCH_URL: `https://user:password@host:9200/prefix?shards=4&ca=/file`. */
+/** Parses PARLEY_SEARCH_URL: `https://user:password@host:9200/prefix?shards=4&replicas=1&ca=/file`. */
 import { ParleyError } from '../../../core/errors.ts';
 
 export interface SearchTarget {
@@ -11,9 +11,12 @@ export interface SearchTarget {
   readonly caFile: string;
   /** The number of primary shards of a new index. */
   readonly shards: number;
+  /** The maximum number of replicas per shard of a new index. A smaller cluster has fewer. */
+  readonly replicas: number;
 }
 
 const PREFIX = /^[a-z\d][a-z\d_-]{0,99}$/;
+const REPLICAS = /^\d$/;
 const SHARDS_DEFAULT = 4;
 const SHARDS_MAX = 1_024;
 
@@ -33,9 +36,11 @@ export function parseSearchUrl(text: string): SearchTarget {
   const { origin, username, password, searchParams } = url;
   const prefix = url.pathname.slice(1) || 'parley';
   const shards = Number(searchParams.get('shards') ?? SHARDS_DEFAULT);
-  const allowed = url.protocol === 'https:' ? ['shards', 'ca'] : ['shards'];
+  const replicas = searchParams.get('replicas') ?? '1';
+  const allowed = ['shards', 'replicas', ...(url.protocol === 'https:' ? ['ca'] : [])];
   const isValid =
     PREFIX.test(prefix) &&
+    REPLICAS.test(replicas) &&
     Number.isInteger(shards) &&
     shards >= 1 &&
     shards <= SHARDS_MAX &&
@@ -43,7 +48,8 @@ export function parseSearchUrl(text: string): SearchTarget {
   if (!isValid) throw invalidUrlError();
   const login = decodeURIComponent(`${username}:${password}`);
   const authorization = login === ':' ? '' : `Basic ${Buffer.from(login).toString('base64')}`;
-  return { origin, prefix, authorization, caFile: searchParams.get('ca') ?? '', shards };
+  const caFile = searchParams.get('ca') ?? '';
+  return { origin, prefix, authorization, caFile, shards, replicas: Number(replicas) };
 }
 
 function invalidUrlError(): ParleyError {
