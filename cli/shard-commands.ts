@@ -1,7 +1,7 @@
 /** `parley shard …`: lists, transfers and splits shards. */
 import { Command } from 'commander';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ParleyError } from '../core/errors.ts';
+import { ParleyError, toParleyError } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { Follower } from '../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
@@ -85,7 +85,17 @@ function splitCommand(): Command {
 async function splitShards(admin: AdminCalls, target: number): Promise<void> {
   let [shown, shownMs] = ['', performance.now()];
   for (;;) {
-    const { phase, shards, remaining } = await admin.splitShards({ shards: target });
+    const progress = await admin.splitShards({ shards: target }).catch((error: unknown) => {
+      // Leaders change while replicas spread out between two doublings.
+      const isTransient = shown !== '' && toParleyError(error).reason === 'SHARD_UNAVAILABLE';
+      if (isTransient && performance.now() - shownMs <= SPLIT_STALLED_MS) return undefined;
+      throw error;
+    });
+    if (progress === undefined) {
+      await sleep(SPLIT_POLL_MS);
+      continue;
+    }
+    const { phase, shards, remaining } = progress;
     if (phase === 'done') return;
     const line =
       phase === 'preparing'

@@ -25,7 +25,6 @@ import type { Stores } from './stores.ts';
 
 interface ArrivalsOptions {
   readonly stores: Pick<Stores, 'query' | 'shardCount'>;
-
   readonly timers: Timers;
   readonly nowMs: () => number;
 }

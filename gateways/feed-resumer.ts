@@ -115,7 +115,7 @@ export class FeedResumer {
     } else if (kind === RECORD.progress) this.#setPosition(shard, positionAt(slab, at), false);
     else if (kind === RECORD.resync) this.#setPosition(shard, 0, false);
     // A parent's last pushes for a moved conversation could arrive after the child's. The child's `resync` replaces them.
-    if (!this.#hasSplit || !OF_CONVERSATION.has(kind)) return true;
+    if (!this.#hasSplit || !CONVERSATION_RECORDS.has(kind)) return true;
     return getSlot(idAt(slab, at)) % this.#positions.length === shard;
   }
 
@@ -133,7 +133,7 @@ export class FeedResumer {
   }
 }
 
-const OF_CONVERSATION: ReadonlySet<RecordKind> = new Set([
+const CONVERSATION_RECORDS: ReadonlySet<RecordKind> = new Set([
   RECORD.row,
   RECORD.conversation,
   RECORD.receipts,

@@ -13,7 +13,6 @@ const GONE_MS = 60_000;
 
 interface LocalUser {
   readonly user: Uint8Array;
-
   connections: number;
   /** Undefined until the accounts service has returned the status. The user is not reported until then. */
   status: string | undefined;

@@ -24,7 +24,6 @@ interface PresenceOptions {
   readonly identity: Pick<IdentityPort, 'getPresenceSettings'>;
   readonly clock: Clock;
   readonly timers: Timers;
-
   /** Identifies this gateway. */
   readonly server: string;
   readonly sharedPresence?: SharedPresence | undefined;

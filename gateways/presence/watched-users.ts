@@ -22,7 +22,6 @@ export interface Watcher {
 interface WatchedUser {
   readonly user: Uint8Array;
   readonly userId: string;
-
   readonly watchers: Set<Watcher>;
   /** Watchers that have not been sent anything yet. */
   newcomers: Set<Watcher>;
@@ -208,7 +207,6 @@ export class WatchedUsers {
       watched = {
         user,
         userId: encodeId('usr', user),
-
         watchers: new Set(),
         newcomers: new Set(),
         askMs: 0,

@@ -170,6 +170,14 @@ describe('client protocol: resume', () => {
       });
     }
   });
+  it('merges the gaps of a split for a client without a position', () => {
+    const script = new ScriptedProtocol({}, undefined, false, 1).connect();
+    const countGaps = (): number => script.kinds.filter((kind) => kind === 'gap').length;
+    for (let child = 1; child < 4; child++) script.run((protocol) => protocol.resync(script.nowMs));
+    assert.equal(countGaps(), 1);
+    script.advance(10_000);
+    assert.equal(countGaps(), 2);
+  });
   it('issues a token without a position until the client has listed its conversations', () => {
     const script = new ScriptedProtocol().connect();
     script.positions[shard] = 50;

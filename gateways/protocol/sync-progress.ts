@@ -47,6 +47,8 @@ interface SyncProgressOptions {
 const RETRY_MS = 2000;
 /** The delay doubles up to this limit while a shard has a leader but checks still fail. */
 const RETRY_MS_MAX = 30_000;
+/** A split resyncs each new shard separately, and every gap makes the client list its conversations again. */
+const SPLIT_GAP_INTERVAL_MS = 2000;
 
 export class SyncProgress implements ResumeSink {
   readonly #context: GatewayContext;
@@ -77,6 +79,8 @@ export class SyncProgress implements ResumeSink {
   #unavailable: Unavailable | undefined;
   #retryDueMs = Infinity;
   #retryDelayMs = RETRY_MS;
+  #lastGapMs = -Infinity;
+  #gapDueMs = Infinity;
 
   constructor(options: SyncProgressOptions) {
     this.#context = options.surroundings;
@@ -98,7 +102,7 @@ export class SyncProgress implements ResumeSink {
   }
 
   get nextMs(): number {
-    return Math.min(this.#tokenDueMs, this.#checkDueMs, this.#retryDueMs);
+    return Math.min(this.#tokenDueMs, this.#checkDueMs, this.#retryDueMs, this.#gapDueMs);
   }
 
   /** Brings a device up to date from its sync token. */
@@ -147,7 +151,7 @@ export class SyncProgress implements ResumeSink {
 
   /** Called when the device has completed a full listing over this connection. Its sync tokens are valid from then on. */
   onListed(position: SyncPosition): void {
-    if (this.#base !== undefined || this.#hasHole) return;
+    if (this.#base !== undefined || this.#hasHole || this.#gapDueMs !== Infinity) return;
     this.#base = position;
     this.#scheduleToken();
   }
@@ -179,16 +183,14 @@ export class SyncProgress implements ResumeSink {
 
   /** Called when there is a gap in the feed, which means that this connection may have missed data. */
   resync(nowMs: number): void {
-    if (this.#base === undefined) {
-      this.push({ gap: { scope: 'all', reason: 'RESYNC', epoch: this.#context.epoch() } });
-      return;
-    }
+    if (this.#base === undefined) return this.#reportGap(nowMs);
     if (this.#isRunning) this.#hasNewHole = true;
     this.#hasHole = true;
     this.#check(nowMs);
   }
 
   tick(nowMs: number): void {
+    if (nowMs >= this.#gapDueMs) this.#reportGap(nowMs);
     if (nowMs >= this.#tokenDueMs) this.writeToken(nowMs);
     if (nowMs >= this.#checkDueMs) this.#check(nowMs);
     if (nowMs >= this.#retryDueMs) this.#retry(nowMs);
@@ -227,6 +229,15 @@ export class SyncProgress implements ResumeSink {
 
   release(conversationId: string): void {
     this.#held?.delete(conversationId);
+  }
+
+  #reportGap(nowMs: number): void {
+    const { shardCount, initialShardCount } = this.#context;
+    this.#gapDueMs = this.#lastGapMs + SPLIT_GAP_INTERVAL_MS;
+    if (shardCount > initialShardCount && nowMs < this.#gapDueMs) return;
+    this.#gapDueMs = Infinity;
+    this.#lastGapMs = nowMs;
+    this.push({ gap: { scope: 'all', reason: 'RESYNC', epoch: this.#context.epoch() } });
   }
 
   #check(nowMs: number): void {

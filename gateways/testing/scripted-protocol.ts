@@ -66,6 +66,7 @@ export class ScriptedProtocol {
     limits: Partial<ConnectionLimits> = {},
     caller: Caller = createCaller(),
     moderatesMessages = false,
+    initialShardCount = 4,
   ) {
     this.caller = caller;
     const context: GatewayContext = {
@@ -73,7 +74,7 @@ export class ScriptedProtocol {
       featureLevel: 1,
       features: this.features,
       shardCount: 4,
-      initialShardCount: 4,
+      initialShardCount,
       judgesMessages: moderatesMessages,
       epoch: () => SCRIPT_EPOCH,
       wallMs: () => this.wallMs,

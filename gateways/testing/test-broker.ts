@@ -20,7 +20,6 @@ const OWN_STORES = new Stores({
     },
   ],
   shardCount: STORE_SHARDS,
-
   clock: REAL_CLOCK,
   timers: REAL_TIMERS,
   log: NOOP_LOGGER,

@@ -83,7 +83,7 @@ const RULES: Rules = {
   drainNode: machineRule(writeRule('node')),
   undrainNode: machineRule(writeRule('node')),
   transferShard: machineRule(writeRule('shard', ['node'])),
-  splitShards: machineRule(sensitiveRule('', ['shards'])),
+  splitShards: { ...machineRule(sensitiveRule('', ['shards'])), kind: 'repeats' },
   stepSplit: machineRule(sensitiveRule('', ['shards', 'begin'])),
   getLogs: machineRule(readRule()),
   moveLogs: { ...machineRule(sensitiveRule('', ['url'])), redact: redactLogUrl },

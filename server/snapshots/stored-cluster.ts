@@ -51,8 +51,7 @@ export class StoredCluster {
       parseIdentity(kept) === parseIdentity(own) &&
       parseShards(kept) < parseShards(own);
     if (kept === undefined || hasSplit) {
-      // Nodes that start from this copy restore every shard from its own snapshot, as if it had always existed.
-      await files.write(NAME, seal.wrap(utf8(own.replace(/,"initialShards":\d+/, ''))));
+      await files.write(NAME, seal.wrap(utf8(own)));
       await files.settle();
     } else if (parseIdentity(kept) !== parseIdentity(own))
       throw new ParleyError(

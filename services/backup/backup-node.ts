@@ -51,7 +51,12 @@ export interface BackupNode {
   /** Whether a data directory with these entries holds no data yet. */
   isUnused(names: readonly string[]): boolean;
   /** Reads the cluster's identity with the secret from the key file. */
-  readCluster(secret: Uint8Array): { readonly clusterId: Uint8Array; readonly epoch: number };
+  readCluster(secret: Uint8Array): {
+    readonly clusterId: Uint8Array;
+    readonly epoch: number;
+    readonly shards: number;
+    readonly initialShards?: number;
+  };
   /** Opens the accounts database. Starts the embedded PostgreSQL if necessary and keeps it running until `close` is called. */
   openAccountsDatabase(): Promise<{
     readonly target: DatabaseTarget;

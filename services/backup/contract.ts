@@ -54,6 +54,8 @@ export interface Backup {
   readonly nodeId: number;
   /** The epoch of the logs. A log from one epoch cannot be continued with a log from another. */
   readonly epoch: number;
+  /** The shard count. Absent if the shards had never been split. */
+  readonly splitTo?: number;
   /** Identifies the key file required to read the backup. */
   readonly key: string;
   readonly files: number;

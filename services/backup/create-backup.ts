@@ -54,6 +54,7 @@ export async function createBackup(options: CreateBackupOptions): Promise<Backup
         version: node.version,
         nodeId: config.nodeId,
         epoch: cluster.epoch,
+        ...(cluster.initialShards !== undefined && { splitTo: cluster.shards }),
         key: backups.key.name,
         newBytes: backups.newBytes,
         logEnd,

@@ -35,6 +35,12 @@ export function planRestore(backups: readonly Backup[], atMs: number | undefined
       `the latest backup is from ${formatTime(newest.timeMs)}, which is before the requested time: omit --at to restore it`,
     );
   if (next.epoch !== base.epoch) throw logGapError(base, next);
+  // The earlier backup has no state for the new shards, so their log entries could not be applied.
+  if (next.splitTo !== base.splitTo)
+    throw new ParleyError(
+      'BAD_FIELD',
+      `the shards were split between the backups from ${formatTime(base.timeMs)} and ${formatTime(next.timeMs)}: specify one of these two times`,
+    );
   return { base, next, untilMs: atMs };
 }
 

@@ -108,8 +108,9 @@ async function restoreAndCompare(
     return await options.node.withAdmin(async (admin) => {
       const { running } = await admin.getStatus({});
       const comparison = new Comparison(store, backup, running ? admin : undefined);
+      const liveShards = running ? (await admin.getCluster({})).shards.length : 0;
       for (let shard = 0; shard < store.shards; shard++)
-        if (!skipped.includes(shard)) await comparison.compare(shard);
+        if (!skipped.includes(shard)) await comparison.compare(shard, liveShards);
       return { ...comparison.getFindings(), skippedShards: skipped.length };
     });
   } finally {
@@ -144,11 +145,13 @@ class Comparison {
     };
   }
 
-  async compare(shard: number): Promise<void> {
+  async compare(shard: number, liveShards: number): Promise<void> {
     const restored = await this.#listRestored(shard);
     this.#conversations += restored.size;
     const missing: Uint8Array[] = [];
-    for (const id of await this.#listLive(shard)) if (!restored.has(hex(id))) missing.push(id);
+    // The shard may have been split since the backup.
+    for (let part = shard; part < liveShards; part += this.#store.shards)
+      for (const id of await this.#listLive(part)) if (!restored.has(hex(id))) missing.push(id);
     const ids = sample([...restored.values()]);
     for (let at = 0; at < ids.length; at += AT_ONCE)
       await this.#compareBatch(ids.slice(at, at + AT_ONCE));

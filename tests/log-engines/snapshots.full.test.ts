@@ -121,6 +121,20 @@ describe('snapshots of logs in PostgreSQL', () => {
       await chat.assertContinues();
     });
 
+    it('restore split shards and the initial count that older positions refer to', async () => {
+      const kit = new BackupRunner(server);
+      for (const command of ['log move --to own', 'shard split --to 4', 'log move --to setting']) {
+        const { code, output } = await kit.run(command.split(' '), withMedia);
+        assert.equal(code, 0, output);
+      }
+      await chat.assertContinues();
+      await loseDisk(server);
+      await server.start(withMedia, START_MS);
+      await chat.assertContinues();
+      const file = readFileSync(join(server.dataDir, 'cluster.json'), 'utf8');
+      assert.match(file, /"shards":4,.*"initialShards":2/);
+    });
+
     it('are excluded from a backup, which is restored to local logs', async () => {
       const kit = new BackupRunner(server);
       const made = await kit.run(['backup', 'to', kit.place], withMedia);

@@ -4,7 +4,7 @@ import { describe, it } from 'mocha';
 import { SimRandom } from './sim-random.ts';
 import { Simulation } from './simulation.ts';
 import { withSplits } from './split-faults.ts';
-import { createSwarm } from './swarm.ts';
+import { createSwarm, withScopedRoutes } from './swarm.ts';
 
 const ACTS = 80;
 
@@ -17,4 +17,11 @@ describe('shard splits in the simulation', () => {
         assert.deepEqual((await simulation.run()).violations, []);
         assert.ok(simulation.cluster.shards.length > swarm.node.limits.shards);
       });
+
+  it('violate no guarantee with scoped routes', async () => {
+    const swarm = withSplits(createSwarm(6, new SimRandom(6).fork('swarm'), ACTS, 5));
+    const simulation = new Simulation(withScopedRoutes(swarm));
+    assert.deepEqual((await simulation.run()).violations, []);
+    assert.ok(simulation.cluster.shards.length > swarm.node.limits.shards);
+  });
 });

@@ -27,6 +27,7 @@ describe('splitting the shards of a running server', function () {
     oldPosition = (await events.read(TOPIC)).position;
     traffic = new SplitTraffic(server.url, 2);
     await traffic.prepare(6);
+    await parley.create();
     chat = await ChatTraffic.create(server.url);
   });
   after(async () => {
@@ -101,8 +102,21 @@ describe('splitting the shards of a running server', function () {
     );
   });
 
+  it('passes the test of a backup that predates the split', async () => {
+    const { code, output } = await parley.run(['backup', 'test', parley.place]);
+    assert.equal(code, 0, output);
+  });
+
+  it('rejects a restore to a time between backups with different shard counts', async () => {
+    const at = new Date((await parley.create()).timeMs - 1001).toISOString();
+    const { output } = await parley.run(['restore', parley.place, '--at', at], {
+      PARLEY_DATA_DIR: `${server.dataDir}-restored`,
+      PARLEY_KEY_FILE: `${server.dataDir}.key`,
+    });
+    assert.match(output, /shards were split between the backups/);
+  });
+
   it('creates a backup that can be restored', async () => {
-    await parley.create();
     const { code, output } = await parley.run(['backup', 'test', parley.place]);
     assert.equal(code, 0, output);
   });

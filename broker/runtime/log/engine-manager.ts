@@ -41,7 +41,6 @@ export interface EngineReport {
 interface EngineManagerOptions {
   readonly options: {
     readonly engines?: EngineOptions | undefined;
-
     readonly settings: { readonly clusterId: Uint8Array };
     readonly clock: Clock;
     readonly timers: Timers;

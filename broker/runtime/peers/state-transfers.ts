@@ -95,7 +95,6 @@ export class StateTransfers {
     const transfer = ++this.#transfers;
     const sender = new StateSender({
       shard,
-
       transfer,
       isSettled: hasLostLog,
       clock,

@@ -142,7 +142,7 @@ export class HotTail {
     this.#shrink();
   }
 
-  /** Removes all of a shard's rows, including unflushed ones. The shard must not have a flush in progress. */
+  /** Removes all rows of these shards, including unflushed ones. The shards must not have a flush in progress. */
   dropShards(shards: readonly number[], isOwn: (conversation: Uint8Array) => boolean): void {
     for (const shard of shards) this.cut(shard);
     for (const tail of [...this.#tails.values()]) {

@@ -1,6 +1,6 @@
 /**
- * Performs a store's part of a split (README.md). The only instruction is the shard count: a leader whose shard stores
- * more slots than that count gives it proposes a split entry, so a split continues by itself after any crash.
+ * Performs a store's part of a split (README.md). A leader proposes a split entry whenever its modulus is below the
+ * shard count, so a split continues by itself after any crash.
  */
 import type { Timer, Timers } from '../../../core/clock.ts';
 import { decodeCommand, encodeCommand } from '../../../core/command-codec.ts';
@@ -220,7 +220,7 @@ export class Splitter {
     if (held.some(({ log }) => log.engineState !== 'own'))
       throw new ParleyError(
         'FEATURE_DISABLED',
-        'shards cannot split while their logs are on a log engine: run parley log move --to own, split, and then move the logs out again',
+        'shards cannot split while their logs are on a log engine: run parley log move --to own, split, and then move the logs back to the engine',
       );
     if (this.#deps.budget.isDiskLow)
       throw new ParleyError(
