@@ -72,17 +72,7 @@ export function collectStoreMetrics(store: StoreMetricsSource): readonly MetricS
       'Membership changes pending delivery.',
       sum(units, (u) => (u.shard.isLeading ? u.courier.undelivered : 0)),
     ),
-    gauge('shards', 'Shards in the cluster.', shards.length),
-    gauge(
-      'shards_led',
-      'Shards led by this node.',
-      sum(units, (u) => +u.shard.isLeading),
-    ),
-    gauge(
-      'shards_stopped',
-      'Shards stopped by a fault.',
-      sum(units, (u) => +u.shard.hasFailed),
-    ),
+    ...shardMetrics(units),
     gauge(
       'heads',
       'Recent changes held in memory.',
@@ -227,4 +217,20 @@ function gauge(name: string, help: string, value: number): MetricSample {
 
 function sum<T>(of: readonly T[], value: (item: T) => number): number {
   return of.reduce((total, item) => total + value(item), 0);
+}
+
+function shardMetrics(units: StoreMetricsSource['units']): MetricSample[] {
+  return [
+    gauge('shards', 'Shards in the cluster.', units.length),
+    gauge(
+      'shards_led',
+      'Shards led by this node.',
+      sum(units, (u) => +u.shard.isLeading),
+    ),
+    gauge(
+      'shards_stopped',
+      'Shards stopped by a fault.',
+      sum(units, (u) => +u.shard.hasFailed),
+    ),
+  ];
 }
