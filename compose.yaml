@@ -50,8 +50,9 @@ services:
       - sh
       - -c
       - >-
-        exec turnserver -c /etc/coturn/turnserver.conf --log-file=stdout
-        --static-auth-secret="$${PARLEY_TURN_SECRET:?must be set}"
+        umask 077 && cat /etc/coturn/turnserver.conf > /tmp/turnserver.conf &&
+        printf '\nstatic-auth-secret=%s\n' "$${PARLEY_TURN_SECRET:?must be set}" >> /tmp/turnserver.conf &&
+        exec turnserver -c /tmp/turnserver.conf --log-file=stdout
     volumes:
       - ./deploy/coturn/turnserver.conf:/etc/coturn/turnserver.conf:ro
   # Optional storage for old messages (docs/operate/cassandra.md). Start it with --profile cassandra.

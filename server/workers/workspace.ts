@@ -13,7 +13,7 @@ import type {
 import { EmojiService } from '../../services/workspace/emoji/emoji-service.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { DefaultChannels } from '../../services/workspace/channels/default-channels.ts';
-import type { CallPush } from '../../services/push/contract.ts';
+import type { CallPusher } from '../../services/push/contract.ts';
 import { CallService } from '../../services/workspace/calls/call-service.ts';
 import { Notifications } from '../../services/workspace/notifications/notifications.ts';
 import { UserData } from '../../services/workspace/user-data/user-data.ts';
@@ -29,7 +29,7 @@ interface WorkspaceOptions extends WorkersOptions {
   readonly broker: BrokerReader;
   readonly shards: ShardCount;
   readonly sendHook: SendHook | undefined;
-  readonly getPush: () => { pushCall(call: CallPush): Promise<void> } | undefined;
+  readonly getPush: () => CallPusher | undefined;
   /** A name for this node that is unique within the cluster. */
   readonly worker: string;
   /** True if this node takes background work only when no worker node does. */

@@ -3,7 +3,7 @@ import type { CallPush, PushMessage, PushTarget } from './contract.ts';
 
 export function buildCallPush(
   { conversationId, groupName, isEncrypted, lifeMs }: CallPush,
-  { preview }: PushTarget,
+  { preview, provider }: PushTarget,
   { callerName, isQuiet }: { readonly callerName: string; readonly isQuiet: boolean },
 ): PushMessage {
   const isNamed = preview !== 'none';
@@ -14,7 +14,11 @@ export function buildCallPush(
     lifeMs,
     badge: undefined,
     title: isNamed && !isEncrypted ? groupName || callerName : '',
-    body: 'Incoming call',
+    // The mobile app cannot answer calls.
+    body:
+      provider === 'apns' || provider === 'fcm'
+        ? 'Incoming call. Open Parley in your browser to answer.'
+        : 'Incoming call',
     data: { conversationId, ...(isNamed && isEncrypted && { sealed: 1 }) },
   };
 }

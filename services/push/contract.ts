@@ -20,6 +20,12 @@ export interface CallPush {
   readonly lifeMs: number;
 }
 
+export interface CallPusher {
+  pushCall(call: CallPush): Promise<void>;
+  /** Removes the notification from the devices of a user who answered or declined. */
+  retractCall(conversationId: string, userId: string): Promise<void>;
+}
+
 /** A notification in the form passed to every provider. */
 export interface PushMessage {
   readonly kind: PushKind;

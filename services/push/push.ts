@@ -46,6 +46,8 @@ import { PgContacts } from '../identity/adapters/pg-contacts.ts';
 import { SCHEMA } from './push-schema.ts';
 import { toUuid } from '../database/rows.ts';
 import { buildCallPush } from './call-push.ts';
+import { supportsSilentPush } from './candidates.ts';
+import { buildReadPush } from './push-content.ts';
 import { QuietHoursChecker } from './quiet-hours.ts';
 
 /** The server settings that push notifications use. */
@@ -85,6 +87,8 @@ export interface PushOptions {
 /** Looks ahead to the next probe, so that a deferred notification is not delayed. */
 const NEXT_DUE = `select min(due_at) from ${SCHEMA}.deliveries where due_at <= now() + interval '1 second'`;
 const AGAIN_MS = 3_000;
+/** Short, because a late retraction would remove a newer message's notification. */
+const CALL_RETRACTION_MS = 60_000;
 const STOP_MS = 1_000;
 const NAMES_AT_ONCE = 200;
 const RELATIONS_AT_ONCE = 500;
@@ -161,6 +165,17 @@ export class Push implements PushCalls, PushHandlers {
       for (const target of targets)
         void this.#sender?.send(target, buildCallPush(call, target, { callerName, isQuiet }));
     }
+  }
+
+  async retractCall(conversationId: string, userId: string): Promise<void> {
+    await this.#open();
+    const [recipient] = (await this.#tables.people([toUuid('usr', userId)])).values();
+    if (recipient === undefined) return;
+    const { targets, settings } = recipient;
+    if (settings.level === 'none' || REAL_CLOCK.nowMs() < settings.snoozeUntilMs) return;
+    const read = buildReadPush(toUuid('cnv', conversationId), 0, undefined);
+    for (const target of targets.filter(supportsSilentPush))
+      void this.#sender?.send(target, { ...read, lifeMs: CALL_RETRACTION_MS });
   }
 
   readonly tracePush: PushHandlers['tracePush'] = async ({ message }) => {

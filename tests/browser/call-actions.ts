@@ -19,6 +19,10 @@ export interface CallUser {
 export interface MediaStatistics {
   readonly audioPackets: number;
   readonly videoFrames: number;
+  /** These two show whether stalled video comes from the camera or from an overloaded browser. */
+  readonly cameraFrames: number;
+  readonly roundTripSeconds: number;
+  readonly videoWidth: number;
   readonly isRelayed: boolean;
   /** Changes with each ICE restart. */
   readonly iceUsername: string;
@@ -90,17 +94,18 @@ export function readStatistics(): Promise<MediaStatistics[]> {
       (await connection.getStats()).forEach((report: Record<string, unknown>) =>
         reports.push(report),
       );
-      const count = (kind: string, field: string): number =>
+      const count = (kind: string, field: string, type = 'inbound-rtp'): number =>
         Number(
-          reports.find((each) => each['type'] === 'inbound-rtp' && each['kind'] === kind)?.[
-            field
-          ] ?? 0,
+          reports.find((each) => each['type'] === type && each['kind'] === kind)?.[field] ?? 0,
         );
       const pair = reports.find((each) => each['type'] === 'candidate-pair' && each['nominated']);
       const local = reports.find((each) => each['id'] === pair?.['localCandidateId']);
       return {
         audioPackets: count('audio', 'packetsReceived'),
         videoFrames: count('video', 'framesDecoded'),
+        cameraFrames: count('video', 'frames', 'media-source'),
+        roundTripSeconds: Number(pair?.['currentRoundTripTime'] ?? 0),
+        videoWidth: count('video', 'frameWidth'),
         isRelayed: local?.['candidateType'] === 'relay',
         iceUsername: /ice-ufrag:(\S+)/.exec(connection.remoteDescription?.sdp ?? '')?.[1] ?? '',
       };

@@ -70,6 +70,26 @@ describe('calls', function () {
     await press(ana, 'Close');
   });
 
+  it('deletes the start message if the caller hangs up before the call starts', async () => {
+    await ana.page.evaluate(() => {
+      // oxlint-disable-next-line typescript/unbound-method -- it is called with its receiver below
+      const { send } = WebSocket.prototype;
+      WebSocket.prototype.send = function (data) {
+        send.call(this, data);
+        if (typeof data !== 'string' || !data.includes('Started a voice call')) return;
+        WebSocket.prototype.send = send;
+        queueMicrotask(() =>
+          document.querySelector<HTMLElement>('[aria-label="Hang up"]')?.click(),
+        );
+      };
+    });
+    await press(ana, 'Voice call');
+    await bo.page
+      .getByText(/deleted/i)
+      .first()
+      .waitFor({ state: 'attached' });
+  });
+
   it('exchanges audio and video directly with no setup, although signals are lost', async () => {
     signalsToDrop = 4;
     await press(ana, 'Video call');

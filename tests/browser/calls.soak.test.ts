@@ -4,16 +4,18 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'mocha';
 import type { Browser } from 'playwright-core';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
+import { waitFor } from '../../core/testing/wait-for.ts';
 import { Coturn } from '../system/coturn.ts';
 import { checkAccessibility } from './accessibility-check.ts';
 import { call, logIn } from './api.ts';
 import { BrowserProcesses } from './browser-processes.ts';
-import { openBrowser } from './browser.ts';
+import { openBenchmarkBrowser, openBrowser } from './browser.ts';
 import {
   type CallUser,
   closeCallUsers,
   createCallUser,
   press,
+  readStatistics,
   recordConnections,
   waitForMedia,
 } from './call-actions.ts';
@@ -35,6 +37,13 @@ describe('calls, at length', () => {
 
   const createUser = (url: string, name: string): Promise<CallUser> =>
     createCallUser(browser, () => url, name);
+
+  /** One browser cannot carry a whole group's packets on a busy machine: they queue for seconds, and its camera stalls. */
+  async function createUserInOwnBrowser(url: string, name: string): Promise<CallUser> {
+    const own = await openBenchmarkBrowser();
+    stops.push(() => own.close());
+    return createCallUser(own, () => url, name);
+  }
 
   async function startServer(path: 'direct' | 'relay' | 'denied'): Promise<string> {
     const coturn = new Coturn();
@@ -73,10 +82,12 @@ describe('calls, at length', () => {
 
     it(`connects a group of four, and drops a removed member (${path})`, async () => {
       const url = await startServer(path);
-      const ana = await createUser(url, 'Ana Ray');
-      const bo = await createUser(url, 'Bo Lind');
-      const cy = await createUser(url, 'Cy Okafor');
-      const di = await createUser(url, 'Di Marsh');
+      const [ana, bo, cy, di] = await Promise.all([
+        createUserInOwnBrowser(url, 'Ana Ray'),
+        createUserInOwnBrowser(url, 'Bo Lind'),
+        createUserInOwnBrowser(url, 'Cy Okafor'),
+        createUserInOwnBrowser(url, 'Di Marsh'),
+      ]);
       const { token } = await logIn(url, ana.username);
       const members = await Promise.all(
         [bo, cy, di].map(async ({ username }) => (await logIn(url, username)).userId),
@@ -92,6 +103,11 @@ describe('calls, at length', () => {
       await press(di, 'Join call');
       await press(di, 'Turn on camera');
       await waitForMedia([ana, bo, cy, di], path);
+      await waitFor(
+        async () =>
+          (await ana.page.evaluate(readStatistics)).every(({ videoWidth }) => videoWidth <= 80),
+        'video at half size',
+      );
       if (path === 'direct')
         for (const { page } of [ana, bo]) await checkAccessibility(page, 'group call');
       await call(
@@ -122,6 +138,27 @@ describe('calls, at length', () => {
     await press(ana, 'Mute');
     await bo.page.getByRole('img', { name: 'Muted' }).waitFor();
     await waitForMedia([ana, bo], 'direct');
+  });
+
+  it('continues after an outage that is longer than the lease', async () => {
+    const server = new RunningServer();
+    stops.push(() => server.stop());
+    await server.start();
+    const ana = await createUser(server.url, 'Ana Ray');
+    const bo = await createUser(server.url, 'Bo Lind');
+    await openDirect(ana.page, bo.username);
+    await press(ana, 'Video call');
+    await press(bo, 'Answer');
+    await waitForMedia([ana, bo], 'direct');
+    await server.kill();
+    const leaseEndMs = Date.now() + 61_000;
+    await waitFor(() => Date.now() > leaseEndMs, 'the lease to end', { timeoutMs: 120_000 });
+    await server.start();
+    await press(ana, 'Mute');
+    await bo.page.getByRole('img', { name: 'Muted' }).waitFor();
+    await waitForMedia([ana, bo], 'direct');
+    await press(ana, 'Hang up');
+    await bo.page.locator('.list-row', { hasText: 'Call ended' }).waitFor();
   });
 
   it('explains a relay that denies the peer’s address, and stops ringing when the caller vanishes', async () => {

@@ -26,6 +26,12 @@ describe('the TURN check of parley doctor, over UDP and TCP', () => {
     assert.match(await check('another long secret'), /^(.*rejected the credentials\n){2}$/);
   });
 
+  it('reports a private relay address', async () => {
+    await coturn.stop();
+    await coturn.start(false);
+    assert.match(await check(coturn.secret), /^(.*denies its own relay address.*\n){2}$/);
+  });
+
   it('reports a stopped server', async () => {
     await coturn.stop();
     assert.match(await check(coturn.secret), /^(cannot use the TURN server .*refused.*\n){2}$/);

@@ -110,9 +110,11 @@ describe('calls', () => {
       body: 'Incoming call',
     });
     assert.deepEqual(await phone.listRings(), ['ringing']);
-    assert.equal((await bo.act('heartbeat', call))['turn'], undefined);
+    for (const user of [ana, bo])
+      assert.equal((await user.act('heartbeat', call))['turn'], undefined);
     const { username } = (await bo.act('join', call))['turn'] as Json;
     assert.ok(parseInt(String(username), 10) <= Date.now() / 1000 + 600);
+    await waitFor(() => push.taken.find((each) => each.payload['kind'] === 'read'));
     assert.deepEqual(await phone.listRings(), ['']);
     assertRejected(await phone.act('join', call), 'VERSION_CONFLICT');
     await phone.act('leave', call, { participantId: '' });
@@ -181,5 +183,22 @@ describe('calls', () => {
     for (let i = 0; i < 10; i++) getCall(await ana.ring(conversationId));
     assert.deepEqual(await bo.listRings(), ['']);
     assertRejected(await ana.ring(conversationId), 'RATE_LIMITED');
+    ana.participantId = randomUUID();
+    assertRejected(await ana.act('join', { conversationId }), 'RATE_LIMITED');
+  });
+
+  it('accepts a start message once, and not after posting is limited to admins', async () => {
+    const [ana, bo] = await createUsers();
+    const conversationId = await ana.createGroup([bo]);
+    const start = ({ sequence }: Json): Promise<Json> =>
+      bo.act('join', { conversationId }, { startSequence: sequence, participantId: randomUUID() });
+    const first = await bo.sendText(conversationId, 'first');
+    const second = await bo.sendText(conversationId, 'second');
+    getCall(await start(first));
+    assertRejected(await start(first), 'MESSAGE_UNKNOWN');
+    await ana.request('PATCH', `/v1/conversations/${conversationId}`, {
+      settings: { send: 'admins' },
+    });
+    assertRejected(await start(second), 'ROLE_REQUIRED');
   });
 });

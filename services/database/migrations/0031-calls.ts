@@ -1,6 +1,6 @@
 import type { Migration } from '../migrate.ts';
 
-/** Adds running calls. A row is deleted a minute after its last heartbeat. */
+/** Adds running calls. */
 export const CALLS: Migration = {
   number: 31,
   name: 'calls',

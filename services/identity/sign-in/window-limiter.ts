@@ -43,6 +43,13 @@ export class WindowLimiter {
     this.#counts.set(key, { count: 1, endMs: nowMs + this.#rule.windowMs });
   }
 
+  /** Throws if `take` would, without incrementing the count. */
+  check(key: string): void {
+    const { count = 0, endMs = 0 } = this.#counts.get(key) ?? {};
+    const restMs = endMs - this.#clock.monotonicMs();
+    if (restMs > 0 && count >= this.#rule.max) throw this.#createError(restMs);
+  }
+
   #createError(restMs: number): ParleyError {
     const retryAfterMs = Math.ceil(restMs);
     return new ParleyError('RATE_LIMITED', `too many ${this.#rule.what}`, {}, { retryAfterMs });

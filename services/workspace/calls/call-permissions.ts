@@ -1,13 +1,15 @@
 /** Decides who may start, join and stay in a call, from the conversation's log and the users' blocks. */
 import type { Clock } from '../../../core/clock.ts';
+import { NO_ID } from '../../../core/command.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { parseId, type UserId } from '../../../core/ids.ts';
+import { encodeId, parseId, type UserId } from '../../../core/ids.ts';
 import { isBot } from '../../../gateways/api/bots.ts';
 import type { Caller } from '../../../gateways/api/caller.ts';
 import { badField } from '../../../gateways/api/field-errors.ts';
 import { readMessageAt } from '../../../gateways/api/read-message.ts';
 import { query } from '../../../gateways/api/routine.ts';
 import type { Plain } from '../../../proto/codec.ts';
+import type { DetailsAnswer } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Conversation, Member } from '../../../proto/gen/parley/v1/types_pb.ts';
 import type { IdentityService } from '../../identity/contract.ts';
 import { type RoutineDependencies, runRoutine } from '../scheduling/send-routines.ts';
@@ -62,10 +64,25 @@ export class CallPermissions {
       throw new ParleyError('BLOCKED', 'users cannot share a call while one blocks the other');
   }
 
+  /** Rejects a member whom the application's backend has muted. */
+  async requireUnrestricted(): Promise<void> {
+    const { restrictions } = await this.#query<Plain<DetailsAnswer>>(
+      'Link.Details',
+      { conversation: this.#key, withRestrictions: true },
+      { ...this.#caller, user: NO_ID, device: NO_ID },
+    );
+    const own = restrictions.find(({ user }) => encodeId('usr', user) === this.#caller.userId);
+    if (own && own.mutedUntilMs > this.#deps.clock.nowMs())
+      throw new ParleyError(
+        'ROLE_REQUIRED',
+        'you are muted in this group: wait until the mute ends',
+      );
+  }
+
   /** The message proves that the caller may post, so mutes, admin-only groups and send hooks also apply to ringing. */
-  async requireStartMessage(sequence: number): Promise<void> {
+  async requireStartMessage(sequence: number, usedThrough: number): Promise<void> {
     const read = readMessageAt(this.#key, sequence, this.#caller);
-    const message = sequence > 0 ? await runRoutine(read, this.#deps) : undefined;
+    const message = sequence > usedThrough ? await runRoutine(read, this.#deps) : undefined;
     const isValid =
       message?.senderUserId === this.#caller.userId &&
       (message.content?.message !== undefined || message.content?.sealed?.kind === 'app') &&
@@ -73,7 +90,7 @@ export class CallPermissions {
     if (!isValid)
       throw new ParleyError(
         'MESSAGE_UNKNOWN',
-        'no call is running: to start one, send a message and pass it as startSequence',
+        'no call is running: to start one, send a new message and pass it as startSequence',
       );
   }
 
@@ -119,7 +136,7 @@ export class CallPermissions {
   }
 
   #query<T>(
-    method: 'Conversations.Get' | 'Conversations.ListMembers' | 'Link.Members',
+    method: 'Conversations.Get' | 'Conversations.ListMembers' | 'Link.Members' | 'Link.Details',
     fields: object = {},
     caller: Caller = this.#caller,
   ): Promise<T> {

@@ -1,6 +1,6 @@
 /** Serves the Calls methods. Any node can serve any request, because the state is in PostgreSQL. */
 import type { Timer } from '../../../core/clock.ts';
-import { toParleyError } from '../../../core/errors.ts';
+import { getReasonRule, ParleyError, toParleyError } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/observe.ts';
 import { CALL_RULES } from '../../../gateways/api/call-rules.ts';
 import type { Caller } from '../../../gateways/api/caller.ts';
@@ -10,7 +10,7 @@ import type * as pb from '../../../proto/gen/parley/client/v1/calls_pb.ts';
 import type { Conversation } from '../../../proto/gen/parley/v1/types_pb.ts';
 import type { WorkProbe } from '../../database/work-probe.ts';
 import { WindowLimiter } from '../../identity/sign-in/window-limiter.ts';
-import type { CallPush } from '../../push/contract.ts';
+import type { CallPusher } from '../../push/contract.ts';
 import type { SendHint, WorkspaceService } from '../contract.ts';
 import { CallPermissions, type PermissionDependencies } from './call-permissions.ts';
 import {
@@ -19,10 +19,12 @@ import {
   createEndedError,
   declineCall,
   endCall,
+  isLive,
   listAudience,
   listResponsive,
   type Participant,
   removeParticipants,
+  resumeCall,
   RING_MS,
   toCallState,
 } from './call-state.ts';
@@ -32,7 +34,7 @@ import { createTurnCredential, type TurnSettings } from './turn-credential.ts';
 interface CallDependencies extends PermissionDependencies, TableDependencies {
   readonly config: TurnSettings;
   readonly sendHint: SendHint;
-  readonly getPush: () => { pushCall(call: CallPush): Promise<void> } | undefined;
+  readonly getPush: () => CallPusher | undefined;
   readonly probe: WorkProbe;
   readonly log: Logger;
 }
@@ -83,20 +85,26 @@ export class CallService implements WorkspaceService {
     const { userId, deviceId } = caller;
     const permissions = new CallPermissions(this.#deps, conversationId, caller);
     const conversation = await permissions.requireAccess();
+    if (conversation.kind === 'group') await permissions.requireUnrestricted();
     const joiner = { participantId, userId, deviceId, heartbeatMs: this.#deps.clock.nowMs() };
     const { before, call } = await this.#table.update(conversationId, async (current) => {
       if (current?.callId === participantId) return current;
       const isRunning =
         current &&
         listResponsive(current, joiner.heartbeatMs).some((each) => each.deviceId !== deviceId);
-      if (callId === '' && !isRunning)
+      if (callId === '' && !isRunning) {
+        // Checked first, so that the client does not post a start message for a call that cannot start.
+        this.#starts.check(userId);
+        await permissions.requireStartMessage(request.startSequence, current?.startSequence ?? 0);
         return this.#createCall(request, joiner, conversation, permissions);
+      }
       const running = requireCall(current, callId || current?.callId);
       await permissions.requireUnblocked(running.participants.map((each) => each.userId));
       return addParticipant(running, joiner);
     });
     if (call !== before) this.#announce(call);
     if (call.callId !== before?.callId) this.#push(call, conversation);
+    else this.#retractPush(before, call, userId);
     return this.#grantAccess(call, request, caller);
   }
 
@@ -106,7 +114,12 @@ export class CallService implements WorkspaceService {
     conversation: Plain<Conversation>,
     permissions: CallPermissions,
   ): Promise<Call> {
-    await permissions.requireStartMessage(startSequence);
+    const { settings, me } = conversation;
+    if (settings?.send === 'admins' && me?.role === 'member')
+      throw new ParleyError(
+        'ROLE_REQUIRED',
+        'only owners and admins can start a call in this group',
+      );
     this.#starts.take(starter.userId);
     const invited = await permissions.listInvitees(conversation);
     const callees = invited.filter((id) => id !== starter.userId);
@@ -122,6 +135,7 @@ export class CallService implements WorkspaceService {
       isDirect: conversation.kind === 'direct',
       video,
       startMs: starter.heartbeatMs,
+      startSequence,
       invited,
       ringing: callees.filter((_, i) => !muted[i] && !busy[i]),
       participants: [starter],
@@ -150,8 +164,9 @@ export class CallService implements WorkspaceService {
       const participants = running.participants.map((each) =>
         isOwn(each) ? { ...each, heartbeatMs } : each,
       );
-      return removeParticipants({ ...running, participants }, ({ userId }) =>
-        excluded.includes(userId),
+      return removeParticipants(
+        { ...resumeCall(running, heartbeatMs), participants },
+        ({ userId }) => excluded.includes(userId),
       );
     });
     if (before && before.participants.length !== call.participants.length) this.#announce(before);
@@ -172,6 +187,7 @@ export class CallService implements WorkspaceService {
         : removeParticipants(running, isOwn);
     });
     if (before && call !== before) this.#announce(before);
+    this.#retractPush(before, call, caller.userId);
     return toCallState(call, caller.userId, this.#deps.clock.nowMs());
   }
 
@@ -190,22 +206,27 @@ export class CallService implements WorkspaceService {
   }
 
   async #list(caller: Caller): Promise<object> {
-    const listed = await this.#table.list(caller.userId);
-    const checks = await Promise.allSettled(
+    const nowMs = this.#deps.clock.nowMs();
+    const listed = (await this.#table.list(caller.userId)).filter((call) => isLive(call, nowMs));
+    const allowed = await Promise.all(
       listed.map((call) =>
-        new CallPermissions(this.#deps, call.conversationId, caller).requireAccess(),
+        new CallPermissions(this.#deps, call.conversationId, caller)
+          .requireAccess()
+          .catch(rethrowTransient),
       ),
     );
-    const calls = listed.filter((call, i) => !call.endReason && checks[i]?.status === 'fulfilled');
+    const calls = listed.filter((_, i) => allowed[i] !== undefined);
     return {
-      calls: calls.map((call) => toCallState(call, caller.userId, this.#deps.clock.nowMs())),
+      calls: calls.map((call) => toCallState(call, caller.userId, nowMs)),
     };
   }
 
   #grantAccess(call: Call, request: ParticipantRequest, caller: Caller): object {
     const { config, clock } = this.#deps;
     const hasTurn =
-      config.turnUrls.length > 0 && call.participants.some(matchParticipant(request, caller));
+      config.turnUrls.length > 0 &&
+      call.participants.length > 1 &&
+      call.participants.some(matchParticipant(request, caller));
     return {
       call: toCallState(call, caller.userId, clock.nowMs()),
       turn: hasTurn
@@ -220,6 +241,15 @@ export class CallService implements WorkspaceService {
 
   #announce(call: Call): void {
     for (const userId of listAudience(call)) this.#deps.sendHint({ userId, topic: 'calls' });
+  }
+
+  #retractPush(before: Call | undefined, call: Call, userId: string): void {
+    if (!before?.ringing.includes(userId) || call.ringing.includes(userId)) return;
+    // If this fails, the notification stays until the user dismisses it.
+    this.#deps
+      .getPush()
+      ?.retractCall(call.conversationId, userId)
+      .catch(() => undefined);
   }
 
   #push(call: Call, { name, encryption }: Plain<Conversation>): void {
@@ -237,6 +267,12 @@ export class CallService implements WorkspaceService {
         }),
       );
   }
+}
+
+function rethrowTransient(thrown: unknown): undefined {
+  const { retry } = getReasonRule(toParleyError(thrown).reason);
+  if (retry !== 'never' && retry !== 'fix') throw thrown;
+  return undefined;
 }
 
 function requireCall(call: Call | undefined, callId: string | undefined): Call {

@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { addParticipant, type Call, expireParticipants, toCallState } from './call-state.ts';
+import {
+  addParticipant,
+  type Call,
+  expireParticipants,
+  isLive,
+  resumeCall,
+  toCallState,
+} from './call-state.ts';
 
 const ANA = { participantId: 'a', userId: 'ana', deviceId: 'laptop', heartbeatMs: 0 };
 const CALL: Call = {
@@ -10,24 +17,35 @@ const CALL: Call = {
   isDirect: false,
   video: false,
   startMs: 0,
+  startSequence: 1,
   invited: ['ana', 'bo'],
   ringing: ['bo'],
   participants: [ANA],
 };
 
 describe('a call whose caller vanishes', () => {
-  it('stops ringing, and ends when the lease expires', () => {
+  it('stops ringing, and cannot be joined after the lease expires', () => {
     assert.equal(toCallState(CALL, 'bo', 19_000).ring, 'ringing');
     assert.equal(toCallState(CALL, 'bo', 21_000).ring, 'missed');
-    assert.equal(expireParticipants(CALL, 59_000), CALL);
-    assert.equal(expireParticipants(CALL, 60_000).endReason, 'ended');
+    assert.ok(isLive(CALL, 59_000));
+    assert.throws(() => addParticipant(CALL, { ...ANA, heartbeatMs: 60_000 }), /has ended/);
   });
 
   it('continues for the rest of a group, but not in a direct conversation', () => {
-    const bo = { participantId: 'b', userId: 'bo', deviceId: 'phone', heartbeatMs: 10_000 };
-    const call = addParticipant(CALL, bo);
+    const bo = { participantId: 'b', userId: 'bo', deviceId: 'phone', heartbeatMs: 55_000 };
+    const call = { ...CALL, participants: [ANA, bo] };
     assert.deepEqual(expireParticipants(call, 60_000).participants, [bo]);
     assert.equal(expireParticipants({ ...call, isDirect: true }, 60_000).endReason, 'ended');
+  });
+
+  it('waits a full lease for the caller after an outage', () => {
+    const bo = { ...ANA, participantId: 'b', userId: 'bo' };
+    const call = addParticipant({ ...CALL, isDirect: true }, bo);
+    assert.equal(resumeCall(call, 5_000), call);
+    const resumed = resumeCall(expireParticipants(call, 600_000), 600_000);
+    const renewed = { ...resumed, participants: [ANA, { ...bo, heartbeatMs: 655_000 }] };
+    assert.equal(expireParticipants(renewed, 659_000).endReason, undefined);
+    assert.equal(expireParticipants(renewed, 660_000).endReason, 'ended');
   });
 
   it('lets the caller return on another device', () => {

@@ -17,7 +17,10 @@ export interface Call {
   readonly isDirect: boolean;
   readonly video: boolean;
   readonly startMs: number;
+  readonly startSequence: number;
   readonly answerMs?: number;
+  /** When the first participant returned after all of them were silent. */
+  readonly resumeMs?: number;
   /** The users who see the call in their list without joining it. */
   readonly invited: readonly string[];
   /** The invited users whose devices ring until they answer or decline. */
@@ -27,7 +30,7 @@ export interface Call {
   readonly endedBy?: string;
 }
 
-export const LEASE_MS = 60_000;
+const LEASE_MS = 60_000;
 /** Longer than the SDK's own timeout, so that a caller who is still connected reports the missed call. */
 export const RING_MS = 50_000;
 const PARTICIPANTS_MAX = 6;
@@ -44,7 +47,7 @@ export function listAudience({ invited, participants }: Call): readonly string[]
 
 export function addParticipant(call: Call, joiner: Participant): Call {
   const { userId, deviceId, participantId, heartbeatMs: nowMs } = joiner;
-  if (call.endReason !== undefined) throw createEndedError();
+  if (!isLive(call, nowMs)) throw createEndedError();
   if (listResponsive(call, nowMs).some((own) => own.userId === userId && own.deviceId !== deviceId))
     throw new ParleyError('VERSION_CONFLICT', 'you joined on another device: leave there first');
   const others = call.participants.filter((other) => other.userId !== userId);
@@ -57,7 +60,7 @@ export function addParticipant(call: Call, joiner: Participant): Call {
     );
   return {
     ...(others.length > 0 && { answerMs: nowMs }),
-    ...call,
+    ...resumeCall(call, nowMs),
     ringing: call.ringing.filter((id) => id !== userId),
     participants: [...others, joiner],
   };
@@ -72,8 +75,24 @@ export function removeParticipants(call: Call, isRemoved: (each: Participant) =>
   return { ...endCall(call, 'ended'), endedBy: removed.participantId };
 }
 
+/** If everyone is silent, the server may have been unavailable while media kept flowing, so nobody expires. */
 export function expireParticipants(call: Call, nowMs: number): Call {
-  return removeParticipants(call, ({ heartbeatMs }) => nowMs - heartbeatMs >= LEASE_MS);
+  if (listResponsive(call, nowMs).length === 0) return call;
+  const { resumeMs = 0 } = call;
+  return removeParticipants(
+    call,
+    ({ heartbeatMs }) => nowMs - Math.max(heartbeatMs, resumeMs) >= LEASE_MS,
+  );
+}
+
+/** Gives everyone a full lease to reconnect after an outage. Apply this before recording a heartbeat. */
+export function resumeCall(call: Call, nowMs: number): Call {
+  return listResponsive(call, nowMs).length > 0 ? call : { ...call, resumeMs: nowMs };
+}
+
+/** A call that is not live cannot be listed or joined, but its participants can resume it. */
+export function isLive(call: Call, nowMs: number): boolean {
+  return call.participants.some(({ heartbeatMs }) => nowMs - heartbeatMs < LEASE_MS);
 }
 
 /** Has no effect if the user has already answered on another device. */

@@ -5,7 +5,7 @@ import { ParleyError } from '../../../core/errors.ts';
 import type { Database, Row, Value } from '../../database/database.ts';
 import type { FieldCipher } from '../../database/field-cipher.ts';
 import { readBytes, readText, toUuid } from '../../database/rows.ts';
-import { type Call, expireParticipants, LEASE_MS, listAudience } from './call-state.ts';
+import { type Call, expireParticipants, listAudience } from './call-state.ts';
 
 export interface TableDependencies {
   readonly database: Database;
@@ -14,6 +14,8 @@ export interface TableDependencies {
 }
 
 export const EXPIRED_CALLS = 'calls where expires_at < now()';
+/** A running call must outlast an outage, and an ended call the validity of its start message. */
+const RETENTION = { running: '1 day', ended: '3 minutes' };
 const ATTEMPTS_MAX = 40;
 const LISTED_MAX = 20;
 const SELECT = 'select conversation_id, revision, encrypted from calls';
@@ -21,7 +23,7 @@ const QUERIES = {
   find: `${SELECT} where conversation_id = $1`,
   list: `${SELECT} where user_ids @> array[$1::uuid] order by expires_at desc limit ${LISTED_MAX}`,
   write: `insert into calls (conversation_id, revision, user_ids, encrypted, expires_at)
-    values ($1, $2, $3, $4, now() + interval '${LEASE_MS} milliseconds')
+    values ($1, $2, $3, $4, now() + $6::interval)
     on conflict (conversation_id) do update
     set revision = $2, user_ids = $3, encrypted = $4, expires_at = excluded.expires_at
     where calls.revision = $5 returning 1`,
@@ -61,6 +63,7 @@ export class CallTable {
         call.endReason ? [] : listAudience(call).map((id) => toUuid('usr', id)),
         this.#deps.cipher.seal(`call ${key}`, call),
         row ? readText(row, 'revision') : null,
+        call.endReason ? RETENTION.ended : RETENTION.running,
       ]);
       if (written.length > 0) return { before, call };
     }

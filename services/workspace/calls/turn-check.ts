@@ -21,15 +21,20 @@ type Exchange = (request: Buffer) => Promise<ReadonlyMap<number, Buffer>>;
 const DEADLINE_MS = 8_000;
 const RESEND_MS = 1_000;
 const RESPONSE_BYTES_MAX = 8_192;
-const METHOD = { allocate: 3, refresh: 4 };
+const METHOD = { allocate: 3, refresh: 4, createPermission: 8 };
 const FIELD = {
   username: 6,
   error: 9,
   lifetime: 13,
+  peer: 18,
   realm: 20,
   nonce: 21,
   relay: 22,
   transport: 25,
+};
+const OWN_ADDRESS_DENIED: Diagnosis = {
+  cause: 'it denies its own relay address, which is probably private',
+  fix: 'set external-ip and allowed-peer-ip in turnserver.conf',
 };
 const NOT_TURN: Diagnosis = {
   cause: 'it did not respond as a TURN server',
@@ -82,7 +87,12 @@ async function allocateRelay(
     [FIELD.nonce, nonce],
   ];
   const response = await exchange(encodeStunRequest(METHOD.allocate, [udp, ...proof], key));
-  if (response.has(FIELD.relay)) {
+  const relay = response.get(FIELD.relay);
+  if (relay !== undefined) {
+    // Two relayed participants send to each other's relay address. An IPv4 address has the same encoding in every message.
+    const permission = await exchange(
+      encodeStunRequest(METHOD.createPermission, [[FIELD.peer, relay], ...proof], key),
+    );
     const release = encodeStunRequest(
       METHOD.refresh,
       [[FIELD.lifetime, Buffer.alloc(4)], ...proof],
@@ -90,10 +100,9 @@ async function allocateRelay(
     );
     // The allocation also expires on its own.
     await exchange(release).catch(() => undefined);
-    return undefined;
+    return readErrorCode(permission) === 403 ? OWN_ADDRESS_DENIED : undefined;
   }
-  const [hundreds = 0, rest = 0] = response.get(FIELD.error)?.subarray(2) ?? [];
-  const code = hundreds * 100 + rest;
+  const code = readErrorCode(response);
   return code === 401
     ? {
         cause: 'it rejected the credentials',
@@ -103,6 +112,11 @@ async function allocateRelay(
         cause: `it did not allocate a relay (error ${code})`,
         fix: 'check coturn’s log, quotas and port range',
       };
+}
+
+function readErrorCode(response: ReadonlyMap<number, Buffer>): number {
+  const [hundreds = 0, rest = 0] = response.get(FIELD.error)?.subarray(2) ?? [];
+  return hundreds * 100 + rest;
 }
 
 async function sendRequest(

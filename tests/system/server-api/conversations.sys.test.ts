@@ -397,6 +397,8 @@ describe('conversations in the server-side API', () => {
       await assert.rejects(chat.send({ text: { body: 'Muted' } }).accepted, {
         reason: 'ROLE_REQUIRED',
       });
+      const join = { conversationId, participantId: crypto.randomUUID() };
+      await assert.rejects(device.client.call('Calls.Join', join), { reason: 'ROLE_REQUIRED' });
       await backend.call(`DELETE conversations/live/mutes/${user}`);
       await chat.send({ text: { body: 'Sorry' } }).accepted;
 

@@ -1,6 +1,7 @@
 /** Follows the calls that this user can join, and owns this client's current call. */
 import type { Client } from '../client-interface.ts';
 import { getEngine } from '../client.ts';
+import { isPermanentError } from '../protocol/errors.ts';
 import { Cell } from '../store.ts';
 import { watchHints } from '../workspace/hints.ts';
 import type { Call, Calls, CallState } from './call-interface.ts';
@@ -10,18 +11,29 @@ import { coalesce } from './coalesce.ts';
 /** Listed calls are polled, because the server sends no hint when ringing times out or the caller vanishes. */
 const RINGING_POLL_MS = 3_000;
 const POLL_MS = 15_000;
+/** Ringing continues through this many failed polls in a row. */
+const FAILURES_MAX = 3;
 
 export function openCalls(client: Client): Calls {
   const running = new Cell<readonly CallState[]>([]);
   const current = new Cell<Call | undefined>(undefined);
   let cancelPoll: (() => void) | undefined;
   let isClosed = false;
+  let failures = 0;
   const isRinging = ({ callId }: CallState): boolean =>
     running.get().some((call) => call.callId === callId && call.ring === 'ringing');
+  const listCalls = async (): Promise<readonly CallState[]> => {
+    try {
+      const { calls = [] } = await client.call<{ calls?: CallState[] }>('Calls.List', {});
+      failures = 0;
+      return calls;
+    } catch (error) {
+      failures = isPermanentError(error) ? Infinity : failures + 1;
+      return running.get().map((call) => (failures > FAILURES_MAX ? { ...call, ring: '' } : call));
+    }
+  };
   const refresh = coalesce(async () => {
-    const { calls = [] } = await client
-      .call<{ calls?: CallState[] }>('Calls.List', {})
-      .catch(() => ({ calls: running.get().map((call) => ({ ...call, ring: '' as const })) }));
+    const calls = await listCalls();
     cancelPoll?.();
     if (isClosed) return;
     // A caller who vanished cannot send the missed-call message.
@@ -29,9 +41,10 @@ export function openCalls(client: Client): Calls {
       if (call.ring === 'missed' && isRinging(call))
         client.conversation(call.conversationId).markUnread();
     running.set(calls);
-    if (calls.length > 0)
+    const shouldRetry = failures > 0 && failures <= FAILURES_MAX;
+    if (shouldRetry || calls.length > 0)
       cancelPoll = getEngine(client).host.after(
-        calls.some(isRinging) ? RINGING_POLL_MS : POLL_MS,
+        shouldRetry || calls.some(isRinging) ? RINGING_POLL_MS : POLL_MS,
         refresh,
       );
   });

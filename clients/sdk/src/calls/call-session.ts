@@ -26,6 +26,8 @@ import { SignalCodec } from './signal-codec.ts';
 const TICK_MS = 1_250;
 const TICKS_PER_HEARTBEAT = 4;
 const RING_MS = 45_000;
+/** The server rings nobody in a larger group. */
+const RINGING_MEMBERS_MAX = 32;
 /** If the peer gives up on a link that has been down for this long, this side also reports the failure. */
 const STALLED_MS = 15_000;
 /** How long the only participant of a group call waits for others. */
@@ -123,7 +125,16 @@ export class CallSession implements Call {
     }
     const message = this.#post('started');
     this.#cleanups.push(() => message.cancel());
-    return this.#join((await message.accepted).sequence);
+    const { sequence } = await message.accepted;
+    let access: CallAccess | undefined;
+    try {
+      access = await this.#join(sequence);
+      return access;
+    } finally {
+      // The user hung up, the request failed, or another member started a call first.
+      if (access?.call.callId !== this.#own.participantId)
+        this.#client.conversation(this.conversationId).remove(message.key, 'all');
+    }
   }
 
   readonly #sendHeartbeat = coalesce(async () => {
@@ -153,10 +164,12 @@ export class CallSession implements Call {
     for (const link of this.#mesh.links) link.tick();
     const nowMs = this.#host.monotonicMs();
     const [peer] = this.#mesh.peers;
-    const isDirect = this.#client.conversation(this.conversationId).info.get().kind === 'direct';
+    const { kind, memberCount } = this.#client.conversation(this.conversationId).info.get();
+    const isDirect = kind === 'direct';
+    const isRinging = !this.#wasAnswered && memberCount <= RINGING_MEMBERS_MAX;
     if (peer !== undefined) this.#aloneSinceMs = nowMs;
     if (isDirect && peer?.failure) this.#finish({ reason: peer.failure });
-    else if (nowMs - this.#aloneSinceMs > (isDirect ? RING_MS : ALONE_MS))
+    else if (nowMs - this.#aloneSinceMs > (isRinging ? RING_MS : ALONE_MS))
       this.#finish({ reason: this.#wasAnswered ? 'ended' : 'unanswered' });
     this.#snapshot.invalidate();
   }

@@ -3,6 +3,7 @@ import type { CallSnapshot, InputKind, VideoSource } from './call-interface.ts';
 
 /** Moderate, because the browser encodes the video once for each peer. */
 const CAMERA = { width: 960, height: 540, frameRate: 24 };
+const SCREEN = { width: { max: 1920 }, height: { max: 1080 }, frameRate: 15 };
 
 export class LocalMedia {
   tracks: CallSnapshot['tracks'] = {};
@@ -62,8 +63,7 @@ export class LocalMedia {
   }
 
   async #open(kind: InputKind, source: VideoSource): Promise<MediaStream> {
-    if (source === 'screen')
-      return navigator.mediaDevices.getDisplayMedia({ video: { frameRate: 15 } });
+    if (source === 'screen') return navigator.mediaDevices.getDisplayMedia({ video: SCREEN });
     const exact = this.#devices[kind];
     const constraints = { ...(kind === 'video' && CAMERA), ...(exact && { deviceId: { exact } }) };
     try {

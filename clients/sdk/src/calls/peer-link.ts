@@ -4,6 +4,7 @@ import type { CallPeer, LinkFailure, Participant } from './call-interface.ts';
 import { coalesce } from './coalesce.ts';
 import type { LocalMedia } from './local-media.ts';
 import { CANDIDATES_MAX, type Signal } from './signal.ts';
+import { limitVideo } from './video-limits.ts';
 
 interface LinkOptions {
   readonly peer: Participant;
@@ -13,7 +14,9 @@ interface LinkOptions {
   /** Returns the configuration with the latest TURN credential. */
   readonly getConfiguration: () => RTCConfiguration;
   readonly send: (signal: Signal) => Promise<void>;
+  readonly countPeers: () => number;
   readonly onChange: () => void;
+  readonly onDisconnect: () => void;
 }
 
 const DISCONNECTED_MS = 2_000;
@@ -55,6 +58,7 @@ export class PeerLink {
     });
     connection.addEventListener('connectionstatechange', () => {
       this.#wasConnected ||= this.#isConnected;
+      if (connection.connectionState === 'disconnected') this.#options.onDisconnect();
       this.#options.onChange();
     });
     if (!this.#options.isOfferer) return;
@@ -99,10 +103,13 @@ export class PeerLink {
     this.#negotiate();
   }
 
-  /** Call this periodically. It repeats an unacknowledged signal and restarts a broken connection. */
+  /** Call this periodically. It limits video, repeats an unacknowledged signal and restarts a broken connection. */
   tick(): void {
     const nowMs = this.#options.host.monotonicMs();
     if (this.#isConnected) this.#connectedAtMs = nowMs;
+    const { media, countPeers } = this.#options;
+    // The next tick retries after a failure.
+    limitVideo(this.#connection, media.video, countPeers()).catch(() => undefined);
     // A restart discards the current attempt, so a slow peer must get time to finish it.
     if (this.#ackedVersion < this.#version) return this.#transmit();
     const isBroken = ['disconnected', 'failed'].includes(this.#connection.connectionState);

@@ -55,6 +55,9 @@ export class PeerMesh {
         peer,
         media,
         onChange,
+        // After a network change, the socket that must carry the ICE restart can be dead without having closed.
+        onDisconnect: () => engine.connection.probe(),
+        countPeers: () => this.#links.size,
         host: engine.host,
         // IDs start with the time, so usually the newcomer offers, who is the first to know both IDs.
         isOfferer: own.participantId > recipientId,

@@ -133,6 +133,11 @@ export class Connection {
     this.#step(reason === undefined ? { is: 'stop' } : { is: 'stop', reason });
   }
 
+  /** Pings the server now, and reconnects if it does not respond. */
+  probe(): void {
+    this.#step({ is: 'signal', signal: 'wake' });
+  }
+
   /** Reconnects as if the network had failed. */
   reconnect(): void {
     if (!this.isReady) return;

@@ -5,6 +5,7 @@ import { type ReactNode, useEffect, useState } from 'react';
 import type { CallRequest } from './call-context.ts';
 import { CallScreen } from './call-screen.tsx';
 import { IncomingCall } from './incoming-call.tsx';
+import { useWakeLock } from './use-wake-lock.ts';
 import './calls.css';
 
 interface CallLayerProps {
@@ -24,6 +25,7 @@ export function CallLayer({ request, setRequest, setRunning }: CallLayerProps): 
   const [closed, setClosed] = useState<Call>();
   const [dismissed, setDismissed] = useState<readonly string[]>([]);
   const activeId = state?.end ? undefined : call?.conversationId;
+  useWakeLock(activeId !== undefined);
   useEffect(
     () => setRunning(running?.map((each) => each.conversationId) ?? []),
     [running, setRunning],

@@ -22,12 +22,21 @@ export function CallProvider({ children }: { children: ReactNode }): ReactNode {
   const [running, setRunning] = useState<readonly string[]>([]);
   useEffect(() => {
     if (!isEnabled || module) return undefined;
-    return watchHints(client, 'calls', () => {
+    let retry: ReturnType<typeof setTimeout> | undefined;
+    const checkCalls = (retries = 3): void => {
+      clearTimeout(retry);
       client
         .call<{ calls?: unknown[] }>('Calls.List', {})
         .then(async ({ calls }) => calls?.length && setModule(await loadLayer()))
-        .catch(() => undefined);
-    });
+        .catch(() => {
+          if (retries > 0) retry = setTimeout(() => checkCalls(retries - 1), 3_000);
+        });
+    };
+    const stopHints = watchHints(client, 'calls', checkCalls);
+    return () => {
+      stopHints();
+      clearTimeout(retry);
+    };
   }, [client, isEnabled, module]);
   const entry = useMemo(
     () => ({

@@ -40,7 +40,7 @@ export const deCalls = {
       'Mikrofon oder Kamera ist nicht verfügbar. Prüfe, ob das Gerät angeschlossen und frei ist.',
     ends: {
       declined: 'Anruf abgelehnt',
-      busy: 'Besetzt. Versuche es später erneut.',
+      busy: 'Diese Person telefoniert gerade. Versuche es später erneut.',
       unanswered: 'Keine Antwort',
       insecure: 'Browser erlauben Anrufe nur über HTTPS. Bitte deinen Admin, HTTPS einzurichten.',
       unsupported:
@@ -56,10 +56,11 @@ export const deCalls = {
       lost: 'Verbindung verloren. Prüfe dein Netzwerk und rufe erneut an.',
     },
     errors: {
-      BLOCKED: 'Dieser Anruf ist wegen einer Blockierung nicht möglich.',
+      BLOCKED:
+        'Du kannst nicht teilnehmen, weil du jemanden im Anruf blockiert hast oder blockiert wurdest.',
       NOT_A_MEMBER: 'Du bist nicht mehr Mitglied dieser Gruppe.',
       CONVERSATION_CLOSED: 'Diese Gruppe ist geschlossen oder archiviert.',
-      ROLE_REQUIRED: 'Du darfst hier keinen Anruf starten.',
+      ROLE_REQUIRED: 'Du darfst in dieser Gruppe nicht telefonieren.',
       FEATURE_DISABLED: 'Anrufe sind auf diesem Server oder Gerät nicht verfügbar.',
       GROUP_FULL: 'Dieser Anruf ist voll. Bis zu 6 Personen können teilnehmen.',
       MESSAGE_UNKNOWN: 'Dieser Anruf ist beendet.',

@@ -40,7 +40,7 @@ export const enCalls = {
       'Your microphone or camera isn’t available. Check that it’s connected and not in use.',
     ends: {
       declined: 'Call declined',
-      busy: 'On another call. Try again later.',
+      busy: 'This person is on another call. Try again later.',
       unanswered: 'No answer',
       insecure: 'Browsers allow calls only over HTTPS. Ask your admin to turn on HTTPS.',
       unsupported: 'This browser doesn’t support calls. Turn on WebRTC or use another browser.',
@@ -54,10 +54,10 @@ export const enCalls = {
       lost: 'Connection lost. Check your network and call again.',
     },
     errors: {
-      BLOCKED: 'This call isn’t available because of a block.',
+      BLOCKED: 'You can’t join this call because you blocked a participant or they blocked you.',
       NOT_A_MEMBER: 'You’re no longer a member of this group.',
       CONVERSATION_CLOSED: 'This group is closed or archived.',
-      ROLE_REQUIRED: 'You don’t have permission to start a call here.',
+      ROLE_REQUIRED: 'You don’t have permission to call in this group.',
       FEATURE_DISABLED: 'Calls aren’t available on this server or device.',
       GROUP_FULL: 'This call is full. Up to 6 people can join.',
       MESSAGE_UNKNOWN: 'This call has ended.',

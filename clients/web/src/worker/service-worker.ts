@@ -49,7 +49,7 @@ interface WorkerScope {
   readonly registration: {
     showNotification(
       title: string,
-      options: NotificationOptions & { renotify: boolean },
+      options: NotificationOptions & { renotify: boolean; vibrate?: number[] },
     ): Promise<void>;
     getNotifications(filter: { readonly tag: string }): Promise<readonly Notification[]>;
   };
@@ -109,6 +109,8 @@ async function handlePush(payload: PushPayload): Promise<void> {
     silent: quiet === true,
     // Without this, a notification that replaces another one does not play a sound.
     renotify: quiet !== true,
+    ...(kind === 'call' &&
+      quiet !== true && { requireInteraction: true, vibrate: [800, 400, 800, 400, 800] }),
   });
 }
 
