@@ -371,12 +371,12 @@ CallState.ring: \`ringing\` or \`missed\`. Empty if the call did not ring for yo
 CallState.endReason: \`ended\`, \`declined\` or \`busy\`. Empty while the call is running.
 CallState.endedBy: The participant who ended the call by leaving.
 CallState.durationMs: The time since the call was first answered.
-CallAccess.turn: Set if the server has a TURN server and you are in the call.
+CallAccess.turn: Set if the server has a TURN server and you are in the call with someone else.
 CallAccess.relayOnly: If true, send media only through the TURN server.
 TurnServer: An \`RTCIceServer\` whose credential is valid for 10 minutes.
 JoinCallRequest.participantId: A new lowercase UUID. Reuse it only to retry this request.
 JoinCallRequest.callId: The call to join. If empty, you join any running call or start one.
-JoinCallRequest.startSequence: Required to start a call: a message that announces it, which you sent in the last two minutes.
+JoinCallRequest.startSequence: Required to start a call: a new message that announces it, which you sent in the last two minutes.
 SignalCallRequest.recipientId: The recipient's participant ID.
 SignalCallRequest.payload: At most 40,000 characters. The hint's \`data\` is \`participantId\`, \`recipientId\` and this text, joined by spaces.
 CreateConversationRequest.requestId: A UUID chosen by the caller. Retrying with the same UUID returns the same group.

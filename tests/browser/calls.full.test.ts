@@ -165,8 +165,14 @@ describe('calls', function () {
     await bo.page.locator('.call-lock').waitFor();
     assert.ok(signals.length > 0);
     assert.doesNotMatch(signals.join(), /fingerprint|candidate/);
-    await press(bo, 'Hang up');
-    await ana.page.locator('dialog.call').waitFor({ state: 'detached' });
+  });
+
+  it('records the end when a participant reloads the page', async () => {
+    // Bo's socket is routed through Playwright, which may not forward frames from a closing page.
+    ana.page.once('dialog', (dialog) => void dialog.accept());
+    await ana.page.reload();
+    await bo.page.locator('dialog.call').waitFor({ state: 'detached' });
+    await bo.page.locator('.call-card', { hasText: 'Call ended' }).nth(1).waitFor();
   });
 
   it('explains that calls need HTTPS when the browser hides its media devices', async () => {

@@ -171,6 +171,7 @@ describe('calls, at length', () => {
       await user.page.getByText('The call relay couldn’t reach the other device').waitFor();
       await press(user, 'Close');
     }
+    await ana.page.locator('.call-card', { hasText: 'Call failed' }).waitFor();
     await press(ana, 'Voice call');
     const incoming = bo.page.getByRole('dialog', { name: 'Incoming call' });
     await incoming.waitFor();

@@ -197,7 +197,7 @@ describe('calls', () => {
     getCall(await start(first));
     assertRejected(await start(first), 'MESSAGE_UNKNOWN');
     await ana.request('PATCH', `/v1/conversations/${conversationId}`, {
-      settings: { send: 'admins' },
+      conversation: { settings: { history: 'all', send: 'admins', add: 'admins' } },
     });
     assertRejected(await start(second), 'ROLE_REQUIRED');
   });

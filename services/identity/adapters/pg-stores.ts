@@ -31,7 +31,7 @@ import { DEFAULT_CHANNELS } from '../../database/migrations/0023-default-channel
 import { NOTIFICATION_SETTINGS } from '../../database/migrations/0024-notification-settings.ts';
 import { USER_DATA } from '../../database/migrations/0025-user-data.ts';
 import { WORKSPACE_SETUP } from '../../database/migrations/0028-workspace-setup.ts';
-import { CALLS } from '../../database/migrations/0031-calls.ts';
+import { CALLS } from '../../database/migrations/0029-calls.ts';
 import { SCHEDULED_ITEMS } from '../../database/migrations/0026-scheduled-items.ts';
 import { PgAccounts } from './pg-accounts.ts';
 import { PgAdministration } from './pg-administration.ts';

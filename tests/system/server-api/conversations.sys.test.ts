@@ -378,6 +378,14 @@ describe('conversations in the server-side API', () => {
     await expectError(route, { untilMs: Date.now() - 1000 }, /in the past/);
   });
 
+  it('keeps a muted member out of calls', async () => {
+    const { conversationId } = await upsert('calls', { members: [{ user: 'bob' }] });
+    await backend.call('PUT conversations/calls/mutes/bob', { untilMs: Date.UTC(2100, 0) });
+    const path = `/v1/conversations/${conversationId}/call/join`;
+    const response = await bob.request('POST', path, { participantId: randomUUID() });
+    assert.match(JSON.stringify(response), /you are muted/);
+  });
+
   it('works with the released SDK, also in an encrypted group', async () => {
     const device = await new SdkDevice(
       await loadReleasedSdk('aff3c3ec', server.root),
@@ -397,8 +405,6 @@ describe('conversations in the server-side API', () => {
       await assert.rejects(chat.send({ text: { body: 'Muted' } }).accepted, {
         reason: 'ROLE_REQUIRED',
       });
-      const join = { conversationId, participantId: crypto.randomUUID() };
-      await assert.rejects(device.client.call('Calls.Join', join), { reason: 'ROLE_REQUIRED' });
       await backend.call(`DELETE conversations/live/mutes/${user}`);
       await chat.send({ text: { body: 'Sorry' } }).accepted;
 

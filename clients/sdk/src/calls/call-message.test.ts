@@ -5,7 +5,7 @@ import { createCallMessage, formatCallDuration, parseCallMessage } from './call-
 
 describe('call messages', () => {
   it('round-trip, have text for other clients, and notify only if the call was missed', () => {
-    const events = fc.constantFrom('started', 'ended', 'missed', 'declined');
+    const events = fc.constantFrom('started', 'ended', 'missed', 'declined', 'failed');
     fc.assert(
       fc.property(events, fc.boolean(), fc.nat(1e8), (event, video, seconds) => {
         const content = createCallMessage({ event, video, seconds });

@@ -2,13 +2,13 @@
 import type { Content } from '../message-interface.ts';
 
 export interface CallMessage {
-  readonly event: 'started' | 'ended' | 'missed' | 'declined';
+  readonly event: 'started' | 'ended' | 'missed' | 'declined' | 'failed';
   readonly video: boolean;
   readonly seconds: number;
 }
 
 const SCHEMA = 'parley.call/1';
-const DATA = /^(started|ended|missed|declined) (voice|video) (\d{1,9})$/;
+const DATA = /^(started|ended|missed|declined|failed) (voice|video) (\d{1,9})$/;
 
 export function createCallMessage({ event, video, seconds }: CallMessage): Content {
   const kind = video ? 'video' : 'voice';
@@ -17,6 +17,7 @@ export function createCallMessage({ event, video, seconds }: CallMessage): Conte
     ended: `Call ended (${formatCallDuration(seconds)})`,
     missed: `Missed ${kind} call`,
     declined: 'Call declined',
+    failed: 'Call failed',
   }[event];
   const custom = { schema: SCHEMA, data: btoa(`${event} ${kind} ${seconds}`) };
   return { text: { body }, custom, ...(event !== 'missed' && { silent: true }) };

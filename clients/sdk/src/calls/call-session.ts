@@ -52,6 +52,7 @@ export class CallSession implements Call {
   #end: CallEnd | undefined;
   #isEncrypted = false;
   #wasAnswered = false;
+  #wasConnected = false;
   #aloneSinceMs = 0;
 
   constructor(client: Client, conversationId: ConversationId, options: JoinOptions) {
@@ -67,7 +68,10 @@ export class CallSession implements Call {
       own: this.#own,
       codec: this.#codec,
       media: this.#media,
-      onChange: () => this.#snapshot.invalidate(),
+      onChange: () => {
+        this.#wasConnected ||= this.#mesh.peers.some((peer) => peer.connection === 'connected');
+        this.#snapshot.invalidate();
+      },
     });
   }
 
@@ -179,24 +183,28 @@ export class CallSession implements Call {
     this.#end = end;
     this.#cancelTick?.();
     for (const cleanup of this.#cleanups) cleanup();
+    const isStalled = this.#mesh.links[0]?.diagnose(STALLED_MS) !== undefined;
     this.#mesh.retain([]);
     this.#media.stop();
     this.#snapshot.invalidate();
     // If the server is unreachable, it removes this participant when the lease expires.
-    if (this.#call) this.#leave(this.#call).catch(() => undefined);
+    if (this.#call) this.#leave(this.#call, isStalled).catch(() => undefined);
   }
 
-  /** The caller records an unanswered call. Otherwise, the participant who ends the call does. */
-  async #leave({ callId, endReason }: CallState): Promise<void> {
+  /** Leaves the call, and posts its outcome if that is this participant's job. */
+  async #leave({ callId, endReason }: CallState, isStalled = false): Promise<void> {
     const { participantId } = this.#own;
     const canPost = this.#end?.reason !== 'error';
     const isUnanswered = !this.#wasAnswered && callId === participantId;
     // Queued first, because the outbox survives an outage or a closing page.
     if (canPost && isUnanswered) this.#post(endReason === 'declined' ? 'declined' : 'missed');
     const { endedBy, durationMs = 0 } = await this.#request<CallState>('Calls.Leave');
-    const { canSend } = this.#client.conversation(this.conversationId).info.get();
-    if (canPost && canSend && !isUnanswered && endedBy === participantId)
-      this.#post('ended', Math.round(durationMs / 1000));
+    const { canSend, kind } = this.#client.conversation(this.conversationId).info.get();
+    // The page that ends a direct call may be closing, so its peer posts, unless the peer is unreachable.
+    const isPoster =
+      kind === 'direct' && !isStalled ? endedBy !== participantId : endedBy === participantId;
+    if (canPost && canSend && !isUnanswered && isPoster)
+      this.#post(this.#wasConnected ? 'ended' : 'failed', Math.round(durationMs / 1000));
   }
 
   #post(event: CallMessage['event'], seconds = 0): MessageRef {

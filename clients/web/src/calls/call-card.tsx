@@ -15,6 +15,7 @@ export function renderCallCard({ content = {}, mine }: MessageRow): ReactNode {
     started: text.started(video),
     ended: `${text.ended} · ${formatCallDuration(seconds)}`,
     missed: mine ? text.ends.unanswered : text.missed(video),
+    failed: text.failed,
     declined: text.ends.declined,
   }[event];
   return (

@@ -109,12 +109,13 @@ function Stage({ call, status }: { call: Call; status: string }): ReactNode {
 
 /** Also plays the ringback tone. */
 function useStatus(call: Call): string {
-  const { phase } = useStore(call);
+  const { phase, peers } = useStore(call);
+  const hasConnected = peers.some(({ connection }) => connection !== 'connecting');
   const isDirect = useInfo(useClient().conversation(call.conversationId)).kind === 'direct';
   const [seconds, setSeconds] = useState(0);
   useRingtone('outgoing', isDirect && phase === 'waiting');
   useEffect(() => {
-    if (phase !== 'active') return undefined;
+    if (!hasConnected) return undefined;
     const startMs = performance.now();
     const timer = setInterval(
       () => setSeconds(Math.round((performance.now() - startMs) / 1000)),
@@ -124,9 +125,9 @@ function useStatus(call: Call): string {
       clearInterval(timer);
       setSeconds(0);
     };
-  }, [phase]);
+  }, [hasConnected]);
   if (phase === 'waiting') return isDirect ? strings.call.ringing : strings.call.waiting;
-  return phase === 'active' ? formatCallDuration(seconds) : strings.call.connecting;
+  return hasConnected ? formatCallDuration(seconds) : strings.call.connecting;
 }
 
 function EndedCall({

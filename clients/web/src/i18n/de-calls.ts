@@ -15,6 +15,7 @@ export const deCalls = {
     waiting: 'Warten auf andere …',
     connecting: 'Verbinden …',
     reconnecting: 'Erneut verbinden …',
+    failed: 'Anruf fehlgeschlagen',
     ended: 'Anruf beendet',
     encrypted: 'Ende-zu-Ende-verschlüsselt',
     minimize: 'Anruf minimieren',

@@ -15,6 +15,7 @@ export const enCalls = {
     waiting: 'Waiting for others to join…',
     connecting: 'Connecting…',
     reconnecting: 'Reconnecting…',
+    failed: 'Call failed',
     ended: 'Call ended',
     encrypted: 'End-to-end encrypted',
     minimize: 'Minimize call',

@@ -116,7 +116,7 @@ export type CallAccess = Message<"parley.client.v1.CallAccess"> & {
   call?: CallState | undefined;
 
   /**
-   * Set if the server has a TURN server and you are in the call.
+   * Set if the server has a TURN server and you are in the call with someone else.
    *
    * @generated from field: parley.client.v1.TurnServer turn = 2;
    */
@@ -190,7 +190,7 @@ export type JoinCallRequest = Message<"parley.client.v1.JoinCallRequest"> & {
   callId: string;
 
   /**
-   * Required to start a call: a message that announces it, which you sent in the last two minutes.
+   * Required to start a call: a new message that announces it, which you sent in the last two minutes.
    *
    * @generated from field: int64 start_sequence = 4;
    */
@@ -332,7 +332,8 @@ export const CallsService: GenService<{
    * Joins the conversation's call, or starts one.
    *
    * Errors: `MESSAGE_UNKNOWN` (the call has ended, or the start message is invalid), `GROUP_FULL` (6 participants),
-   * `VERSION_CONFLICT` (you joined on another device), `RATE_LIMITED` (more than 10 new calls per minute).
+   * `VERSION_CONFLICT` (you joined on another device), `RATE_LIMITED` (more than 10 new calls per minute),
+   * `ROLE_REQUIRED` (you are muted, or only admins can start a call).
    *
    * @generated from rpc parley.client.v1.CallsService.Join
    */

@@ -2,7 +2,7 @@ import type { Migration } from '../migrate.ts';
 
 /** Adds running calls. */
 export const CALLS: Migration = {
-  number: 31,
+  number: 29,
   name: 'calls',
   sql: `
     create table calls (
