@@ -11,6 +11,11 @@ services:
       PARLEY_ASSISTANT_URL:
       PARLEY_ASSISTANT_MODEL:
       PARLEY_ASSISTANT_API_KEY:
+      PARLEY_ASSISTANT_REASONING_EFFORT:
+      PARLEY_ASSISTANT_RATE:
+      PARLEY_ASSISTANT_INPUT_BYTES_MAX:
+      PARLEY_ASSISTANT_OUTPUT_TOKENS_MAX:
+      PARLEY_ASSISTANT_DEADLINE_MS:
       PARLEY_SEARCH_URL:
       PARLEY_SEARCH_PREVIOUS_URL:
       PARLEY_TURN_URLS:
@@ -19,6 +24,9 @@ services:
       PARLEY_HISTORY_URL:
       PARLEY_HISTORY_MODE:
       PARLEY_HISTORY_ARCHIVE_AFTER_MS:
+    # Lets the assistant reach a model that runs on the host.
+    extra_hosts:
+      - host.docker.internal:host-gateway
     ports:
       - 127.0.0.1:8080:8080
       - 127.0.0.1:8081:8081

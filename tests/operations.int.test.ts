@@ -81,6 +81,15 @@ describe('the image', () => {
     );
   });
 
+  it('receives every assistant setting from compose.yaml', () => {
+    const findSettings = (file: string, pattern: RegExp): string[] | undefined =>
+      readFileSync(join(ROOT, file), 'utf8').match(pattern)?.toSorted();
+    assert.deepEqual(
+      findSettings('compose.yaml', /PARLEY_ASSISTANT_\w+/g) ?? [],
+      findSettings('docs/reference/configuration.md', /(?<=### `)PARLEY_ASSISTANT_\w+/g),
+    );
+  });
+
   it('reports healthy only while it serves users, not as soon as it starts', async () => {
     const [, command = ''] =
       /^HEALTHCHECK .* CMD (.*)$/m.exec(readFileSync(join(ROOT, 'Dockerfile'), 'utf8')) ?? [];

@@ -136,6 +136,7 @@ export function assistantSlice(config: Config): AssistantSettings {
   return {
     url: config.assistantUrl,
     model: config.assistantModel,
+    reasoningEffort: config.assistantReasoningEffort,
     apiKey: config.assistantApiKey.reveal(),
     requestsPerMinute: config.assistantRate,
     inputBytesMax: config.assistantInputBytesMax,

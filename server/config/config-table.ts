@@ -169,6 +169,7 @@ export interface Config {
   readonly searchPreviousUrl: Secret;
   readonly assistantUrl: string;
   readonly assistantModel: string;
+  readonly assistantReasoningEffort: string;
   readonly assistantApiKey: Secret;
   readonly assistantRate: number;
   readonly assistantInputBytesMax: number;
@@ -984,6 +985,12 @@ export const CONFIG_TABLE: ConfigTable = {
     reloadable: false,
     doc: 'API key for `PARLEY_ASSISTANT_URL`, if the endpoint requires one.',
   },
+  assistantReasoningEffort: text(
+    '',
+    /^[a-z]{0,20}$/,
+    'level such as none or low',
+    'Sent to the assistant’s endpoint as `reasoning_effort`, unless empty.',
+  ),
   assistantRate: integer(
     10,
     'requests per minute',

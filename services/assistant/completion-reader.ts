@@ -72,9 +72,19 @@ function parseChoice(data: string): (Completion & { readonly isLast: boolean }) 
   const finish = getField(choice, 'finish_reason');
   if (finish === 'content_filter' || getField(delta, 'refusal')) throw new ModelError('filtered');
   if (finish === 'error' || finish === 'abort') throw new ModelError('unavailable');
-  const text = getField(delta, 'content') ?? '';
-  if (typeof text !== 'string') throw new ModelError('invalid');
+  const text = parseContent(getField(delta, 'content') ?? '');
   return { text, isTruncated: finish === 'length', isLast: Boolean(finish) };
+}
+
+/** Mistral's reasoning models send an array of `thinking` and `text` parts. */
+function parseContent(content: unknown): string {
+  const texts = Array.isArray(content)
+    ? content
+        .filter((part) => getField(part, 'type') === 'text')
+        .map((part) => getField(part, 'text'))
+    : [content];
+  if (!texts.every((text) => typeof text === 'string')) throw new ModelError('invalid');
+  return texts.join('');
 }
 
 function getField(value: unknown, name: string): unknown {

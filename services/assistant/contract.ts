@@ -5,6 +5,8 @@ export interface AssistantSettings {
   readonly url: string;
   readonly model: string;
   readonly apiKey: string;
+  /** Empty selects the endpoint's default. */
+  readonly reasoningEffort: string;
   readonly requestsPerMinute: number;
   readonly inputBytesMax: number;
   readonly outputTokensMax: number;

@@ -1,9 +1,10 @@
 /** Calls an OpenAI-compatible chat completions endpoint. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { diagnoseTimeout, type Diagnosis } from '../../core/diagnosis.ts';
 import { readCompletion, type Completion } from './completion-reader.ts';
 import type { AssistantSettings } from './contract.ts';
 import { resolveEndpoint } from './endpoint.ts';
-import { toModelError } from './model-errors.ts';
+import { ModelError, toModelError } from './model-errors.ts';
 
 interface CompletionRequest {
   readonly system: string;
@@ -36,9 +37,16 @@ export class ModelClient {
     }
   }
 
+  /** The request outlives `waitMs`, because Ollama stops loading a model when its client disconnects. */
+  check(waitMs: number = CHECK_MS): Promise<Diagnosis | undefined> {
+    const { cause, fix } = diagnoseTimeout(waitMs);
+    const late = { cause, fix: `try again if the model is still loading; otherwise ${fix}` };
+    return Promise.race([this.#probe(), sleep(waitMs, late, { ref: false })]);
+  }
+
   /** Starts a completion without user data, and cancels it at the first chunk. */
-  async check(): Promise<Diagnosis | undefined> {
-    const signal = AbortSignal.timeout(CHECK_MS);
+  async #probe(): Promise<Diagnosis | undefined> {
+    const signal = AbortSignal.timeout(this.#settings.deadlineMs);
     const tokensMax = this.#settings.outputTokensMax;
     const stream = this.complete({ system: 'Be brief.', user: 'Say OK.', tokensMax, signal });
     try {
@@ -46,7 +54,7 @@ export class ModelClient {
       await stream.return(undefined);
       return undefined;
     } catch (error) {
-      return signal.aborted ? diagnoseTimeout(CHECK_MS) : toModelError(error).diagnosis;
+      return (signal.aborted ? new ModelError('timeout') : toModelError(error)).diagnosis;
     }
   }
 
@@ -60,6 +68,7 @@ export class ModelClient {
         { role: 'user', content: user },
       ],
       stream: true,
+      reasoning_effort: this.#settings.reasoningEffort || undefined,
       [limitField]: tokensMax,
     });
     try {

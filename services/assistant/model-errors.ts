@@ -6,12 +6,12 @@ const FAILURES = {
   unavailable: ['the model endpoint failed', 'try again, or read the endpoint’s log'],
   timeout: [
     'the model did not finish in time',
-    'use a faster model, or raise PARLEY_ASSISTANT_DEADLINE_MS',
+    'use a faster model, lower PARLEY_ASSISTANT_REASONING_EFFORT, or raise PARLEY_ASSISTANT_DEADLINE_MS',
   ],
   unauthorized: ['the model endpoint rejected the API key', 'check PARLEY_ASSISTANT_API_KEY'],
   rejected: [
     'the model endpoint rejected the request',
-    'check PARLEY_ASSISTANT_URL and PARLEY_ASSISTANT_MODEL',
+    'check PARLEY_ASSISTANT_URL, PARLEY_ASSISTANT_MODEL and PARLEY_ASSISTANT_REASONING_EFFORT',
   ],
   parameter: [
     'the model endpoint rejected the token limit',
@@ -29,7 +29,7 @@ const FAILURES = {
   ],
   empty: [
     'the model returned no usable text',
-    'try again, or raise PARLEY_ASSISTANT_OUTPUT_TOKENS_MAX for a reasoning model',
+    'try again; for a reasoning model, lower PARLEY_ASSISTANT_REASONING_EFFORT or raise PARLEY_ASSISTANT_OUTPUT_TOKENS_MAX',
   ],
 } as const;
 

@@ -73,6 +73,19 @@ describe('a model’s response', () => {
         DONE,
       'Hi',
     ],
+    [
+      'content parts',
+      encodeChunk({
+        content: [
+          { type: 'thinking', thinking: [{ type: 'text', text: 'Hm' }] },
+          { type: 'text', text: 'Oh' },
+        ],
+      }) +
+        HI +
+        DONE,
+      'OhHi',
+    ],
+    ['a text part without text', encodeChunk({ content: [{ type: 'text' }] }) + DONE, '!invalid'],
     ['no end marker', HI + encodeChunk({}, 'stop'), 'Hi'],
     ['no streaming', '{"choices":[{"message":{"content":"Hi"}}]}', 'Hi'],
     ['an early end', HI, '!invalid'],

@@ -219,15 +219,24 @@ describe('the assistant (R244)', () => {
     assert.ok((await readMetric(server.url, 'parley_assistant_failures_total')) >= 5);
   });
 
-  it('stops a slow model at the deadline, and can be turned off at runtime', async () => {
+  it('sends the reasoning effort, stops a slow model at the deadline, and can be turned off at runtime', async () => {
+    assert.equal(model.reasoningEffort, undefined);
     await client.stop();
     await server.stop();
-    await server.start({ ...model.settings, PARLEY_ASSISTANT_DEADLINE_MS: '300' });
+    await server.start({
+      ...model.settings,
+      PARLEY_ASSISTANT_DEADLINE_MS: '300',
+      PARLEY_ASSISTANT_REASONING_EFFORT: 'none',
+    });
     stallModel();
     assert.equal((await bob.summarize(id))['reason'], 'DEADLINE');
     model.respond = () => undefined;
     assert.equal((await bob.summarize(id))['reason'], 'DEADLINE');
     await waitFor(() => model.openCount === 0, 'the cancellation');
+    await waitFor(async () => {
+      await bob.summarize(id);
+      return model.reasoningEffort === 'none';
+    }, 'the reasoning effort');
     await cli.run(['settings', 'set', 'PARLEY_FEATURES_OFF', 'assistant']);
     await waitFor(
       async () => (await bob.summarize(id))['reason'] === 'FEATURE_DISABLED',

@@ -11,13 +11,21 @@ interface ChatRequest {
   readonly model?: string;
   readonly stream?: boolean;
   readonly messages?: readonly { readonly role: string; readonly content: string }[];
+  readonly reasoning_effort?: string;
   readonly max_tokens?: number;
   readonly max_completion_tokens?: number;
 }
 
 export const MODEL = 'test-model';
 export const API_KEY = 'sk-test-key';
-const FIELDS = ['model', 'stream', 'messages', 'max_tokens', 'max_completion_tokens'];
+const FIELDS = [
+  'model',
+  'stream',
+  'messages',
+  'max_tokens',
+  'max_completion_tokens',
+  'reasoning_effort',
+];
 const ROLES = ['developer', 'system', 'user', 'assistant'];
 
 export function encodeChunk(delta: object, finish: string | null = null): string {
@@ -42,6 +50,7 @@ export class FakeOpenAi {
   promptLengthMax: number = Infinity;
   /** The last message of the latest request. */
   prompt = '';
+  reasoningEffort: string | undefined;
   requestCount = 0;
   openCount = 0;
   readonly #server = createServer((request, response) => {
@@ -68,6 +77,7 @@ export class FakeOpenAi {
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const body = (await json(request)) as ChatRequest;
     this.prompt = body.messages?.at(-1)?.content ?? '';
+    this.reasoningEffort = body.reasoning_effort;
     this.requestCount++;
     this.openCount++;
     response.on('close', () => this.openCount--);
