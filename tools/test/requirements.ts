@@ -52,6 +52,11 @@ export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
   ),
   grpcurl: createProgramRequirement('grpcurl -version', 'install grpcurl from conda-forge'),
   helm: createProgramRequirement('helm version', 'install kubernetes-helm from conda-forge'),
+  hermes: {
+    isMet: () =>
+      process.platform === 'darwin' || (process.platform === 'linux' && process.arch === 'x64'),
+    fix: 'use x86-64 Linux or macOS, for which Hermes has binaries',
+  },
   'java-17': {
     isMet: () => findJava17() !== undefined,
     fix: 'apt-get install openjdk-17-jre-headless, or set JAVA_HOME to Java 17',

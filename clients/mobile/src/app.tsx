@@ -34,7 +34,7 @@ function Content() {
   const signOut = (why?: string): void => {
     setState(undefined);
     setNotice(why);
-    account.signOut().then(load, fail);
+    account.signOut({ keepUnsent: why !== undefined }).then(load, fail);
   };
   const session = state?.session;
   useEffect(load, []);
@@ -57,6 +57,7 @@ function Content() {
       <Screen>
         <EmptyState title="Parley could not start" text={state.error}>
           <Button label="Try again" onPress={load} />
+          <Button label="Sign out and erase" kind="danger" onPress={() => signOut()} />
         </EmptyState>
       </Screen>
     );

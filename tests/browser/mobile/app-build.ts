@@ -21,6 +21,8 @@ export interface StaticSite {
 }
 
 export async function installApp(): Promise<void> {
+  // Fails if the lock file is out of date. A real `npm ci` would reinstall every package on each run.
+  await runInApp('npm ci --dry-run --ignore-scripts --prefer-offline --include=dev');
   await runInApp('npm install --no-save --ignore-scripts --prefer-offline --include=dev');
 }
 

@@ -1,8 +1,9 @@
-// @requires chromium
+// @requires chromium hermes
 /** R136: installs, checks and builds the mobile app, and then uses its web build. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { before, describe, it } from 'mocha';
 import { APP, installApp, runInApp } from './app-build.ts';
@@ -39,6 +40,20 @@ describe('the mobile app', () => {
       decrypted: 'abc',
       sha256: [...createHash('sha256').update('abc').digest()],
     });
+  });
+
+  it("trusts the user's certificate authorities on Android, and allows HTTP only in debug builds", async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'parley-android-'));
+    const read = (path: string): string =>
+      readFileSync(join(folder, 'android/app/src', path), 'utf8');
+    try {
+      await runInApp(`node testing/apply-android-plugin.cjs ${folder}`);
+      const name = /networkSecurityConfig="@(.+?)"/.exec(read('main/AndroidManifest.xml'))?.[1];
+      assert.match(read(`main/res/${name}.xml`), /Permitted="false".*"system".*"user"/s);
+      assert.match(read(`debug/res/${name}.xml`), /Permitted="true"/);
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
   });
 
   describe('in Chromium', testWebBuild);

@@ -63,6 +63,14 @@ export function testWebBuild(): void {
     await tap('Send');
   }
 
+  async function queueOffline(text: string): Promise<void> {
+    await tap(/Family/);
+    await findMessage('Idea').waitFor();
+    proxy.disconnect();
+    await sendFromApp(text);
+    await waitFor(() => isOnDisk(app, `"body":"${text}"`), 'the saved outbox');
+  }
+
   async function enterPassword(username: string, password = PASSWORD): Promise<void> {
     await fill('Username', username);
     await app.getByLabel('Password').fill(password);
@@ -210,6 +218,11 @@ export function testWebBuild(): void {
     await findMessage('The view').waitFor();
     await waitForReceipt('In a tunnel', 'Sending');
     await checkScreen(app, 'mobile offline');
+    assert.equal(await app.getByRole('textbox', { name: 'Message' }).inputValue(), 'A later draft');
+    await setVisibility(app, 'hidden');
+    await app.waitForFunction(() => document.title.includes('unsent'));
+    await setVisibility(app, 'visible');
+    await app.waitForFunction(() => document.title === 'Parley');
     await app.context().setOffline(true);
     await app.context().setOffline(false);
     proxy.clearFaults();
@@ -233,6 +246,7 @@ export function testWebBuild(): void {
       custom: { schema: 'parley.call/1', data: btoa('missed voice 0') },
       text: { body: 'Missed voice call' },
     });
+    assert.equal(await app.title(), 'Parley');
     await setVisibility(app, 'visible');
     await findMessage('Missed voice call')
       .getByText('Calls are not available in this app')
@@ -292,6 +306,14 @@ export function testWebBuild(): void {
     await see('This app cannot read or send messages in encrypted conversations');
     assert.equal(await app.getByRole('textbox', { name: 'Message' }).count(), 0);
     await checkScreen(app, 'mobile encrypted');
+    await app.evaluate(() => {
+      window.open = (url) => {
+        document.body.dataset['opened'] = String(url);
+        return null;
+      };
+    });
+    await tap('Open in browser');
+    await app.locator(`[data-opened="${proxy.url}/#/c/${conversationId}"]`).waitFor();
     await tap('Back');
   });
 
@@ -330,12 +352,46 @@ export function testWebBuild(): void {
     await tap('Continue');
     await enterPassword('bo.lind');
     await see('Ana Ruiz');
+    await queueOffline('Kept for Bo');
     await fetch(`${server.url}/v1/auth/sessions/${(await readSession())?.sessionId}`, {
       method: 'DELETE',
       headers: { authorization: `Bearer ${bo.token}` },
     });
+    proxy.clearFaults();
     await see('Your session has ended');
     assert.equal(await isOnDisk(app, 'Ana Ruiz'), false);
+  });
+
+  it('sends the outbox when the same user signs in again', async () => {
+    await tap('Continue');
+    await enterPassword('bo.lind');
+    await web.locator('.list-row', { hasText: 'Kept for Bo' }).waitFor();
+  });
+
+  it('returns to sign-in if the tokens are corrupt, and erases the outbox for another user', async () => {
+    await queueOffline('Not for Cleo');
+    await app.evaluate(() => localStorage.setItem('parley.session', '{'));
+    await app.reload();
+    proxy.clearFaults();
+    await createAuth({ url: server.url }).signUp({ username: 'cleo', password: PASSWORD });
+    await tap('Continue');
+    assert.equal(await isOnDisk(app, 'Not for Cleo'), true);
+    await enterPassword('cleo');
+    await see('No chats');
+    assert.equal(await isOnDisk(app, 'Not for Cleo'), false);
+  });
+
+  it('offers to sign out if secure storage cannot be read', async () => {
+    await app.addInitScript(() => {
+      Storage.prototype.getItem = (key) => {
+        if (key in localStorage) throw new Error('Could not decrypt the value');
+        return null;
+      };
+    });
+    await app.reload();
+    await see('Parley could not start');
+    await tap('Sign out and erase');
+    await see('Enter the address');
   });
 }
 

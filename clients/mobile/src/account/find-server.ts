@@ -1,5 +1,11 @@
 /** Checks that an address belongs to a Parley server before the app sends a password to it. */
+import { Platform } from 'react-native';
+
 const TIMEOUT_MS = 15_000;
+const LOCAL_NETWORK_HINT =
+  Platform.OS === 'ios'
+    ? ' For a server on your network, allow Local Network access in Settings.'
+    : '';
 
 interface Meta {
   readonly features?: unknown;
@@ -15,8 +21,13 @@ export async function findServer(address: string): Promise<string> {
   const response = await fetch(`${origin}/v1/meta`, {
     signal: AbortSignal.timeout(TIMEOUT_MS),
   }).catch(() => {
-    const hint = protocol === 'http:' ? ' Phones may block servers without HTTPS.' : '';
-    throw new Error(`Could not reach ${host}. Check the address and your connection.${hint}`);
+    const hint =
+      protocol === 'http:'
+        ? ' Phones may block servers without HTTPS.'
+        : ' If it opens in your browser, ask your admin to check its certificate chain.';
+    throw new Error(
+      `Could not reach ${host}. Check the address and your connection.${LOCAL_NETWORK_HINT}${hint}`,
+    );
   });
   if (response.status >= 500) throw new Error(`${host} is unavailable. Try again later.`);
   const meta = (await response.json().catch(() => null)) as Meta | null;

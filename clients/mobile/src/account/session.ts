@@ -18,6 +18,7 @@ import { createHost, FOREGROUND } from '../platform/host.ts';
 import { SECURE_SESSIONS } from '../platform/secure-sessions.ts';
 import { createPush } from '../push/create-push';
 import type { PushPort } from '../push/push-port.ts';
+import { watchUnsent } from '../push/unsent-reminder.ts';
 
 export interface Session {
   readonly url: string;
@@ -37,23 +38,29 @@ export class Account {
   readonly #database = new AppDatabase();
   readonly #store = sqliteStore(() => openDatabaseAsync('messages.db'));
   #session: Session | undefined;
+  #stopReminder: (() => void) | undefined;
 
-  /** Resumes the stored session, even offline. Without a session, erases anything that the last user left. */
+  /** Resumes the stored session, even offline. Drafts and the outbox outlive a session, but only for the same user and server. */
   async load(): Promise<AccountState> {
     const url = await this.#database.loadServerUrl();
+    const previousOwner = await this.#database.loadOwner();
+    const stored = url === undefined ? undefined : await SECURE_SESSIONS.load();
     try {
-      if (url !== undefined && (await SECURE_SESSIONS.load()) !== undefined)
+      if (url !== undefined && stored !== undefined) {
+        const owner = `${url} ${stored.userId}`;
+        if (owner !== previousOwner) {
+          await this.#erase({ keepUnsent: false });
+          await this.#database.saveOwner(owner);
+        }
         return { url, session: (this.#session ??= await this.#startSession(url)) };
+      }
     } catch (error) {
       // A session that ended before the client's first start can never be resumed.
       if (!(error instanceof ClientError && hasSessionEnded(error.reason))) throw error;
     }
     // The iOS Keychain survives an uninstall, and a restored backup has the databases but not the tokens.
     await SECURE_SESSIONS.save(undefined);
-    await this.#database.clear();
-    await this.#store.open();
-    await this.#store.wipe('cache');
-    await this.#store.wipe('own');
+    await this.#erase({ keepUnsent: previousOwner !== '' });
     return { url };
   }
 
@@ -62,15 +69,26 @@ export class Account {
     return createDeviceAuth(url);
   }
 
-  async signOut(): Promise<void> {
-    if (this.#session === undefined) return;
+  /** Call `load` next, which finishes erasing the data. */
+  async signOut({ keepUnsent }: { keepUnsent: boolean }): Promise<void> {
+    if (!keepUnsent) await this.#database.saveOwner('');
+    if (this.#session === undefined) return SECURE_SESSIONS.save(undefined);
+    this.#stopReminder?.();
     const { auth, client, push } = this.#session;
     this.#session = undefined;
     // Firebase may wait for the network, which must not delay the sign-out.
     void push.unregister();
     if (client.connection.get().phase === 'live')
       await client.push.registerDevice(undefined).catch(() => undefined);
-    await Promise.all([auth.signOut(), client.signOut(true)]);
+    await Promise.all([auth.signOut(), client.signOut(!keepUnsent)]);
+  }
+
+  async #erase({ keepUnsent }: { keepUnsent: boolean }): Promise<void> {
+    await this.#store.open();
+    await this.#store.wipe('cache');
+    if (keepUnsent) return;
+    await this.#store.wipe('own');
+    await this.#database.clear();
   }
 
   async #startSession(url: string): Promise<Session> {
@@ -87,7 +105,9 @@ export class Account {
       media,
     });
     await client.start();
-    return { url, auth, client, media, push: createPush(client) };
+    const push = createPush(client);
+    this.#stopReminder = watchUnsent(FOREGROUND, this.#store, push);
+    return { url, auth, client, media, push };
   }
 }
 

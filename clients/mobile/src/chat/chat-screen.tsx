@@ -47,7 +47,7 @@ export function ChatScreen({
           title="End-to-end encrypted"
           text="This app cannot read or send messages in encrypted conversations. Use Parley in your browser."
         >
-          <Button label="Open in browser" onPress={() => openLink(url)} />
+          <Button label="Open in browser" onPress={() => openLink(`${url}/#/c/${info.id}`)} />
         </EmptyState>
       ) : (
         <Messages

@@ -22,7 +22,8 @@ export function Composer({ conversation, rows, onSent }: ComposerProps) {
   const colors = useColors();
   const [draft, setDraft] = useDraft(conversation);
   // A native field loses its cursor position unless its value changes synchronously.
-  const [text, setText] = useState(draft.text);
+  const [typed, setTyped] = useState<string>();
+  const text = typed ?? draft.text;
   const [photo, setPhoto] = useState<PickedPhoto>();
   const { replyTo } = draft;
   const body = text.trim();
@@ -33,12 +34,12 @@ export function Composer({ conversation, rows, onSent }: ComposerProps) {
       ...(replyTo && { replyTo }),
       ...(photo && { files: [photo.file] }),
     });
-    setText('');
+    setTyped('');
     setPhoto(undefined);
     onSent();
   });
   const change = (next: string): void => {
-    setText(next);
+    setTyped(next);
     setDraft({ ...draft, text: next });
     if (next !== '') conversation.setTyping();
   };

@@ -22,6 +22,15 @@ export class AppDatabase implements FileShelf {
     return this.#write('server', async () => url);
   }
 
+  /** Identifies the server and user that the stored data belongs to. Empty after a sign-out. */
+  async loadOwner(): Promise<string> {
+    return (await this.#read('owner')) ?? '';
+  }
+
+  saveOwner(owner: string): Promise<void> {
+    return this.#write('owner', async () => owner);
+  }
+
   put(messageKey: string, files: readonly StoredFile[]): Promise<void> {
     const toRecord = async ({ blob, key, ...file }: StoredFile): Promise<FileRecord> => ({
       ...file,

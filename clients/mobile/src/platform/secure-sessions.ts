@@ -13,7 +13,12 @@ const IS_WEB = Platform.OS === 'web';
 export const SECURE_SESSIONS: SessionStore = {
   async load() {
     const text = IS_WEB ? localStorage.getItem(KEY) : await SecureStore.getItemAsync(KEY, OPTIONS);
-    return text === null ? undefined : (JSON.parse(text) as StoredSession);
+    try {
+      return (JSON.parse(text ?? 'null') as StoredSession | null) ?? undefined;
+    } catch {
+      // Signing in again replaces a corrupt value.
+      return undefined;
+    }
   },
   async save(session) {
     if (session === undefined)

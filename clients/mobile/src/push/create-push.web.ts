@@ -13,6 +13,9 @@ export function createPush(): PushPort {
     },
     dismiss: async () => undefined,
     setBadge: async () => undefined,
+    async setUnsentReminder(isShown) {
+      document.title = isShown ? 'Parley (unsent messages)' : 'Parley';
+    },
     unregister: async () => undefined,
   };
 }

@@ -49,6 +49,8 @@ function createFixture(provider: 'apns' | 'fcm') {
       { request: { identifier: 'other' } },
       response.notification,
     ],
+    scheduleNotificationAsync: async ({ identifier }: { identifier: string }) =>
+      calls.push({ shown: identifier }),
     dismissNotificationAsync: async (id: string) => calls.push(id),
   } as unknown as typeof Expo;
   const registerDevice = async (target: unknown): Promise<void> => {
@@ -101,6 +103,13 @@ for (const provider of ['apns', 'fcm'] as const)
       state.isOnline = true;
       assert.equal(await push.register(), 'on');
       assert.deepEqual(calls.at(-1), { provider, token: 'first' });
+    });
+
+    it('shows and removes the reminder about unsent messages', async () => {
+      const { push, calls } = createFixture(provider);
+      await push.setUnsentReminder(true);
+      await push.setUnsentReminder(false);
+      assert.deepEqual(calls, [{ shown: 'unsent' }, 'unsent']);
     });
 
     it("dismisses only the open conversation's notification", async () => {

@@ -72,6 +72,18 @@ export class NativePush implements PushPort {
     if (this.#deps.provider === 'apns') await this.#deps.expo.setBadgeCountAsync(count);
   }
 
+  async setUnsentReminder(isShown: boolean): Promise<void> {
+    const { expo, provider } = this.#deps;
+    const identifier = 'unsent';
+    if (isShown)
+      await expo.scheduleNotificationAsync({
+        identifier,
+        content: { title: 'Unsent messages', body: 'Open Parley to finish sending.' },
+        trigger: provider === 'fcm' ? { channelId: 'parley_messages' } : null,
+      });
+    else await expo.dismissNotificationAsync(identifier);
+  }
+
   async unregister(): Promise<void> {
     const { expo } = this.#deps;
     this.#token = undefined;

@@ -10,6 +10,8 @@ export interface PushPort {
   listen(open: (target: MessageTarget) => void): () => void;
   dismiss(conversationId: string): Promise<void>;
   setBadge(count: number): Promise<void>;
+  /** Shows or removes the notification about unsent messages. */
+  setUnsentReminder(isShown: boolean): Promise<void>;
   /** Invalidates the device's token, and removes its notifications. */
   unregister(): Promise<void>;
 }
