@@ -4,5 +4,11 @@ const { compileModsAsync } = require('expo/config-plugins');
 const trustUserCertificates = require('../plugins/trust-user-certificates.cjs');
 
 const projectRoot = process.argv[2];
-execFileSync('tar', ['xzf', 'node_modules/expo/template.tgz', '--strip-components=1', '-C', projectRoot]);
+execFileSync('tar', [
+  'xzf',
+  'node_modules/expo/template.tgz',
+  '--strip-components=1',
+  '-C',
+  projectRoot,
+]);
 void compileModsAsync(trustUserCertificates({}), { projectRoot, platforms: ['android'] });
