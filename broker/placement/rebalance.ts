@@ -225,7 +225,8 @@ class Plan {
       shard === 0 ? FIRST_SHARD_REPLICAS : this.#map.replicas,
       this.#active.length,
     );
-    return shard === 0 && this.#map.replicas <= 3 && this.#topology.areThreeSafer(size) ? 3 : size;
+    if (shard !== 0 || this.#map.replicas > 3) return size;
+    return this.#topology.areThreeSafer(size, this.#getPlace(shard)) ? 3 : size;
   }
 
   #getPlace(shard: number): Placement {

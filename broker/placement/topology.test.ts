@@ -106,4 +106,14 @@ describe('placement across regions and zones', () => {
     for (const id of [1, 2]) map = applyChange(map, { kind: 'remove', id });
     for (const regions of getRegions(settle(map, [1, 2]))) assert.match(regions, /^[bc]{3,}$/);
   });
+
+  it('does not shrink the first shard while only some brokers have labels', () => {
+    for (const layout of ['a b c - - -', 'a1 a2 a3 a a a', 'a1 -1 -1 -1 -2'])
+      assert.equal(settle(createMap(layout)).placement[0]?.length, 5, layout);
+  });
+
+  it('keeps the first shard at three replicas when a broker loses its label', () => {
+    const map = applyChange(settle(createMap('a a a b c')), { kind: 'update', id: 2, region: '' });
+    assert.equal(settle(map).placement[0]?.length, 3);
+  });
 });

@@ -73,10 +73,14 @@ export class Topology {
     return this.#isPartial('zone') ? SHARED_REGION_COST / 2 : NO_LEADER_REGION_COST;
   }
 
-  /** Whether three replicas can survive the loss of a region or zone that `size` replicas cannot. */
-  areThreeSafer(size: number): boolean {
+  /**
+   * Whether three replicas can survive the loss of a region or zone that `size` replicas cannot. Incomplete labels can
+   * keep a shard at three replicas, but never shrink it.
+   */
+  areThreeSafer(size: number, current: Nodes): boolean {
     const minority = Math.floor((size - 1) / 2);
     return DOMAIN_KINDS.some((kind) => {
+      if (current.length > 3 && (this.#isPartial('region') || this.#isPartial(kind))) return false;
       const domains = [...groupByDomain(this.#active, kind).values()];
       const capacity = domains.reduce((sum, { length }) => sum + Math.min(length, minority), 0);
       return domains.length >= 3 && capacity < size;
