@@ -62,14 +62,18 @@ export function withJsonNames(fields: Fields, request: DescMessage): Fields {
   return renamed;
 }
 
-/** Adds the path parameters. If the body has a field with the same name, the values must match. */
-export function addPathParams(fields: Fields, path: Readonly<Record<string, string>>): Fields {
+/** Adds parameters from outside the body. If the body has a field with the same name, the values must match. */
+export function addParams(
+  fields: Fields,
+  params: Readonly<Record<string, string>>,
+  source: 'path' | 'Idempotency-Key header',
+): Fields {
   const all = { ...fields };
-  for (const [name, value] of Object.entries(path)) {
+  for (const [name, value] of Object.entries(params)) {
     const given = all[name];
     const isSame = given === value || (typeof given === 'number' && String(given) === value);
     if (given !== undefined && given !== null && !isSame)
-      throw badField(name, 'differs between the path and the body');
+      throw badField(name, `differs between the ${source} and the body`);
     all[name] = value;
   }
   return all;

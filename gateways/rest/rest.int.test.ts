@@ -150,6 +150,12 @@ describe('REST', () => {
       headers: { 'idempotency-key': body.requestId },
     });
     assert.equal(byKey.json['conversationId'], made.json['conversationId']);
+    const conflict = await fixture.request('POST /v1/conversations', {
+      token: ann.token,
+      body,
+      headers: { 'idempotency-key': randomUUID() },
+    });
+    assert.match(JSON.stringify(conflict.json), /differs between the Idempotency-Key header/);
   });
 
   it('requires a group name to be a single line of visible text on every endpoint', async () => {

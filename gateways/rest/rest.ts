@@ -129,12 +129,14 @@ export class RestService implements HttpService {
     const given = verb === 'GET' || verb === 'DELETE' ? input.readQuery(request.query) : {};
     const body = verb === 'GET' ? {} : await input.readBody(request);
     const merged = input.withJsonNames({ ...given, ...body }, getMethod(method).descriptor.input);
-    const fields = route.toRequest(input.addPathParams(merged, match.path));
+    const fields = route.toRequest(input.addParams(merged, match.path, 'path'));
     const key = input.readIdempotencyKey(request);
     const name = getHeaderFields(method).key;
     // If the idempotency key is given both as a header and as a field, the two values must match.
     const named =
-      key === '' || name === undefined ? fields : input.addPathParams(fields, { [name]: key });
+      key === '' || name === undefined
+        ? fields
+        : input.addParams(fields, { [name]: key }, 'Idempotency-Key header');
     const candidates = input.applyIfMatch(named, request);
     try {
       const result = await tryConditions(candidates, (one) =>

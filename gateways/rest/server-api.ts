@@ -11,7 +11,7 @@ import { jsonResponse } from '../http/http-error.ts';
 import { toDecodeError } from '../methods.ts';
 import type { ServerApiPort } from '../ports.ts';
 import { SERVER_METHODS, SERVER_REQUEST_BYTES_MAX } from '../server-methods.ts';
-import { addPathParams, readBody, readQuery, withJsonNames } from './request-input.ts';
+import { addParams, readBody, readQuery, withJsonNames } from './request-input.ts';
 import { compilePattern, matchPatterns } from './routes.ts';
 
 const PATTERNS = SERVER_METHODS.map((method) =>
@@ -46,10 +46,9 @@ export class ServerRestService implements HttpService {
     const body = verb === 'GET' ? {} : await readBody(request, SERVER_REQUEST_BYTES_MAX);
     const idempotencyKey = getHeader(request, 'idempotency-key');
     const hasKey = idempotencyKey !== '' && 'idempotencyKey' in descriptor.input.field;
-    const fields = addPathParams(withJsonNames({ ...query, ...body }, descriptor.input), {
-      ...match.path,
-      ...(hasKey && { idempotencyKey }),
-    });
+    const merged = withJsonNames({ ...query, ...body }, descriptor.input);
+    const given = addParams(merged, match.path, 'path');
+    const fields = hasKey ? addParams(given, { idempotencyKey }, 'Idempotency-Key header') : given;
     let encoded: Uint8Array;
     try {
       encoded = input.encode(input.fromJson(fields));
