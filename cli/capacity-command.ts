@@ -25,7 +25,7 @@ import {
   shareParser,
 } from './amounts.ts';
 import { loadSettings, printResult, withJson, type JsonOption } from './command-support.ts';
-import { formatCapacity, formatPlan, formatTrial } from './capacity-report.ts';
+import { formatCapacity, formatCosts, formatPlan, formatTrial } from './capacity-report.ts';
 import { printOutput, printMessage } from './output.ts';
 
 interface Options extends JsonOption, Omit<UsageProfile, 'onlineShare' | 'hasSearch'> {
@@ -45,6 +45,7 @@ interface Options extends JsonOption, Omit<UsageProfile, 'onlineShare' | 'hasSea
   readonly databaseCores: number;
   readonly steps: number;
   readonly costs?: string;
+  readonly showCosts?: boolean;
   readonly saveCosts?: string;
   readonly directory?: string;
 }
@@ -185,6 +186,7 @@ function clusterOptions(): readonly Option[] {
       .argParser(quantityParser({ min: 0.1, max: 1024 }))
       .default(DEFAULT_CLUSTER.databaseCoresMax),
     new Option('--costs <file>', 'file from --save-costs (default: built-in measurements)'),
+    new Option('--show-costs', 'also print the CPU costs that the estimate uses'),
   ];
 }
 
@@ -231,7 +233,10 @@ function planCluster(command: Command, options: Options): void {
   };
   const found = planCapacity(question);
   const inputs = { ...question, assumed: ASSUMED };
-  printResult(options, { ...found, inputs }, () => printOutput(formatPlan(found, question)));
+  printResult(options, { ...found, inputs }, () => {
+    printOutput(formatPlan(found, question));
+    if (options.showCosts === true) printOutput(formatCosts(question.costs));
+  });
 }
 
 async function measure(command: Command, options: Options): Promise<void> {

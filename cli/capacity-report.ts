@@ -54,10 +54,7 @@ export function formatCapacity(fitting: MachineCapacity, habits: UsageProfile): 
   ].join('\n');
 }
 
-export function formatPlan(
-  plan: Plan,
-  { users, habits, machine, costs, nodes }: PlanRequest,
-): string {
+export function formatPlan(plan: Plan, { users, habits, machine, nodes }: PlanRequest): string {
   const used = (Object.entries(plan.used) as [Limit, number][])
     .filter(([, share]) => share > 0)
     .toSorted((a, b) => b[1] - a[1]);
@@ -65,7 +62,7 @@ export function formatPlan(
     machine.diskBytes === undefined ? '' : `; --disk specifies ${formatSize(machine.diskBytes)}`;
   const rows = [
     ['nodes', `${formatExact(plan.nodes)}, with ${pluralize(plan.shards, 'shard')} and ${pluralize(plan.replicas, 'replica')} of each`],
-    ['disks', `${formatExact(plan.nodes)} of ${formatSize(plan.diskBytes)} required, one per node${given}`],
+    ['disks', `${formatSize(plan.diskBytes)} required per node${given}`],
     ['memory', `${formatSize(plan.memoryBytes)} required per node`],
     ['P99', plan.p99Ms === null ? 'unbounded: messages arrive faster than they are processed' : `${formatApproximate(plan.p99Ms)} ms from sender to receiver`],
     ['PostgreSQL', `${formatApproximate(plan.databaseCores)} cores, on one server shared by all nodes`],
@@ -85,7 +82,6 @@ export function formatPlan(
     '',
     `Nodes: ${formatExact(machine.cores)} cores, ${formatSize(machine.memoryBytes)} of memory, up to ${formatExact(machine.connectionsMax)} connections, ${formatExact(machine.roundTripMs)} ms round trip between nodes; every node has all roles.`,
     ...formatAssumptions(habits),
-    ...formatCosts(costs),
   ].join('\n');
 }
 
@@ -94,12 +90,14 @@ function formatVerdict(plan: Plan, users: number, isFound: boolean): readonly st
   const lines: string[] = [];
   if (!plan.canBeBuilt)
     lines.push(`${nodes} cannot form one cluster: the highest node ID is ${NODES_MAX}.`);
+  else if (plan.fits && !plan.isSimulated)
+    lines.push(`It is unknown whether ${formatExact(users)} users fit on ${nodes}.`);
   else if (plan.fits) lines.push(`${formatExact(users)} users fit on ${nodes}.`);
   else if (!isFound) lines.push(`${formatExact(users)} users do not fit on ${nodes}.`);
   else
     lines.push(
       `${formatExact(users)} users do not fit into one cluster of up to ${SIMULATED_NODES_MAX} nodes, the largest simulated size. Of the sizes tested, ${nodes} support the most users: ${formatApproximate(plan.usersMax)}.`,
-      'Separate clusters cannot communicate with each other. The figures below assume that all users are on that cluster:',
+      'Separate clusters cannot communicate with each other. The figures below assume that all users are on that cluster.',
     );
   if (plan.fits && plan.nodes === 1)
     lines.push('To survive the loss of a machine, use three nodes.');
@@ -131,7 +129,7 @@ function formatAssumptions(habits: UsageProfile): readonly string[] {
   ];
 }
 
-function formatCosts(costs: Costs): string[] {
+export function formatCosts(costs: Costs): string {
   const { machine, unitUs, searchUs, sessionUs, gatherMs, fullGatherMs, furtherNodeMs, p99Ms } =
     costs;
   const titles = UNITS.map((unit) => unit.replace(/[A-Z]/, ' $&').toUpperCase());
@@ -158,5 +156,5 @@ function formatCosts(costs: Costs): string[] {
     'SEARCH: indexing cost per shard per second, and per message.',
     `The batching window is ${gatherMs} ms. On a saturated node it is ${fullGatherMs} ms, plus ${furtherNodeMs} ms per additional node, up to ${HEARTBEAT_MS} ms.`,
     `P99 on one node: ${formatApproximate(p99Ms.calm)} ms under light load, ${formatApproximate(p99Ms.busy)} ms with no headroom, ${formatApproximate(p99Ms.full)} ms when saturated. Double these values for a cluster.`,
-  ];
+  ].join('\n');
 }

@@ -68,12 +68,18 @@ describe('parley capacity', function () {
   it('prints nodes, disks and P99 with the inputs, in human- and machine-readable form', async () => {
     const flags = '--users 0.1M --messages-per-day 1,000,000 --nodes 3';
     const { out } = await capacity(flags);
-    for (const line of [/^nodes +3, /m, /^disks +3 of 173 GB/m, /^P99 +[\d.,]+ ms/m, /sends 10 m/])
+    for (const line of [/^nodes +3, /m, /^disks +173 GB/m, /^P99 +[\d.,]+ ms/m, /sends 10 m/])
       assert.match(out, line);
+    assert.doesNotMatch(out, /SLABS/);
     const plan = JSON.parse((await capacity(`${flags} --json`)).out) as Plan & {
       inputs: PlanRequest;
     };
     assert.deepEqual([plan.nodes, plan.connections, plan.inputs.users], [3, 20_000, 100_000]);
+  });
+
+  it('prints an unknown fit above the simulated sizes, and the costs on request', async () => {
+    const { out } = await capacity('--users 2M --nodes 200 --show-costs');
+    assert.match(out, /^It is unknown whether 2,000,000 users fit on 200 nodes.*SLABS/s);
   });
 
   it('rejects invalid input with the cause before measuring', async () => {
