@@ -3,6 +3,7 @@ import { Command } from 'commander';
 import { toParleyError } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { ServerStatus } from '../proto/gen/parley/admin/v1/admin_pb.ts';
+import type { CheckServicesResponse } from '../proto/gen/parley/admin/v1/troubles_pb.ts';
 import type { AdminCalls } from '../services/admin/admin-calls.ts';
 import { callServer, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
@@ -33,12 +34,13 @@ async function fetchBackupFindings(
   }
 }
 
-async function fetchServiceFindings(admin: AdminCalls): Promise<readonly Finding[]> {
+async function checkServices(admin: AdminCalls): Promise<Plain<CheckServicesResponse>> {
   try {
-    return (await admin.checkServices({})).troubles;
+    return await admin.checkServices({});
   } catch (thrown) {
     // An older server does not have this method.
-    if (toParleyError(thrown).reason === 'PROTOCOL_UNSUPPORTED') return [];
+    if (toParleyError(thrown).reason === 'PROTOCOL_UNSUPPORTED')
+      return { troubles: [], services: [] };
     throw thrown;
   }
 }
@@ -48,17 +50,17 @@ export function doctorCommand(): Command {
     `check all nodes for common problems and suggest fixes (exit code ${EXIT_FOUND} if any are found)`,
   );
   return withJson(command).action(async (options: JsonOption) => {
-    const [status, cluster, own] = await callServer(command, async (admin) => {
+    const [status, cluster, own, checked] = await callServer(command, async (admin) => {
       const serverStatus = await admin.getStatus({});
-      if (!serverStatus.running) return [serverStatus, { nodes: [], shards: [] }, []];
+      if (!serverStatus.running) return [serverStatus, { nodes: [], shards: [] }, [], []];
       const [seen, reported, backups] = await Promise.all([
         admin.getCluster({}),
         admin.listTroubles({}),
         fetchBackupFindings(admin, serverStatus),
       ]);
       // Check the services last, so that the time spent loading client libraries does not skew the clock comparison.
-      const services = await fetchServiceFindings(admin);
-      return [serverStatus, seen, [...reported.troubles, ...services, ...backups]];
+      const { troubles, services } = await checkServices(admin);
+      return [serverStatus, seen, [...reported.troubles, ...troubles, ...backups], services];
     });
     const tolerance = assessFaultTolerance(cluster);
     const findings = status.running
@@ -66,6 +68,7 @@ export function doctorCommand(): Command {
       : [diagnoseNotRunning(status)];
     if (findings.length > 0) process.exitCode = EXIT_FOUND;
     printResult(options, findings, () => {
+      for (const service of checked) printMessage(`Checked ${escapeControls(service)}.`);
       for (const line of tolerance.summary) printMessage(escapeControls(line));
       if (findings.length === 0)
         return printMessage(`No problems found on ${pluralize(cluster.nodes.length, 'node')}.`);

@@ -28,10 +28,12 @@ const STATE_MS = 60_000;
 /** A backup counts as overdue after this many backup intervals, plus enough time for a large backup to finish. */
 const LATE_TIMES = 2;
 const LATE_MS = 600_000;
-/** Nodes report their problems as text, so these patterns match the messages of log-service.ts and service-checks.ts. */
+/** Nodes report their problems as text, so these patterns match the messages in server/admin. */
 const LOG_ENGINE_FAILURE =
   /^cannot use the log engine|that the log engine (has lost|no longer has)$/;
 const DATABASE_FAILURE = /^cannot use PostgreSQL /;
+const SEARCH_ENGINE_FAILURE = /^cannot use the search engine /;
+const SEARCH_INDEX_FAILURE = /^cannot open, create or delete a search index/;
 
 /**
  * Returns the root causes of an outage first, then their consequences, then all other problems. `reported` holds the
@@ -55,8 +57,19 @@ export function diagnoseCluster(
     ...nodeFaults,
     ...outages,
     ...reachable.flatMap(diagnoseNode),
-    ...reported.filter((finding) => !engine.includes(finding) && !database.includes(finding)),
+    ...reported.filter(
+      (finding) =>
+        !engine.includes(finding) && !database.includes(finding) && !isRedundant(finding, reported),
+    ),
   ];
+}
+
+/** A node's failed connection test already gives the cause of its search index failure. */
+function isRedundant({ node, what }: Finding, reported: readonly Finding[]): boolean {
+  return (
+    SEARCH_INDEX_FAILURE.test(what) &&
+    reported.some((other) => other.node === node && SEARCH_ENGINE_FAILURE.test(other.what))
+  );
 }
 
 function diagnoseAccounts(

@@ -4,7 +4,7 @@ import type { Plain } from '../proto/codec.ts';
 import type { SearchIndex } from '../proto/gen/parley/admin/v1/admin_pb.ts';
 import { callServer, printResult, withJson } from './command-support.ts';
 import type { JsonOption } from './command-support.ts';
-import { printOutput, printMessage } from './output.ts';
+import { escapeControls, printOutput, printMessage } from './output.ts';
 
 const MIB = 1024 * 1024;
 
@@ -36,10 +36,11 @@ function rebuildCommand(): Command {
 }
 
 function formatStatus(index: Plain<SearchIndex>): string {
-  const { location, switchingFrom } = index;
+  const { location, switchingFrom, lastError } = index;
   const lines = [formatProgress(index)];
   if (location) lines.push(`Stored in ${location}`);
   if (switchingFrom) lines.push(`${switchingFrom} serves searches until the switch is complete.`);
+  if (lastError) lines.push(`Index maintenance is failing: ${escapeControls(lastError)}`);
   return lines.join('\n');
 }
 

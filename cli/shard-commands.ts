@@ -1,6 +1,7 @@
 /** `parley shard …`: lists, transfers and splits shards. */
-import { Command } from 'commander';
+import { Command, InvalidArgumentError } from 'commander';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SHARDS_MAX } from '../broker/placement/shard-map.ts';
 import { ParleyError, toParleyError } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { Follower } from '../proto/gen/parley/admin/v1/admin_pb.ts';
@@ -72,17 +73,33 @@ function splitCommand(): Command {
     .requiredOption(
       '--to <count>',
       'shard count to reach: a power of two up to 256',
-      parseSmallNumber,
-    );
-  return withJson(command).action(async (options: JsonOption & { readonly to: number }) => {
-    await callServer(command, (admin) => splitShards(admin, options.to));
+      parseShardCount,
+    )
+    .option('--yes', 'confirm the split, which cannot be undone');
+  return withJson(command).action(async (options: JsonOption & { to: number; yes?: boolean }) => {
+    if (options.yes !== true)
+      throw new ParleyError(
+        'BAD_FIELD',
+        `splitting into ${options.to} shards cannot be undone; back up first, then add --yes to confirm`,
+      );
+    const hasSplit = await callServer(command, (admin) => splitShards(admin, options.to));
     printResult(options, { shards: options.to }, () =>
-      printMessage(`There are now ${options.to} shards.`),
+      printMessage(
+        hasSplit
+          ? `There are now ${options.to} shards.`
+          : `There are already ${options.to} shards. Nothing changed.`,
+      ),
     );
   });
 }
 
-async function splitShards(admin: AdminCalls, target: number): Promise<void> {
+function parseShardCount(text: string): number {
+  if (/^\d+$/.test(text) && SHARDS_MAX % Number(text) === 0) return Number(text);
+  throw new InvalidArgumentError(`Expected a power of two up to ${SHARDS_MAX}, such as 64.`);
+}
+
+/** Returns false if there was nothing to do. */
+async function splitShards(admin: AdminCalls, target: number): Promise<boolean> {
   let [shown, shownMs] = ['', performance.now()];
   for (;;) {
     const progress = await admin.splitShards({ shards: target }).catch((error: unknown) => {
@@ -96,7 +113,7 @@ async function splitShards(admin: AdminCalls, target: number): Promise<void> {
       continue;
     }
     const { phase, shards, remaining } = progress;
-    if (phase === 'done') return;
+    if (phase === 'done') return shown !== '';
     const line =
       phase === 'preparing'
         ? `Preparing for ${shards} shards: ${remaining} replicas left`

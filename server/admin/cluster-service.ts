@@ -407,11 +407,11 @@ export class ClusterService implements ClusterHandlers {
     return { troubles: (await Promise.all(results)).flatMap(({ troubles: problems }) => problems) };
   };
 
-  readonly checkServices: ClusterHandlers['checkServices'] = async ({ own }) => ({
-    troubles: await (own
-      ? this.#checks.checkThisNode()
-      : this.#checks.checkAllNodes(this.#options.membership.nodes)),
-  });
+  readonly checkServices: ClusterHandlers['checkServices'] = async ({ own }) => {
+    const { nodes, brokers, map } = this.#options.membership;
+    if (!own) return this.#checks.checkAllNodes(nodes);
+    return this.#checks.checkThisNode(brokers.length > 1 && map?.replicas !== 1);
+  };
 
   async #findLocalProblems(): Promise<readonly Fields<Trouble>[]> {
     const { config, store, workers, nowMs } = this.#options;

@@ -4,12 +4,19 @@ import type { Config } from '../config/config-table.ts';
 import type { ClusterHandlers, MemberHandlers } from './admin-service.ts';
 import { clusterHint } from './local-nodes.ts';
 
-export function noClusterHandlers({ dataDir }: Config): ClusterHandlers & MemberHandlers {
+export function noClusterHandlers({
+  dataDir,
+  clusterNodes,
+}: Config): ClusterHandlers & MemberHandlers {
+  const advice =
+    clusterNodes.length === 0
+      ? 'start the server'
+      : 'start it, or run this command on a running cluster node';
   const refuse = (): Promise<never> =>
     Promise.reject(
       new ParleyError(
         'BACKEND_UNAVAILABLE',
-        `no server is running on ${dataDir}: run this command on a running cluster node${clusterHint(dataDir)}`,
+        `no server is running on ${dataDir}: ${advice}${clusterHint(dataDir)}`,
       ),
     );
   return {

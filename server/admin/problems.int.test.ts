@@ -7,7 +7,13 @@ import { gauge } from '../../core/observe.ts';
 import { writeNodeCertificate } from '../links/certificate-files.ts';
 import { generateAuthority } from '../links/node-certificates.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
-import { findCertificateProblems, findProviderProblems, findProblems } from './problems.ts';
+import { defaultConfig } from '../testing/default-config.ts';
+import {
+  findCertificateProblems,
+  findProviderProblems,
+  findProblems,
+  findRegionProblems,
+} from './problems.ts';
 
 const describeProblems = (
   samples: Readonly<Record<string, number>>,
@@ -72,5 +78,13 @@ describe('node self-diagnosis', () => {
     } finally {
       rmSync(folder, { recursive: true });
     }
+  });
+
+  it('reports a mistyped leader region on a standalone server', () => {
+    const counts = ['', 'eu-west', 'eu-wset'].map(
+      (leaderRegion) =>
+        findRegionProblems(defaultConfig({ region: 'eu-west', leaderRegion }), []).length,
+    );
+    assert.deepEqual(counts, [0, 0, 1]);
   });
 });

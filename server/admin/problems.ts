@@ -121,7 +121,12 @@ export function findUpgradeProblems(level: number | undefined): readonly Problem
 }
 
 export function findRegionProblems(
-  { leaderRegion, roundTripMs }: Pick<Config, 'leaderRegion' | 'roundTripMs'>,
+  {
+    region: ownRegion,
+    leaderRegion,
+    roundTripMs,
+    clusterNodes,
+  }: Pick<Config, 'region' | 'clusterNodes' | 'leaderRegion' | 'roundTripMs'>,
   members: readonly ClusterMember[],
 ): readonly Problem[] {
   const brokers = members.filter(({ role, region }) => role === 'broker' && region !== '');
@@ -135,10 +140,13 @@ export function findRegionProblems(
   const isFollowed = brokers.some(
     (one) => one.region === leaderRegion && one.isInLeaderRegion === true,
   );
-  if (leaderRegion !== '' && members.length > 0 && !isFollowed)
+  const isIgnored =
+    clusterNodes.length === 0 ? ownRegion !== leaderRegion : members.length > 0 && !isFollowed;
+  if (leaderRegion !== '' && isIgnored)
     found.push({
       what: `prefers leaders in region ${leaderRegion}, which has no broker with that setting`,
-      advice: 'on every node, set PARLEY_LEADER_REGION to the same region from parley node list',
+      advice:
+        'on every node, set PARLEY_LEADER_REGION to the same value, which must match a broker’s PARLEY_REGION',
     });
   return found;
 }

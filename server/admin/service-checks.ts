@@ -19,11 +19,16 @@ import { checkHistoryTable } from '../storage/open-history.ts';
 interface ServiceCheck {
   /** The service's name, which follows "cannot use" in the message. */
   readonly service: string;
-  /** Returns undefined if the service works or is not configured. */
+  /** Returns undefined if the service works. */
   readonly run: () => Promise<Diagnosis | undefined>;
 }
 
 type NodeProblem = Problem & { readonly node: number };
+
+interface CheckResults {
+  readonly troubles: readonly NodeProblem[];
+  readonly services: readonly string[];
+}
 
 /** Longer than the service clients' own deadlines, but shorter than the deadline for a CheckServices call between nodes. */
 const CHECK_MS_MAX = 20_000;
@@ -31,7 +36,7 @@ const CHECK_MS_MAX = 20_000;
 export class ServiceChecks {
   readonly #config: Config;
   readonly #getCalls: (node: number) => Pick<AdminCalls, 'checkServices'>;
-  #running: Promise<readonly NodeProblem[]> | undefined;
+  #running: Promise<CheckResults> | undefined;
 
   constructor(config: Config, callsOf: (node: number) => Pick<AdminCalls, 'checkServices'>) {
     this.#config = config;
@@ -39,34 +44,42 @@ export class ServiceChecks {
   }
 
   /** Each node runs its own checks, because settings and network access can differ between nodes. */
-  async checkAllNodes(nodes: readonly number[]): Promise<readonly NodeProblem[]> {
+  async checkAllNodes(nodes: readonly number[]): Promise<CheckResults> {
     const results = await Promise.allSettled(
       nodes.map((node) => this.#getCalls(node).checkServices({ own: true })),
     );
     // Unresponsive nodes are reported by the cluster view. Older versions do not support these checks.
-    return results.flatMap((result) =>
-      result.status === 'fulfilled' ? result.value.troubles : [],
-    );
+    const responses = results.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+    return {
+      troubles: responses.flatMap(({ troubles }) => troubles),
+      services: [...new Set(responses.flatMap(({ services }) => services))],
+    };
   }
 
-  /** Concurrent callers share one run. */
-  checkThisNode(): Promise<readonly NodeProblem[]> {
+  /** Concurrent callers share one run. `isReplicated` means that the brokers keep several copies of each message. */
+  checkThisNode(isReplicated = false): Promise<CheckResults> {
     const node = this.#config.nodeId;
-    this.#running ??= Promise.all(buildChecks(this.#config).map(runCheck))
-      .then((found) => found.flatMap((problem) => (problem ? { node, ...problem } : [])))
+    const checks = buildChecks(this.#config, isReplicated);
+    this.#running ??= Promise.all(checks.map(runCheck))
+      .then((found) => ({
+        troubles: found.flatMap((problem) => (problem ? { node, ...problem } : [])),
+        services: checks.map(({ service }) => service),
+      }))
       .finally(() => (this.#running = undefined));
     return this.#running;
   }
 }
 
-function buildChecks(config: Config): readonly ServiceCheck[] {
+function buildChecks(config: Config, isReplicated: boolean): readonly ServiceCheck[] {
   const { postgresUrl, kafkaUrl, redisUrl, mediaS3Url } = config;
   const isGateway = hasRole(config, 'gateway');
   const checks: ServiceCheck[] = [];
   const add = (service: string, run: ServiceCheck['run']): void =>
     void checks.push({ service, run });
   if (hasRole(config, 'broker') && !config.historyUrl.isEmpty())
-    add('Cassandra (PARLEY_HISTORY_URL)', () => checkHistoryTable(config.historyUrl.reveal()));
+    add('Cassandra (PARLEY_HISTORY_URL)', () =>
+      checkHistoryTable(config.historyUrl.reveal(), isReplicated),
+    );
   if (!isGateway && !hasRole(config, 'worker')) return checks;
   if (!postgresUrl.isEmpty())
     add('PostgreSQL (PARLEY_POSTGRES_URL)', () => checkDatabase({ url: postgresUrl.reveal() }));
@@ -85,17 +98,19 @@ function buildChecks(config: Config): readonly ServiceCheck[] {
       return checkBucket(mediaS3Url.reveal(), config.publicUrl);
     });
   if (!isGateway) return checks;
-  add('the identity provider (PARLEY_OIDC_ISSUER)', async () =>
-    (await loadOidcProvider(config, NOOP_LOGGER, REAL_CLOCK))?.check(),
-  );
+  if (config.oidcIssuer !== '')
+    add('the identity provider (PARLEY_OIDC_ISSUER)', async () =>
+      (await loadOidcProvider(config, NOOP_LOGGER, REAL_CLOCK))?.check(),
+    );
   if (config.assistantUrl !== '' && !config.featuresOff.includes('assistant'))
     add('the assistant (PARLEY_ASSISTANT_URL)', async () => {
       const { ModelClient } = await import('../../services/assistant/model-client.ts');
       return new ModelClient(assistantSlice(config)).check();
     });
-  add('the mail server (PARLEY_SMTP_URL)', async () =>
-    (await loadMailer(config, NOOP_LOGGER))?.check(),
-  );
+  if (!config.smtpUrl.isEmpty())
+    add('the mail server (PARLEY_SMTP_URL)', async () =>
+      (await loadMailer(config, NOOP_LOGGER))?.check(),
+    );
   for (const url of config.turnUrls)
     add(`the TURN server ${url} (PARLEY_TURN_URLS)`, async () => {
       const { checkTurnServer } = await import('../../services/workspace/calls/turn-check.ts');

@@ -28,6 +28,8 @@ export interface TextEntry extends EntryBase {
   readonly type: 'text' | 'path';
   readonly default: string;
   readonly pattern: RegExp;
+  /** Completes the advice `use …` in the error message. */
+  readonly hint?: string;
 }
 export interface ListEntry extends EntryBase {
   readonly type: 'list';

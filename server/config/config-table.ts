@@ -13,6 +13,7 @@ import {
   path,
   siteUrl,
   text,
+  type TextEntry,
   type EntryForType,
 } from './config-entry.ts';
 import type { Secret } from '../../services/system/secret.ts';
@@ -201,6 +202,11 @@ type ConfigTable = { readonly [N in keyof Config]: EntryForType<Config[N]> };
 /** Matches a node number followed by the address that other nodes use to reach that node. */
 export const CLUSTER_NODE: RegExp = /^(\d{1,3})=([A-Za-z0-9.:_-]+:\d{1,5})$/;
 export const NODE_LABEL: RegExp = /^[A-Za-z0-9._-]{0,64}$/;
+
+function nodeLabel(doc: string): TextEntry {
+  const hint = 'up to 64 letters, digits, dots, hyphens and underscores';
+  return { ...text('', NODE_LABEL, 'name', `${doc} Use ${hint}.`), hint };
+}
 const HOST = /^[A-Za-z0-9.:_-]+$/;
 const ONE_LINE = /^[^\p{Cc}]{0,200}$/u;
 const DOMAIN = /^([\p{L}\p{N}_-]+\.)*[\p{L}\p{N}_-]+$/u;
@@ -358,22 +364,13 @@ export const CONFIG_TABLE: ConfigTable = {
   gatewayUrl: siteUrl(
     'URL of this specific node in a cluster with several gateways, such as https://gw4.example.org. Every node lists it in `GET /v1/gateways` so that clients can fail over. If empty, `PARLEY_PUBLIC_URL` is used. If both are empty, other nodes do not list this node.',
   ),
-  region: text(
-    '',
-    NODE_LABEL,
-    'name',
-    'Free-form region label for this node, such as `eu-west`. Replicas are [spread across regions](../operate/regions.md). `GET /v1/gateways?region=eu-west` lists the gateways in that region first.',
+  region: nodeLabel(
+    'Region label for this node, such as `eu-west`. Replicas are [spread across regions](../operate/regions.md). `GET /v1/gateways?region=eu-west` lists the gateways in that region first.',
   ),
-  zone: text(
-    '',
-    NODE_LABEL,
-    'name',
-    'Free-form label for this node’s availability zone or rack, such as `eu-west-1a`. Replicas in the same region are spread across zones.',
+  zone: nodeLabel(
+    'Label for this node’s availability zone or rack, such as `eu-west-1a`. Replicas in the same region are spread across zones.',
   ),
-  leaderRegion: text(
-    '',
-    NODE_LABEL,
-    'name',
+  leaderRegion: nodeLabel(
     'Region whose brokers lead the shards while they are healthy. If empty, all brokers share leadership. Use the same value on every node.',
   ),
   roundTripMs: integer(
@@ -475,7 +472,7 @@ export const CONFIG_TABLE: ConfigTable = {
     16,
     'shards',
     { min: 1, max: 256 },
-    'Number of shards for a new data directory. It must be a power of two. Later changes are ignored with a warning: use `parley shard split`.',
+    'Number of shards for a new data directory. It must be a power of two. To add shards later, run `parley shard split` and leave this setting unchanged. A value other than the original or current count is ignored with a warning.',
   ),
   walSegmentBytes: integer(
     64 * MIB,

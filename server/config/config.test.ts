@@ -292,6 +292,19 @@ describe('configuration', () => {
     assert.match(warnings.join(), /PARLEY_HTPP_PORT: unknown setting/);
   });
 
+  it('suggests the setting for a name that lacks a word or a plural', () => {
+    const env = { PARLEY_ASSISTANT_KEY: 'x', PARLEY_TURN_URL: 'x', PARLEY_URL: 'x' };
+    assert.deepEqual(load({ env }).warnings, [
+      'PARLEY_ASSISTANT_KEY: unknown setting; did you mean PARLEY_ASSISTANT_API_KEY?',
+      'PARLEY_TURN_URL: unknown setting; did you mean PARLEY_TURN_URLS?',
+      'PARLEY_URL: unknown setting',
+    ]);
+  });
+
+  it('lists the characters that a region label allows', () => {
+    assert.match(getProblems({ env: { PARLEY_REGION: 'EU West' } }).join(), /use up to 64 letters/);
+  });
+
   it('documents every entry, keeps it within its bounds, and derives its names', () => {
     for (const name of listConfigNames()) {
       const entry = CONFIG_TABLE[name];

@@ -243,7 +243,7 @@ function validateValue(entry: ConfigEntry, text: string): string | undefined {
     case 'text':
       return entry.pattern.test(text)
         ? undefined
-        : `${quoted} is not a valid ${entry.unit || 'value'}`;
+        : `${quoted} is not a valid ${entry.unit || 'value'}${entry.hint === undefined ? '' : `: use ${entry.hint}`}`;
     case 'secret':
       return entry.pattern.test(text) ? undefined : `must be ${entry.expected}`;
   }
@@ -422,10 +422,19 @@ function findUnknownVariables(env: ConfigSources['env']): string[] {
     .map(describeUnknownVariable);
 }
 
+const SUGGESTIONS_MAX = 3;
+
 function describeUnknownVariable(name: string): string {
   // A line such as `NAME: a=b` in the settings file puts part of the value, possibly a password, in the name.
   const word = name.replace(/[\s:].*/s, '');
-  return word === name ? `${name}: unknown setting` : `${word}: ignored; expected NAME=value`;
+  if (word !== name) return `${word}: ignored; expected NAME=value`;
+  // Suggest the names that contain every word, which covers a missing word or plural.
+  const words = name.split('_').slice(1);
+  const similar = listConfigNames()
+    .map(toEnvName)
+    .filter((known) => words.every((one) => known.includes(`_${one}`)));
+  const isSpecific = similar.length > 0 && similar.length <= SUGGESTIONS_MAX;
+  return `${name}: unknown setting${isSpecific ? `; did you mean ${similar.join(' or ')}?` : ''}`;
 }
 
 /** The settings file is not part of the environment, so Node and libraries never see its variables. */

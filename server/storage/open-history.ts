@@ -14,11 +14,20 @@ export async function openHistoryTable(url: string): Promise<CassandraTable | un
   return new CassandraTable(target);
 }
 
-export async function checkHistoryTable(url: string): Promise<Diagnosis | undefined> {
+/** `isReplicated` means that the brokers keep several copies of each message. */
+export async function checkHistoryTable(
+  url: string,
+  isReplicated = false,
+): Promise<Diagnosis | undefined> {
   const table = await openHistoryTable(url);
   try {
     await table?.check();
-    return undefined;
+    if (!isReplicated || (await table?.countReplicas()) !== 1) return undefined;
+    return {
+      cause: 'the keyspace has a single replica, so one disk failure can lose archived history',
+      fix: 'raise its replication factor to 3 with ALTER KEYSPACE, then run nodetool repair --full',
+      isUsable: true,
+    };
   } catch (error) {
     return {
       cause: toParleyError(error).message,

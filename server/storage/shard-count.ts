@@ -31,6 +31,6 @@ export function warnIfShardsIgnored(
 ): void {
   if (configured === shards || configured === initialShards) return;
   log.warn(
-    `PARLEY_SHARDS is ${configured}, but this data directory was created with ${initialShards} shards; the setting is ignored`,
+    `PARLEY_SHARDS is ${configured}, but this data directory was created with ${initialShards} shards; the setting is ignored. To add shards, run parley shard split`,
   );
 }

@@ -395,8 +395,17 @@ export class StoreHost implements StoreCalls {
     const table = await openHistoryTable(url);
     if (table === undefined) return undefined;
     this.#historyTable = table;
-    if (history.mode === 'archive')
+    if (history.mode === 'archive') {
       writeFileAtomic(join(this.#options.directory, '..', ARCHIVE_MARKER), 'cassandra\n');
+      // The first move may be months away, so report a wrong URL now. Startup does not wait for the check.
+      table
+        .check()
+        .catch((error: unknown) =>
+          this.#log.warn('cannot use Cassandra: check PARLEY_HISTORY_URL, and run parley doctor', {
+            cause: toParleyError(error).message,
+          }),
+        );
+    }
     const archive = new EncryptedArchive(table, this.#options.settings.hashKey);
     return { ...ARCHIVE_LIMITS, ...history, archive };
   }

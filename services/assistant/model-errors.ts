@@ -33,6 +33,8 @@ const FAILURES = {
   ],
 } as const;
 
+const UNKNOWN_MODEL = /model.{1,200}(not[ _]found|does not exist)/i;
+
 type Failure = keyof typeof FAILURES;
 
 export class ModelError extends ParleyError {
@@ -57,6 +59,11 @@ export function toModelError(thrown: unknown): ModelError {
 
 /** An error inside a stream has status 200. */
 export function parseErrorResponse(status: number, body: string): ModelError {
+  if ((status === 400 || status === 404) && UNKNOWN_MODEL.test(body))
+    return new ModelError('rejected', {
+      cause: `model not found (HTTP ${status})`,
+      fix: 'set PARLEY_ASSISTANT_MODEL to a model that the endpoint serves',
+    });
   return new ModelError(classify(status, body), status === 200 ? {} : { cause: `HTTP ${status}` });
 }
 

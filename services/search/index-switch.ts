@@ -43,6 +43,11 @@ export class IndexSwitch {
     return this.#serving?.lagMs;
   }
 
+  /** Empty if the last check succeeded. */
+  get lastError(): string {
+    return this.#lastError;
+  }
+
   async getServingIndex(): Promise<SearchIndex> {
     if (this.#serving !== undefined) return this.#serving;
     const { target, others } = this.#options;

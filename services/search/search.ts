@@ -118,6 +118,7 @@ export class Search implements SearchPort, SearchHandlers {
       ...(await this.#index.getStatus()),
       location: this.#external?.name ?? '',
       switchingFrom: serving === this.#index ? '' : serving.name,
+      lastError: this.#switch?.lastError ?? '',
     };
   };
 

@@ -72,6 +72,18 @@ export class CassandraTable implements SegmentTable {
     await this.#checkSync();
   }
 
+  /** Returns the keyspace's replication factor, summed over all data centers. */
+  async countReplicas(): Promise<number> {
+    const query = `SELECT replication FROM system_schema.keyspaces WHERE keyspace_name = '${this.#target.keyspace}'`;
+    const consistency = cassandra.types.consistencies.one;
+    const { rows } = await this.#execute(query, [], { consistency, prepare: false });
+    const { class: _strategy, ...factors } = (rows[0]?.['replication'] ?? {}) as Record<
+      string,
+      string
+    >;
+    return Object.values(factors).reduce((sum, factor) => sum + Number.parseInt(factor, 10), 0);
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true;
     const client = await this.#client?.catch(() => undefined);

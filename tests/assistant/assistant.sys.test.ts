@@ -202,7 +202,7 @@ describe('the assistant (R244)', () => {
 
   it('explains failures to users and in doctor, without quoting the endpoint', async () => {
     const runDoctor = async (): Promise<string> => JSON.stringify(await cli.run(['doctor']));
-    assert.doesNotMatch(await runDoctor(), /assistant/);
+    assert.doesNotMatch(await runDoctor(), /cannot use the assistant/);
     const failures: Record<string, FakeOpenAi['respond']> = {
       empty: '<think>hm',
       invalid: (response) => response.end('data: ferry\n\n'),

@@ -110,6 +110,12 @@ describe('history in Cassandra', () => {
       assert.match((await checkHistoryTable(wrong))?.cause ?? '', cause);
   });
 
+  it('reports a keyspace with a single replica only if the brokers are replicated', async () => {
+    const url = `${cassandra.getUrl('single')}&unsynced=allow`;
+    assert.equal(await checkHistoryTable(url, false), undefined);
+    assert.match((await checkHistoryTable(url, true))?.cause ?? '', /single replica/);
+  });
+
   it('lists more records than fit in a page', async () => {
     const table = await openHistoryTable(
       `${cassandra.getUrl('paged')}&unsynced=allow&dc=datacenter1`,

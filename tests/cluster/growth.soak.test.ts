@@ -77,7 +77,7 @@ describe('growing a released installation', function () {
       nodes.push(node);
       await node.start(TIMING, WAIT.timeoutMs);
     }
-    await run('shard', 'split', '--to', '64');
+    await run('shard', 'split', '--to', '64', '--yes');
     await waitFor(
       () => !decodeClusterMap(readFileSync(mapFile)).isRebalancing,
       'the replicas to move',

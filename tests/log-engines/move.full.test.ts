@@ -147,7 +147,7 @@ describe('the migrated logs of a single server', () => {
   });
 
   it('prevent a shard split, and the error names the way out', async () => {
-    const { code, output } = await parley.run(['shard', 'split', '--to', '32']);
+    const { code, output } = await parley.run(['shard', 'split', '--to', '32', '--yes']);
     assert.notEqual(code, 0);
     assert.match(output, /parley log move --to own/);
   });
@@ -187,7 +187,10 @@ describe('the migrated logs of a single server', () => {
 
   it('can return to the same engine after a shard split', async () => {
     await postgres.start();
-    assert.match((await parley.run(['shard', 'split', '--to', '32'])).output, /now 32 shards/);
+    assert.match(
+      (await parley.run(['shard', 'split', '--to', '32', '--yes'])).output,
+      /now 32 shards/,
+    );
     const { output } = await parley.run(['log', 'move', '--to', buildUrl([postgres])]);
     assert.match(output, /all 32 shards are on postgres/);
     await goesOn();

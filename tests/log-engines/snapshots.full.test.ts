@@ -123,7 +123,11 @@ describe('snapshots of logs in PostgreSQL', () => {
 
     it('restore split shards and the initial count that older positions refer to', async () => {
       const kit = new BackupRunner(server);
-      for (const command of ['log move --to own', 'shard split --to 4', 'log move --to setting']) {
+      for (const command of [
+        'log move --to own',
+        'shard split --to 4 --yes',
+        'log move --to setting',
+      ]) {
         const { code, output } = await kit.run(command.split(' '), withMedia);
         assert.equal(code, 0, output);
       }

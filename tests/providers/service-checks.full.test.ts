@@ -22,7 +22,7 @@ describe('service checks', () => {
     };
     const { config } = loadConfig({ flags: [], env, workingDir: '/srv', readText: () => '' });
     const checks = new ServiceChecks({ ...config, ...overrides }, () => assert.fail('one node'));
-    return (await checks.checkThisNode()).map(({ what, advice }) => `${what}; ${advice}`);
+    return (await checks.checkThisNode()).troubles.map(({ what, advice }) => `${what}; ${advice}`);
   }
 
   it('working services produce no findings, and no email is sent', async () => {

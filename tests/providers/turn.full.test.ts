@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'mocha';
 import { ServiceChecks } from '../../server/admin/service-checks.ts';
 import { defaultConfig } from '../../server/testing/default-config.ts';
 import { Secret } from '../../services/system/secret.ts';
+import { checkTurnServer } from '../../services/workspace/calls/turn-check.ts';
 import { Coturn } from '../system/coturn.ts';
 
 describe('the TURN check of parley doctor, over UDP and TCP', () => {
@@ -14,8 +15,8 @@ describe('the TURN check of parley doctor, over UDP and TCP', () => {
   async function check(secret: string): Promise<string> {
     const turnUrls = [coturn.url, `${coturn.url}?transport=tcp`];
     const config = defaultConfig({ turnUrls, turnSecret: new Secret(secret) });
-    const problems = await new ServiceChecks(config, () => assert.fail()).checkThisNode();
-    return problems.map(({ what }) => `${what}\n`).join('');
+    const { troubles } = await new ServiceChecks(config, () => assert.fail()).checkThisNode();
+    return troubles.map(({ what }) => `${what}\n`).join('');
   }
 
   it('finds no problem in a working server', async () => {
@@ -24,6 +25,12 @@ describe('the TURN check of parley doctor, over UDP and TCP', () => {
 
   it('reports a wrong secret', async () => {
     assert.match(await check('another long secret'), /^(.*rejected the credentials\n){2}$/);
+  });
+
+  it('suggests TLS for a turns: URL whose port does not serve it', async () => {
+    const url = coturn.url.replace('turn:', 'turns:');
+    const diagnosis = await checkTurnServer(url, new Secret(coturn.secret), Date.now(), 200);
+    assert.match(diagnosis?.fix ?? '', /TLS/);
   });
 
   it('reports a private relay address', async () => {

@@ -38,7 +38,7 @@ describe('splitting the shards of a running server', function () {
   it('doubles twice without a failed send, and keeps old sync tokens exact', async () => {
     traffic.start();
     chat.startSending(200);
-    const { output } = await parley.run(['shard', 'split', '--to', '8']);
+    const { output } = await parley.run(['shard', 'split', '--to', '8', '--yes']);
     assert.match(output, /of 4 shards ready.*of 8 shards ready.*There are now 8 shards/s);
     await traffic.waitForRound();
     await Promise.all([traffic.stop(), chat.finish()]);
@@ -78,12 +78,18 @@ describe('splitting the shards of a running server', function () {
   });
 
   it('rejects a lower count and a count that is not a power of two', async () => {
-    assert.match((await parley.run(['shard', 'split', '--to', '4'])).output, /already 8 shards/);
-    assert.match((await parley.run(['shard', 'split', '--to', '24'])).output, /power of two/);
+    assert.match(
+      (await parley.run(['shard', 'split', '--to', '4', '--yes'])).output,
+      /already 8 shards/,
+    );
+    assert.match(
+      (await parley.run(['shard', 'split', '--to', '24', '--yes'])).output,
+      /power of two/,
+    );
   });
 
   it('finishes a split by itself after SIGKILL', async () => {
-    const interrupted = parley.run(['shard', 'split', '--to', '16']);
+    const interrupted = parley.run(['shard', 'split', '--to', '16', '--yes']);
     await waitFor(
       () => server.log.match(/splitting the shards/g)?.length === 3,
       'the split to begin',

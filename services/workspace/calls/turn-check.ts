@@ -36,6 +36,8 @@ const OWN_ADDRESS_DENIED: Diagnosis = {
   cause: 'it denies its own relay address, which is probably private',
   fix: 'set external-ip and allowed-peer-ip in turnserver.conf',
 };
+const CHECK_TLS =
+  'check that this port serves TLS (tls-listening-port, cert and pkey in turnserver.conf)';
 const NOT_TURN: Diagnosis = {
   cause: 'it did not respond as a TURN server',
   fix: 'check the scheme, host and port',
@@ -45,8 +47,9 @@ export async function checkTurnServer(
   url: string,
   secret: Secret,
   nowMs: number,
+  deadlineMs: number = DEADLINE_MS,
 ): Promise<Diagnosis | undefined> {
-  const signal = AbortSignal.timeout(DEADLINE_MS);
+  const signal = AbortSignal.timeout(deadlineMs);
   const socket = openSocket(url);
   // Errors are handled while a response is awaited. One that arrives later must not crash the process.
   socket.events.on('error', () => undefined);
@@ -57,9 +60,10 @@ export async function checkTurnServer(
       createTurnCredential(secret, 'doctor', nowMs),
     );
   } catch (error) {
-    return signal.aborted
-      ? diagnoseTimeout(DEADLINE_MS)
-      : (diagnoseNetworkError(error) ?? NOT_TURN);
+    if (!signal.aborted) return diagnoseNetworkError(error) ?? NOT_TURN;
+    const { cause, fix } = diagnoseTimeout(deadlineMs);
+    // Without a certificate, coturn accepts the connection and ignores the TLS handshake.
+    return { cause, fix: url.startsWith('turns:') ? `${CHECK_TLS}; otherwise ${fix}` : fix };
   } finally {
     socket.close();
   }

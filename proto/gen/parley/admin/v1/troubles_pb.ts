@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file parley/admin/v1/troubles.proto.
  */
 export const file_parley_admin_v1_troubles: GenFile = /*@__PURE__*/
-  fileDesc("Ch5wYXJsZXkvYWRtaW4vdjEvdHJvdWJsZXMucHJvdG8SD3BhcmxleS5hZG1pbi52MSIiChNMaXN0VHJvdWJsZXNSZXF1ZXN0EgsKA293bhgBIAEoCCJCChRMaXN0VHJvdWJsZXNSZXNwb25zZRIqCgh0cm91YmxlcxgBIAMoCzIYLnBhcmxleS5hZG1pbi52MS5Ucm91YmxlIiMKFENoZWNrU2VydmljZXNSZXF1ZXN0EgsKA293bhgBIAEoCCJDChVDaGVja1NlcnZpY2VzUmVzcG9uc2USKgoIdHJvdWJsZXMYASADKAsyGC5wYXJsZXkuYWRtaW4udjEuVHJvdWJsZSI1CgdUcm91YmxlEgwKBG5vZGUYASABKAUSDAoEd2hhdBgCIAEoCRIOCgZhZHZpY2UYAyABKAliBnByb3RvMw");
+  fileDesc("Ch5wYXJsZXkvYWRtaW4vdjEvdHJvdWJsZXMucHJvdG8SD3BhcmxleS5hZG1pbi52MSIiChNMaXN0VHJvdWJsZXNSZXF1ZXN0EgsKA293bhgBIAEoCCJCChRMaXN0VHJvdWJsZXNSZXNwb25zZRIqCgh0cm91YmxlcxgBIAMoCzIYLnBhcmxleS5hZG1pbi52MS5Ucm91YmxlIiMKFENoZWNrU2VydmljZXNSZXF1ZXN0EgsKA293bhgBIAEoCCJVChVDaGVja1NlcnZpY2VzUmVzcG9uc2USKgoIdHJvdWJsZXMYASADKAsyGC5wYXJsZXkuYWRtaW4udjEuVHJvdWJsZRIQCghzZXJ2aWNlcxgCIAMoCSI1CgdUcm91YmxlEgwKBG5vZGUYASABKAUSDAoEd2hhdBgCIAEoCRIOCgZhZHZpY2UYAyABKAliBnByb3RvMw");
 
 /**
  * @generated from message parley.admin.v1.ListTroublesRequest
@@ -77,6 +77,13 @@ export type CheckServicesResponse = Message<"parley.admin.v1.CheckServicesRespon
    * @generated from field: repeated parley.admin.v1.Trouble troubles = 1;
    */
   troubles: Trouble[];
+
+  /**
+   * The display names of the services that were checked, including those that failed.
+   *
+   * @generated from field: repeated string services = 2;
+   */
+  services: string[];
 };
 
 /**
