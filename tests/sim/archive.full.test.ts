@@ -6,16 +6,20 @@ import { MemoryArchive } from '../../broker/runtime/testing/memory-archive.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { SimRandom } from './sim-random.ts';
 import { Simulation } from './simulation.ts';
+import { withSplits } from './split-faults.ts';
 import { createSwarm, withEngine } from './swarm.ts';
 import type { Scope } from './virtual-time.ts';
 
 const SEEDS = IS_SOAK ? 40 : 6;
+/** Additional seeds that also split the shards. */
+const SPLIT_SEEDS = IS_SOAK ? 10 : 2;
 const ACTS = 100;
 
 function createSimulation(seed: number, archive: MemoryArchive): Simulation {
   const random = new SimRandom(seed).fork('archive');
   const plain = createSwarm(seed, new SimRandom(seed).fork('swarm'), ACTS, seed % 2 === 0 ? 3 : 1);
-  const swarm = seed % 5 === 0 ? withEngine(plain) : plain;
+  const unsplit = seed % 5 === 0 ? withEngine(plain) : plain;
+  const swarm = seed > SEEDS ? withSplits(plain) : unsplit;
   const delayMaxMs = random.pick([1, 20]);
   const createHistory = (scope: Scope): ArchiveOptions => ({
     archive: archive.connect((run) => scope.after(random.unit() * delayMaxMs, run)),
@@ -34,10 +38,10 @@ function createSimulation(seed: number, archive: MemoryArchive): Simulation {
 }
 
 describe('a simulation with a history archive', () => {
-  it('holds every invariant through crashes, outages, recalls and state transfers', async () => {
+  it('holds every invariant through crashes, outages, recalls, splits and state transfers', async () => {
     const violations: string[] = [];
     let [segments, transfers] = [0, 0];
-    for (let seed = 1; seed <= SEEDS; seed++) {
+    for (let seed = 1; seed <= SEEDS + SPLIT_SEEDS; seed++) {
       const archive = new MemoryArchive();
       const outcome = await createSimulation(seed, archive).run();
       violations.push(...outcome.violations.map((what) => `seed ${seed}: ${what}`));

@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { text } from '../../../core/bytes.ts';
 import { COMMAND_KIND, NO_ID, SEND_FLAG } from '../../../core/command.ts';
 import { encodeCommand } from '../../../core/command-codec.ts';
-import { encodeId } from '../../../core/ids.ts';
+import { encodeId, getSlot } from '../../../core/ids.ts';
 import { syncConversation } from '../../service/sync-reads.ts';
 import { BODY_KIND, ROW_FIXED_BYTES, RowView } from '../../../core/row.ts';
 import { FEATURE_LEVEL } from '../../conversation/features.ts';
@@ -422,5 +422,48 @@ describe('erasing archived rows', () => {
     assert.equal((await fixture.read()).join(''), '');
     for (const { key } of listStubs(fixture.node))
       assert.ok(!(await fixture.readSegment(key)).includes('hello'));
+  });
+});
+
+describe('archived rows that a split hands to a new shard', () => {
+  /** The highest count at which the conversation is still in shard 0. */
+  const shards = getSlot(DIRECT) & -getSlot(DIRECT);
+
+  it('are read, held, purged and recalled by that shard', async () => {
+    const fixture = await createArchived({ shards });
+    const { node } = fixture;
+    await fixture.commit(encodeHolds(ANA));
+    await fixture.commit(encodeDelete(2));
+    void node.store.splitter?.begin(2 * shards);
+    await fixture.runPasses();
+    assert.equal(node.store.reads.getShard(DIRECT), shards);
+    await fixture.commit(encodeDelete(3));
+    await fixture.runPasses();
+    assert.doesNotMatch(String(await fixture.readSegment(getFirstKey(node))), /hello [23]/);
+    fixture.mode = 'recall';
+    await node.restart();
+    await fixture.runPasses();
+    fixture.archive.records.clear();
+    assert.deepEqual(await fixture.read(), TEXTS.with(1, '').with(2, ''));
+    assert.deepEqual(await fixture.readHeld(), ['hello 2', 'hello 3']);
+  });
+
+  it('keep a recall that overlaps the split from completing without them', async () => {
+    // The conversation must leave a shard other than the first, so that the scan reaches that shard after the split.
+    const rest = getSlot(DIRECT) - shards;
+    const count = rest & -rest;
+    const fixture = await createArchived({ shards: count });
+    const { node } = fixture;
+    fixture.mode = 'recall';
+    await node.restart();
+    const release = node.holdState();
+    await node.time.advance(1000);
+    node.store.splitter?.grow(2 * count);
+    release();
+    for (let steps = 0; node.store.archiver?.passes === 0; steps++) {
+      assert.ok(steps < 200, 'the recall ends');
+      await node.time.advance(50);
+    }
+    assert.equal(listStubs(node).length, 0);
   });
 });

@@ -122,6 +122,8 @@ export class Archiver {
       this.isStalled = true;
       this.#isComplete = false;
     }
+    // A split or a state transfer during the pass may have left stubs in shards that were not scanned.
+    if (this.#hasNewUnits) this.#isComplete = false;
     if (mode === 'recall' && this.#isComplete && !this.#isCaughtUp)
       log.info('all history of this node is back in the embedded store');
     this.#isCaughtUp = this.#isComplete;
