@@ -8,6 +8,7 @@ import { PackedConversationMachine } from '../../broker/conversation/machine.ts'
 import { inherit } from '../../broker/placement/shard-map.ts';
 import { beginEpoch, checkAssignment } from '../../broker/runtime/new-epoch.ts';
 import type { StoreStorage } from '../../broker/runtime/store-options.ts';
+import { hasUnsplitShards } from '../../broker/runtime/store-recovery.ts';
 import { hex } from '../../core/bytes.ts';
 import { placeShards, findSurvivors } from '../../broker/placement/replica-placement.ts';
 import { ParleyError } from '../../core/errors.ts';
@@ -129,6 +130,20 @@ export async function recoverNode(
     return { epoch, ...begun };
   } finally {
     data.release();
+  }
+}
+
+/** Whether a stopped node's state is behind its recorded shard count. */
+export async function isSplitUnfinished(config: Config, log: Logger): Promise<boolean> {
+  const keyFile = openKeyFile(config.keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM });
+  const { shards, initialShards } = readCluster(config.dataDir, createSecretWrap(keyFile.secret));
+  if (initialShards === undefined) return false;
+  const { state } = createStorage(config, keyFile, log);
+  await state.open();
+  try {
+    return await hasUnsplitShards(state, { shards, initialShards });
+  } finally {
+    await state.close();
   }
 }
 

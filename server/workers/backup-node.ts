@@ -3,7 +3,7 @@ import type { BackupNode } from '../../services/backup/backup-node.ts';
 import { Secret } from '../../services/system/secret.ts';
 import { openAccountsDatabase } from '../accounts/accounts.ts';
 import { withAdmin } from '../admin/admin-client.ts';
-import { assertNoLogEngine, recoverNode } from '../cluster/recover.ts';
+import { assertNoLogEngine, isSplitUnfinished, recoverNode } from '../cluster/recover.ts';
 import type { Config } from '../config/config-table.ts';
 import { hasRole } from '../config/config.ts';
 import { readProgramVersion } from '../monitoring/version.ts';
@@ -39,6 +39,7 @@ export function createBackupNode(config: Config): BackupNode {
     openAccountsDatabase: () => openAccountsDatabase(config),
     openHistory: () => openHistoryTable(config.historyUrl.reveal()),
     mustNameNoEngine: () => assertNoLogEngine(config),
+    isSplitUnfinished: (log) => isSplitUnfinished(config, log),
     recover: async (log) => {
       recordUsedParts(config.dataDir);
       await recoverNode(config, { isForced: true, survivors: [], log });

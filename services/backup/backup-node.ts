@@ -66,6 +66,8 @@ export interface BackupNode {
   openHistory(): Promise<SegmentTable | undefined>;
   /** Throws if the settings specify a log engine, because restored logs are local. */
   mustNameNoEngine(): void;
+  /** Whether the stored state is behind the recorded shard count. No server may be running. */
+  isSplitUnfinished(log: Logger): Promise<boolean>;
   /** Starts a new epoch on restored data. Rejects with SHARD_UNAVAILABLE if some shards are stored only on other nodes. */
   recover(log: Logger): Promise<void>;
   /** Like `recover`, but leaves out the shards that are stored only on other nodes, and returns them. For test copies only. */

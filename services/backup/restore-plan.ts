@@ -35,12 +35,7 @@ export function planRestore(backups: readonly Backup[], atMs: number | undefined
       `the latest backup is from ${formatTime(newest.timeMs)}, which is before the requested time: omit --at to restore it`,
     );
   if (next.epoch !== base.epoch) throw logGapError(base, next);
-  // The earlier backup has no state for the new shards, so their log entries could not be applied.
-  if (next.splitTo !== base.splitTo)
-    throw new ParleyError(
-      'BAD_FIELD',
-      `the shards were split between the backups from ${formatTime(base.timeMs)} and ${formatTime(next.timeMs)}: specify one of these two times`,
-    );
+  if (next.splitTo !== base.splitTo) throw splitError(base, next);
   return { base, next, untilMs: atMs };
 }
 
@@ -79,6 +74,14 @@ function getMapHash(files: readonly BackupFile[]): string | undefined {
 
 function parseSegment(path: string): number {
   return Number(/(\d+)\.wal$/.exec(path)?.[1] ?? 0);
+}
+
+/** The earlier backup has no state for the new shards, so their log entries could not be applied. */
+export function splitError(base: Backup, next: Backup): ParleyError {
+  return new ParleyError(
+    'BAD_FIELD',
+    `the shards were split between the backups from ${formatTime(base.timeMs)} and ${formatTime(next.timeMs)}: specify one of these two times`,
+  );
 }
 
 function logGapError(base: Backup, next: Backup): ParleyError {

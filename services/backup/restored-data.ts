@@ -23,7 +23,7 @@ import { REAL_RANDOM } from '../system/real-time.ts';
 import { MEDIA, STORE } from './data-files.ts';
 import { DURABLE_TABLES } from './durable-tables.ts';
 import type { Throttle } from './throttle.ts';
-import { mergeFiles, type RestorePlan } from './restore-plan.ts';
+import { mergeFiles, splitError, type RestorePlan } from './restore-plan.ts';
 import type { BackupNode, BackupSettings } from './backup-node.ts';
 import { isArchived, restoreArchive } from './archived-history.ts';
 
@@ -58,7 +58,11 @@ export async function restoreData(options: RestoreDataOptions): Promise<Restored
     options,
     files.filter(({ path }) => !isArchived(path)),
   );
-  if (plan.next !== undefined) cutAt(node.config, plan);
+  if (plan.next !== undefined) {
+    // A backup from during a doubling records the new count, but lacks some of the new shards.
+    if (await node.isSplitUnfinished(log)) throw splitError(plan.base, plan.next);
+    cutAt(node.config, plan);
+  }
   const hadAccounts = await restoreAccounts(node, backups, plan.next ?? plan.base);
   try {
     await node.recover(log);
