@@ -12,7 +12,12 @@ import {
 /** The maximum amount of data that one request sends to one partition. A broker accepts or rejects the batch as a whole. */
 export const BATCH_BYTES_MAX: number = RECORD_BYTES_MAX + 1024;
 const REPLICAS = 3;
-const CODES = { unknownTopic: 3, topicExists: 36, invalidPartitions: 37 } as const;
+const CODES = {
+  unknownTopic: 3,
+  notAuthorized: 29,
+  topicExists: 36,
+  invalidPartitions: 37,
+} as const;
 const TOPIC_RESOURCE = 2;
 const SETTINGS = {
   // Records are removed only when Parley trims them, never automatically.
@@ -74,6 +79,10 @@ export async function addPartitions(
       false,
     ),
   );
+  if (results.some(({ errorCode }) => errorCode === CODES.notAuthorized))
+    throw configError(
+      `the topic ${name} needs ${count} partitions after the shard split, but the Kafka user may not add them: grant the user Alter on the topic, or add the partitions yourself, then run parley log move again. Until then, the logs stay on the nodes`,
+    );
   // Another node may have added them first.
   for (const { errorCode, errorMessage } of results)
     if (errorCode !== CODES.invalidPartitions) checkErrorCode(errorCode, errorMessage);

@@ -3,7 +3,13 @@
 /** Tests the Kafka driver against a real Apache Kafka, with TLS and a password. */
 import assert from 'node:assert/strict';
 import { inspect } from 'node:util';
-import { Admin } from '@platformatic/kafka';
+import {
+  AclOperations,
+  AclPermissionTypes,
+  Admin,
+  ResourcePatternTypes,
+  ResourceTypes,
+} from '@platformatic/kafka';
 import { after, before, describe, it } from 'mocha';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
@@ -19,21 +25,25 @@ import { KafkaUnderTest } from '../kafka/kafka-under-test.ts';
 import { EngineCluster } from './engine-cluster.ts';
 
 const WAIT_MS_MAX = 60_000;
+/** Restricts only the topics that have ACLs. */
+const AUTHORIZER = `authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+super.users=User:ANONYMOUS
+allow.everyone.if.no.acl.found=true`;
 
 describe('logs in Apache Kafka', () => {
   const kafka = new KafkaUnderTest();
   const buildUrl = (prefix: string): string => kafka.url.replace('/test?', `/${prefix}?`);
   let prefixes = 0;
   before(async () => {
-    await kafka.prepare();
+    await kafka.prepare(AUTHORIZER);
     await kafka.start();
   });
   after(() => kafka.remove());
 
-  async function getDurability(url: string): Promise<Durability> {
+  async function getDurability(url: string, shards: number = LOGS.shards): Promise<Durability> {
     const engine = await openLogEngine(url);
     try {
-      return await withRetry(() => engine.open(LOGS));
+      return await withRetry(() => engine.open({ ...LOGS, shards }));
     } finally {
       await engine.close();
     }
@@ -78,6 +88,35 @@ describe('logs in Apache Kafka', () => {
       getDurability(buildUrl('narrow')),
       matchesError('BAD_FIELD', /has 2 partitions/),
     );
+  });
+
+  it('names the permission that it lacks after a shard split, and accepts partitions from the operator', async () => {
+    const [url, name, count] = [buildUrl('fixed'), 'fixed.log', 2 * LOGS.shards];
+    const admin = new Admin({ clientId: 'test', bootstrapBrokers: [kafka.address] });
+    const acl = {
+      resourceType: ResourceTypes.TOPIC,
+      resourceName: name,
+      resourcePatternType: ResourcePatternTypes.LITERAL,
+      principal: 'User:parley',
+      host: '*',
+    };
+    try {
+      await admin.createAcls({
+        creations: [
+          { ...acl, operation: AclOperations.ALL, permissionType: AclPermissionTypes.ALLOW },
+          { ...acl, operation: AclOperations.ALTER, permissionType: AclPermissionTypes.DENY },
+        ],
+      });
+      await getDurability(url);
+      await assert.rejects(
+        getDurability(url, count),
+        matchesError('BAD_FIELD', /grant the user Alter/),
+      );
+      await admin.createPartitions({ topics: [{ name, count, assignments: null }] });
+      await waitFor(() => getDurability(url, count).catch(() => undefined), 'the new partitions');
+    } finally {
+      await admin.close();
+    }
   });
 
   if (IS_SOAK)
