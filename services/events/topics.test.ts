@@ -90,6 +90,23 @@ describe('topics', () => {
     assert.deepEqual(getContents(await topics.read(TOPIC, 'new', 0)), ['0/3']);
   });
 
+  it('repeat a read that fails because the shards have just split', async () => {
+    const split = createSource([1, 1]);
+    const source: EventSource = {
+      ...split,
+      shards: 1,
+      initialShards: 1,
+      read: async () => {
+        Object.assign(source, split);
+        throw new ParleyError('BAD_FIELD', 'the conversations belong to different shards');
+      },
+    };
+    const members = { getShards: async () => [] };
+    const topics = new Topics({ tables: new MemoryTables(), sources: [source], members, clock });
+    const page = await topics.read(TOPIC, 'all', 0, { from: 'earliest' });
+    assert.deepEqual(new Set(getContents(page)), new Set(['0/1', '1/1']));
+  });
+
   it('start a deleted group from scratch', async () => {
     const counts = [2];
     const topics = createTopics(counts);

@@ -85,7 +85,11 @@ export class Topics {
     const begun = await this.#loadPositions(name, source, options);
     const reading = { topic, source, at: new Map(begun), events: [] };
     for (let due = [...begun.keys()]; ; ) {
-      due = await this.#readShards(reading, due);
+      due = await this.#readShards(reading, due).catch((error: unknown) => {
+        // The broker rejects a query for conversations that a split has just separated.
+        if (source.shards === shards) throw error;
+        return [];
+      });
       // After a split, a parent's position must not advance until its child has taken over that position.
       if (source.shards !== shards)
         return this.read(topic, group, untilMs - clock.monotonicMs(), options);
