@@ -153,6 +153,12 @@ describe('history in Cassandra', () => {
     await waitFor(async () => (await readPage('before=200'))['status'] === 200, 'reads', PATIENCE);
   });
 
+  it('reads archived history after a shard split', async () => {
+    await run('shard', 'split', '--to', '16', '--yes');
+    await send(5);
+    await assertAllReadable();
+  });
+
   it('edits, deletes and exports archived messages', async () => {
     const edit = { target: { sequence: 3 }, message: { text: { body: 'edited 3' } } };
     for (const body of [{ edit }, { delete: { target: { sequence: 5 } } }]) {

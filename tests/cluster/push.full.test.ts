@@ -14,6 +14,7 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { FakeWebPush } from '../../services/push/testing/fake-web-push.ts';
 import { RestUser } from '../system/rest-user.ts';
 import type { ServerUnderTest } from '../system/server-under-test.ts';
+import { SplitTraffic } from '../system/split-traffic.ts';
 import { SeparateNodes } from './separate-nodes.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
@@ -22,7 +23,12 @@ describe('a dedicated notification node', () => {
   const service = new FakeWebPush();
   const nodes = new SeparateNodes({
     hasWorker: true,
-    env: { PARLEY_PUSH_PRIVATE: 'on', PARLEY_WEBHOOK_PRIVATE: 'on' },
+    env: {
+      PARLEY_SHARDS: '4',
+      PARLEY_RATE_LIMITS: 'off',
+      PARLEY_PUSH_PRIVATE: 'on',
+      PARLEY_WEBHOOK_PRIVATE: 'on',
+    },
   });
   /** The requests received at the bot and webhook URLs. */
   const received: string[] = [];
@@ -129,5 +135,26 @@ describe('a dedicated notification node', () => {
     const isOut = async (): Promise<boolean> =>
       (await bot.sendText(id, 'still here'))['status'] === 401;
     await waitFor(isOut, 'the other gateway to refuse its token');
+  });
+
+  it('notifies about the last message of each conversation after a shard split, and repeats nothing', async () => {
+    // A split needs every node, including the one that the first test killed.
+    await nodes.worker?.start({}, 180_000);
+    const traffic = new SplitTraffic(nodes.gateways[0]?.url ?? '', 1);
+    await traffic.prepare(8);
+    await traffic.reader.registerPush(service.subscribe());
+    await traffic.sendDuring(() => parley('shard', 'split', '--to', '8', '--yes'));
+    const listNotified = (): string[] =>
+      service.taken.flatMap(
+        ({ payload }) => /traffic ([\w-]+)/.exec(String(payload['body']))?.[1] ?? [],
+      );
+    // Messages in quick succession share a notification.
+    const last = new Map(traffic.sent.map(({ group, id }) => [group, id]));
+    await waitFor(
+      () => [...last.values()].every((id) => listNotified().includes(id)),
+      'a notification for each conversation',
+      { timeoutMs: 60_000 },
+    );
+    assert.deepEqual(listNotified(), [...new Set(listNotified())]);
   });
 });

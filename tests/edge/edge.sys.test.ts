@@ -12,10 +12,12 @@ import { TestClient } from '../../gateways/testing/test-client.ts';
 import { generateAuthority } from '../../server/links/node-certificates.ts';
 import { issueTestCertificate } from '../../server/links/testing/test-certificate.ts';
 import { REAL_CLOCK } from '../../services/system/real-time.ts';
+import { BackupRunner } from '../system/backup-runner.ts';
 import { createRandomBytes, MediaClient, sha256 } from '../system/media-client.ts';
 import { RestUser } from '../system/rest-user.ts';
 import { createServiceToken } from '../system/server-api/backend.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
+import { SplitTraffic } from '../system/split-traffic.ts';
 import { connect, createEdge, openSocket, readMetric } from './edge-fixture.ts';
 
 describe('an edge (R188)', () => {
@@ -24,6 +26,7 @@ describe('an edge (R188)', () => {
       PARLEY_PUBLIC_URL: 'https://node.example.org',
       PARLEY_WEB_SOCKET_URL: 'wss://node.example.org/v1/ws',
       PARLEY_TRUSTED_PROXIES: '127.0.0.1',
+      PARLEY_SHARDS: '2',
       PARLEY_FRAME_RATE: '100000',
       PARLEY_FRAME_BURST: '100000',
     },
@@ -197,6 +200,21 @@ describe('an edge (R188)', () => {
 
     await second.kill();
     await waitFor(async () => (await readMetric(node.url, 'parley_gateway_connections')) === 0);
+  });
+
+  it('keeps its connections and sync tokens through a shard split', async () => {
+    const traffic = new SplitTraffic(edge.url, 1);
+    await traffic.prepare(4);
+    const client = await connect(edge.url, traffic.reader.token);
+    await traffic.sendDuring(async () => {
+      const { output } = await new BackupRunner(node).run(['shard', 'split', '--to', '8', '--yes']);
+      assert.match(output, /now 8 shards/);
+    });
+    const last = new Map(traffic.sent.map(({ group, sequence }) => [group, sequence]));
+    for (const [group, sequence] of last) await client.waitForRow(group, sequence);
+    await traffic.checkSyncToken();
+    await traffic.checkMessages();
+    client.close();
   });
 
   it('reports retryable errors while the node is dead, and recovers by itself', async () => {

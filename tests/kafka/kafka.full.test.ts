@@ -8,9 +8,11 @@ import { fetchMetric } from '../../bench/fleet.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { parseKafkaUrl } from '../../services/kafka/kafka-url.ts';
 import { checkKafka } from '../../services/kafka/tcp-producer.ts';
+import { BackupRunner } from '../system/backup-runner.ts';
 import { KILL_TEST_SETTINGS, KILLS, KILLS_MS_MAX, KillsUnderLoad } from '../system/events-kills.ts';
 import { RestUser } from '../system/rest-user.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
+import { SplitTraffic } from '../system/split-traffic.ts';
 import { KafkaUnderTest } from './kafka-under-test.ts';
 
 const TOPIC = 'test.message-events';
@@ -36,7 +38,9 @@ describe('events in Kafka', function () {
     // Disable auto-creation, as Amazon MSK does, so that Parley has to create its topics.
     await kafka.prepare('auto.create.topics.enable=false');
     await kafka.start();
-    server = new ServerUnderTest({ env: { ...KILL_TEST_SETTINGS, PARLEY_KAFKA_URL: kafka.url } });
+    server = new ServerUnderTest({
+      env: { ...KILL_TEST_SETTINGS, PARLEY_SHARDS: '8', PARLEY_KAFKA_URL: kafka.url },
+    });
     await server.start({}, START_MS_MAX);
     ana = await new RestUser(server.url, 'ana').signUp();
     bob = await new RestUser(server.url, 'bob').signUp();
@@ -154,6 +158,34 @@ describe('events in Kafka', function () {
       [kafka.url.replace('parley:s%40cret@', ''), /a user and password for SASL/],
     ];
     for (const [url, expected] of cases) assert.match(await check(url), expected);
+  });
+
+  it('each event arrives once and in order during a shard split', async () => {
+    const traffic = new SplitTraffic(server.url, 1);
+    await traffic.prepare(8);
+    await traffic.sendDuring(async () => {
+      const { output } = await new BackupRunner(server).run([
+        'shard',
+        'split',
+        '--to',
+        '16',
+        '--yes',
+      ]);
+      assert.match(output, /now 16 shards/);
+    });
+    const records = await waitFor(
+      async () => {
+        const found = (await everything()).filter(({ key }) => traffic.busy.includes(key));
+        return found.length >= traffic.sent.length ? found : undefined;
+      },
+      'all events',
+      { timeoutMs: WAIT_MS },
+    );
+    for (const group of traffic.busy)
+      assert.deepEqual(
+        records.filter(({ key }) => key === group).map(({ value }) => value['content']),
+        traffic.sent.filter((one) => one.group === group).map(({ id }) => `traffic ${id}`),
+      );
   });
 
   it('events are queued while Kafka is unavailable', async () => {

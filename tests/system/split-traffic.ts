@@ -68,6 +68,18 @@ export class SplitTraffic {
     await Promise.all(this.#loops);
   }
 
+  /** Sends while `action` runs, and then once more to every group. No send may fail. */
+  async sendDuring(action: () => Promise<unknown>): Promise<void> {
+    this.start();
+    try {
+      await action();
+      await this.waitForRound();
+    } finally {
+      await this.stop();
+    }
+    assert.deepEqual(this.failures, []);
+  }
+
   /** The token from `prepare` must report exactly the groups that have changed. */
   async checkSyncToken(): Promise<void> {
     const page = await this.reader.request(
