@@ -126,4 +126,14 @@ describe('splitting the shards of a running server', function () {
     const { code, output } = await parley.run(['backup', 'test', parley.place]);
     assert.equal(code, 0, output);
   });
+
+  it('restores to a time between two backups that follow the split', async () => {
+    const at = new Date().toISOString();
+    await parley.create();
+    const { code, output } = await parley.run(['restore', parley.place, '--at', at], {
+      PARLEY_DATA_DIR: `${server.dataDir}-restored`,
+      PARLEY_KEY_FILE: `${server.dataDir}.key`,
+    });
+    assert.equal(code, 0, output);
+  });
 });
