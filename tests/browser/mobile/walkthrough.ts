@@ -128,6 +128,11 @@ export function testWebBuild(): void {
     await fill('Server address', site.url);
     await tap('Continue');
     await see('is not a Parley server');
+    const { host } = new URL(site.url);
+    await fill('Server address', host);
+    await tap('Continue');
+    await see(`Could not reach https://${host}`);
+    await see('start the address with http://');
     await checkScreen(app, 'mobile server');
     await fill('Server address', `${proxy.url}/some/page`);
     await tap('Continue');
@@ -243,12 +248,17 @@ export function testWebBuild(): void {
     await setVisibility(app, 'hidden');
     await waitFor(() => proxy.liveConnections === 0, 'the disconnect');
     await sendMessage(bo, conversationId, {
+      custom: { schema: 'parley.call/1', data: btoa('started voice 0') },
+      text: { body: 'Started a voice call' },
+    });
+    await sendMessage(bo, conversationId, {
       custom: { schema: 'parley.call/1', data: btoa('missed voice 0') },
       text: { body: 'Missed voice call' },
     });
     assert.equal(await app.title(), 'Parley');
     await setVisibility(app, 'visible');
-    await findMessage('Missed voice call')
+    assert.doesNotMatch(await findMessage('Missed voice call').innerText(), /not available/);
+    await findMessage('Started a voice call')
       .getByText('Calls are not available in this app')
       .waitFor();
   });

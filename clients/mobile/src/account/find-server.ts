@@ -24,9 +24,9 @@ export async function findServer(address: string): Promise<string> {
     const hint =
       protocol === 'http:'
         ? ' Phones may block servers without HTTPS.'
-        : ' If it opens in your browser, ask your admin to check its certificate chain.';
+        : ' If the server does not use HTTPS, start the address with http://. If the HTTPS address opens in your browser, ask your admin to check its certificate chain.';
     throw new Error(
-      `Could not reach ${host}. Check the address and your connection.${LOCAL_NETWORK_HINT}${hint}`,
+      `Could not reach ${origin}. Check the address and your connection.${LOCAL_NETWORK_HINT}${hint}`,
     );
   });
   if (response.status >= 500) throw new Error(`${host} is unavailable. Try again later.`);

@@ -3,6 +3,8 @@ import type { Attachment, MessageRow, TextMessage } from '@parley/sdk';
 
 /** Photos are decrypted in JavaScript and held in memory. */
 const PHOTO_BYTES_MAX = 5 * 1024 * 1024;
+/** The first six bytes of "started" in base64. The other call messages offer nothing to join. */
+const CALL_STARTED = /^c3RhcnRl/;
 
 export function isPhoto({ mimeType = '', sizeBytes = 0 }: Attachment): boolean {
   return /^image\/(jpeg|png|gif|webp)$/.test(mimeType) && sizeBytes <= PHOTO_BYTES_MAX;
@@ -15,7 +17,8 @@ export function findMissingFeature({
   buttons = [],
   attachments = [],
 }: TextMessage): string | undefined {
-  if (custom?.schema.startsWith('parley.call/')) return 'Calls';
+  if (custom?.schema.startsWith('parley.call/'))
+    return CALL_STARTED.test(custom.data) ? 'Calls' : undefined;
   if (custom?.schema.startsWith('parley.reminder/')) return 'Reminder actions';
   if (custom !== undefined) return 'Messages of this type';
   if (poll !== undefined) return 'Polls';
