@@ -7,16 +7,22 @@ const REPLIES_MAX = 3;
 const REPLY_LENGTH_MAX = 500;
 const CITATION = / ?\[(#?\d+(?: ?[,;–-] ?#?\d+)*)\]/;
 const LIST_MARKER = /^(?:\d[.)]|[-*•]|\[\d+\])\s+/;
+const BOLD = /(?<![\w*/])\*\*([^\s*/][^*\n]*)\*\*/g;
+const BULLET = /^( *)\* +/gm;
 /** Control characters, unpaired surrogates and direction overrides. */
 const UNSAFE = /(?![\n\t])[\p{Cc}\p{Cs}\u202a-\u202e\u2066-\u2069]/gu;
 
-/** Removes reasoning and unsafe characters, and limits the length. */
+/** Removes reasoning, unsafe characters and Markdown's bold and bullet markers, and limits the length. */
 export function extractAnswer({ text, isTruncated }: Completion): Completion {
   // Some chat templates put the opening tag in the prompt, so only the closing tag appears.
   const answer = (text.split('</think>').at(-1) ?? '').trimStart();
   if ('<think>'.startsWith(answer.slice(0, '<think>'.length))) return { text: '', isTruncated };
   return {
-    text: answer.slice(0, ANSWER_LENGTH_MAX).replaceAll(UNSAFE, ''),
+    text: answer
+      .slice(0, ANSWER_LENGTH_MAX)
+      .replaceAll(UNSAFE, '')
+      .replaceAll(BOLD, '$1')
+      .replaceAll(BULLET, '$1• '),
     isTruncated: isTruncated || answer.length > ANSWER_LENGTH_MAX,
   };
 }

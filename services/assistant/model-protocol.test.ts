@@ -183,6 +183,12 @@ describe('a model’s input and output', () => {
     );
   });
 
+  it('lose bold and bullet markers, but keep other asterisks', () => {
+    const literal = '2**3 * 4**5 in a/**/b/**';
+    const { text } = extractAnswer({ text: `* **Ferry** [1]\n${literal}`, isTruncated: false });
+    assert.equal(text, `• Ferry [1]\n${literal}`);
+  });
+
   it('cite only messages from the input', () => {
     assert.deepEqual(parseSummary('Go [2, 40][0] [x] [1', [40, 50]), [
       { text: 'Go' },

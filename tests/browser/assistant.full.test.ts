@@ -48,6 +48,9 @@ describe('the assistant in the web client (R244)', () => {
   it('names the destination first, then summarizes what was unread at opening, as text', async () => {
     await bob.post(id, 'Any plans for Saturday?');
     const ferry = await ana.post(id, 'The ferry leaves at nine');
+    await ana.post(id, 'Call ended (0:02)', {
+      custom: { schema: 'parley.call/1', data: btoa('ended voice 2') },
+    });
     const last = await ana.post(id, 'Can you bring sandwiches?');
     await page.getByText('Can you bring sandwiches?').first().waitFor();
     await openFromList(page, 'Crew');
@@ -66,6 +69,7 @@ describe('the assistant in the web client (R244)', () => {
     await click('Continue');
     await page.getByText('leaves at <b>nine</b>').waitFor();
     assert.equal(model.requestCount, 1);
+    assert.doesNotMatch(model.prompt, /Call ended/);
     assert.match(model.prompt, /^\[1\] ana: The ferry/);
     await click('Go to message 2');
     await waitForFocus(last);
@@ -89,18 +93,25 @@ describe('the assistant in the web client (R244)', () => {
   });
 
   it('sends or edits a suggested reply on a phone, and keeps the draft', async () => {
-    await page.setViewportSize({ width: 390, height: 844 });
+    await page.setViewportSize({ width: 360, height: 640 });
     model.respond =
       '1. Sure, I will bring some.\n2. How many do we need for the whole day?\n3. Sorry, no time.';
     await getComposer(page).fill('Hi');
     await click('Suggest replies');
     await page.getByText('Sorry, no time.').waitFor();
     await checkAccessibility(page, 'assistant replies');
+    const notice = await page.getByText('It may contain mistakes').boundingBox();
+    const panel = await page.locator('.assistant-panel').boundingBox();
+    assert.ok(notice && panel && notice.y + notice.height <= panel.y + panel.height);
     await click('Send');
     await page.locator('.bubble', { hasText: 'Sure, I will bring some.' }).waitFor();
     await click('Suggest replies');
     await page.locator('.assistant-reply', { hasText: 'Sorry' }).getByText('Edit').click();
     assert.equal(await getComposer(page).inputValue(), 'Hi\nSorry, no time.');
+    await getComposer(page).fill('');
+    await click('Suggest replies');
+    await page.getByText('How many do we need').click();
+    assert.match(await getComposer(page).inputValue(), /^How many/);
   });
 
   it('summarizes a thread, and links to its reply', async () => {

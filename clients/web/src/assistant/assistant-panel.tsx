@@ -63,13 +63,13 @@ export function AssistantPanel(props: PanelProps): ReactNode {
           <Reply {...props} key={reply} reply={reply} />
         ))}
         <Status {...generation} />
-        {info && (
-          <p className={phase === 'confirming' ? undefined : 'note'}>
-            {text.destination(info.model, LOOPBACK.test(info.host) ? undefined : info.host)}{' '}
-            {text.disclaimer}
-          </p>
-        )}
       </div>
+      {info && (
+        <p className={phase === 'confirming' ? undefined : 'note'}>
+          {text.destination(info.model, LOOPBACK.test(info.host) ? undefined : info.host)}{' '}
+          {text.disclaimer}
+        </p>
+      )}
     </div>
   );
 }
@@ -138,7 +138,12 @@ function Reply({ conversation, reply, onEdit, onSend }: PanelProps & { reply: st
   const isComposerFree = useStore(conversation.draft).editOf === undefined;
   return (
     <div className="assistant-row assistant-reply">
-      <p className="grow" id={id} dir="auto">
+      <p
+        className="grow"
+        id={id}
+        dir="auto"
+        onClick={isComposerFree ? () => onEdit(reply) : undefined}
+      >
         {reply}
       </p>
       {isComposerFree && (
