@@ -68,6 +68,9 @@ describe('calls', function () {
     await ana.page.getByRole('dialog').getByText('Call declined').waitFor();
     await checkAccessibility(ana.page, 'declined call');
     await press(ana, 'Close');
+    await ana.page.locator('.call-card', { hasText: 'Unanswered video call' }).waitFor();
+    await ana.page.locator('.call-card', { hasText: 'Your call was declined' }).waitFor();
+    await bo.page.locator('.call-card', { hasText: 'You declined the call' }).waitFor();
   });
 
   it('deletes the start message if the caller hangs up before the call starts', async () => {
@@ -173,6 +176,29 @@ describe('calls', function () {
     await ana.page.reload();
     await bo.page.locator('dialog.call').waitFor({ state: 'detached' });
     await bo.page.locator('.call-card', { hasText: 'Call ended' }).nth(1).waitFor();
+  });
+
+  it('answers again after a denied microphone, and explains a blocked camera and an unreachable relay', async () => {
+    await coturn.stop();
+    await bo.page.evaluate(() => {
+      const { mediaDevices } = navigator;
+      const capture = mediaDevices.getUserMedia.bind(mediaDevices);
+      let audioRequests = 0;
+      mediaDevices.getUserMedia = (wanted) =>
+        wanted?.video || audioRequests++ === 0
+          ? Promise.reject(new DOMException('Permission denied', 'NotAllowedError'))
+          : capture(wanted);
+    });
+    await waitForReady(ana.page);
+    await press(ana, 'Video call');
+    await press(bo, 'Answer');
+    await bo.page.getByText('Allow microphone').waitFor();
+    await checkAccessibility(bo.page, 'denied microphone');
+    await press(bo, 'Try again');
+    await bo.page.getByText('Your camera is blocked').waitFor();
+    await bo.page.getByText('The call relay isn’t responding').waitFor();
+    await press(bo, 'Hang up');
+    await bo.page.locator('.call-card', { hasText: 'Call failed' }).waitFor();
   });
 
   it('explains that calls need HTTPS when the browser hides its media devices', async () => {

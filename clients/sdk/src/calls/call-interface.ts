@@ -24,6 +24,8 @@ export type InputKind = 'audio' | 'video';
 /** The asynchronous methods reject with the browser's error, and the call continues. */
 export interface Call extends Store<CallSnapshot> {
   readonly conversationId: ConversationId;
+  /** Pass these to `join` to try again. */
+  readonly options: JoinOptions;
   setMuted(isMuted: boolean): void;
   /** A participant sends at most one video. */
   setVideo(source: VideoSource): Promise<void>;
@@ -45,6 +47,8 @@ export interface CallSnapshot extends MediaState {
   readonly peers: readonly CallPeer[];
   /** True if signaling has been end-to-end encrypted since this client joined. */
   readonly isEncrypted: boolean;
+  /** True if a video call fell back to audio, until the next attempt to send video. */
+  readonly isCameraUnavailable: boolean;
   readonly end: CallEnd | undefined;
 }
 
@@ -73,6 +77,8 @@ export interface Participant {
 
 export interface CallPeer extends Participant, MediaState {
   readonly connection: 'connecting' | 'connected' | 'reconnecting';
+  /** True after 5 seconds with neither a connection nor a relay from the TURN server. The link may still connect. */
+  readonly isRelayOverdue: boolean;
   /** Set after 30 seconds without a connection. Attempts continue while the call lasts. */
   readonly failure: LinkFailure | undefined;
   readonly tracks: CallSnapshot['tracks'];

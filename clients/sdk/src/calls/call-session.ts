@@ -35,9 +35,9 @@ const ALONE_MS = 300_000;
 
 export class CallSession implements Call {
   readonly conversationId: ConversationId;
+  readonly options: JoinOptions;
   readonly #client: Client;
   readonly #host: HostPort;
-  readonly #options: JoinOptions;
   readonly #own: Participant;
   readonly #codec: SignalCodec;
   readonly #mesh: PeerMesh;
@@ -60,7 +60,7 @@ export class CallSession implements Call {
     this.conversationId = conversationId;
     this.#client = client;
     this.#host = engine.host;
-    this.#options = options;
+    this.options = options;
     this.#own = { participantId: newUuid(engine.host), userId: client.me.get().userId };
     this.#codec = new SignalCodec(engine, conversationId);
     this.#mesh = new PeerMesh({
@@ -95,17 +95,15 @@ export class CallSession implements Call {
         if (topic === 'callSignal') void this.#mesh.receive(data);
       }),
       client.on('signedOut', this.hangUp),
-      client.connection.subscribe(() => {
-        // A new tab takes the device's connection, but the call cannot move with it.
-        if (client.connection.get().passive) client.takeOver().catch(() => undefined);
-      }),
+      // Deferred, because a takeover must wait for the halt that starts after this notification.
+      client.connection.subscribe(() => queueMicrotask(() => this.#reclaimConnection())),
       this.#host.onSignal((signal) => {
         if (signal === 'online') for (const link of this.#mesh.links) link.restart();
       }),
     );
     // A device that cannot encrypt signals fails here, before it answers or rings anyone.
     await this.#codec.encode({ callId: '', from: this.#own, to: this.#own }, {});
-    await this.#media.start(this.#options.video === true);
+    await this.#media.start(this.options.video === true);
     const access = await this.#join();
     if (access === undefined) return;
     this.#call = access.call;
@@ -122,10 +120,10 @@ export class CallSession implements Call {
     this.#isEncrypted = await this.#codec.isEncrypted();
     if (this.#end) return undefined;
     try {
-      return await this.#request('Calls.Join', { ...this.#options, startSequence });
+      return await this.#request('Calls.Join', { ...this.options, startSequence });
     } catch (error) {
       const hasNoCall = ['MESSAGE_UNKNOWN', 'CONVERSATION_UNKNOWN'].includes(getReason(error));
-      if (!hasNoCall || startSequence > 0 || this.#options.callId || this.get().end) throw error;
+      if (!hasNoCall || startSequence > 0 || this.options.callId || this.get().end) throw error;
     }
     const message = this.#post('started');
     this.#cleanups.push(() => message.cancel());
@@ -162,8 +160,14 @@ export class CallSession implements Call {
     this.#snapshot.invalidate();
   }
 
+  /** A new tab takes the device's connection, but the call cannot move with it. Each tick retries. */
+  #reclaimConnection(): void {
+    if (this.#client.connection.get().passive) this.#client.takeOver().catch(() => undefined);
+  }
+
   #tick(count: number): void {
     this.#cancelTick = this.#host.after(TICK_MS, () => this.#tick(count + 1));
+    this.#reclaimConnection();
     if (count % TICKS_PER_HEARTBEAT === 0) this.#sendHeartbeat();
     for (const link of this.#mesh.links) link.tick();
     const nowMs = this.#host.monotonicMs();
@@ -208,7 +212,7 @@ export class CallSession implements Call {
   }
 
   #post(event: CallMessage['event'], seconds = 0): MessageRef {
-    const video = (this.#call ?? this.#options).video === true;
+    const video = (this.#call ?? this.options).video === true;
     const content = createCallMessage({ event, video, seconds });
     return this.#client.conversation(this.conversationId).send(content, { keepDraft: true });
   }
@@ -225,10 +229,19 @@ export class CallSession implements Call {
   }
 
   #buildSnapshot(): CallSnapshot {
-    const { tracks, isMuted, video } = this.#media;
+    const { tracks, isMuted, video, isCameraUnavailable } = this.#media;
     const { peers } = this.#mesh;
     const joined = peers.length > 0 ? 'active' : 'waiting';
     const phase = this.#end ? 'ended' : this.#call ? joined : 'starting';
-    return { phase, tracks, isMuted, video, peers, isEncrypted: this.#isEncrypted, end: this.#end };
+    return {
+      phase,
+      tracks,
+      isMuted,
+      video,
+      isCameraUnavailable,
+      peers,
+      isEncrypted: this.#isEncrypted,
+      end: this.#end,
+    };
   }
 }

@@ -9,6 +9,7 @@ export class LocalMedia {
   tracks: CallSnapshot['tracks'] = {};
   isMuted = false;
   video: VideoSource = 'off';
+  isCameraUnavailable = false;
   readonly #onChange: () => void;
   readonly #devices: Partial<Record<InputKind, string | undefined>> = {};
   /** Only the latest request of each kind takes effect, because a permission prompt can stay open for long. */
@@ -26,6 +27,7 @@ export class LocalMedia {
       ? await mediaDevices.getUserMedia({ audio: true, video: CAMERA }).catch(() => undefined)
       : undefined;
     const stream = both ?? (await mediaDevices.getUserMedia({ audio: true }));
+    this.isCameraUnavailable = hasVideo && both === undefined;
     this.#replace('audio', stream.getAudioTracks()[0]);
     this.#replace('video', stream.getVideoTracks()[0]);
   }
@@ -42,6 +44,7 @@ export class LocalMedia {
   }
 
   setVideo(source: VideoSource): Promise<void> {
+    this.isCameraUnavailable = false;
     return this.#capture('video', source);
   }
 

@@ -20,6 +20,7 @@ interface LinkOptions {
 }
 
 const DISCONNECTED_MS = 2_000;
+const RELAY_OVERDUE_MS = 5_000;
 const RESTART_MS = 10_000;
 const ATTEMPT_MS = 20_000;
 const FAILURE_MS = 30_000;
@@ -77,6 +78,7 @@ export class PeerLink {
     return {
       ...this.#options.peer,
       connection: this.#isConnected ? 'connected' : pending,
+      isRelayOverdue: this.diagnose(RELAY_OVERDUE_MS) === 'turn-failed',
       failure: this.diagnose(FAILURE_MS),
       isMuted: this.#remote?.isMuted ?? false,
       video: this.#remote?.video ?? 'off',

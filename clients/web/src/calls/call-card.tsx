@@ -14,9 +14,9 @@ export function renderCallCard({ content = {}, mine }: MessageRow): ReactNode {
   const label = {
     started: text.started(video),
     ended: `${text.ended} · ${formatCallDuration(seconds)}`,
-    missed: mine ? text.ends.unanswered : text.missed(video),
+    missed: mine ? text.unanswered(video) : text.missed(video),
     failed: text.failed,
-    declined: text.ends.declined,
+    declined: mine ? text.declinedByPeer : text.declinedByYou,
   }[event];
   return (
     <span className="text call-card" data-missed={event === 'missed' && !mine}>

@@ -14,10 +14,11 @@ interface ControlsProps {
 
 export function CallControls(props: ControlsProps): ReactNode {
   const { call } = props;
-  const { isMuted, video, phase } = useStore(call);
+  const { isMuted, video, phase, isCameraUnavailable } = useStore(call);
   const [hasDevices, setHasDevices] = useState(false);
   const [error, setError] = useState('');
   const text = strings.call;
+  const notice = error || (isCameraUnavailable && text.cameraUnavailable);
   const disabled = phase === 'starting';
   const report = (change: Promise<void>, message?: string): void => {
     setError('');
@@ -26,9 +27,9 @@ export function CallControls(props: ControlsProps): ReactNode {
   const [isCamera, isScreen] = [video === 'camera', video === 'screen'];
   return (
     <>
-      {error && (
+      {notice && (
         <p className="call-notice" role="alert">
-          {error}
+          {notice}
         </p>
       )}
       {hasDevices && <DeviceFields {...props} report={report} />}

@@ -48,6 +48,7 @@ export function CallLayer({ request, setRequest, setRunning }: CallLayerProps): 
           call={call}
           isMinimized={call === minimized}
           setMinimized={(isMinimized) => setMinimized(isMinimized ? call : undefined)}
+          onRetry={() => calls?.join(call.conversationId, call.options)}
           onClose={() => setClosed(call)}
         />
       )}

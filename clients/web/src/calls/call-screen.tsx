@@ -17,6 +17,7 @@ interface CallScreenProps {
   readonly call: Call;
   readonly isMinimized: boolean;
   readonly setMinimized: (isMinimized: boolean) => void;
+  readonly onRetry: () => void;
   readonly onClose: () => void;
 }
 
@@ -133,6 +134,7 @@ function useStatus(call: Call): string {
 function EndedCall({
   call,
   end: { reason, error },
+  onRetry,
   onClose,
 }: CallScreenProps & { readonly end: CallEnd }): ReactNode {
   const toast = useToast();
@@ -153,6 +155,15 @@ function EndedCall({
       />
       <div className="call-controls">
         <RoundButton icon="close" label={strings.close} hasCaption onClick={onClose} />
+        {error instanceof DOMException && (
+          <RoundButton
+            icon="phone"
+            tone="accept"
+            label={strings.tryAgain}
+            hasCaption
+            onClick={onRetry}
+          />
+        )}
       </div>
     </CallDialog>
   );

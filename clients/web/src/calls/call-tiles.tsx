@@ -13,6 +13,7 @@ export function PeerTile({ peer }: { peer: CallPeer }): ReactNode {
   const name = useName(userId) || strings.someone;
   const isConnected = connection === 'connected';
   const text = strings.call;
+  const progress = peer.isRelayOverdue ? text.relayOverdue : !isConnected && text[connection];
   return (
     <div className="call-tile" data-connection={connection} data-video={video}>
       {isConnected && video !== 'off' ? (
@@ -20,7 +21,7 @@ export function PeerTile({ peer }: { peer: CallPeer }): ReactNode {
       ) : (
         <FlagAvatar id={userId} name={name} size="big" />
       )}
-      <p role="status">{!isConnected && (failure ? text.ends[failure] : text[connection])}</p>
+      <p role="status">{failure ? text.ends[failure] : progress}</p>
       <span className="call-name">
         {peer.isMuted && (
           <span role="img" aria-label={text.muted} data-tone="off">

@@ -5,6 +5,9 @@ export const deCalls = {
       `${video ? 'Video' : 'Sprach'}anruf von ${name}`,
     started: (video: boolean) => `${video ? 'Video' : 'Sprach'}anruf gestartet`,
     missed: (video: boolean) => `Verpasster ${video ? 'Video' : 'Sprach'}anruf`,
+    unanswered: (video: boolean) => `Nicht angenommener ${video ? 'Video' : 'Sprach'}anruf`,
+    declinedByPeer: 'Dein Anruf wurde abgelehnt',
+    declinedByYou: 'Du hast den Anruf abgelehnt',
     title: 'Anruf',
     incoming: 'Eingehender Anruf',
     answer: 'Annehmen',
@@ -35,6 +38,9 @@ export const deCalls = {
     videoinput: 'Kamera',
     audiooutput: 'Lautsprecher',
     enableSound: 'Ton einschalten',
+    relayOverdue: 'Das Anruf-Relay antwortet nicht. Verbindungsversuch läuft …',
+    cameraUnavailable:
+      'Deine Kamera ist blockiert oder nicht verfügbar. Prüfe die Website-Einstellungen und schalte sie dann ein.',
     permissionDenied:
       'Erlaube Mikrofon und Kamera in den Website-Einstellungen deines Browsers und versuche es erneut.',
     deviceFailed:

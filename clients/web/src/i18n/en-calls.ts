@@ -5,6 +5,9 @@ export const enCalls = {
       `${video ? 'Video' : 'Voice'} call from ${name}`,
     started: (video: boolean) => `Started a ${video ? 'video' : 'voice'} call`,
     missed: (video: boolean) => `Missed ${video ? 'video' : 'voice'} call`,
+    unanswered: (video: boolean) => `Unanswered ${video ? 'video' : 'voice'} call`,
+    declinedByPeer: 'Your call was declined',
+    declinedByYou: 'You declined the call',
     title: 'Call',
     incoming: 'Incoming call',
     answer: 'Answer',
@@ -35,6 +38,9 @@ export const enCalls = {
     videoinput: 'Camera',
     audiooutput: 'Speaker',
     enableSound: 'Turn on sound',
+    relayOverdue: 'The call relay isn’t responding. Still trying…',
+    cameraUnavailable:
+      'Your camera is blocked or unavailable. Check your browser’s site settings, then turn it on.',
     permissionDenied:
       'Allow microphone and camera access in your browser’s site settings, then try again.',
     deviceFailed:
