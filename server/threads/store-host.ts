@@ -398,13 +398,11 @@ export class StoreHost implements StoreCalls {
     if (history.mode === 'archive') {
       writeFileAtomic(join(this.#options.directory, '..', ARCHIVE_MARKER), 'cassandra\n');
       // The first move may be months away, so report a wrong URL now. Startup does not wait for the check.
-      table
-        .check()
-        .catch((error: unknown) =>
-          this.#log.warn('cannot use Cassandra: check PARLEY_HISTORY_URL, and run parley doctor', {
-            cause: toParleyError(error).message,
-          }),
-        );
+      table.check().catch((error: unknown) =>
+        this.#log.warn('cannot use Cassandra: check PARLEY_HISTORY_URL, and run parley doctor', {
+          cause: toParleyError(error).message,
+        }),
+      );
     }
     const archive = new EncryptedArchive(table, this.#options.settings.hashKey);
     return { ...ARCHIVE_LIMITS, ...history, archive };
