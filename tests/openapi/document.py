@@ -66,7 +66,7 @@ def canonicalize(value, schema):
     for name, item in value.items():
         field = resolve(schema["properties"].get(name, {}))
         item = canonicalize(item, field)
-        if not field or item is False or item not in (None, EMPTY.get(field.get("type"))):
+        if not field or item is False or item not in (None, EMPTY.get(str(field.get("type")))):
             fields[name] = item
     return fields
 
