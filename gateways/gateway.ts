@@ -6,6 +6,7 @@
  * batch of every connection that should receive it. At the end of the iteration, each connection's pending frames are
  * sent in a single WebSocket message.
  */
+import { getElectionTimeoutMs } from '../core/election-timeout.ts';
 import { hex } from '../core/bytes.ts';
 import type { UserHint } from '../core/user-hint.ts';
 import type { Clock, Random, Timers } from '../core/clock.ts';
@@ -155,6 +156,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       nodes: options.storeNodes,
       cluster: options.cluster,
       shardCount: options.shardCount,
+      electionTimeoutMs: getElectionTimeoutMs(options.limits),
       clock: options.clock,
       timers: options.timers,
       log: options.log,

@@ -22,3 +22,18 @@ describe('a store that cannot use the log engine', () => {
     assert.ok(!leaders.isUnavailable(0));
   });
 });
+
+describe('a shard without a leader', () => {
+  for (const { electionTimeoutMs, checks } of [
+    { electionTimeoutMs: 250, checks: 12 },
+    { electionTimeoutMs: 2_000, checks: 24 },
+  ])
+    it(`is unavailable after ${checks} checks with an election timeout of ${electionTimeoutMs} ms`, () => {
+      const leaders = new ShardLeaders(1, 3, electionTimeoutMs);
+      for (let i = 0; i < checks; i++) {
+        assert.ok(!leaders.isUnavailable(0));
+        leaders.check();
+      }
+      assert.ok(leaders.isUnavailable(0));
+    });
+});

@@ -11,11 +11,10 @@ const LEADERS_OWN: ReadonlySet<RecordKind> = new Set([
   RECORD.resumed,
 ]);
 const NO_STORE = -1;
-/**
- * The number of checks (four per second) after which a leaderless shard is considered unavailable. This is longer than
- * any election should take.
- */
-const LEADERLESS_CHECKS_MAX = 12;
+export const CHECK_MS = 250;
+/** A leaderless shard is unavailable after the longer of these two periods, so that requests outlast an election. */
+const LEADERLESS_MS_MIN = 3_000;
+const LEADERLESS_ELECTION_TIMEOUTS = 3;
 /** A new shard gets this many additional checks, so that requests wait for the split until their deadline. */
 const SPLIT_CHECKS = 28;
 /**
@@ -32,10 +31,13 @@ export class ShardLeaders {
   readonly #terms: number[];
   /** For each shard, the number of consecutive checks that found it without a leader. */
   readonly #leaderlessChecks: number[] = [];
+  readonly #leaderlessChecksMax: number;
   /** For each shard, the number of checks left until its log engine is no longer considered unavailable. */
   readonly #engineDownChecks = new Map<number, number>();
 
-  constructor(shards: number, stores: number) {
+  constructor(shards: number, stores: number, electionTimeoutMs = 0) {
+    const waitMs = Math.max(LEADERLESS_MS_MIN, LEADERLESS_ELECTION_TIMEOUTS * electionTimeoutMs);
+    this.#leaderlessChecksMax = waitMs / CHECK_MS;
     this.#isSingle = stores === 1;
     this.#stores = Array.from({ length: shards }, () => (this.#isSingle ? 0 : NO_STORE));
     this.#terms = Array.from({ length: shards }, () => 0);
@@ -50,7 +52,7 @@ export class ShardLeaders {
     }
   }
 
-  /** Called at a fixed interval. */
+  /** Called every `CHECK_MS`. */
   check(): void {
     for (const [shard, store] of this.#stores.entries())
       this.#leaderlessChecks[shard] =
@@ -74,7 +76,7 @@ export class ShardLeaders {
   /** Whether a request to the shard is certain to time out, for example because a majority of its stores are down. */
   isUnavailable(shard: number): boolean {
     if (this.isEngineAway && this.#engineDownChecks.has(shard)) return true;
-    return (this.#leaderlessChecks[shard] ?? 0) >= LEADERLESS_CHECKS_MAX;
+    return (this.#leaderlessChecks[shard] ?? 0) >= this.#leaderlessChecksMax;
   }
 
   /** Whether all shards have been leaderless for longer than an election takes, for a reason other than a log engine outage. */

@@ -40,7 +40,7 @@ import type { Commit } from './api/caller.ts';
 import type { FeedResumer } from './feed-resumer.ts';
 import { MarkerBatcher } from './marker-batcher.ts';
 import type { QualityMetrics } from './quality/quality.ts';
-import { ShardLeaders } from './shard-leaders.ts';
+import { CHECK_MS, ShardLeaders } from './shard-leaders.ts';
 import type {
   Callback,
   PendingRequest,
@@ -61,6 +61,7 @@ import { StoreLinks, type StoreLinksOptions } from './store-links.ts';
 interface StoresOptions extends StoreLinksOptions {
   /** The shard count at startup. Stores announce later splits. */
   readonly shardCount: number;
+  readonly electionTimeoutMs?: number;
   readonly onSplit?: ((shardCount: number) => void) | undefined;
   readonly clock: Clock;
   /** Called for each record that is not a response to a request. The record's bytes are only valid until the callback returns. */
@@ -88,7 +89,6 @@ const PENDING_MAX = 65_536;
  */
 const SLAB_KEEPING_BYTES = 16_384;
 const RETRY_DELAY_MS = 50;
-const SWEEP_MS = 250;
 const NO_STORE = -1;
 
 export class Stores implements Metered {
@@ -127,7 +127,8 @@ export class Stores implements Metered {
       onDisconnect: (store) => this.#onStoreLost(store),
     });
     this.#links = this.#storeLinks.all;
-    this.#leaders = new ShardLeaders(shardCount, this.#storeLinks.isSingle ? 1 : Infinity);
+    const stores = this.#storeLinks.isSingle ? 1 : Infinity;
+    this.#leaders = new ShardLeaders(shardCount, stores, options.electionTimeoutMs);
     this.#markers = new MarkerBatcher({
       ...options,
       write: (shard, marker) => this.#writeMarker(shard, marker),
@@ -136,7 +137,7 @@ export class Stores implements Metered {
   }
 
   start(): void {
-    this.#sweepTimer ??= new IdleTimer(this.#options, SWEEP_MS, () => this.#sweep());
+    this.#sweepTimer ??= new IdleTimer(this.#options, CHECK_MS, () => this.#sweep());
     for (const link of this.#links) link.connect();
   }
 

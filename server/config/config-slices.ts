@@ -50,6 +50,8 @@ interface ConnectionSlice {
   readonly socketBufferHardBytes: number;
   readonly connectionsMax: number;
   readonly scopedRoutesNodesMin: number;
+  readonly electionTimeoutMs: number;
+  readonly roundTripMs: number;
   readonly groupHeadsMembersMin: number;
   readonly syncTokenTtlMs: number;
 }
@@ -127,6 +129,8 @@ export function connectionSlice(config: Config): ConnectionSlice {
     'socketBufferHardBytes',
     'connectionsMax',
     'scopedRoutesNodesMin',
+    'electionTimeoutMs',
+    'roundTripMs',
     'groupHeadsMembersMin',
     'syncTokenTtlMs',
   ]);

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { LAN_TICKS } from '../../broker/runtime/store-options.ts';
+import { getElectionTimeoutMs } from '../../core/election-timeout.ts';
 import type { Revocation, VerificationKeys } from '../../services/identity/contract.ts';
 import type { KeyEncryptionKey } from '../../storage-engine/key-file.ts';
 import { WAL_OPTIONS } from '../../storage-engine/wal/wal-writer.ts';
@@ -42,8 +43,6 @@ interface GatewayInputs {
 }
 
 const EDITS_MAX = 100;
-/** Leaves time for retransmissions, and makes candidates start two round trips apart (election.ts). */
-const ELECTION_ROUND_TRIPS = 10;
 /** A standalone node can tick less often: no peers are waiting for its heartbeats, and every tick wakes up its store. */
 const ALONE_TICK_MS = 100;
 
@@ -116,11 +115,7 @@ export function buildStoreOptions({
 
 function getTickMs(config: Config): number {
   if (config.clusterNodes.length === 0) return ALONE_TICK_MS;
-  const electionTimeoutMs = Math.max(
-    config.electionTimeoutMs,
-    ELECTION_ROUND_TRIPS * config.roundTripMs,
-  );
-  return Math.round(electionTimeoutMs / LAN_TICKS.electionTicks);
+  return Math.round(getElectionTimeoutMs(config) / LAN_TICKS.electionTicks);
 }
 
 export function buildGatewayOptions({
