@@ -58,6 +58,13 @@ describe('a group invitation', () => {
     assertRejected(shard.accept(id, BEN), 'INVITE_EXPIRED');
   });
 
+  it('accepts an expiry time that exceeds its stored field', () => {
+    const { shard, id } = setUpGroup();
+    shard.invite(id, OWNER, { expireTimeMs: Number.MAX_SAFE_INTEGER });
+    shard.accept(id, ANN);
+    assert.equal(shard.machine.view(id)?.memberCount, 3);
+  });
+
   it('admits nobody to a full or closed group', () => {
     const { shard, id } = setUpGroup({ membersMax: 3 });
     shard.invite(id, OWNER);

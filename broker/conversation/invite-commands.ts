@@ -35,6 +35,7 @@ import {
   type Invitation,
 } from './invitations.ts';
 import { MEMBER_FLAG } from './member.ts';
+import { U48_MAX } from './packed.ts';
 import { getMembersMax, encryptionMismatchError } from './encrypted-rows.ts';
 import { isBanned } from './restrictions.ts';
 import { checkWritable } from './properties.ts';
@@ -47,7 +48,8 @@ export function applyCreateInvite(
   const { live, conversation, nowMs } = context;
   const forbidden = checkMembership(context, command.caller) ?? authorizeInvite(context);
   if (forbidden !== undefined) return reject(context, forbidden);
-  const { invite: id, secret, target, usesMax, expireTimeMs } = command;
+  const { invite: id, secret, target, usesMax } = command;
+  const expireTimeMs = Math.min(command.expireTimeMs, U48_MAX);
   const makerSlot = live.member.slot;
   if (readInvitations(live.header).some((known) => sameBytes(known.id, id)))
     return noopResult(context);
