@@ -10,6 +10,8 @@ import { signUp, Subject, type Scenario } from './subject.ts';
 import { readRevocationTable, type Outcome } from './table.ts';
 
 const PROPAGATION_MS = 30_000;
+/** An upload link ends when its file is deleted, and files are collected once a minute. */
+const FILE_DELETION_MS = 240_000;
 const PARALLEL_EVENTS = 3;
 
 interface Cell {
@@ -110,7 +112,9 @@ async function runEvent(
   };
   const observe = async ({ credential, expected }: Cell): Promise<void> => {
     const probe = probes.get(credential);
-    if (probe !== undefined) observed.set(credential, await waitForOutcome(probe, expected));
+    const timeoutMs = credential.row === 'Upload link' ? FILE_DELETION_MS : PROPAGATION_MS;
+    if (probe !== undefined)
+      observed.set(credential, await waitForOutcome(probe, expected, timeoutMs));
   };
   try {
     await Promise.all([...new Set(cells.map((cell) => cell.credential.holder))].map(runHolder));
@@ -125,14 +129,18 @@ async function runEvent(
 }
 
 /** Waits for a revocation to propagate. A credential that is expected to keep working is only tried once. */
-async function waitForOutcome(probe: Probe, expected: Outcome): Promise<Outcome | Error> {
+async function waitForOutcome(
+  probe: Probe,
+  expected: Outcome,
+  timeoutMs: number,
+): Promise<Outcome | Error> {
   let outcome: Outcome | undefined;
   try {
     if (!isRevocation(expected)) return await probe();
     await waitFor(
       async () => (outcome = await probe()) === expected,
       () => `"${expected}" instead of "${outcome}"`,
-      { timeoutMs: PROPAGATION_MS, intervalMs: 100 },
+      { timeoutMs, intervalMs: 100 },
     );
     return expected;
   } catch (error) {
