@@ -104,6 +104,9 @@ describe('monitoring', () => {
     assert.deepEqual(restarted.match(deliveries), quick.match(deliveries));
     const outageS = await metric('parley_gateway_outage_seconds_total');
     assert.ok(outageS > OFFLINE_MS / 1000 && outageS < 120, `${outageS} s`);
+    // The delivery metrics need a live push, and the previous message may have been sent before Ben reconnected.
+    const pushed = direct.send({ text: { body: 'both online' } });
+    await waitFor(async () => pushed.state.get().is === 'DELIVERED', 'a live delivery');
   });
 
   it('reports user-facing service quality in metrics', async () => {
