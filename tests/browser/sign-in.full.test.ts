@@ -105,6 +105,24 @@ describe('signing in', () => {
     assert.equal(await getUserId(other), await getUserId(page));
   });
 
+  it('keeps the form in place while the other sign-in methods load', async () => {
+    const page = await newPage('/healthz');
+    const download = Promise.withResolvers<void>();
+    await page.route(/provider-button|sign-in-alternatives/, async (route) => {
+      await download.promise;
+      await route.continue();
+    });
+    await page.goto('/', { waitUntil: 'commit' });
+    const submit = page.getByRole('button', { name: 'Sign in', exact: true });
+    await submit.waitFor();
+    await page.evaluate(() => document.fonts.ready);
+    const earlier = await submit.boundingBox();
+    download.resolve();
+    await page.getByRole('button', { name: 'Sign in with Harbour & Sons' }).waitFor();
+    await page.getByRole('button', { name: 'Forgot your password?' }).waitFor();
+    assert.deepEqual(await submit.boundingBox(), earlier);
+  });
+
   it('tells a user who is not in the required group why access is denied', async () => {
     const page = await newPage();
     await toProvider(page);

@@ -11,7 +11,10 @@ import { Field } from './field.tsx';
 import { extractInviteCode, type SignupPolicy } from './signup-policy.ts';
 import { useWorkspace } from './workspace.ts';
 
-/** These are loaded lazily, because not every user needs them and they should not delay the form. */
+/**
+ * These are loaded lazily, because not every user needs them and they should not delay the form. Placeholders reserve
+ * their space, so that the form does not move during a click.
+ */
 const ProviderButton = lazy(async () => {
   const { ProviderButton: button } = await import('./provider-button.tsx');
   return { default: button };
@@ -70,8 +73,14 @@ function SsoButton({
 }: Pick<SignInProps, 'auth' | 'terms' | 'invite'> & { readonly isAlone: boolean }): ReactNode {
   const { provider } = terms;
   if (provider === undefined) return null;
+  const placeholder = (
+    <>
+      {!isAlone && <p className="gate-or">{strings.or}</p>}
+      <span className="button outline" />
+    </>
+  );
   return (
-    <Suspense>
+    <Suspense fallback={placeholder}>
       <ProviderButton auth={auth} name={provider} invite={invite} isAlone={isAlone} />
     </Suspense>
   );
@@ -127,7 +136,13 @@ function PasswordSignIn(props: SignInProps): ReactNode {
             </p>
           )}
           {!isNew && (
-            <Suspense>
+            <Suspense
+              fallback={
+                <p className="gate-other">
+                  <span className="link-button" />
+                </p>
+              }
+            >
               <SignInAlternatives {...props} onError={setFormError} />
             </Suspense>
           )}
