@@ -244,6 +244,14 @@ describe('accessibility in a browser', () => {
     await page.getByRole('heading', { name: 'Sign in to Parley' }).waitFor();
   });
 
+  it('focuses the search field before the next key can arrive', async () => {
+    const focused = await boPage.evaluate(() => {
+      dispatchEvent(new KeyboardEvent('keydown', { key: 'k', ctrlKey: true }));
+      return document.activeElement?.getAttribute('type');
+    });
+    assert.equal(focused, 'search');
+  });
+
   it('makes no third-party requests and violates no policy (case 48)', () => {
     assert.deepEqual(pageErrors, []);
   });

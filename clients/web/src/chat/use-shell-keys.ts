@@ -1,6 +1,6 @@
 /** Keyboard shortcuts that work anywhere in the shell. */
 import type { Client } from '@parley/sdk';
-import { useEffect } from 'react';
+import { useLayoutEffect } from 'react';
 import { getKeyName } from '../keys/keys.ts';
 import { requestSearch } from '../list/search-request.ts';
 import { openConversation } from './route.ts';
@@ -12,7 +12,8 @@ interface ShellKeysOptions {
 }
 
 export function useShellKeys(shell: ShellKeysOptions): void {
-  useEffect(() => {
+  // The shortcuts must work as soon as the shell is visible.
+  useLayoutEffect(() => {
     const onKeyDown = (e: KeyboardEvent): void => {
       if (e.isComposing || document.querySelector('dialog[open]') !== null) return;
       if (runShortcut(getKeyName(e), shell)) e.preventDefault();

@@ -1,5 +1,6 @@
 /** Lets the conversation header and the keyboard shortcut open the search box in the list pane. */
-import { useEffect } from 'react';
+import { useLayoutEffect } from 'react';
+import { flushSync } from 'react-dom';
 import { closeConversation } from '../chat/route.ts';
 
 export interface SearchScope {
@@ -12,11 +13,14 @@ const EVENT = 'parley:search';
 export function requestSearch(conversationId?: string): void {
   // On a phone, the open conversation hides the list pane.
   if (document.querySelector('.region-list')?.clientWidth === 0) closeConversation();
-  dispatchEvent(new CustomEvent<SearchScope>(EVENT, { detail: { conversationId } }));
+  // Render now, or the first characters that the user types would miss the field.
+  flushSync(() =>
+    dispatchEvent(new CustomEvent<SearchScope>(EVENT, { detail: { conversationId } })),
+  );
 }
 
 export function useSearchRequests(onRequest: (scope: SearchScope) => void): void {
-  useEffect(() => {
+  useLayoutEffect(() => {
     const listener = (e: Event): void => onRequest((e as CustomEvent<SearchScope>).detail);
     addEventListener(EVENT, listener);
     return () => removeEventListener(EVENT, listener);
