@@ -1,7 +1,7 @@
 /** The root component, which shows either the sign-in steps or the signed-in app. */
 import { ClientProvider } from '@parley/sdk/react';
 import { useEffect, useState } from 'react';
-import { StatusBar, useColorScheme } from 'react-native';
+import { StatusBar } from 'react-native';
 import { SafeAreaProvider } from 'react-native-safe-area-context';
 import { SessionContext } from './account/session-context.ts';
 import { Account, type AccountState, hasSessionEnded } from './account/session.ts';
@@ -10,6 +10,7 @@ import { Navigator } from './navigator.tsx';
 import { Button } from './ui/controls.tsx';
 import { describeError } from './ui/errors.ts';
 import { EmptyState, Screen, Spinner } from './ui/screen.tsx';
+import { useIsDark } from './ui/theme.ts';
 
 /** Android can recreate the root component while JavaScript keeps running, and the client must not start twice. */
 const account = new Account();
@@ -17,7 +18,7 @@ const account = new Account();
 export function App() {
   return (
     <SafeAreaProvider>
-      <StatusBar barStyle={useColorScheme() === 'dark' ? 'light-content' : 'dark-content'} />
+      <StatusBar barStyle={useIsDark() ? 'light-content' : 'dark-content'} />
       <Content />
     </SafeAreaProvider>
   );

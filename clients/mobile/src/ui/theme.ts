@@ -1,5 +1,6 @@
 /** The colors of both themes, which match the web client's. */
-import { useColorScheme } from 'react-native';
+import { useSyncExternalStore } from 'react';
+import { Appearance } from 'react-native';
 
 const LIGHT = {
   canvas: '#eef3f2',
@@ -39,5 +40,25 @@ const DARK: typeof LIGHT = {
 export type Color = keyof typeof LIGHT;
 
 export function useColors(): typeof LIGHT {
-  return useColorScheme() === 'dark' ? DARK : LIGHT;
+  return useIsDark() ? DARK : LIGHT;
+}
+
+/**
+ * `useColorScheme` can miss a change in the web build: it reads the media query on every render, and Chromium then drops
+ * the query's pending change event. So read the scheme once, and follow the events.
+ */
+let isDark = Appearance.getColorScheme() === 'dark';
+const listeners = new Set<() => void>();
+Appearance.addChangeListener(({ colorScheme }) => {
+  isDark = colorScheme === 'dark';
+  for (const listener of listeners) listener();
+});
+
+function subscribe(listener: () => void): () => void {
+  listeners.add(listener);
+  return () => void listeners.delete(listener);
+}
+
+export function useIsDark(): boolean {
+  return useSyncExternalStore(subscribe, () => isDark);
 }
