@@ -80,7 +80,8 @@ function findResults(query) {
     prefix: true,
     boost: { heading: 4, page: 1.5 },
     boostDocument: (id) => {
-      const { weight, text } = window.passages[id];
+      const { weight, heading, text } = window.passages[id];
+      if (heading.toLowerCase() === asked) return weight * 1.5;
       // Boost exact matches, because a user who pastes a log line wants the passage that quotes it.
       return words.length > 2 && text.toLowerCase().includes(query.toLowerCase())
         ? weight * 10
