@@ -18,7 +18,7 @@ import {
   SETTINGS_BIT,
   type HeaderCursor,
 } from './header.ts';
-import { readU48, writeU48 } from './packed.ts';
+import { readU48, U48_MAX, writeU48 } from './packed.ts';
 
 /** Every flush of a group rewrites its header, so the list must stay small. */
 export const RESTRICTIONS_MAX = 1000;
@@ -64,7 +64,7 @@ export function storeRestriction({ live, clockMs }: ApplyContext, changed: Restr
   let at = getFirstOffset(header);
   for (const entry of entries) {
     header.bytes.set(entry.user, at);
-    writeU48(header.view, at + 16, entry.mutedUntilMs);
+    writeU48(header.view, at + 16, Math.min(entry.mutedUntilMs, U48_MAX));
     header.view.setUint16(at + 22, entry.isBanned ? 1 : 0, true);
     at += RESTRICTION_BYTES;
   }

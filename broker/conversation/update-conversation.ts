@@ -27,6 +27,7 @@ import {
   checkVersion,
 } from './group.ts';
 import { SETTINGS_BIT, encodeSettingsByte } from './header.ts';
+import { U48_MAX } from './packed.ts';
 import { encryptionMismatchError } from './encrypted-rows.ts';
 import { checkProperties, checkWritable, setProperties } from './properties.ts';
 import { createDirect } from './direct.ts';
@@ -204,7 +205,7 @@ function setRetention(
   const { header } = live;
   if (keepMs === header.keepMs && byOperator === header.isKeptByOperator) return false;
   live.extendRetention();
-  header.keepMs = keepMs;
+  header.keepMs = Math.min(keepMs, U48_MAX);
   header.isKeptByOperator = byOperator;
   return true;
 }
