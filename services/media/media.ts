@@ -134,7 +134,10 @@ export class Media implements MediaService, MediaReader {
   ): Promise<Fields<MediaResource>> {
     const { tables, files } = this.#options;
     const row = await this.#getOwnedRow(owner, mediaId);
-    if (row.state !== 'uploading') return this.#toResourceWithLinks(row);
+    if (row.state !== 'uploading') {
+      if (row.sha256 !== undefined) checkFileHash(sha256, row.sha256);
+      return this.#toResourceWithLinks(row);
+    }
     const file = toFileRef(row);
     const received = await this.#hashes.listParts(row);
     const missing = findMissingParts(row.sizeBytes, new Set(received.map(({ number }) => number)));
@@ -149,14 +152,8 @@ export class Media implements MediaService, MediaReader {
     const hash = createHash('sha256');
     for (const part of received) hash.update(part.sha256);
     const whole = Uint8Array.from(hash.digest());
-    const isWanted = [sha256, row.sha256 ?? sha256].every(
-      (wanted) => wanted.length === 0 || sameBytes(wanted, whole),
-    );
-    if (!isWanted)
-      throw new ParleyError(
-        'CHECKSUM_MISMATCH',
-        'the uploaded parts do not match the declared file',
-      );
+    checkFileHash(sha256, whole);
+    if (row.sha256 !== undefined) checkFileHash(row.sha256, whole);
     await files.finish(file, received);
     await this.#hashes.verify(row, received);
     const state = (await this.#needsProcessing(row)) ? 'processing' : 'ready';
@@ -407,4 +404,10 @@ function findMissingParts(sizeBytes: number, received: ReadonlySet<number>): rea
 
 function badField(field: string, problem: string): ParleyError {
   return new ParleyError('BAD_FIELD', `${field} ${problem}`, { field });
+}
+
+/** An empty `declared` hash matches any file. */
+function checkFileHash(declared: Uint8Array, actual: Uint8Array): void {
+  if (declared.length > 0 && !sameBytes(declared, actual))
+    throw new ParleyError('CHECKSUM_MISMATCH', 'the uploaded parts do not match the declared file');
 }

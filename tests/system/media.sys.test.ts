@@ -153,6 +153,18 @@ describe('files that users send (R060, R062-R066, R070)', () => {
     assert.equal(await part(complete), 404);
   });
 
+  it('are checked against the declared hash, even if the upload is already complete', async () => {
+    const bytes = createRandomBytes(100);
+    const { mediaId, parts, partBytes } = await ana.create(bytes);
+    for (const part of parts) await ana.putPart(part, bytes, partBytes);
+    const line = `POST /v1/media/${mediaId}:complete`;
+    const wrong = { sha256: sha256(bytes).toString('base64') };
+    for (const attempt of ['first', 'repeated']) {
+      assert.match(await rejection(ana, line, wrong), /^4\d\d CHECKSUM_MISMATCH$/, attempt);
+      await ana.requestOk(line, { sha256: sha256(sha256(bytes)).toString('base64') });
+    }
+  });
+
   it('are never served in a form that can run as a web page', async () => {
     const page = Buffer.from('<script>alert(1)</script>');
     for (const mimeType of ['text/html', 'image/svg+xml', 'application/pdf']) {
