@@ -107,9 +107,10 @@ describe('signing in', () => {
 
   it('keeps the form in place while the other sign-in methods load', async () => {
     const page = await newPage('/healthz');
-    const download = Promise.withResolvers<void>();
+    let release = (): void => undefined;
+    const released = new Promise<void>((resolve) => (release = resolve));
     await page.route(/provider-button|sign-in-alternatives/, async (route) => {
-      await download.promise;
+      await released;
       await route.continue();
     });
     await page.goto('/', { waitUntil: 'commit' });
@@ -117,7 +118,7 @@ describe('signing in', () => {
     await submit.waitFor();
     await page.evaluate(() => document.fonts.ready);
     const earlier = await submit.boundingBox();
-    download.resolve();
+    release();
     await page.getByRole('button', { name: 'Sign in with Harbour & Sons' }).waitFor();
     await page.getByRole('button', { name: 'Forgot your password?' }).waitFor();
     assert.deepEqual(await submit.boundingBox(), earlier);

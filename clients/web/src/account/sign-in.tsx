@@ -23,6 +23,11 @@ const SignInAlternatives = lazy(async () => {
   const { SignInAlternatives: ways } = await import('./sign-in-alternatives.tsx');
   return { default: ways };
 });
+const ALTERNATIVES_PLACEHOLDER = (
+  <p className="gate-other">
+    <span className="link-button" />
+  </p>
+);
 
 export interface SignInProps {
   readonly auth: Auth;
@@ -136,13 +141,7 @@ function PasswordSignIn(props: SignInProps): ReactNode {
             </p>
           )}
           {!isNew && (
-            <Suspense
-              fallback={
-                <p className="gate-other">
-                  <span className="link-button" />
-                </p>
-              }
-            >
+            <Suspense fallback={ALTERNATIVES_PLACEHOLDER}>
               <SignInAlternatives {...props} onError={setFormError} />
             </Suspense>
           )}
