@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { type Auth, createAuth } from '@parley/sdk/auth';
 import { after, before, describe, it } from 'mocha';
-import type { Browser, BrowserContext, Page } from 'playwright-core';
+import type { Browser, BrowserContext, Page, Route } from 'playwright-core';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { call, type Caller, logIn } from './api.ts';
@@ -123,6 +123,24 @@ describe('signing in', () => {
     await page.getByRole('button', { name: 'Forgot your password?' }).waitFor();
     assert.deepEqual(await submit.boundingBox(), earlier);
   });
+
+  for (const [problem, action] of [
+    ['is slow', 'continue'],
+    ['fails once', 'abort'],
+  ] as const) {
+    it(`offers SSO even if the request for the sign-in methods ${problem}`, async () => {
+      const page = await newPage('/healthz');
+      const held: Route[] = [];
+      let isHolding = true;
+      await page.route('**/v1/meta', (route) => (isHolding ? held.push(route) : route.continue()));
+      await page.goto('/');
+      await page.getByLabel('Username').fill('typed early');
+      isHolding = false;
+      await Promise.all(held.map((route) => route[action]()));
+      await page.getByRole('button', { name: 'Sign in with Harbour & Sons' }).waitFor();
+      assert.equal(await page.getByLabel('Username').inputValue(), 'typed early');
+    });
+  }
 
   it('tells a user who is not in the required group why access is denied', async () => {
     const page = await newPage();

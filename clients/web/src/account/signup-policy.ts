@@ -20,7 +20,7 @@ export interface SignupPolicy {
  * The defaults to use if the server does not return its sign-up policy. If a sign-up is then rejected, the error
  * provides the details.
  */
-const UNKNOWN: SignupPolicy = {
+export const FALLBACK_POLICY: SignupPolicy = {
   mode: 'open',
   isFirst: false,
   hasGuests: true,
@@ -28,15 +28,14 @@ const UNKNOWN: SignupPolicy = {
   emails: false,
   signupDomains: [],
 };
-/** Kept short because the user is waiting for the page. */
-const ANSWER_MS_MAX = 1_500;
+const DEADLINE_MS = 10_000;
 
 export async function fetchSignupPolicy(): Promise<SignupPolicy> {
   try {
-    const answer = await fetch('/v1/meta', { signal: AbortSignal.timeout(ANSWER_MS_MAX) });
+    const answer = await fetch('/v1/meta', { signal: AbortSignal.timeout(DEADLINE_MS) });
     return parsePolicy(await answer.json());
   } catch {
-    return UNKNOWN;
+    return FALLBACK_POLICY;
   }
 }
 
@@ -47,7 +46,7 @@ export function parsePolicy(meta: unknown): SignupPolicy {
     readonly features?: readonly string[];
   };
   const mode = (['open', 'invite', 'closed'] as const).find((each) => each === signup?.mode);
-  if (mode === undefined) return UNKNOWN;
+  if (mode === undefined) return FALLBACK_POLICY;
   const hasGuests = features?.includes('guests') === true;
   const provider = signIn?.provider && (signIn.provider.name ?? '');
   return {
