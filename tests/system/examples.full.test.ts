@@ -1,4 +1,5 @@
 // @requires curl
+// @covers docs/build docs/examples README.md
 /** Checks that the examples in docs/examples and in the SDK manual run as written. */
 import assert from 'node:assert/strict';
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
@@ -44,7 +45,10 @@ describe('the examples in the documentation', () => {
   });
 
   it('the SDK’s manual runs as one program', async () => {
-    const stdout = await runPage('docs/build/sdk.md', 'docs/build/sdk-advanced.md');
+    const guides = ['sdk', 'sdk-teams', 'sdk-advanced'].map((name) => `docs/build/${name}.md`);
+    const stdout = await runPage(...guides);
+    assert.match(stdout, /^#harbor: Arrivals and departures$/m);
+    assert.match(stdout, /^reply \d+ in thread \d+$/m);
     for (const line of [/^on the server as number \d+$/m, /^Night crew 2$/m, /^refused: BAD_TEXT/m])
       assert.match(stdout, line);
   });
