@@ -17,7 +17,7 @@ concurrency:
 jobs:
   ci:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 35
     steps:
       - uses: actions/checkout@v6
         with:
@@ -27,14 +27,12 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 24
-      - uses: mamba-org/setup-micromamba@v3
-        with:
-          micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
-          init-shell: none
       # Some tests create network namespaces and mounts, which needs root. sudo resets PATH.
       - name: Run checks and tests
+        env:
+          CI_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
         run: |
           # Tests that switch to an unprivileged account must be able to read the checkout.
           sudo chmod o+x "$HOME"
           sudo git config --system --add safe.directory '*'
-          sudo env "PATH=$RUNNER_TEMP/bin:$PATH" CI=true .ci/run
+          sudo env "PATH=$PATH" "CI_BASE=$CI_BASE" .ci/run

@@ -1,4 +1,5 @@
 // @requires alertmanager curl
+// @covers deploy/monitoring
 /** Tests incoming webhooks with real senders: Alertmanager with its default Slack template, and curl. */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';

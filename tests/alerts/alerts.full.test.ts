@@ -1,4 +1,5 @@
 // @requires promtool
+// @covers deploy/monitoring
 /**
  * Tests the alert rules in deploy/monitoring with Prometheus's own test tool. Each rule's scenarios must trigger that
  * rule and no others.

@@ -1,4 +1,5 @@
 // @requires chromium curl go python
+// @covers docs/build/add-chat services/server-api clients/sdk/src/app-login
 /**
  * Runs the code in docs/build/add-chat-to-your-app.md, changing only its ports and project folder. The same server then
  * tests the SDK and the web client with an application's users and groups.

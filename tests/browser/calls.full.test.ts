@@ -1,4 +1,5 @@
 // @requires chromium coturn
+// @covers clients/web/src/calls clients/sdk/src/calls services/workspace/calls
 /** Calls between two Chromium instances with fake devices (R243). */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

@@ -1,4 +1,5 @@
 // @requires chromium java-17 maven openssl
+// @covers storage-engine/archive broker/runtime/archive
 /** Tests an outage of a real Cassandra in the web client. The other faults are in tests/cassandra. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

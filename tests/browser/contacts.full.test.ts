@@ -1,5 +1,6 @@
 // @requires chromium
 // @group browser-2
+// @covers clients/web/src/info
 /** Tests contacts, blocking, reports and user profiles. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -1,5 +1,7 @@
 // @requires chromium
 // @group browser-1
+// @gate
+// @no-rerun
 /**
  * Tests end-to-end encryption in browsers, on a second device and in groups, and checks that no plaintext appears on
  * the server's disk, in its log or in transit.

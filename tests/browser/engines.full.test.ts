@@ -1,4 +1,5 @@
 // @requires firefox webkit xvfb
+// @covers clients/web/vite.config clients/sdk/src/storage
 /** A user in Firefox chats with a user in WebKit, so that each browser engine both sends and receives. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

@@ -1,5 +1,6 @@
 // @requires chromium
 // @group browser-1
+// @covers clients/web/src/info
 /** Tests group features beyond messaging: invite links, guests, member permissions and ownership. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

@@ -1,4 +1,5 @@
 // @requires chromium
+// @covers examples/marketplace services/server-api
 /** Runs examples/marketplace with a buyer and a seller. The tests build on each other. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';

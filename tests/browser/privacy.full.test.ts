@@ -1,5 +1,6 @@
 // @requires chromium
 // @group browser-2
+// @covers clients/web/src/settings services/privacy
 /** Tests deleting an account from the settings page, and what the user's chat partners see afterward. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,5 +1,6 @@
 // @requires chromium
 // @group browser-2
+// @covers clients/web/src/worker services/push
 /**
  * R080, R081: with no page open, a message triggers a notification, and clicking it opens the message. Browsers reach
  * their push service over the internet, so here the page subscribes to a fake service. Whatever the server sends there

@@ -1,5 +1,6 @@
 // @requires chromium
 // @group browser-2
+// @covers clients/web/src/reference gateways/rest/openapi
 /** Tests the API reference page. Under the server's own security policy, it signs in, makes a call and shows the response. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

@@ -1,4 +1,5 @@
 // @requires chromium
+// @covers server/local-cluster clients/sdk/src/connection
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Browser } from 'playwright-core';

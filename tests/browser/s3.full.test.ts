@@ -1,4 +1,5 @@
 // @requires chromium minio
+// @covers services/media/adapters
 /** Tests file sharing between browsers that upload to and download from the object store directly. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

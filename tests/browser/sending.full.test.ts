@@ -1,6 +1,7 @@
 // @requires chromium
 // @group browser-2
 // @no-rerun
+// @gate
 /** Cases 1–4, 6: a sent message appears immediately, exactly once and in order, and is persisted. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

@@ -1,4 +1,5 @@
 // @requires chromium
+// @covers tools/site docs/README.md
 /** The documentation site, opened from disk in a browser without network access. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';

@@ -1,5 +1,6 @@
 // @requires chromium
 // @group browser-2
+// @covers clients/web/src/main clients/web/src/worker
 /** Tests that the page shows the last known list before the chat has loaded, and that it does not show the list after sign-out. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

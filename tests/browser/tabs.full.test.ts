@@ -1,5 +1,6 @@
 // @requires chromium
 // @group browser-2
+// @covers clients/sdk/src/tabs
 /** Checks that no data is lost with multiple tabs and page reloads, and that every tab stays up to date. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

@@ -1,5 +1,6 @@
 // @requires chromium
 // @group browser-2
+// @gate
 /** Tests threads in plaintext and encrypted groups, and repeated jumps to replies, pins and links. */
 import assert from 'node:assert/strict';
 import { type Client, type Conversation, createClient, openThread } from '@parley/sdk';

@@ -1,6 +1,7 @@
 // @requires chromium
 // @group browser-1
 // @no-rerun
+// @covers gateways/long-poll gateways/connect clients/sdk/src/connection
 /**
  * A short version of the walkthrough behind a proxy that blocks WebSockets. Users find each other, chat, go offline and
  * reconnect, first using only long polling and then using only Connect (S15).

@@ -1,4 +1,6 @@
 // @group cluster
+// @covers server/accounts
+// @no-rerun
 /** Tests accounts that several nodes share through a single PostgreSQL database. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

@@ -1,3 +1,5 @@
+// @covers services/backup cli/backup server/workers/backup
+// @no-rerun
 /** Backs up five nodes with three replicas per shard, tests each backup, and restores all of them as a new cluster. */
 import assert from 'node:assert/strict';
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';

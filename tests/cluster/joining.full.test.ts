@@ -1,4 +1,5 @@
 // @no-rerun
+// @covers server/join server/links cli/join cli/node
 /**
  * Grows a cluster with `parley node add` and `parley start --join`, and shrinks it with `parley node remove`, while users are
  * sending messages.

@@ -1,5 +1,6 @@
 // @requires cc namespaces
 // @no-rerun
+// @gate
 /** Runs the short version of `npm run nemesis -- --nodes 3`. It needs its own network, so it has to run in its own process. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,4 +1,5 @@
 // @group cluster
+// @covers services/media
 /** Tests file handling in a cluster. Any node can accept and serve files, and the other nodes take over if one goes down. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

@@ -1,4 +1,5 @@
 // @group cluster
+// @covers gateways/presence
 /** Presence between users on different nodes. */
 import { describe, it } from 'mocha';
 import { call } from '../../bench/accounts.ts';

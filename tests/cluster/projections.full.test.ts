@@ -1,3 +1,4 @@
+// @covers services/projections
 /** Tests the PostgreSQL projection tables with several nodes. One node populates them, and another picks up where it left off. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

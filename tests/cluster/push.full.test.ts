@@ -1,3 +1,4 @@
+// @covers services/push
 /**
  * Tests notifications, bots and webhooks in a cluster. A dedicated worker node delivers them, and the gateways take
  * over if it goes down.

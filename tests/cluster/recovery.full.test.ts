@@ -1,3 +1,5 @@
+// @covers server/cluster server/storage cli/recover
+// @no-rerun
 /** `parley recover` in a cluster of real processes that store their own logs. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

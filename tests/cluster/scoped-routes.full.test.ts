@@ -1,3 +1,5 @@
+// @covers gateways/route broker/fanout
+// @no-rerun
 /** Three real nodes with the routing that large clusters use. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';

@@ -1,4 +1,6 @@
 // @group cluster
+// @covers services/backup cli/backup server/workers/backup
+// @no-rerun
 /** Backs up one cluster node, then runs that backup, which contains the cluster map, as a standalone server. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 // @no-rerun
+// @covers gateways/long-poll gateways/connect clients/sdk/src/connection
 /**
  * Tests clients that do not use WebSockets against a multi-node cluster. Any request may reach a node other than the
  * one that holds the session, and any node may die.

@@ -1,3 +1,5 @@
+// @covers server/cluster server/storage cli/recover
+// @no-rerun
 /** Tests real processes that try to join a running cluster with the wrong data directory. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

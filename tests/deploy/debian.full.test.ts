@@ -1,5 +1,6 @@
 // @requires dpkg namespaces curl
 // @lock npm-pack
+// @covers deploy/debian tools/debian-package
 /**
  * Tests the Debian package's lifecycle with dpkg on a disposable machine. The machine does not run systemd, so the
  * server is started with the commands from its unit file, and a fake systemctl records the calls made by the package's

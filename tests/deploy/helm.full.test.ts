@@ -1,5 +1,6 @@
 // @requires helm namespaces curl
 // @lock npm-pack
+// @covers deploy/helm
 /** Tests the chart as rendered by helm, with real nodes started according to its manifests. It does not run Kubernetes. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';

@@ -1,3 +1,4 @@
+// @no-rerun
 /** A real edge in front of a real node, connected with mutual TLS. The last tests stop both processes. */
 import 'reflect-metadata';
 import assert from 'node:assert/strict';

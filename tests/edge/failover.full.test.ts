@@ -1,3 +1,5 @@
+// @covers gateways/edge gateways/sessions server/edge examples/go-gateway
+// @no-rerun
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { ClusterProcess } from '../../bench/cluster-process.ts';

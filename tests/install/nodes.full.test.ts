@@ -1,4 +1,5 @@
 // @requires linux git-history
+// @covers tools/setup tools/start tools/node tools/find-node
 /**
  * Tests a fresh clone on each commonly used Node version: runs `npm start`, has two users chat, then kills and restarts
  * the server.

@@ -1,5 +1,6 @@
 // @requires linux
 // @lock npm-pack
+// @covers tools/package package.json Dockerfile
 /**
  * Checks that the output of `npm pack` starts in an empty directory with the commands from the Dockerfile and the
  * systemd unit. Neither Docker nor systemd is needed: their commands run directly, with their paths moved under a test

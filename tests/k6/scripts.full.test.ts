@@ -1,4 +1,5 @@
 // @requires k6
+// @covers bench/k6
 /** Runs the bench/k6 scripts against a real server that has the default rate limits and closed sign-up. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

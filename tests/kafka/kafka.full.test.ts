@@ -1,5 +1,6 @@
 // @requires jdk maven openssl
 // @no-rerun
+// @covers services/kafka services/events
 /** Checks that all events reach a real Kafka (R177) as CloudEvents and in order, regardless of which process is killed. */
 import assert from 'node:assert/strict';
 import { Consumer, stringDeserializers } from '@platformatic/kafka';

@@ -1,4 +1,5 @@
 // @requires go
+// @covers clients/go
 import { after, before, describe, it } from 'mocha';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { Example, SHORT_TOKENS } from './example.ts';

@@ -1,4 +1,5 @@
 // @requires jdk
+// @covers clients/java
 /** Tests for Java services. The JDK's built-in HTTP client offers an h2c upgrade on every request to an http URL. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,4 +1,5 @@
 // @requires python
+// @covers clients/python
 import { after, before, describe, it } from 'mocha';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { Example, SHORT_TOKENS } from './example.ts';

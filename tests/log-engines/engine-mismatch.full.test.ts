@@ -1,4 +1,5 @@
 // @requires linux
+// @covers storage-engine/log-engines broker/runtime/log
 /** Tests two real nodes that both store conversations, where one of them must not use the log engine. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -1,5 +1,6 @@
 // @requires jdk maven openssl
 // @no-rerun
+// @covers storage-engine/log-engines broker/runtime/log
 /** Tests the Kafka driver against a real Apache Kafka, with TLS and a password. */
 import assert from 'node:assert/strict';
 import { inspect } from 'node:util';

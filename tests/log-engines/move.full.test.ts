@@ -1,5 +1,6 @@
 // @requires linux
 // @no-rerun
+// @covers storage-engine/log-engines broker/runtime/log
 /** Tests `parley log move` between the nodes' own logs and a real PostgreSQL while users send messages. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

@@ -1,5 +1,6 @@
 // @requires linux
 // @no-rerun
+// @covers storage-engine/log-engines broker/runtime/log
 /** Three nodes on PostgreSQL with a synchronous standby. Nodes and database servers are killed while users send messages. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

@@ -1,4 +1,6 @@
 // @requires linux
+// @covers storage-engine/log-engines broker/runtime/log
+// @no-rerun
 /**
  * Tests the PostgreSQL driver against real servers: the driver contract, common configuration typos, and data that must
  * not be exposed after a failover.

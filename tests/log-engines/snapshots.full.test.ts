@@ -1,5 +1,6 @@
 // @requires linux
 // @no-rerun
+// @covers storage-engine/log-engines broker/runtime/log
 /**
  * Tests recovery after real nodes lose everything except the log engine, media storage, the accounts database and the
  * key file.

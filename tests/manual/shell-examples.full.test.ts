@@ -1,4 +1,5 @@
 // @requires curl grpcurl openssl
+// @covers docs/ README.md cli/
 /** Runs each unmarked shell block in the manual against one real server, and checks the syntax of the marked blocks. */
 import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';

@@ -1,2 +1,3 @@
+// @requires python
 /** Adds the coverage phase of schemathesis. */
 import './schemathesis.full.test.ts';

@@ -1,4 +1,5 @@
 // @requires jdk maven openssl
+// @covers services/search
 /** Tests search in a real OpenSearch. The soak tier adds Elasticsearch and the slow faults. */
 import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';

@@ -1,3 +1,4 @@
+// @covers services/outbound services/push/providers
 /** Checks that every outbound client times out if a server accepts the connection but never completes a response. */
 import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';

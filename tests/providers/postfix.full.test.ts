@@ -1,4 +1,5 @@
 // @requires postfix openssl root
+// @covers services/identity/adapters
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { ParleyError } from '../../core/errors.ts';

@@ -1,3 +1,4 @@
+// @covers services/database
 /** Tests a PARLEY_POSTGRES_URL with several hosts against a real primary and its streaming standby. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

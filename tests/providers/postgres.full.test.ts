@@ -1,4 +1,5 @@
 // @requires pgbouncer
+// @covers services/database
 /** Tests common PostgreSQL setup mistakes against a real server and a real PgBouncer. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';

@@ -1,3 +1,4 @@
+// @covers server/admin/service-checks cli/doctor
 /** Tests the service checks in `parley doctor`, all within a single process. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

@@ -1,4 +1,5 @@
 // @requires coturn
+// @covers services/workspace/calls deploy/coturn
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { ServiceChecks } from '../../server/admin/service-checks.ts';

@@ -1,4 +1,5 @@
 // @requires redis openssl
+// @covers server/redis
 /** Two nodes that share rate limits through a real Redis and a real Redis Cluster. */
 import assert from 'node:assert/strict';
 import { createServer, type Server, type Socket } from 'node:net';

@@ -1,4 +1,5 @@
 // @requires redis openssl
+// @covers server/redis
 /** Tests the presence data that external programs read from a real Redis. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

@@ -1,4 +1,5 @@
 // @requires redis
+// @covers server/redis
 /** Tests common Redis setups: Sentinel, restricted users, and TLS routing by server name. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -1,3 +1,5 @@
+// @gate
+// @no-rerun
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { describeRevocation } from './revocation-suite.ts';
 

@@ -1,3 +1,5 @@
+// @covers server/accounts services/identity
+// @no-rerun
 import { join } from 'node:path';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { describeRevocation } from './revocation-suite.ts';

@@ -1,4 +1,6 @@
 // @requires minio
+// @covers services/backup cli/backup server/workers/backup
+// @no-rerun
 /** Tests backups in an S3-compatible store. */
 import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';

@@ -1,4 +1,5 @@
 // @requires minio openssl seaweedfs
+// @covers services/media/adapters
 /**
  * Tests file storage in an S3-compatible store. Clients upload and download directly, using URLs that the store itself
  * verifies.

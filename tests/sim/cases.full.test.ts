@@ -1,3 +1,4 @@
+// @gate
 /** Asserts the targets of the named fault cases in cases.ts. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

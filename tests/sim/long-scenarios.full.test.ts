@@ -1,3 +1,4 @@
+// @covers broker/runtime broker/consensus
 /** Regression tests: long cluster simulations in which `npm run sim -- --hours` once found a problem. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

@@ -1,3 +1,4 @@
+// @covers broker/placement broker/consensus
 /** Scripted membership changes in which a founding node misses the arrival of new nodes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

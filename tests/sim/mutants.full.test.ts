@@ -1,3 +1,4 @@
+// @covers tests/checker
 /**
  * Checks that the simulation detects a broken node. Each deliberately faulty component must be caught within a few
  * runs, by the check for the guarantee that it violates.

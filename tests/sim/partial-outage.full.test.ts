@@ -1,3 +1,4 @@
+// @covers broker/runtime broker/consensus
 /** Runs the SDK against five simulated nodes while some shards have no majority. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

@@ -1,3 +1,4 @@
+// @gate
 /** Deterministic, scripted simulations of the known fault classes that can affect a single node. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

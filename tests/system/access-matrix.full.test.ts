@@ -1,3 +1,5 @@
+// @gate
+// @no-rerun
 /**
  * Calls every method in proto/ as each kind of unauthorized caller, and checks that the call is rejected with the same
  * reason on every transport. The method list comes from the descriptors, so adding a method makes this test fail until

@@ -1,3 +1,4 @@
+// @covers services/identity services/database
 /** Tests how end-to-end encryption keys and vaults are stored in the accounts database. */
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';

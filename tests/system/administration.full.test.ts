@@ -1,3 +1,5 @@
+// @covers services/identity services/database
+// @no-rerun
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import { newId } from '../../core/ids.ts';

@@ -1,3 +1,4 @@
+// @covers services/audit
 /**
  * Tests the audit log on a real PostgreSQL: what can be searched, what stays unreadable, and which kinds of tampering
  * are detected.

@@ -1,3 +1,4 @@
+// @no-rerun
 /** Tests backups of a running server, and restoring from them. */
 import assert from 'node:assert/strict';
 import { readdirSync, renameSync } from 'node:fs';

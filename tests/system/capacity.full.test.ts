@@ -1,3 +1,4 @@
+// @covers cli/capacity
 /** Runs `parley capacity` as an operator would. Speed is not asserted, because the machine may be busy. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

@@ -1,3 +1,4 @@
+// @no-rerun
 /** Tests the channel directory, its access rules and default channels against a real server. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

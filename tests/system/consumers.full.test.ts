@@ -1,3 +1,5 @@
+// @covers services/consumers
+// @no-rerun
 /** Tests workers that share a consumer's shards, against a real PostgreSQL. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';

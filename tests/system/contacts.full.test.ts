@@ -1,3 +1,4 @@
+// @covers services/identity services/database
 /** Tests how friends, blocks and reports are stored in the accounts database. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';

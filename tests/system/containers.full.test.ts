@@ -1,5 +1,6 @@
 // @requires namespaces
 // @no-rerun
+// @covers server/storage server/postgres server/config
 /**
  * Tests two containers that share a data directory, where the second cannot see the first one's processes. Acknowledged
  * data must survive any sequence of stops, kills and starts.

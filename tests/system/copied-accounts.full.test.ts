@@ -1,3 +1,4 @@
+// @covers services/identity services/database
 /** Copies a standalone server's accounts to a PostgreSQL that other nodes can reach. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

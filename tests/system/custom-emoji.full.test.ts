@@ -1,3 +1,4 @@
+// @covers services/workspace/emoji
 /** Tests the image formats, limits and account rules of custom emoji against PostgreSQL. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

@@ -1,3 +1,4 @@
+// @covers services/identity services/database
 /** Tests that names, contacts and device names are encrypted at rest in PostgreSQL but are still searchable (R115). */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

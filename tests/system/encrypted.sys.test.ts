@@ -1,3 +1,4 @@
+// @no-rerun
 /** Tests the features that a real server provides for encrypted conversations even though it only sees ciphertext. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

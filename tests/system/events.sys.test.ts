@@ -1,3 +1,4 @@
+// @no-rerun
 /** R170–R177: other services consume events, each at its own pace and from its own position. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';

@@ -1,3 +1,4 @@
+// @no-rerun
 /** Tests administering a running server over HTTP with an account or a token, and checks the resulting audit log entries. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

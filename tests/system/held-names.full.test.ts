@@ -1,3 +1,4 @@
+// @covers services/privacy
 /** Tests how the names of erased users under a legal hold appear in PostgreSQL and in a hold export. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

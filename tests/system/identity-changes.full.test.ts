@@ -1,3 +1,5 @@
+// @covers services/identity services/database
+// @no-rerun
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';

@@ -1,3 +1,4 @@
+// @covers services/media
 /** Tests file garbage collection with a real PostgreSQL and a real directory, but a fake clock and fake messages. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';

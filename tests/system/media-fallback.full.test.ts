@@ -1,3 +1,4 @@
+// @covers services/media
 /** Tests how the real file processing subprocess behaves after a crash and on its last attempt. */
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';

@@ -1,3 +1,4 @@
+// @covers server/monitoring deploy/monitoring
 /** Tests how operators monitor service quality (R220–R225), using `/metrics` and running `parley trace` on a delayed message. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

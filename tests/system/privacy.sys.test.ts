@@ -1,3 +1,4 @@
+// @no-rerun
 /** Tests account erasure, message retention and legal holds on a real server. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

@@ -1,3 +1,4 @@
+// @covers services/identity services/database
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import pg from 'pg';

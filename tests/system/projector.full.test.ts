@@ -1,3 +1,4 @@
+// @covers services/projections
 /** Populates the tables from a scripted journal, to cover cases that are rare in a real one. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';

@@ -1,3 +1,5 @@
+// @covers services/identity services/database
+// @no-rerun
 /** Tests account handling for single sign-on users against a real PostgreSQL. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

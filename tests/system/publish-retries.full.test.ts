@@ -1,4 +1,5 @@
 // @no-rerun
+// @gate
 /**
  * Tests that a service that follows docs/build/grpc-services.md publishes each message exactly once, no matter how
  * often its stream is interrupted.

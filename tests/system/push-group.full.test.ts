@@ -1,3 +1,4 @@
+// @covers services/push
 /** R231: in a group of 50, online members receive a message over their connections, and the others get a push notification. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';

@@ -1,4 +1,5 @@
 // @no-rerun
+// @covers services/push
 /**
  * Kills the server repeatedly while users are sending messages. Afterward, every offline user must have been notified
  * of the newest message, and the restarted server must not have sent any notifications for messages that were read

@@ -1,3 +1,4 @@
+// @covers services/push
 /** R082: tests APNs and FCM, each simulated by a fake server that rejects any invalid request. */
 import 'reflect-metadata';
 import assert from 'node:assert/strict';

@@ -1,3 +1,4 @@
+// @covers services/push
 /** Tests the authorization, lifetime and PostgreSQL storage of push tokens. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

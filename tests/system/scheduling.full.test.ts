@@ -1,4 +1,5 @@
 // @no-rerun
+// @covers services/workspace/scheduling
 /** Tests scheduled messages and reminders against a real server, including a kill in each phase of a send. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -1,3 +1,4 @@
+// @covers clients/sdk/src/media services/media
 /**
  * Tests sending files with the SDK through a real server. Text messages should not wait for uploads, and an interrupted
  * upload should resume on the next run.

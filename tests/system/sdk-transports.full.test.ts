@@ -1,4 +1,5 @@
 // @no-rerun
+// @covers gateways/long-poll gateways/connect clients/sdk/src/connection
 /** Tests the SDK on a network that keeps changing which transports it allows (S15, case 26). */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

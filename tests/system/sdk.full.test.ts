@@ -1,4 +1,5 @@
 // @no-rerun
+// @gate
 /** Tests that the guarantees in docs/build/sdk.md hold against a real server, across kills and restarts. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

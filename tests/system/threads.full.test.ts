@@ -1,3 +1,5 @@
+// @gate
+// @no-rerun
 /** Tests threads on a real server: durability, the thread list, expiry, search and released SDKs. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';

@@ -1,3 +1,5 @@
+// @covers services/identity services/database
+// @no-rerun
 /** Tests 2FA on a real PostgreSQL: the authenticator app, recovery codes and operator actions. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';

@@ -1,4 +1,5 @@
 // @requires uws
+// @covers gateways/websocket
 /** Tests the real uWebSockets.js, both against the WebSocket transport contract and in a server process. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

@@ -1,4 +1,5 @@
 // @requires ffmpeg
+// @covers services/media
 /** Tests video and audio with the local ffmpeg, and unusual or large images. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

@@ -13,9 +13,6 @@ export interface Concurrency {
   readonly untilIdle?: (signal: AbortSignal) => Promise<void>;
 }
 
-/** The slowest kinds of tests start first, so that a long job does not end up running alone at the end. */
-const START_ORDER: readonly Kind[] = ['soak', 'full', 'sys', 'int', 'unit'];
-
 /** In-process tests for the same module share a process, because loading the module takes longer than most of the tests. */
 export function planJobs(files: readonly TestFile[]): Job[] {
   const jobs = new Map<string, { name: string; kind: Kind; files: TestFile[] }>();
@@ -25,13 +22,7 @@ export function planJobs(files: readonly TestFile[]): Job[] {
     job.files.push(file);
     jobs.set(name, job);
   }
-  const requirements = (job: Job): number => job.files[0]?.requires.length ?? 0;
-  return [...jobs.values()].sort(
-    (a, b) =>
-      START_ORDER.indexOf(a.kind) - START_ORDER.indexOf(b.kind) ||
-      requirements(b) - requirements(a) ||
-      b.files.length - a.files.length,
-  );
+  return [...jobs.values()];
 }
 
 function getJobName({ path, kind, group }: TestFile): string {

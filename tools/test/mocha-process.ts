@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Job } from './jobs.ts';
 import { MLS_VECTORS } from './requirements.ts';
-import type { Kind } from './test-files.ts';
+import type { Kind, TestFile } from './test-files.ts';
 
 const MOCHA = fileURLToPath(new URL('../../node_modules/mocha/lib/cli/cli.js', import.meta.url));
 const CONFIG = fileURLToPath(new URL('../../.mocharc.json', import.meta.url));
@@ -31,8 +31,8 @@ const SHUTDOWN_MS = 15_000;
 const OUTPUT_CHARS_MAX = 16 * 1024;
 
 export interface Failure {
-  /** The test file, or the job name if mocha does not know the file. */
-  readonly file: string;
+  /** Undefined if the whole process failed, or if mocha does not know the file. */
+  readonly file: string | undefined;
   readonly title: string;
   /** The error's message and stack. */
   readonly detail: string;
@@ -46,10 +46,13 @@ export interface JobResult {
   /** True if the chat checker found a lost, duplicated or reordered message. */
   readonly hasViolation: boolean;
   readonly seconds: number;
+  /** The passed tests of each file, and their time without hooks. A file in which no test passed has no entry. */
+  readonly files: ReadonlyMap<string, { readonly passed: number; readonly seconds: number }>;
 }
 
 interface MochaReport {
   readonly stats: { readonly passes: number };
+  readonly passes: readonly { readonly file?: string; readonly duration?: number }[];
   readonly failures: readonly {
     readonly file?: string;
     readonly fullTitle: string;
@@ -60,9 +63,10 @@ interface MochaReport {
 export interface MochaOptions {
   readonly root: string;
   readonly signal: AbortSignal;
+  readonly env?: Readonly<Record<string, string>>;
 }
 
-export async function runMocha(job: Job, { root, signal }: MochaOptions): Promise<JobResult> {
+export async function runMocha(job: Job, { root, signal, env }: MochaOptions): Promise<JobResult> {
   const began = performance.now();
   const folder = mkdtempSync(join(tmpdir(), 'parley-job-'));
   const [reportFile, violationsFile] = [join(folder, 'report.json'), join(folder, 'violations')];
@@ -71,6 +75,7 @@ export async function runMocha(job: Job, { root, signal }: MochaOptions): Promis
     cwd: root,
     env: {
       ...process.env,
+      ...env,
       UV_THREADPOOL_SIZE: '16',
       // The jobs keep every core busy, so at low priority, thumbnails would not be generated in time.
       PARLEY_MEDIA_PRIORITY: 'normal',
@@ -103,7 +108,7 @@ export async function runMocha(job: Job, { root, signal }: MochaOptions): Promis
   rmSync(folder, { recursive: true, force: true });
   const failures = (report?.failures ?? []).map(
     ({ file, fullTitle, err: { message = '', stack = '' } }) => ({
-      file: job.files.find(({ path }) => file?.endsWith(`/${path}`))?.path ?? job.name,
+      file: findPath(job, file),
       title: fullTitle,
       detail: stack.includes(message) ? stack : `${message}\n${stack}`,
     }),
@@ -115,13 +120,33 @@ export async function runMocha(job: Job, { root, signal }: MochaOptions): Promis
       ? `did not finish in ${LIMITS[job.kind].jobMs / MINUTE_MS} minutes`
       : `exited with ${child.exitCode ?? child.signalCode}${report ? '' : ' before its report'}`;
     failures.push({
-      file: job.name,
+      file: undefined,
       title: 'mocha',
       detail: `The process ${cause}. See its output.`,
     });
   }
   const seconds = (performance.now() - began) / 1000;
-  return { passed: report?.stats.passes ?? 0, failures, output, hasViolation, seconds };
+  const files = new Map<string, { passed: number; seconds: number }>();
+  for (const { file, duration = 0 } of report?.passes ?? []) {
+    const path = findPath(job, file) ?? job.name;
+    const total = files.get(path) ?? { passed: 0, seconds: 0 };
+    files.set(path, { passed: total.passed + 1, seconds: total.seconds + duration / 1000 });
+  }
+  return { passed: report?.stats.passes ?? 0, failures, output, hasViolation, seconds, files };
+}
+
+/**
+ * Returns the files that failed or may not have finished. An uncaught error can end the process before it reaches the
+ * remaining files.
+ */
+export function listFailedFiles(job: Job, { failures, files }: JobResult): TestFile[] {
+  return job.files.filter(({ path }) =>
+    failures.some(({ file }) => file === path || file === undefined || !files.has(path)),
+  );
+}
+
+function findPath(job: Job, absolutePath: string | undefined): string | undefined {
+  return job.files.find(({ path }) => absolutePath?.endsWith(`/${path}`))?.path;
 }
 
 function buildMochaArguments({ kind, files }: Job, reportFile: string): string[] {

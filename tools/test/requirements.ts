@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { RELEASES } from '../releases.ts';
+import type { TestFile } from './test-files.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const CHROMIUM = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
@@ -43,7 +44,7 @@ export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
   ffmpeg: createProgramRequirement('ffmpeg -version', 'apt-get install ffmpeg'),
   firefox: createProgramRequirement('firefox --version', 'apt-get install firefox-esr'),
   'git-history': {
-    isMet: () => RELEASES.every((commit) => succeeds(`git cat-file -e ${commit}`)),
+    isMet: () => RELEASES.every(({ commit }) => succeeds(`git cat-file -e ${commit}`)),
     fix: 'git fetch --unshallow',
   },
   go: createProgramRequirement(
@@ -90,7 +91,10 @@ export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
   root: { isMet: () => process.getuid?.() === 0, fix: 'run as root' },
   seaweedfs: createProgramRequirement('weed version', 'install seaweedfs from conda-forge'),
   uws: {
-    isMet: () => process.env['UWS_GLIBC'] !== undefined || hasGlibcForUws(),
+    isMet: () =>
+      process.env['UWS_GLIBC'] === undefined
+        ? hasGlibcForUws()
+        : existsSync(process.env['UWS_GLIBC']),
     fix: 'use glibc 2.38 or newer, or run: source .ci/install-tools',
   },
   webkit: {
@@ -99,6 +103,28 @@ export const REQUIREMENTS: Readonly<Record<string, Requirement>> = {
   },
   xvfb: createProgramRequirement('Xvfb -help', 'apt-get install xvfb'),
 };
+
+/** Returns the unmet requirements of each file. Each requirement is checked once. */
+export function findMissing(
+  files: readonly TestFile[],
+  requirements: Readonly<Record<string, Requirement>>,
+): Map<TestFile, (Requirement & { readonly name: string })[]> {
+  const met = new Map<string, boolean>();
+  return new Map(
+    files.map((file) => [
+      file,
+      file.requires.flatMap((name) => {
+        const requirement = requirements[name];
+        if (requirement === undefined)
+          throw new Error(
+            `${file.path} requires "${name}", which tools/test/requirements.ts does not define.`,
+          );
+        if (!met.has(name)) met.set(name, requirement.isMet());
+        return met.get(name) === true ? [] : [{ name, ...requirement }];
+      }),
+    ]),
+  );
+}
 
 /** Cassandra 5 does not start on later versions, which may be the default. */
 export function findJava17(): string | undefined {

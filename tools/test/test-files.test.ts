@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, it } from 'mocha';
+import { splitJobs, toDurations } from './durations.ts';
 import { planJobs, runJobs } from './jobs.ts';
 import { parseTestFile, selectTestFiles, TIERS } from './test-files.ts';
 
@@ -64,6 +65,30 @@ describe('test jobs', () => {
     assert.equal(together.length, files.length);
     assert.equal(Math.max(...together.map(({ length }) => length)), 3);
     assert.ok(!together.some((names) => names.startsWith('01')), together.join());
+  });
+
+  it('are split into balanced parts, whatever order the files were found in', () => {
+    const files = [1, 2, 3, 4].map((i) => parseTestFile(`${i}.full.test.ts`, ''));
+    const durations = { '4.full.test.ts': 120 };
+    for (const order of [files, files.toReversed()])
+      assert.deepEqual(
+        splitJobs(planJobs(order), 2, durations).map(({ jobs }) =>
+          jobs.map(({ name }) => name[0]).join(''),
+        ),
+        ['43', '12'],
+      );
+  });
+
+  it('record a duration for each file of a group', () => {
+    const [job] = planJobs(
+      ['a', 'b'].map((name) => parseTestFile(`${name}.full.test.ts`, '// @group g')),
+    );
+    assert.ok(job);
+    const files = new Map(job.files.map(({ path }, i) => [path, { passed: 1, seconds: i * 10 }]));
+    assert.deepEqual(toDurations(job, { seconds: 16, files }), {
+      'a.full.test.ts': 3,
+      'b.full.test.ts': 13,
+    });
   });
 
   it('add exactly one extra job while the CPU is idle', async () => {

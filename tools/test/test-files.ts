@@ -24,15 +24,19 @@ export interface TestFile {
   readonly group: string | undefined;
   /** `@lock`: files with the same lock never run at the same time. */
   readonly lock: string | undefined;
+  /** `@gate`: CI runs this full-tier file for every change. */
+  readonly isGate: boolean;
+  /** `@covers`: a change to a path that starts with one of these prefixes makes the file a candidate for CI. */
+  readonly covers: readonly string[];
   /**
-   * True for end-to-end test files, unless they have `@no-rerun`. That annotation marks tests that check for lost,
-   * duplicated or reordered messages.
+   * True for end-to-end test files, unless they have `@no-rerun`. That annotation marks files in which a timeout can
+   * mean a lost message, or access that did not end.
    */
   readonly isRerunnable: boolean;
 }
 
 const ANNOTATION = /^\/\/ @(\S+) *(.*)$/;
-const ANNOTATIONS = ['requires', 'group', 'lock', 'no-rerun'];
+const ANNOTATIONS = ['requires', 'group', 'lock', 'no-rerun', 'gate', 'covers'];
 /** Colocated tests, simulations and fuzzing are deterministic, regardless of their tier. */
 const END_TO_END = /^tests\/(?!sim\/|fuzz\/)/;
 const NOT_SOURCE = /^(node_modules|dist|dist-test|\..*)$/;
@@ -73,12 +77,16 @@ export function parseTestFile(path: string, text: string): TestFile {
     throw new Error(
       `${path} has @requires, but npm test may need only Node and npm. Rename it to *.full.test.ts.`,
     );
+  if ((annotations.has('gate') || annotations.has('covers')) && kind !== 'full')
+    throw new Error(`${path}: @gate and @covers apply only to *.full.test.ts files. Remove them.`);
   return {
     path,
     kind,
     requires,
     group: annotations.get('group')?.[0],
     lock: annotations.get('lock')?.[0],
+    isGate: annotations.has('gate'),
+    covers: annotations.get('covers') ?? [],
     isRerunnable:
       (kind === 'sys' || kind === 'full') && END_TO_END.test(path) && !annotations.has('no-rerun'),
   };

@@ -5,6 +5,8 @@ import { basename, join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { readProcessState } from '../../server/storage/process-state.ts';
+import { createState, listPaths, readState, runNightly } from './nightly-run.ts';
+import { Retries } from './retries.ts';
 import { findTestFiles } from './test-files.ts';
 import { runTests, type RunOptions } from './test-run.ts';
 import { affectedTests, watchSources } from './watch.ts';
@@ -42,17 +44,21 @@ describe('the test runner', () => {
   ): Promise<{ isPassed: boolean; lines: string[] }> {
     for (const [name, text] of Object.entries(files)) writeFileSync(join(root, name), text);
     const lines: string[] = [];
-    const { isPassed } = await runTests(findTestFiles(root), {
+    const isPassed = await runTests(findTestFiles(root), { ...createOptions(lines), ...options });
+    return { isPassed, lines };
+  }
+
+  function createOptions(lines: string[]): RunOptions {
+    return {
       root,
       signal: new AbortController().signal,
       requirements: REQUIREMENTS,
       concurrency: { limit: 2 },
       isCi: true,
-      mayRerun: true,
+      durations: {},
+      retries: new Retries(join(root, 'flaky')),
       print: (line) => lines.push(line),
-      ...options,
-    });
-    return { isPassed, lines };
+    };
   }
 
   it('fails a file that exits with status 0 before its last test', async () => {
@@ -86,19 +92,58 @@ describe('the test runner', () => {
     assert.equal(lines.at(-1), '0 passed, 0 failed, 1 skipped');
   });
 
-  it('reruns one failed end-to-end file and reports it as FLAKY', async () => {
-    const { isPassed, lines } = await run({ 'tests/a.sys.test.ts': failsOnce() });
+  it('retries three files across commands, each without its group, and reports them as FLAKY', async () => {
+    const { isPassed, lines } = await run({
+      'tests/a.sys.test.ts': `// @group g\n${failsOnce()}`,
+      'tests/b.sys.test.ts': `// @group g\n${failsOnce()}`,
+      'tests/c.sys.test.ts': `// @group g\n// @no-rerun\n${PASSES}`,
+    });
     assert.equal(isPassed, true);
-    assert.equal(lines.at(-2), 'FLAKY tests/a.sys.test.ts: fails once: Error: too slow');
+    assert.deepEqual(lines.slice(-3), [
+      'FLAKY tests/a.sys.test.ts: fails once: Error: too slow',
+      'FLAKY tests/b.sys.test.ts: fails once: Error: too slow',
+      '3 passed, 0 failed',
+    ]);
+    const next = await run({
+      'tests/d.sys.test.ts': failsOnce(),
+      'tests/e.sys.test.ts': failsOnce(),
+    });
+    assert.equal(next.isPassed, false);
+    assert.match(next.lines.slice(-3).join('\n'), /^FLAKY .*\nFAILED .*\n4 passed, 1 failed$/);
+  });
+
+  it('stops at a file that fails twice', async () => {
+    const { isPassed, lines } = await run(
+      {
+        'tests/a.sys.test.ts': "it('fails', () => { throw new Error('broken'); });",
+        'tests/b.sys.test.ts': PASSES,
+      },
+      { shouldBail: true, concurrency: { limit: 1 } },
+    );
+    assert.equal(isPassed, false);
+    assert.equal(lines.filter((line) => line.startsWith('Retrying')).length, 1);
+    assert.equal(lines.at(-1), '0 passed, 1 failed');
   });
 
   const findsLoss = `const { checkHistory } = await import('${CHECKER}');
     const rows = [{ sequence: 2, server: true, content: '' }];
     throw new Error(checkHistory({ events: [], finals: [{ conversation: 'c', rows }] }).violations[0].text)`;
-  const notRerun: [string, Record<string, string>, Partial<RunOptions>?][] = [
+  const notRerun: [string, Record<string, string>][] = [
     [
-      'two failed files',
-      { 'tests/a.sys.test.ts': failsOnce(), 'tests/b.sys.test.ts': failsOnce() },
+      'a failed assertion',
+      {
+        'tests/a.sys.test.ts': failsOnce(
+          "(await import('node:assert')).equal(200, 403, 'allowed')",
+        ),
+      },
+    ],
+    ['a process that crashed', { 'tests/a.sys.test.ts': failsOnce('process.exit(1)') }],
+    [
+      'a file that kept the rest of its group from running',
+      {
+        'tests/a.sys.test.ts': `// @group g\n${failsOnce().replace('it(', 'before(')}${PASSES}`,
+        'tests/b.sys.test.ts': `// @group g\n${PASSES}`,
+      },
     ],
     ['a simulation', { 'tests/sim/a.full.test.ts': failsOnce() }],
     ['a file marked @no-rerun', { 'tests/a.sys.test.ts': `// @no-rerun\n${failsOnce()}` }],
@@ -106,18 +151,43 @@ describe('the test runner', () => {
       'a file in which the checker found a violation',
       { 'tests/a.sys.test.ts': failsOnce(findsLoss) },
     ],
-    [
-      'anything once the rerun is used up',
-      { 'tests/a.sys.test.ts': failsOnce() },
-      { mayRerun: false },
-    ],
   ];
-  for (const [what, files, options] of notRerun)
+  for (const [what, files] of notRerun)
     it(`does not rerun ${what}`, async () => {
-      const { isPassed, lines } = await run(files, options);
+      const { isPassed, lines } = await run(files);
       assert.equal(isPassed, false);
-      assert.ok(!lines.some((line) => line.startsWith('Rerunning')));
+      assert.ok(!lines.some((line) => line.startsWith('Retrying')));
     });
+
+  it('saves a stopped nightly run, which passes only once every file has passed with its seed', async () => {
+    const checksSeed =
+      "it('has the seed', () => { if (process.env.TEST_SEED !== '77') throw new Error('wrong seed'); });";
+    writeFileSync(join(root, 'a.test.ts'), failsOnce() + checksSeed);
+    writeFileSync(join(root, 'b.full.test.ts'), checksSeed);
+    writeFileSync(join(root, 'c.soak.test.ts'), checksSeed);
+    const files = findTestFiles(root);
+    const lines: string[] = [];
+    const stateFile = join(root, 'state.json');
+    const options = { ...createOptions(lines), stateFile, commit: 'old' };
+    const stop = new AbortController();
+    const stopping = { ...options, signal: stop.signal, onJobPassed: () => stop.abort() };
+    assert.equal(await runNightly(files, createState(files, 77), stopping), false);
+
+    const proceed = (status: 'pending' | 'failed', expected: string): Promise<boolean> => {
+      const state = readState(stateFile);
+      assert.ok(state);
+      assert.deepEqual(listPaths(state, status), [expected]);
+      return runNightly(
+        files.filter(({ path }) => path === expected),
+        state,
+        { ...options, commit: 'new' },
+      );
+    };
+    assert.equal(await proceed('failed', 'a.test.ts'), false);
+    assert.equal(await proceed('pending', 'c.soak.test.ts'), true);
+    assert.ok(lines.includes('RERUN a.test.ts failed at old and passed at new'));
+    assert.equal(lines.at(-1), 'Files: 3 passed, 0 failed, 0 skipped');
+  });
 
   it('kills a process that a test leaves behind', async () => {
     const { isPassed } = await run({

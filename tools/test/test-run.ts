@@ -1,10 +1,9 @@
-/**
- * Runs a selection of test files. It checks their requirements, runs the jobs, performs the single rerun that CI
- * allows, and prints the summary.
- */
+/** Runs a selection of test files: checks their requirements, runs and retries the jobs, and prints the summary. */
+import { sortLongestFirst, type Durations } from './durations.ts';
 import { planJobs, runJobs, type Concurrency, type Job } from './jobs.ts';
-import { runMocha, type JobResult, type MochaOptions } from './mocha-process.ts';
-import type { Requirement } from './requirements.ts';
+import { listFailedFiles, runMocha, type JobResult, type MochaOptions } from './mocha-process.ts';
+import { findMissing, type Requirement } from './requirements.ts';
+import type { Retries } from './retries.ts';
 import type { TestFile } from './test-files.ts';
 
 const DETAIL_CHARS_MAX = 6000;
@@ -15,105 +14,136 @@ export interface RunOptions extends MochaOptions {
   readonly concurrency: Concurrency;
   /** In CI, a file that cannot run counts as a failure. */
   readonly isCi: boolean;
-  /** Whether a single failed end-to-end file may be rerun. */
-  readonly mayRerun: boolean;
+  readonly durations: Durations;
+  /** Without this, no file is retried. */
+  readonly retries?: Retries | undefined;
+  /** Stops at the first failure that a retry does not clear. */
+  readonly shouldBail?: boolean;
+  /** Called when a job ends without a failure or a retry. */
+  readonly onJobPassed?: ((job: Job, result: JobResult) => void) | undefined;
+  /** Called with each file's final outcome. An interrupted file has none. */
+  readonly onOutcome?: (file: TestFile, outcome: Outcome) => void;
   readonly print: (line: string) => void;
 }
 
-export interface RunResult {
-  readonly isPassed: boolean;
-  /** The FLAKY line to print if a file only passed when it was rerun. */
-  readonly flaky: string | undefined;
+export type Outcome = 'passed' | 'flaky' | 'failed' | 'skipped';
+
+interface Summary {
+  passed: number;
+  files: number;
+  readonly flaky: string[];
+  readonly failed: string[];
 }
 
-export async function runTests(
-  files: readonly TestFile[],
-  options: RunOptions,
-): Promise<RunResult> {
-  const { print, signal } = options;
+/** Resolves to true if nothing failed. */
+export async function runTests(files: readonly TestFile[], options: RunOptions): Promise<boolean> {
+  const { print, durations, shouldBail = false } = options;
   const began = performance.now();
   const { runnable, skipped, blocked } = checkRequirements(files, options);
   // Also report these up front, so that the user does not have to wait for a run that is already going to fail.
   for (const line of blocked) print(line);
-  const results = new Map<Job, JobResult>();
-  await runJobs(planJobs(runnable), options.concurrency, async (job) => {
-    const result = signal.aborted ? undefined : await runAndPrint(job, options);
-    if (result !== undefined && !signal.aborted) results.set(job, result);
-  });
-  const flaky = options.mayRerun && !signal.aborted ? await rerun(results, options) : undefined;
+  const summary: Summary = { passed: 0, files: 0, flaky: [], failed: blocked };
+  const bail = new AbortController();
+  if (shouldBail && blocked.length > 0) bail.abort();
+  const signal = AbortSignal.any([options.signal, bail.signal]);
+  // The longest jobs start first, so that none of them ends up running alone at the end.
+  await runJobs(
+    sortLongestFirst(planJobs(runnable), durations),
+    options.concurrency,
+    async (job) => {
+      await runWithRetries(job, summary, { ...options, signal });
+      if (shouldBail && summary.failed.length > 0) bail.abort();
+    },
+  );
 
-  const failed = [...results.values()].flatMap((result) => describeFailures('FAILED', result));
-  const passed = [...results.values()].reduce((sum, result) => sum + result.passed, 0);
-  const failures = [...blocked, ...failed, ...(signal.aborted ? ['FAILED interrupted'] : [])];
-  print(`\n${runnable.length} files in ${Math.round((performance.now() - began) / 1000)} s`);
-  for (const line of [...skipped, ...(flaky === undefined ? [] : [flaky]), ...failures])
-    print(line);
+  const failures = [...summary.failed, ...(options.signal.aborted ? ['FAILED interrupted'] : [])];
+  const count = signal.aborted
+    ? `Stopped after ${summary.files} of ${runnable.length}`
+    : runnable.length;
+  print(`\n${count} files in ${Math.round((performance.now() - began) / 1000)} s`);
+  for (const line of [...skipped, ...summary.flaky, ...failures]) print(line);
   const skips = skipped.length === 0 ? '' : `, ${skipped.length} skipped`;
-  print(`${passed} passed, ${failures.length} failed${skips}`);
-  return { isPassed: failures.length === 0, flaky };
+  print(`${summary.passed} passed, ${failures.length} failed${skips}`);
+  return failures.length === 0;
+}
+
+async function runWithRetries(job: Job, summary: Summary, options: RunOptions): Promise<void> {
+  const first = await runAndPrint(job, options);
+  if (first === undefined) return;
+  summary.files += job.files.length;
+  const failed = listFailedFiles(job, first);
+  if (failed.length === 0) options.onJobPassed?.(job, first);
+  const isRetried = failed.length > 0 && options.retries?.claim(failed, first) === true;
+  if (!isRetried) summary.failed.push(...describeFailures('FAILED', job, first.failures));
+  for (const file of job.files) {
+    if (isRetried && failed.includes(file)) await retryFile(file, first, summary, options);
+    else {
+      summary.passed += first.files.get(file.path)?.passed ?? 0;
+      options.onOutcome?.(file, failed.includes(file) ? 'failed' : 'passed');
+    }
+  }
+}
+
+/** Runs the file again, without the rest of its group. */
+async function retryFile(
+  file: TestFile,
+  first: JobResult,
+  summary: Summary,
+  options: RunOptions,
+): Promise<void> {
+  options.print(`Retrying ${file.path}`);
+  const job = { name: file.path, kind: file.kind, files: [file] };
+  const second = await runAndPrint(job, options);
+  const firstFailures = first.failures.filter((failure) => failure.file === file.path);
+  // An interrupted retry does not clear the first failure.
+  const failures = second?.failures ?? firstFailures;
+  summary.passed += second?.passed ?? 0;
+  summary.failed.push(...describeFailures('FAILED', job, failures));
+  options.onOutcome?.(file, failures.length === 0 ? 'flaky' : 'failed');
+  if (failures.length > 0) return;
+  const [line = ''] = describeFailures('FLAKY', job, firstFailures);
+  summary.flaky.push(line);
+  options.retries?.recordFlaky(line);
 }
 
 function checkRequirements(
   files: readonly TestFile[],
-  { requirements, isCi }: RunOptions,
+  { requirements, isCi, onOutcome }: RunOptions,
 ): { runnable: TestFile[]; skipped: string[]; blocked: string[] } {
-  const met = new Map<string, boolean>();
   const [runnable, skipped, blocked]: [TestFile[], string[], string[]] = [[], [], []];
-  for (const file of files) {
-    const missing = file.requires.flatMap((name) => {
-      const requirement = requirements[name];
-      if (requirement === undefined)
-        throw new Error(
-          `${file.path} requires "${name}", which tools/test/requirements.ts does not define.`,
-        );
-      if (!met.has(name)) met.set(name, requirement.isMet());
-      return met.get(name) === true ? [] : [{ name, ...requirement }];
-    });
+  for (const [file, missing] of findMissing(files, requirements)) {
     const needs = missing.map(({ name, fix }) => `${name} (${fix})`).join(', ');
     if (missing.length === 0) runnable.push(file);
-    else if (isCi && missing.some(({ optionalInCi }) => optionalInCi === undefined))
+    else if (isCi && missing.some(({ optionalInCi }) => optionalInCi === undefined)) {
       blocked.push(`FAILED ${file.path} cannot run without ${needs}`);
-    else skipped.push(`SKIPPED ${file.path} needs ${needs}`);
+      onOutcome?.(file, 'failed');
+    } else {
+      skipped.push(`SKIPPED ${file.path} needs ${needs}`);
+      onOutcome?.(file, 'skipped');
+    }
   }
   return { runnable, skipped, blocked };
 }
 
-async function runAndPrint(job: Job, options: RunOptions): Promise<JobResult> {
-  const { print } = options;
-  const result = await runMocha(job, options);
-  if (options.signal.aborted) return result;
+/** Resolves to undefined if the run was stopped. */
+async function runAndPrint(job: Job, options: RunOptions): Promise<JobResult | undefined> {
+  const { print, signal } = options;
+  const result = signal.aborted ? undefined : await runMocha(job, options);
+  if (result === undefined || signal.aborted) return undefined;
   const { passed, failures, seconds, output } = result;
   const status = failures.length === 0 ? 'ok  ' : 'FAIL';
   const count = String(passed + failures.length).padStart(4);
   print(`${status} ${seconds.toFixed(1).padStart(6)} s ${count} tests  ${job.name}`);
+  for (const note of output.match(/^NOTE .*/gm) ?? []) print(indent(note));
   for (const { title, detail } of failures)
     print(`\n${indent(`${title}\n${detail.slice(0, DETAIL_CHARS_MAX)}`)}\n`);
   if (failures.length > 0 && output.trim() !== '') print(`${indent(`Output:\n${output}`)}\n`);
   return result;
 }
 
-/**
- * If exactly one file failed and the failure could be due to timing, reruns that file's job by itself. Returns the
- * FLAKY line if the rerun passes.
- */
-async function rerun(
-  results: Map<Job, JobResult>,
-  options: RunOptions,
-): Promise<string | undefined> {
-  const [only, ...others] = [...results].filter(([, { failures }]) => failures.length > 0);
-  if (only === undefined || others.length > 0) return undefined;
-  const [job, first] = only;
-  const file = job.files.find(({ path }) => first.failures.every((each) => each.file === path));
-  if (file?.isRerunnable !== true || first.hasViolation) return undefined;
-  options.print(`Rerunning ${job.name}`);
-  const second = await runAndPrint(job, options);
-  results.set(job, second);
-  return second.failures.length === 0 ? describeFailures('FLAKY', first)[0] : undefined;
-}
-
 /** Returns one line per failure, because logs are often truncated to their last few lines. */
-function describeFailures(label: string, { failures }: JobResult): string[] {
-  return failures.map(({ file, title, detail }) => {
+function describeFailures(label: string, job: Job, failures: JobResult['failures']): string[] {
+  return failures.map(({ file = job.name, title, detail }) => {
     const error = detail
       .split(/\n\s+at /)[0]
       ?.trim()

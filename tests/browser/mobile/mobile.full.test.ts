@@ -1,4 +1,5 @@
 // @requires chromium hermes
+// @covers clients/mobile
 /** R136: installs, checks and builds the mobile app, and then uses its web build. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';

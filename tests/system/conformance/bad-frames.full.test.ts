@@ -1,4 +1,6 @@
 // @group conformance
+// @gate
+// @no-rerun
 /**
  * Tests protocol errors that can only occur on a live connection, resource ownership checks, and abuse that a server
  * must survive: floods, half-open sockets, slow readers and random frames.

@@ -1,4 +1,6 @@
 // @group conformance
+// @gate
+// @no-rerun
 /**
  * Tests malformed requests that docs/build/protocol.md forbids. Each request must be rejected with the expected reason
  * on every transport that can encode it, and nothing may be appended to the log (cases 14, 15, 16).

@@ -1,4 +1,6 @@
 // @group conformance
+// @gate
+// @no-rerun
 /** Connection and session lifecycle: hello, close codes, devices and tokens. */
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'mocha';

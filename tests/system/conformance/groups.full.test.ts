@@ -1,4 +1,6 @@
 // @group conformance
+// @gate
+// @no-rerun
 /** Tests group membership, what each member can see, and per-message receipt counts. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';

@@ -1,4 +1,6 @@
 // @group conformance
+// @gate
+// @no-rerun
 /** Tests the lifecycle of a message: receipts, edits, deletes, cursors and pagination. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';

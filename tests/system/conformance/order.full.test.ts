@@ -1,5 +1,6 @@
 // @group conformance
 // @no-rerun
+// @gate
 /**
  * Checks that every device sees messages in the same order with no gaps, and that a device that missed messages
  * converges to the same state.

@@ -1,4 +1,6 @@
 // @group conformance
+// @gate
+// @no-rerun
 /** Requests many history pages at once over every transport, and checks that each reader receives the right pages. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

@@ -1,5 +1,6 @@
 // @group conformance
 // @no-rerun
+// @gate
 /** Checks that pipelined sends, and sends whose response was lost, are stored exactly once and in order. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';

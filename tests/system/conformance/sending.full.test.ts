@@ -1,5 +1,6 @@
 // @group conformance
 // @no-rerun
+// @gate
 /** Tests that creating conversations, and ordering, retrying and rejecting sends, all work the same way on every transport. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';

@@ -1,4 +1,5 @@
 // @requires cc
+// @covers tests/system/power-cut.c
 import assert from 'node:assert/strict';
 import { type ChildProcessWithoutNullStreams, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';

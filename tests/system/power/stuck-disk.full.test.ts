@@ -1,4 +1,6 @@
 // @requires cc
+// @covers storage-engine/ server/storage
+// @no-rerun
 import assert from 'node:assert/strict';
 import { after, describe, it } from 'mocha';
 import { call } from '../../../bench/accounts.ts';

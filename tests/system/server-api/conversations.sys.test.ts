@@ -1,3 +1,4 @@
+// @no-rerun
 /** Conversations, messages and moderation through the server-side API, as seen by a backend and by released clients. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

@@ -1,3 +1,4 @@
+// @no-rerun
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'mocha';

@@ -1,0 +1,57 @@
+name: Nightly
+
+on:
+  schedule:
+    # GitHub delays or drops scheduled runs most often at the start of an hour.
+    - cron: '23 2 * * *'
+  workflow_dispatch:
+    inputs:
+      seed:
+        description: The seed of a run to repeat. By default, each part chooses a new one.
+
+permissions:
+  contents: read
+
+jobs:
+  nightly:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 250
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1, 2, 3, 4, 5, 6, 7, 8]
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          # The compatibility checks and upgrade tests read released commits.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
+          init-shell: none
+      # Some tests create network namespaces and mounts, which needs root. sudo resets PATH.
+      - name: Run the tests
+        # Shorter than the job's limit, so that the results are still uploaded.
+        timeout-minutes: 240
+        env:
+          PART: ${{ matrix.part }}/${{ strategy.job-total }}
+          SEED: ${{ inputs.seed }}
+        run: |
+          # Tests that switch to an unprivileged account must be able to read the checkout.
+          sudo chmod o+x "$HOME"
+          sudo git config --system --add safe.directory '*'
+          sudo env "PATH=$RUNNER_TEMP/bin:$PATH" .ci/nightly --part "$PART" --state nightly.json ${SEED:+--seed "$SEED"}
+      - name: Collect the regenerated tables
+        if: ${{ !cancelled() }}
+        run: git diff >regenerated.patch
+      - uses: actions/upload-artifact@v6
+        if: ${{ !cancelled() }}
+        with:
+          name: nightly-${{ matrix.part }}-attempt-${{ github.run_attempt }}
+          path: |
+            nightly.json
+            regenerated.patch

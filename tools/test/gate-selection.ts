@@ -1,0 +1,75 @@
+/** Chooses the full-tier files that the gate runs in addition to its fixed set. */
+import { posix } from 'node:path';
+import { estimateFileSeconds, splitJobs, type Durations } from './durations.ts';
+import { planJobs } from './jobs.ts';
+import { findMissing, type Requirement } from './requirements.ts';
+import type { TestFile } from './test-files.ts';
+
+/** The durations were recorded with this many jobs at a time. */
+const LANES = 2;
+
+export interface SelectionOptions {
+  readonly changed: readonly string[];
+  /** The elapsed time that the selected files may take. */
+  readonly seconds: number;
+  readonly durations: Durations;
+  readonly requirements: Readonly<Record<string, Requirement>>;
+}
+
+export interface Selection {
+  readonly selected: readonly TestFile[];
+  /** Files that cover the change but do not run. */
+  readonly deferred: readonly { readonly file: TestFile; readonly reason: string }[];
+  readonly unaffected: readonly TestFile[];
+}
+
+/** Takes changed test files first, and then the files that cover a changed path. Shorter files go first within each. */
+export function selectByChanges(
+  files: readonly TestFile[],
+  { changed, seconds, durations, requirements }: SelectionOptions,
+): Selection {
+  const optional = files
+    .filter(({ kind, isGate }) => (kind === 'full' || kind === 'soak') && !isGate)
+    .sort((a, b) => estimateFileSeconds(a, durations) - estimateFileSeconds(b, durations));
+  const affected = new Set([
+    ...optional.filter(({ path }) => changed.includes(path)),
+    ...optional.filter((file) => changed.some((path) => coversPath(file, path))),
+    ...optional.filter((file) => changed.some((path) => isSupportFile(file, path))),
+  ]);
+  const selected: TestFile[] = [];
+  const deferred: { file: TestFile; reason: string }[] = [];
+  for (const file of affected) {
+    const reason = findObstacle(file);
+    if (reason === undefined) selected.push(file);
+    else deferred.push({ file, reason });
+  }
+  return { selected, deferred, unaffected: optional.filter((file) => !affected.has(file)) };
+
+  function findObstacle(file: TestFile): string | undefined {
+    if (file.kind === 'soak') return 'soak tier';
+    if (estimateElapsedSeconds([...selected, file], durations) > seconds)
+      return `no time left for its ${estimateFileSeconds(file, durations)} s`;
+    const missing = findMissing([file], requirements).get(file) ?? [];
+    return missing.length === 0 ? undefined : `needs ${missing.map(({ name }) => name).join(', ')}`;
+  }
+}
+
+export function estimateElapsedSeconds(files: readonly TestFile[], durations: Durations): number {
+  return Math.max(...splitJobs(planJobs(files), LANES, durations).map(({ seconds }) => seconds));
+}
+
+function coversPath({ covers }: TestFile, path: string): boolean {
+  return (
+    covers.includes(path) ||
+    (!isTestOrReadme(path) && covers.some((prefix) => path.startsWith(prefix)))
+  );
+}
+
+/** A test's folder holds its fixtures, or the code that it tests. */
+function isSupportFile(file: TestFile, path: string): boolean {
+  return !isTestOrReadme(path) && path.startsWith(`${posix.dirname(file.path)}/`);
+}
+
+function isTestOrReadme(path: string): boolean {
+  return /\.test\.ts$|\/README\.md$/.test(path);
+}

@@ -1,0 +1,73 @@
+/** The last stage of `.ci/run`: the fixed full-tier files, and then a selection by changed paths. */
+import { posix } from 'node:path';
+import {
+  createCommand,
+  createRunOptions,
+  parseCount,
+  ROOT,
+  runCommand,
+  type RunFlags,
+} from './command.ts';
+import { selectByChanges, type Selection } from './gate-selection.ts';
+import { readChanges } from './git.ts';
+import { findTestFiles } from './test-files.ts';
+import { runTests } from './test-run.ts';
+
+const SELECTION_SECONDS_MAX = 3 * 60;
+/** The selection shrinks so that it ends by this time. The rest of the 25 minutes is for retries and wrong estimates. */
+const PLANNED_END_SECONDS = 23 * 60;
+
+interface Flags extends RunFlags {
+  readonly list?: true;
+  readonly elapsed?: number;
+}
+
+const program = createCommand('npm run test:gate --')
+  .description(
+    'Run the files marked @gate, and the full-tier files that cover the changes since $CI_BASE.',
+  )
+  .option('--list', 'print the files without running them')
+  .option('--elapsed <seconds>', 'the time that earlier CI stages took', parseCount)
+  .action(main);
+
+async function main(flags: Flags): Promise<void> {
+  const options = createRunOptions({ ...flags, bail: true }, 'all');
+  const { print } = options;
+  const files = findTestFiles(ROOT);
+  const { base, paths: changed } = readChanges(ROOT, process.env['CI_BASE'], print);
+  const fixed = files.filter(({ isGate }) => isGate);
+  process.exitCode = 1;
+  if (flags.list) for (const { path } of fixed) print(`FIXED ${path}`);
+  else if (!(await runTests(fixed, options))) return;
+
+  const secondsLeft = Math.floor(PLANNED_END_SECONDS - (flags.elapsed ?? 0) - process.uptime());
+  const seconds = Math.max(0, Math.min(SELECTION_SECONDS_MAX, secondsLeft));
+  const selection = selectByChanges(files, { ...options, changed, seconds });
+  print(`\nPaths changed since ${base}: ${changed.length}. Time for their tests: ${seconds} s.`);
+  printSelection(selection, print);
+  if (
+    flags.list ||
+    selection.selected.length === 0 ||
+    (await runTests(selection.selected, options))
+  )
+    process.exitCode = 0;
+}
+
+function printSelection(
+  { selected, deferred, unaffected }: Selection,
+  print: (line: string) => void,
+): void {
+  for (const { path } of selected) print(`SELECTED ${path}`);
+  for (const { file, reason } of deferred) print(`DEFERRED ${file.path}: ${reason}`);
+  const paths = unaffected.map(({ path }) => path).sort();
+  for (const folder of new Set(paths.map((path) => posix.dirname(path)))) {
+    const inFolder = paths.filter((path) => posix.dirname(path) === folder);
+    const names = inFolder.map((path) => posix.basename(path, '.test.ts'));
+    print(`DEFERRED ${folder}/ (${names.join(', ')}): no changed path`);
+  }
+  print(
+    `${deferred.length + unaffected.length} files are deferred. To run one now: .ci/nightly <file>\n`,
+  );
+}
+
+await runCommand(program);

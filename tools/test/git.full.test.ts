@@ -1,0 +1,48 @@
+// @requires git-history
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'mocha';
+import { readChanges } from './git.ts';
+
+describe('the changed paths', () => {
+  let root = '';
+  before(() => {
+    root = mkdtempSync(join(tmpdir(), 'parley-changes-'));
+    const git = (args: string, date = ''): unknown =>
+      execFileSync('git', `-c user.name=Test -c user.email=test@example.com ${args}`.split(' '), {
+        cwd: root,
+        env: { ...process.env, GIT_CONFIG_GLOBAL: '/dev/null', GIT_COMMITTER_DATE: date },
+      });
+    git('init -q');
+    const times = { first: '01T09', old: '02T09', morning: '05T09', noon: '05T12' };
+    for (const [name, time] of Object.entries(times)) {
+      writeFileSync(join(root, name), name);
+      git('add .');
+      git(`commit -qm ${name}`, `2020-01-${time}:00:00Z`);
+    }
+    git('mv first renamed');
+    writeFileSync(join(root, 'über new'), '');
+  });
+  after(() => rmSync(root, { recursive: true, force: true }));
+
+  it('include commits since the base, renames and untracked files', () => {
+    assert.deepEqual(readChanges(root, 'HEAD~1', assert.fail).paths, [
+      'first',
+      'noon',
+      'renamed',
+      'über new',
+    ]);
+  });
+
+  it('fall back to the last day, with a warning if the base is unknown', () => {
+    const warnings: string[] = [];
+    for (const base of [undefined, '', '0'.repeat(40)]) {
+      const { paths } = readChanges(root, base, (line) => warnings.push(line));
+      assert.deepEqual(paths, ['first', 'morning', 'noon', 'renamed', 'über new']);
+    }
+    assert.equal(warnings.length, 1);
+  });
+});

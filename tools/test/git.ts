@@ -1,0 +1,57 @@
+/** Reads the current commit and the changed paths from git. */
+import { spawnSync } from 'node:child_process';
+
+const DAY_SECONDS = 24 * 60 * 60;
+const OUTPUT_BYTES_MAX = 64 << 20;
+
+export interface Changes {
+  readonly base: string;
+  /** Includes uncommitted and untracked files, and both names of a renamed file. */
+  readonly paths: readonly string[];
+}
+
+/**
+ * Returns the changes since HEAD diverged from `base`. Without a usable base, it returns those of the 24 hours before
+ * the latest commit, which a nightly run may not have tested.
+ */
+export function readChanges(
+  root: string,
+  base: string | undefined,
+  warn: (line: string) => void,
+): Changes {
+  let commit = base ? queryGit(root, 'merge-base', '--', base, 'HEAD') : undefined;
+  // After a force push, the previous commit that GitHub names is not in the clone.
+  if (base && commit === undefined)
+    warn(`The base ${base} is not in this clone's history. Using the last day's commits instead.`);
+  if (commit === undefined) {
+    const dayBefore = Number(runGit(root, 'log', '-1', '--format=%ct')) - DAY_SECONDS;
+    commit =
+      runGit(root, 'rev-list', '-1', '--first-parent', `--min-age=${dayBefore}`, 'HEAD') ||
+      runGit(root, 'rev-list', '-1', '--max-parents=0', 'HEAD');
+  }
+  const paths = [
+    runGit(root, 'diff', '--name-only', '--no-renames', '-z', commit, '--'),
+    runGit(root, 'ls-files', '--others', '--exclude-standard', '-z'),
+  ].flatMap((output) => output.split('\0').filter(Boolean));
+  return { base: commit.slice(0, 8), paths };
+}
+
+/** Returns the commit's short hash, followed by `-dirty` if tracked files have uncommitted changes. */
+export function describeCommit(root: string): string {
+  return runGit(root, 'describe', '--always', '--dirty', '--exclude=*');
+}
+
+function runGit(root: string, ...args: string[]): string {
+  const output = queryGit(root, ...args);
+  if (output !== undefined) return output;
+  throw new Error(`"git ${args.join(' ')}" failed. Run this command in a git clone that you own.`);
+}
+
+function queryGit(root: string, ...args: string[]): string | undefined {
+  const { status, stdout } = spawnSync('git', args, {
+    cwd: root,
+    encoding: 'utf8',
+    maxBuffer: OUTPUT_BYTES_MAX,
+  });
+  return status === 0 ? stdout.trim() : undefined;
+}

@@ -1,0 +1,97 @@
+/** A nightly run and its saved progress, from which it resumes or reruns its failures. */
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { TIERS, type Kind, type TestFile } from './test-files.ts';
+import { runTests, type Outcome, type RunOptions } from './test-run.ts';
+
+/** The stages do not overlap, because a soak file shares downloads and build folders with its full-tier version. */
+const STAGES: readonly (readonly Kind[])[] = [TIERS.default.kinds, ['full'], ['soak']];
+
+export type Status = Outcome | 'pending';
+
+export interface NightlyState {
+  readonly seed: number;
+  /** Each file's results, oldest first. */
+  readonly files: Record<string, { readonly outcome: Outcome; readonly commit: string }[]>;
+}
+
+export interface NightlyOptions extends RunOptions {
+  readonly stateFile: string;
+  readonly commit: string;
+}
+
+export function createState(files: readonly TestFile[], seed: number): NightlyState {
+  return { seed, files: Object.fromEntries(files.map(({ path }) => [path, []])) };
+}
+
+export function readState(stateFile: string): NightlyState | undefined {
+  if (!existsSync(stateFile)) return undefined;
+  try {
+    const state = JSON.parse(readFileSync(stateFile, 'utf8')) as NightlyState;
+    if (Number.isInteger(state.seed) && Object.values(state.files).every(Array.isArray))
+      return state;
+  } catch {
+    // Reported below.
+  }
+  throw new Error(
+    `${stateFile} is not a saved nightly run. Name another file with --state, or delete it.`,
+  );
+}
+
+export function listPaths({ files }: NightlyState, ...statuses: Status[]): string[] {
+  return Object.keys(files).filter((path) =>
+    statuses.includes(files[path]?.at(-1)?.outcome ?? 'pending'),
+  );
+}
+
+/** Runs `files`, and resolves to true if the whole saved run is now complete and has no failures. */
+export async function runNightly(
+  files: readonly TestFile[],
+  state: NightlyState,
+  options: NightlyOptions,
+): Promise<boolean> {
+  const { stateFile, commit, print, signal } = options;
+  const env = { TEST_SEED: String(state.seed) };
+  const onOutcome = ({ path }: TestFile, outcome: Outcome): void => {
+    state.files[path]?.push({ outcome, commit });
+    saveState(stateFile, state);
+  };
+  saveState(stateFile, state);
+  print(`Seed ${state.seed}, commit ${commit}, ${files.length} files to run`);
+  for (const kinds of STAGES) {
+    const stage = files.filter(({ kind }) => kinds.includes(kind));
+    if (stage.length > 0 && !signal.aborted) await runTests(stage, { ...options, env, onOutcome });
+  }
+  printSummary(state, print);
+  return listPaths(state, 'failed', 'pending').length === 0;
+}
+
+/** Replaces the file atomically, so that it stays readable if the run is killed. */
+function saveState(stateFile: string, state: NightlyState): void {
+  mkdirSync(dirname(stateFile), { recursive: true });
+  writeFileSync(`${stateFile}.tmp`, JSON.stringify(state));
+  renameSync(`${stateFile}.tmp`, stateFile);
+}
+
+function printSummary(state: NightlyState, print: (line: string) => void): void {
+  print(`\nNightly results with seed ${state.seed}:`);
+  const commits = new Set<string>();
+  for (const [path, results] of Object.entries(state.files)) {
+    const last = results.at(-1);
+    if (last === undefined) continue;
+    commits.add(last.commit);
+    const failure = results.findLast(({ outcome }) => outcome === 'failed');
+    if (last.outcome !== 'passed') print(`${last.outcome.toUpperCase()} ${path}`);
+    else if (failure)
+      print(`RERUN ${path} failed at ${failure.commit} and passed at ${last.commit}`);
+  }
+  if (commits.size > 1)
+    print(`These results come from several commits: ${[...commits].join(', ')}`);
+  const count = (...statuses: Status[]): number => listPaths(state, ...statuses).length;
+  if (count('pending') > 0)
+    print(`${count('pending')} files have not run. To continue, use --resume.`);
+  if (count('failed') > 0) print('To rerun only the failures with the same seed, use --failed.');
+  print(
+    `Files: ${count('passed', 'flaky')} passed, ${count('failed')} failed, ${count('skipped')} skipped`,
+  );
+}

@@ -1,0 +1,161 @@
+/** The CLI of `.ci/nightly`. */
+import { spawnSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
+import { InvalidArgumentError, Option } from 'commander';
+import {
+  createCommand,
+  createRunOptions,
+  parseCount,
+  resolvePaths,
+  ROOT,
+  runCommand,
+  type RunFlags,
+} from './command.ts';
+import { splitJobs } from './durations.ts';
+import { describeCommit } from './git.ts';
+import { planJobs } from './jobs.ts';
+import { createState, listPaths, readState, runNightly, type NightlyState } from './nightly-run.ts';
+import { findMissing } from './requirements.ts';
+import { Retries } from './retries.ts';
+import { findTestFiles, selectTestFiles, TIERS, type TestFile } from './test-files.ts';
+import type { RunOptions } from './test-run.ts';
+
+const STATE_FILE = '.parley/nightly.json';
+const SEED_MAX = 1_000_000;
+
+interface Part {
+  readonly number: number;
+  readonly count: number;
+}
+
+interface Flags extends RunFlags {
+  readonly seed?: number;
+  readonly part?: Part;
+  readonly resume?: true;
+  readonly failed?: true;
+  readonly restart?: true;
+  readonly list?: true;
+  readonly state?: string;
+}
+
+interface Plan {
+  readonly state: NightlyState;
+  readonly files: readonly TestFile[];
+}
+
+const NEW_RUN_FLAGS = ['seed', 'part', 'restart'];
+const program = createCommand('.ci/nightly')
+  .description(
+    'Run every test tier, including soak, with a new seed. Stop it at any time with Ctrl-C.',
+  )
+  .argument('[path...]', 'test files or folders (default: the whole repository)')
+  .option('--seed <number>', 'use this seed instead of a new one', parseSeed)
+  .option(
+    '--part <n/count>',
+    'run one of several parts of similar duration, such as 2/8',
+    parsePart,
+  )
+  .addOption(
+    new Option('--resume', 'run the files that the saved run did not finish').conflicts(
+      NEW_RUN_FLAGS,
+    ),
+  )
+  .addOption(
+    new Option('--failed', 'rerun the files that failed in the saved run').conflicts(NEW_RUN_FLAGS),
+  )
+  .option('--restart', 'start a new run even if the saved run has not passed')
+  .option('--state <file>', `where the run is saved (default: ${STATE_FILE})`)
+  .option('--list', 'print the files without running them')
+  .action(main);
+
+async function main(args: readonly string[], flags: Flags): Promise<void> {
+  const options = createRunOptions(flags, 'all');
+  const [stateFile = STATE_FILE] = resolvePaths(flags.state === undefined ? [] : [flags.state]);
+  const saved = readState(stateFile);
+  const all = findTestFiles(ROOT);
+  const requested = selectTestFiles(all, [...TIERS.all.kinds, 'soak'], resolvePaths(args));
+  let plan: Plan;
+  if (flags.resume || flags.failed) {
+    if (saved === undefined)
+      throw new Error(`There is no saved run at ${stateFile}. To start one, run: .ci/nightly`);
+    forgetDeletedFiles(saved, all, options);
+    plan = planSavedRun(requested, saved, flags);
+  } else {
+    if (saved && !flags.restart && !flags.list && listPaths(saved, 'pending', 'failed').length > 0)
+      throw new Error(
+        `The run saved in ${stateFile} has not passed. Continue it with --resume or --failed, discard it with --restart, or save the new run elsewhere with --state.`,
+      );
+    plan = planNewRun(requested, flags, options);
+  }
+  if (flags.list) {
+    for (const { path } of plan.files) options.print(path);
+    return;
+  }
+  const commit = describeCommit(ROOT);
+  installMissingPrograms(plan.files, options);
+  const retries = options.retries ?? new Retries();
+  const isPassed = await runNightly(plan.files, plan.state, {
+    ...options,
+    retries,
+    stateFile,
+    commit,
+  });
+  process.exitCode = isPassed ? 0 : 1;
+}
+
+function planNewRun(requested: readonly TestFile[], flags: Flags, { durations }: RunOptions): Plan {
+  const { number, count } = flags.part ?? { number: 1, count: 1 };
+  const jobs = splitJobs(planJobs(requested), count, durations)[number - 1]?.jobs ?? [];
+  if (jobs.length === 0) throw new Error(`Part ${number}/${count} has no tests. Use fewer parts.`);
+  const files = jobs.flatMap((job) => job.files);
+  // The gate uses seed 1.
+  return { files, state: createState(files, flags.seed ?? randomInt(2, SEED_MAX + 1)) };
+}
+
+function planSavedRun(requested: readonly TestFile[], state: NightlyState, flags: Flags): Plan {
+  const paths = [
+    ...(flags.resume ? listPaths(state, 'pending') : []),
+    ...(flags.failed ? listPaths(state, 'failed') : []),
+  ];
+  return { state, files: requested.filter(({ path }) => paths.includes(path)) };
+}
+
+function forgetDeletedFiles(
+  state: NightlyState,
+  all: readonly TestFile[],
+  { print }: RunOptions,
+): void {
+  for (const path of listPaths(state, 'pending', 'failed')) {
+    if (all.some((file) => file.path === path)) continue;
+    print(`${path} no longer exists. If you renamed it, run it under its new name.`);
+    state.files[path]?.push({ outcome: 'skipped', commit: describeCommit(ROOT) });
+  }
+}
+
+/** If the installation fails, only the files that need a missing program fail. */
+function installMissingPrograms(
+  files: readonly TestFile[],
+  { requirements, print }: RunOptions,
+): void {
+  const missing = [...findMissing(files, requirements).values()].flat();
+  const names = new Set(
+    missing.filter(({ optionalInCi }) => !optionalInCi).map(({ name }) => name),
+  );
+  if (names.size === 0) return;
+  print(`Installing programs, because the tests need ${[...names].join(', ')} ...`);
+  const scope = names.has('llama') || names.has('assistant-model') ? 'soak' : 'all';
+  spawnSync('bash', ['-c', `source .ci/install-tools ${scope}`], { cwd: ROOT, stdio: 'inherit' });
+}
+
+function parseSeed(text: string): number {
+  if (parseCount(text) <= SEED_MAX) return Number(text);
+  throw new InvalidArgumentError(`Use a whole number of at most ${SEED_MAX}.`);
+}
+
+function parsePart(text: string): Part {
+  const [, number = 0, count = 0] = (/^(\d{1,2})\/(\d{1,2})$/.exec(text) ?? []).map(Number);
+  if (number >= 1 && number <= count) return { number, count };
+  throw new InvalidArgumentError('Use the part and the number of parts (at most 99), such as 2/8.');
+}
+
+await runCommand(program);
