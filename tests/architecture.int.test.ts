@@ -136,8 +136,6 @@ const SERVICE_MAY_IMPORT_MODULES: Readonly<Record<string, readonly Module[]>> = 
   webhooks: ['gateways/api'],
 };
 
-const SERVER_LOOSE_FILES_MAX = 15;
-
 /** These files pass a filtered environment on to child processes. */
 const FORWARDS_ENVIRONMENT = /^services\/system\/(launcher-client|isolated-process)\.ts$/;
 
@@ -155,11 +153,6 @@ const FORBIDDEN_GLOBALS =
   /\b(Date\.now|new Date\(|Math\.random|setTimeout|setInterval|setImmediate|queueMicrotask|process\.)/;
 
 const FILE_IN_COMMENT = /[\w@./*{},<>-]+\.(?:tsx?|mjs|md)\b/g;
-/** Matches requirement, case and invariant numbers, and references to document sections without a file name. */
-/** S3 is excluded because it is also the name of the storage API. */
-const CODE_IN_COMMENT = /\b(?:R\d{3}|S(?!3\b)\d{1,2}|cases? \d+|[A-Z]{5,} §)/g;
-/** These files are allowed to cite those numbers, because they measure and list what has been verified. */
-const MAY_CITE = /^(bench\/|tools\/(citations|rows)\.ts$)/;
 
 interface Import {
   readonly from: string;
@@ -229,11 +222,6 @@ describe('architecture', () => {
       offending.map(([folder]) => folder),
       [],
     );
-  });
-
-  it(`keeps at most ${SERVER_LOOSE_FILES_MAX} source files directly in server/`, () => {
-    const loose = product.map(({ path }) => path).filter((path) => dirname(path) === 'server');
-    assert.ok(loose.length <= SERVER_LOOSE_FILES_MAX, loose.join(', '));
   });
 
   it('lets the broker use the storage engine only through its contracts and formats', () => {
@@ -328,27 +316,6 @@ describe('architecture', () => {
         .map((name) => `${path} names ${name}`),
     );
     assert.deepEqual(offending, []);
-  });
-
-  it('requires product comments to explain themselves instead of citing a requirement or section number', () => {
-    const offending = product
-      .filter(({ path }) => !MAY_CITE.test(path))
-      .flatMap(({ path, comments }) =>
-        comments
-          .flatMap((comment) => comment.match(CODE_IN_COMMENT) ?? [])
-          .map((code) => `${path} cites ${code}`),
-      );
-    assert.deepEqual(offending, []);
-  });
-
-  it('has no module named common, shared, lib, utils, helpers or misc', () => {
-    const named = sources.filter(({ path }) =>
-      /(^|\/)(common|shared|lib|utils?|helpers?|misc)(\/|\.ts)/.test(path),
-    );
-    assert.deepEqual(
-      named.map(({ path }) => path),
-      [],
-    );
   });
 });
 

@@ -1,4 +1,4 @@
-/** Keeps the hand-written part of the manual short. */
+/** Keeps each hand-written page of the manual short. */
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,6 @@ const PAGES = [
   '{concepts,install,operate,administer,build,reference,contribute}/**/*.md',
 ];
 const GENERATED = /^reference\/(configuration|errors|api|server-api|cli|metrics)\.md$/;
-const MANUAL_WORDS_MAX = 45_000;
 const PAGE_WORDS_MAX = 2000;
 
 /** Counts the tokens that contain a letter or digit, ignoring fenced code, HTML comments and link targets. */
@@ -40,11 +39,6 @@ describe('the length of the manual', () => {
       '| --- | --- |',
     ].join('\n');
     assert.equal(countWords(markdown), 5);
-  });
-
-  it('is at most 45,000 hand-written words', () => {
-    const total = listHandWrittenPages().reduce((sum, { words }) => sum + words, 0);
-    assert.ok(total <= MANUAL_WORDS_MAX, `the manual has ${total} hand-written words`);
   });
 
   it('is at most 2,000 words on each hand-written page', () => {

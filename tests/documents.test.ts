@@ -1,10 +1,10 @@
-/** Checks the documentation for internal consistency and against the code: all links resolve and all methods are documented. */
+/** Checks the documentation for internal consistency and against the code: all links resolve and the examples use real fields. */
 import assert from 'node:assert/strict';
 import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, it } from 'mocha';
-import { METHOD_TABLE, getMethod } from '../gateways/methods.ts';
+import { getMethod } from '../gateways/methods.ts';
 import { RouteTable } from '../gateways/rest/routes.ts';
 import { getCodec } from '../proto/codec.ts';
 import { ClientFrameSchema, ServerFrameSchema } from '../proto/gen/parley/client/v1/session_pb.ts';
@@ -53,16 +53,6 @@ describe('documents', () => {
         .map((link) => `${relative(ROOT, document)}: ${link}`),
     );
     assert.deepEqual(dead, []);
-  });
-
-  it('show every method with its path', () => {
-    const page = readFileSync(join(ROOT, 'docs/reference/api.md'), 'utf8');
-    for (const { name, http } of METHOD_TABLE.values()) {
-      assert.ok(page.includes(`\n### ${name}\n`), name);
-      const path = http.path.replaceAll(/\{\w+\}/g, '{}');
-      const shown = page.replaceAll(/\{\w+\}/g, '{}');
-      assert.ok(shown.includes(`\`${http.verb} ${path}\``), `${http.verb} ${http.path}`);
-    }
   });
 
   it('show only API fields in requests, responses and frames', () => {

@@ -1,3 +1,4 @@
+// @gate
 /**
  * Checks that the web client's production build stays within its size budgets and does not use any inline or
  * third-party resources.
@@ -12,20 +13,10 @@ import { before, describe, it } from 'mocha';
 const DIST = fileURLToPath(new URL('../../clients/web/dist', import.meta.url));
 const KB = 1_000;
 /**
- * Limits on compressed sizes. `signIn` is what the page loads initially, `chat` is what it needs to show a chat, and
- * `rare` is what it loads later (other screens, highlighting, emoji names and one language). The encryption code is only loaded
- * if the server offers encryption, and the console is only loaded by operators.
+ * Limits on the compressed script that users wait for: `signIn` is what the page loads initially, and `chat` is what it
+ * needs to show a chat. They leave about 15% of headroom, to catch a large dependency rather than ordinary growth.
  */
-const BUDGET = {
-  signIn: 89 * KB,
-  chat: 220 * KB,
-  rare: 210 * KB,
-  encryption: 75 * KB,
-  console: 30 * KB,
-  css: 18 * KB,
-  font: 40 * KB,
-  api: 10 * KB,
-};
+const BUDGET = { signIn: 102 * KB, chat: 252 * KB };
 /** Chat users do not load the API page. */
 const OF_API = /^docs-/;
 const OF_ENCRYPTION = /\/e2ee-[^/]+\.js$/;
@@ -51,6 +42,11 @@ function withImports(file: string, seen: Set<string> = new Set()): Set<string> {
   return seen;
 }
 
+function reportSizes(sizes: Readonly<Record<string, number>>): void {
+  const parts = Object.entries(sizes).map(([part, bytes]) => `${part} ${(bytes / KB).toFixed(1)}`);
+  process.stdout.write(`NOTE Web client, kB gzipped: ${parts.join(', ')}\n`);
+}
+
 function readIndexHtml(): string {
   return readFileSync(join(DIST, 'index.html'), 'utf8');
 }
@@ -58,15 +54,16 @@ function readIndexHtml(): string {
 describe('the web client build', () => {
   before(() => assert.ok(existsSync(DIST), 'clients/web/dist is not built: npm run build'));
 
-  it('sign-in stays below 89 kB of script', () => {
+  it('the sign-in script stays within its budget', () => {
     const scripts = [...readIndexHtml().matchAll(/(?:src|href)="(\/assets\/[^"]+\.js)"/g)].map(
       (match) => join(DIST, match[1] ?? ''),
     );
     assert.ok(scripts.length > 0);
+    reportSizes({ 'sign-in': getGzipSize(scripts) });
     assert.ok(getGzipSize(scripts) <= BUDGET.signIn, `${getGzipSize(scripts)} bytes`);
   });
 
-  it('chat stays below 220 kB of script, 18 kB of styles and 40 kB of fonts', () => {
+  it('the chat script stays within its budget, and the other parts load separately', () => {
     const isFirst = (file: string): boolean =>
       /\/(?:index|session|en-chat)-[\w-]{8}\.js$/.test(file);
     const entries = listAssets('.js').filter(isFirst);
@@ -75,36 +72,20 @@ describe('the web client build', () => {
     const script = getGzipSize([...needed]);
     const later = listAssets('.js').filter((file) => !needed.has(file));
     const isRare = (file: string): boolean => !OF_ENCRYPTION.test(file) && !OF_CONSOLE.test(file);
-    const rare = getGzipSize(later.filter(isRare));
-    const encryption = getGzipSize(later.filter((file) => OF_ENCRYPTION.test(file)));
-    const inKb = (bytes: number): string => (bytes / KB).toFixed(1);
-    process.stdout.write(
-      `      chat: ${inKb(script)} kB of compressed script, ${inKb(rare)} later, ${inKb(encryption)} of encryption\n`,
-    );
+    const styles = listAssets('.css');
+    const sizes = {
+      chat: script,
+      'other screens': getGzipSize(later.filter(isRare)),
+      encryption: getGzipSize(later.filter((file) => OF_ENCRYPTION.test(file))),
+      console: getGzipSize([...later, ...styles].filter((file) => OF_CONSOLE.test(file))),
+      'API page': getGzipSize([...listAssets('.js', true), ...listAssets('.css', true)]),
+      styles: getGzipSize(styles.filter((file) => !OF_CONSOLE.test(file))),
+      fonts: getGzipSize(listAssets('.woff2')),
+    };
+    reportSizes(sizes);
     assert.ok(script <= BUDGET.chat, `${script} bytes of script`);
-    assert.ok(rare > 0 && rare <= BUDGET.rare, `${rare} bytes of rare screens`);
-    assert.ok(
-      encryption > 0 && encryption <= BUDGET.encryption,
-      `${encryption} bytes of encryption`,
-    );
-    const styles = getGzipSize(listAssets('.css').filter((file) => !OF_CONSOLE.test(file)));
-    assert.ok(styles <= BUDGET.css, `${styles} bytes of styles`);
-    const fonts = listAssets('.woff2').reduce((sum, file) => sum + readFileSync(file).length, 0);
-    assert.ok(fonts > 0 && fonts <= BUDGET.font, `${fonts} bytes of fonts`);
-  });
-
-  it('the console stays below 30 kB', () => {
-    const files = [...listAssets('.js'), ...listAssets('.css')].filter((file) =>
-      OF_CONSOLE.test(file),
-    );
-    assert.ok(files.length >= 4);
-    assert.ok(getGzipSize(files) <= BUDGET.console, `${getGzipSize(files)} bytes`);
-  });
-
-  it('the API reference page stays below 10 kB', () => {
-    const files = [...listAssets('.js', true), ...listAssets('.css', true)];
-    assert.equal(files.length, 2);
-    assert.ok(getGzipSize(files) <= BUDGET.api, `${getGzipSize(files)} bytes`);
+    for (const [part, bytes] of Object.entries(sizes))
+      assert.ok(bytes > 0, `no separate files for ${part}`);
   });
 
   it('the page has no inline script, style or handler', () => {

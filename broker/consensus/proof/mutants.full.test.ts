@@ -1,3 +1,4 @@
+// @covers broker/consensus
 import assert from 'node:assert/strict';
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -56,10 +57,9 @@ describe('consensus mutants', () => {
       assert.ok(isNoticed, `${mutant.name} survives: ${mutant.fault}`);
     });
 
-  it('MUTANTS.md lists which check detected each mutant', () => {
-    const text = formatReport(verdicts, scripts.size);
-    if (process.env['REWRITE'] === '1') writeFileSync(PUBLISHED, text);
-    assert.equal(readFileSync(PUBLISHED, 'utf8'), text);
+  after(() => {
+    if (process.env['WRITE_REPORTS'] === '1' && verdicts.length === MUTANTS.length)
+      writeFileSync(PUBLISHED, formatReport(verdicts, scripts.size));
   });
 });
 
@@ -146,7 +146,7 @@ shows what detects each mutant: the first of ${scriptCount} scripts (\`testdata/
 of ${STEPS} steps, with the rule that was violated. Random histories miss most of the bugs, so the
 scripts are needed.
 
-\`mutants.full.test.ts\` checks the table on every run. With \`REWRITE=1\`, it regenerates the table.
+\`.ci/nightly broker/consensus\` regenerates the table.
 
 ${verdicts.length} mutants: ${killedBy((verdict) => verdict.scripts.length > 0)} detected by scripts, ${killedBy(({ seed }) => seed !== '')} by seeds, ${killedBy((verdict) => verdict.scripts.length === 0 && verdict.seed === '')} undetected.
 

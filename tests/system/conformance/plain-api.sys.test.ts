@@ -1,4 +1,5 @@
 // @group conformance
+// @no-rerun
 /** Calls the plain API as a script would, and checks that each response matches the resource (case 55). */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
@@ -411,6 +412,43 @@ describe('conformance of the plain API', () => {
       as: cleo,
     });
     assert.deepEqual([gone.status, gone.body['reason']], [403, 'NOT_A_MEMBER']);
+  });
+
+  it('keeps sessions, statuses and every message, once and in order, across kill -9 (R121, R125, R126)', async () => {
+    const [anna, ben] = [await signUp(), await signUp()];
+    const post = async (path: string, body: object): Promise<Json> => {
+      const answer = await request('POST', path, { body, as: anna });
+      assert.ok(answer.status < 300, JSON.stringify(answer.body));
+      return answer.body;
+    };
+    const get = async (path: string): Promise<Json> =>
+      (await request('GET', path, { as: ben })).body;
+    const readContents = async (path: string): Promise<string[]> =>
+      ((await get(path))['messages'] as Json[]).map((message) => String(message['content']));
+    await post('/update-status', { status: 'busy', status_text: 'At the helm' });
+    await post('/send-message', { receiver_id: ben['user_id'], content: 'first' });
+    await post('/messages', { receiver_id: ben['user_id'], content: 'second' });
+    const group = await post('/create-group', { group_name: 'Crew', member_ids: [ben['user_id']] });
+    await post('/messages', { group_id: group['group_id'], content: 'third' });
+
+    await server().killAll();
+    await server().start();
+
+    const [annaId, groupId] = [String(anna['user_id']), String(group['group_id'])];
+    assert.deepEqual(await readContents(`/get-chat-history?user_id=${annaId}`), [
+      'first',
+      'second',
+    ]);
+    assert.deepEqual(await readContents(`/get-chat-history?conversation_id=${groupId}`), ['third']);
+    assert.deepEqual((await readContents('/get-messages')).toSorted(compare), [
+      'first',
+      'second',
+      'third',
+    ]);
+    assert.equal((await get('/messages'))['unread_count'], 3);
+    assert.equal((await get(`/get-status?user_id=${annaId}`))['status_text'], 'At the helm');
+    const next = await post('/messages', { receiver_id: ben['user_id'], content: 'fourth' });
+    assert.equal(next['sequence'], 3);
   });
 });
 
