@@ -539,4 +539,20 @@ describe('the conversation machine', () => {
         { numRuns: 40 },
       );
     });
+
+  it('agrees with the model that a hidden mention stays dismissed after the history is cleared', () => {
+    const trio = new ModelFixture(4);
+    const base = { place: 0, by: 1, a: 1, b: 1, c: 1, waitMs: 1, chore: 9, pipelined: false };
+    const mention = { ...base, by: 0, what: 0 };
+    const hide = { ...base, what: 90 };
+    const clear = { ...base, what: 88 };
+    const counts = [mention, hide, clear].map((next) => {
+      trio.step(next);
+      trio.settle();
+      trio.compare();
+      return trio.models[0]?.countMentions('1');
+    });
+    assert.deepEqual(counts, [1, 0, 0]);
+    assert.equal(trio.models[0]?.members.get('1')?.cleared, 1);
+  });
 });

@@ -89,9 +89,13 @@ export class ModelConversation {
         return `commit ${this.head}`;
       case 'hide': {
         const from = Math.max(member.historyFrom, this.firstKept);
-        const isThere = order.sequence >= from && this.rows[order.sequence - 1]?.kind === 'message';
-        if (!isThere) return 'MESSAGE_UNKNOWN';
-        if (order.sequence > member.cleared) member.hidden.add(order.sequence);
+        const row = this.rows[order.sequence - 1];
+        if (order.sequence < from || row?.kind !== 'message') return 'MESSAGE_UNKNOWN';
+        if (order.sequence <= member.cleared) return `commit ${this.head}`;
+        member.hidden.add(order.sequence);
+        // Hiding dismisses a mention by name permanently, even after clearing removes the row from `hidden`.
+        const mentions = row.mentions.filter((user) => user !== by);
+        this.rows[order.sequence - 1] = { ...row, mentions };
         return `commit ${this.head}`;
       }
       case 'add':

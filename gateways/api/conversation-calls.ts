@@ -38,7 +38,7 @@ import {
 } from './limits.ts';
 import { parseProperties } from './conversation-properties.ts';
 import { enableEncryption } from './enable-encryption.ts';
-import { isEncrypted, requireKeys } from './encryption-rules.ts';
+import { isEncrypted, readConversation, requireKeys } from './encryption-rules.ts';
 import { revokeGuests } from './guests.ts';
 import { LEVEL, requireFeatureLevel } from './feature-level.ts';
 import { encodeMarkerCommand } from './mark-command.ts';
@@ -274,14 +274,13 @@ export function* setMyState(
   const isOverride = notify === 'all' && me.notifyOverride === true;
   const level = isOverride ? NOTIFY_OVERRIDE : NOTIFY_LEVELS.indexOf(notify);
   checkCount(me.muteUntilMs ?? 0, 'me.muteUntilMs');
-  const clearedThrough = me.clearedThrough ?? 0;
+  let clearedThrough = me.clearedThrough ?? 0;
   checkCount(clearedThrough, 'me.clearedThrough');
   if (hide.length > 0) yield* hideMessages(conversation, hide, caller);
   if (isHideAlone)
     return { response: yield* getConversation(conversation, caller), replayed: false };
-  // Unread counts cover everything above the read marker, so mark the cleared messages as read.
   if (fields.has('clearedThrough') && clearedThrough > 0)
-    yield* runCommand(encodeMarkerCommand(caller.user, conversation, 0, clearedThrough));
+    clearedThrough = yield* markReadBeforeClearing(conversation, clearedThrough, caller);
   const commit = yield* runCommand(
     encodeCommand({
       kind: COMMAND_KIND.setMyState,
@@ -295,6 +294,20 @@ export function* setMyState(
     }),
   );
   return { response: yield* getConversation(conversation, caller), replayed: commit.replayed };
+}
+
+/**
+ * Returns how far the history can be cleared. Unread counts cover everything above the read marker, so clearing must not
+ * pass the marker. The marker stops at the head, and more messages can arrive before the next command.
+ */
+function* markReadBeforeClearing(
+  key: Uint8Array,
+  through: number,
+  caller: Caller,
+): Routine<number> {
+  yield* runCommand(encodeMarkerCommand(caller.user, key, 0, through));
+  const { me } = yield* readConversation(key, caller);
+  return Math.min(through, me?.readThrough ?? 0);
 }
 
 export function commandHeader(
