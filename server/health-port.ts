@@ -1,8 +1,9 @@
 /** The HTTP port of a node that does not serve users. It serves /livez, /readyz and /metrics in cleartext. */
-import { createServer, type Server } from 'node:http';
+import type { Server } from 'node:http';
 import type { Logger } from '../core/observe.ts';
 import { ClientAddresses } from '../gateways/client-addresses.ts';
 import { HttpRouter } from '../gateways/http/http-router.ts';
+import { createHttp1Server } from '../gateways/http/http1-server.ts';
 import { createListener } from '../gateways/http/node-http.ts';
 import { formatAddress, HTTP_LISTENER, listenOn } from '../gateways/listen.ts';
 import { Origins } from '../gateways/origins.ts';
@@ -31,7 +32,7 @@ export class HealthPort {
       clock: REAL_CLOCK,
       log,
     });
-    this.#server = createServer(createListener((request) => router.handle(request)));
+    this.#server = createHttp1Server(createListener((request) => router.handle(request)));
   }
 
   /** Returns the URL. Rejects with BACKEND_UNAVAILABLE if the port cannot be used. */

@@ -3,6 +3,16 @@ import { ParleyError, getReasonRule, type ErrorDetails, type Reason } from '../.
 import { toErrorDetails, toMetadata } from './error-details.ts';
 import type { HttpHeaders, HttpResponse } from './exchange.ts';
 
+/** API responses must not be cached or MIME-sniffed. */
+export const API_HEADERS = {
+  'cache-control': 'no-store',
+  'x-content-type-options': 'nosniff',
+} as const;
+
+export interface JsonResponse extends HttpResponse {
+  readonly body: string;
+}
+
 /** An error that overrides the default HTTP status or headers for its reason. */
 export class HttpError extends ParleyError {
   readonly status: number;
@@ -23,7 +33,7 @@ export class HttpError extends ParleyError {
   }
 }
 
-export function errorResponse(error: ParleyError, requestId: string): HttpResponse {
+export function errorResponse(error: ParleyError, requestId: string): JsonResponse {
   const { reason, code, message, retryAfterMs = 0 } = error;
   const metadata = toMetadata(error);
   const own = error instanceof HttpError ? error : undefined;
@@ -50,7 +60,7 @@ export function jsonResponse(
   status: number,
   json: unknown,
   headers: HttpHeaders = {},
-): HttpResponse {
+): JsonResponse {
   const type = { 'content-type': 'application/json; charset=utf-8' };
   return { status, headers: { ...type, ...headers }, body: JSON.stringify(json) };
 }

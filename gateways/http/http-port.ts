@@ -15,6 +15,7 @@ import { listenOn } from '../listen.ts';
 import type { WsTransport } from '../websocket/ws-socket.ts';
 import { WEBSOCKET_PATH } from '../websocket-endpoint.ts';
 import type { HttpHandler } from './exchange.ts';
+import { createHttp1Server } from './http1-server.ts';
 import { peekFirstBytes, detectProtocol } from './protocol-detection.ts';
 import { createListener, getRequestTarget, type NodeListener } from './node-http.ts';
 import { withoutUpgrade } from './upgrade-offers.ts';
@@ -36,9 +37,6 @@ export interface PortTls {
 }
 
 type ListenAddress = Parameters<typeof listenOn>[1];
-
-/** An `import` would evaluate the module's lazy `WebSocket` export, which loads several megabytes of unused code. */
-const { createServer } = process.getBuiltinModule('node:http');
 
 /** The maximum number of concurrent requests per HTTP/2 connection. The client queues any additional requests. */
 const STREAMS_MAX = 256;
@@ -104,7 +102,7 @@ export class HttpPort {
       socket.on('close', () => this.#rawTlsSockets.delete(socket));
       this.#tls.emit('connection', socket);
     } else if (protocol === 'http2') this.#http2.emit('connection', socket);
-    // Node responds with 400 to anything that is not HTTP, including TLS.
+    // The HTTP/1.1 server responds with 400 to anything that is not HTTP, including TLS.
     else this.#serveHttp1(socket);
   }
 
@@ -119,7 +117,7 @@ export class HttpPort {
     const options = { shouldUpgradeCallback: beginsWebSocket, keepAliveTimeout: idleTimeoutMs };
     // Node has supported this option since 24.9. Older versions emit `upgrade` for every request that asks for an
     // upgrade, whatever the protocol.
-    const http = createServer(options as ServerOptions, this.#buildListener());
+    const http = createHttp1Server(this.#buildListener(), options as ServerOptions);
     http.on('upgrade', (request: IncomingMessage, stream: Duplex, head: Buffer) => {
       if (beginsWebSocket(request)) {
         webSockets.upgrade(request, stream, head);

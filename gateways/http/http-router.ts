@@ -17,7 +17,7 @@ import {
   type HttpResponse,
   type HttpService,
 } from './exchange.ts';
-import { HttpError, errorResponse } from './http-error.ts';
+import { API_HEADERS, HttpError, errorResponse } from './http-error.ts';
 
 /** The interactive API documentation, which is the only page under the API's paths. */
 export const API_PAGE = '/v1/docs';
@@ -41,8 +41,6 @@ interface HttpRouterOptions {
   readonly onRejected?: (reason: Reason) => void;
 }
 
-/** API responses must not be cached or MIME-sniffed. */
-const ALWAYS = { 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' } as const;
 const CORS_EXPOSED =
   'ETag, RateLimit, RateLimit-Policy, Retry-After, X-Request-Id, Idempotent-Replayed, Grpc-Status, Grpc-Message, Grpc-Status-Details-Bin';
 const CORS_METHODS = 'GET, POST, PUT, PATCH, DELETE';
@@ -94,7 +92,7 @@ export class HttpRouter implements Metered {
       verb: request.method === 'HEAD' ? 'GET' : request.method,
       requestId,
       address: addresses.resolve(request.peerAddress, getHeader(request, 'x-forwarded-for')),
-      headers: new Map([...Object.entries(ALWAYS), ['x-request-id', requestId]]),
+      headers: new Map([...Object.entries(API_HEADERS), ['x-request-id', requestId]]),
     };
   }
 

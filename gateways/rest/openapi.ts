@@ -10,6 +10,7 @@ import { EditSchema, ReactionSchema, TargetSchema } from '../../proto/gen/parley
 import type { JsonObject, JsonValue } from '../../proto/json-value.ts';
 import { CONVERSATION_FIELDS, MY_FIELDS } from '../api/limits.ts';
 import { getAccessLevel } from '../api/method-names.ts';
+import { REQUEST_HEAD_BYTES_MAX } from '../http/http1-server.ts';
 import { getHttpBinding, getMethod, type HttpBinding } from '../methods.ts';
 import { SERVER_METHODS, type ServerMethod } from '../server-methods.ts';
 import { API_TEXTS } from './api-texts.ts';
@@ -55,7 +56,15 @@ const STRING = { type: 'string' };
 const STRINGS = { type: 'array', items: STRING };
 const BOOLEAN = { type: 'boolean' };
 const ERROR = toResponse('An error, with its reason', { $ref: '#/components/schemas/Error' });
-const ERRORS = { '4XX': ERROR, '5XX': ERROR };
+const ERRORS = {
+  '431': { $ref: '#/components/responses/HeadersTooLarge' },
+  '4XX': ERROR,
+  '5XX': ERROR,
+};
+const HEADERS_TOO_LARGE = {
+  ...ERROR,
+  description: `The URL and headers exceed ${REQUEST_HEAD_BYTES_MAX} bytes. The reason is PAYLOAD_TOO_LARGE.`,
+};
 const CONFLICT = {
   ...ERROR,
   description: 'The resource has changed since that ETag. The request had no effect.',
@@ -129,6 +138,7 @@ export function buildOpenApiDocument(
     paths,
     components: {
       schemas: { ...schemas.all(), ...PLAIN_ROW_SCHEMAS, Error: buildErrorSchema(schemas) },
+      responses: { HeadersTooLarge: HEADERS_TOO_LARGE },
       securitySchemes: SECURITY_SCHEMES,
     },
   };

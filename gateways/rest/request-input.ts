@@ -36,12 +36,8 @@ export function readQuery(query: URLSearchParams): Fields {
     for (const step of path) at = descend(at, step, name);
     if (FORBIDDEN_KEYS.has(last)) throw unknownField(name);
     const known = Object.hasOwn(at, last) ? at[last] : undefined;
-    at[last] =
-      known === undefined
-        ? value
-        : Array.isArray(known)
-          ? [...(known as unknown[]), value]
-          : [known, value];
+    if (Array.isArray(known)) known.push(value);
+    else at[last] = known === undefined ? value : [known, value];
   }
   return fields;
 }
