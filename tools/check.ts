@@ -14,6 +14,8 @@ const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const GENERATED = 'proto/gen';
 const OUTPUT_BYTES_MAX = 64 << 20;
 const KNIP_FLAGS: readonly string[] = ['--no-progress', '--no-config-hints'];
+/** 0.2.0 contains the whole contract of 0.1.0, but marks its read methods as free of side effects, which buf reports as breaking. */
+const PROTOBUF_BASELINES = RELEASES.filter(({ name }) => name !== '0.1.0');
 
 /** Resolves to the problems found, or to '' if the check passed. */
 type Check = () => Promise<string>;
@@ -28,7 +30,12 @@ const TYPED_STEPS: readonly Step[] = [
 const OTHER_STEPS: readonly Step[] = [
   ['format', checkFormat],
   ['buf lint', () => runBinary('buf', ['lint'])],
-  ['buf breaking', () => withTemporaryFolder(checkBreakingChanges)],
+  ...PROTOBUF_BASELINES.map(
+    ({ name, commit }): Step => [
+      `buf breaking against ${name}`,
+      () => withTemporaryFolder((folder) => checkBreakingChanges(commit, folder)),
+    ],
+  ),
   ['generated from proto/', () => withTemporaryFolder(checkGeneratedCode)],
   ['generated tables', () => run(process.execPath, ['tools/generate.ts', '--check'])],
   ['dead code', () => runBinary('knip', KNIP_FLAGS)],
@@ -51,9 +58,8 @@ async function checkGeneratedCode(folder: string): Promise<string> {
   return lines.length === 0 ? '' : `${lines.join('')}Run: npm run generate`;
 }
 
-/** Deployed clients were built from the latest release, so we must not break that release's contract. */
-async function checkBreakingChanges(folder: string): Promise<string> {
-  const release = RELEASES.at(-1) ?? '';
+/** Deployed clients may have been built from any release, so we must not break any release's contract. */
+async function checkBreakingChanges(release: string, folder: string): Promise<string> {
   // Use an archive because it also works in linked worktrees, where .git is not a directory.
   const archive = join(folder, 'contract.tar');
   const problems = await run('git', ['archive', '--output', archive, release, 'buf.yaml', 'proto']);

@@ -1,2 +1,28 @@
-/** The commits that have been released, oldest first. We must stay compatible with their binaries and data. */
-export const RELEASES: readonly string[] = ['d9f5a09', 'aff3c3ec'];
+/**
+ * The released versions. Their programs and data must keep working, so `buf breaking` and the compatibility and upgrade
+ * tests run against this table. tests/compat/README.md explains how to add a release.
+ */
+export interface Release {
+  /** The version in the changelog and the manual. */
+  readonly name: string;
+  readonly commit: string;
+  /** The version in its package.json, which the server reports. */
+  readonly reportedVersion: string;
+  /** The release's `FEATURE_LEVEL_MAX`. */
+  readonly featureLevel: number;
+}
+
+/** Oldest first. */
+export const EARLIER_RELEASES: readonly Release[] = [
+  { name: '0.1.0', commit: 'd9f5a09', reportedVersion: '0.1.0', featureLevel: 1 },
+  { name: '0.2.0', commit: 'aff3c3ec', reportedVersion: '0.2.0', featureLevel: 7 },
+];
+
+export const LATEST_RELEASE: Release = {
+  name: '0.3.0',
+  commit: 'e89b1c86',
+  reportedVersion: '0.2.0',
+  featureLevel: 8,
+};
+
+export const RELEASES: readonly Release[] = [...EARLIER_RELEASES, LATEST_RELEASE];

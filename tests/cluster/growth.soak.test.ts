@@ -14,9 +14,11 @@ import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { SplitTraffic } from '../system/split-traffic.ts';
-import { CURRENT_VERSION, extractRelease, RELEASE } from '../upgrade/versions.ts';
+import { CURRENT_VERSION, extractRelease } from '../upgrade/versions.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
+/** The last release without a cluster map. */
+const RELEASE = 'aff3c3ec';
 const WAIT = { timeoutMs: 600_000, intervalMs: 500 };
 /** All five nodes share one machine. */
 const TIMING = { PARLEY_ELECTION_TIMEOUT_MS: '2000' };
@@ -46,7 +48,7 @@ describe('growing a released installation', function () {
     openKeyFile(env.PARLEY_KEY_FILE, { isDataDirectoryNew: true, random: REAL_RANDOM });
     const first = new ServerUnderTest({ env });
     nodes.push(first);
-    first.command = await extractRelease();
+    first.command = await extractRelease(RELEASE);
     await first.start({}, WAIT.timeoutMs);
     traffic = new SplitTraffic(first.url, 4);
     await traffic.prepare(12);
@@ -90,7 +92,7 @@ describe('growing a released installation', function () {
     const replicas = nodes.map((_, i) => placement.flat().filter((node) => node === i + 1).length);
     const { sent, failures, slowestMs } = traffic;
     process.stdout.write(
-      `      data of ${RELEASE.commit}: ${placement.length} shards, replicas per node ${replicas.join(' ')}, ${sent.length} sends, ${failures.length} failed, slowest ${Math.round(slowestMs)} ms\n`,
+      `      data of ${RELEASE}: ${placement.length} shards, replicas per node ${replicas.join(' ')}, ${sent.length} sends, ${failures.length} failed, slowest ${Math.round(slowestMs)} ms\n`,
     );
     assert.deepEqual(failures, []);
     assert.equal(placement.length, 64);

@@ -1,16 +1,19 @@
 // @no-rerun
+// @gate
 /** Tests that data and SDKs from released versions still work with the current server. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { readFileSync, readdirSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, afterEach, before, describe, it } from 'mocha';
 import pg from 'pg';
 import { call } from '../../bench/accounts.ts';
+import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
+import { EmbeddedPostgres, findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
+import { RELEASES, type Release } from '../../tools/releases.ts';
 import {
   SdkDevice,
   loadCurrentSdk,
@@ -41,15 +44,51 @@ async function hasRows(dataDir: string, query: string): Promise<boolean> {
   }
 }
 
+async function logIn(url: string, username: string): Promise<string> {
+  const body = { username, password: 'correct horse 2026' };
+  const login = await call(url, 'POST', '/v1/auth/login', { body });
+  return (login.body['tokens'] as { accessToken: string }).accessToken;
+}
+
+/**
+ * Keeps the fixture's scheduled message pending, whatever today's date is. Otherwise, the server would send it at startup
+ * once its due time has passed. The due time that users see is a separate column and does not change.
+ */
+async function postponeScheduledMessage(dataDir: string): Promise<void> {
+  const postgres = new EmbeddedPostgres({ dataDir });
+  try {
+    await postgres.start();
+    assert.ok(
+      await hasRows(dataDir, `update scheduled_items set attempt_at = now() + interval '1 day'`),
+    );
+  } finally {
+    await postgres.stop();
+  }
+}
+
+async function sendScheduledMessage({ url, dataDir }: ServerUnderTest): Promise<void> {
+  const token = await logIn(url, 'released.di');
+  const scheduled = await call(url, 'GET', '/v1/scheduled', { token });
+  const [{ conversationId }] = scheduled.body['items'] as [{ conversationId: string }];
+  assert.ok(
+    await hasRows(
+      dataDir,
+      'update scheduled_items set attempt_at = now() where attempt_at > now()',
+    ),
+  );
+  await waitFor(async () => {
+    const page = await call(url, 'GET', `/v1/conversations/${conversationId}/messages`, { token });
+    return JSON.stringify(page.body).includes('Renew the permit');
+  }, 'the scheduled message to be sent');
+}
+
 /** The fixtures contain 90 messages with the word `group`. The legacy index is only emptied after it has been converted. */
 async function waitForSearchIndex({ url, dataDir }: ServerUnderTest): Promise<void> {
   await waitFor(
     async () => !(await hasRows(dataDir, LEGACY_INDEX)),
     'the legacy index to be emptied',
   );
-  const body = { username: 'released.ana', password: 'correct horse 2026' };
-  const login = await call(url, 'POST', '/v1/auth/login', { body });
-  const { accessToken: token } = login.body['tokens'] as { accessToken: string };
+  const token = await logIn(url, 'released.ana');
   await waitFor(async () => {
     const page = await call(url, 'GET', '/v1/search/messages?query=groups&pageSize=100', { token });
     return (page.body['hits'] as readonly unknown[] | undefined)?.length === 90;
@@ -57,24 +96,29 @@ async function waitForSearchIndex({ url, dataDir }: ServerUnderTest): Promise<vo
 }
 
 describe('data from a released version', () => {
-  for (const commit of readdirSync(COMPAT).filter((name) => /^[0-9a-f]{7,}$/.test(name)))
+  for (const { name, commit, featureLevel } of RELEASES)
     for (const end of ['stopped', 'killed'])
-      it(`${commit}, ${end}: remains fully available to users, even after a restart`, async () => {
+      it(`${name}, ${end}: remains fully available to users, even after a restart`, async () => {
+        const isFirstFormat = featureLevel === FEATURE_LEVEL.first;
+        const hasScheduledMessage = featureLevel >= FEATURE_LEVEL.hardening;
         const server = new ServerUnderTest();
         try {
           await unpack(join(COMPAT, commit, `${end}.tar.br`), server.root);
-          // Only the original disk format needs to be converted, and only on the first start.
-          for (const conversions of [commit === 'd9f5a09' ? 1 : 0, 0]) {
+          if (hasScheduledMessage) await postponeScheduledMessage(server.dataDir);
+          for (const isRestart of [false, true]) {
             await server.start();
+            // Only the original disk format needs to be converted, and only on the first start.
+            const conversions = isFirstFormat && !isRestart ? 1 : 0;
             assert.equal(server.log.match(TAKEN_OVER)?.length ?? 0, conversions, server.log);
             await runCheckScript('world.mjs', server.url, join(commit, 'expected.json'));
-            if (commit !== 'd9f5a09')
+            if (!isFirstFormat)
               await runCheckScript('features.mjs', server.url, join(commit, 'features.json'));
             await waitFor(
               async () => !(await hasRows(server.dataDir, PLAIN_NAMES)),
               'names to be encrypted',
             );
             await waitForSearchIndex(server);
+            if (hasScheduledMessage && isRestart) await sendScheduledMessage(server);
             assert.equal(await server.stop(), 0);
           }
         } finally {
@@ -83,7 +127,11 @@ describe('data from a released version', () => {
       });
 });
 
-describe('the SDK and the encrypted conversations of aff3c3ec', () => {
+for (const release of RELEASES.filter(({ featureLevel }) => featureLevel >= FEATURE_LEVEL.sealed))
+  describe(`the SDK and the encrypted conversations of ${release.name}`, () =>
+    testEncryption(release));
+
+function testEncryption({ commit }: Release): void {
   let server: ServerUnderTest;
   let fixture: EncryptedFixture;
   let sdks: Record<'current' | 'released', Sdk>;
@@ -91,13 +139,13 @@ describe('the SDK and the encrypted conversations of aff3c3ec', () => {
 
   before(async () => {
     server = new ServerUnderTest({ env: { PARLEY_ENCRYPTION: 'on' } });
-    const json = readFileSync(join(COMPAT, 'aff3c3ec/encrypted.json'), 'utf8');
+    const json = readFileSync(join(COMPAT, commit, 'encrypted.json'), 'utf8');
     fixture = JSON.parse(json) as EncryptedFixture;
     sdks = {
       current: await loadCurrentSdk(),
-      released: await loadReleasedSdk('aff3c3ec', server.root),
+      released: await loadReleasedSdk(commit, server.root),
     };
-    await unpack(join(COMPAT, 'aff3c3ec/stopped.tar.br'), server.root);
+    await unpack(join(COMPAT, commit, 'stopped.tar.br'), server.root);
     await server.start();
   });
   afterEach(() => Promise.all(devices.splice(0).map((device) => device.stop())));
@@ -154,7 +202,7 @@ describe('the SDK and the encrypted conversations of aff3c3ec', () => {
         assert.equal(second.client.conversation(id).info.get().encrypted, isEncrypted);
       }
     });
-});
+}
 
 async function runCheckScript(script: string, url: string, expected: string): Promise<void> {
   const args = [join(COMPAT, script), 'check', url, join(COMPAT, expected)];

@@ -1,3 +1,4 @@
+// @covers clients/sdk/ docs/build/sdk
 /**
  * Tests the SDK in the form that users install. The `npm pack` output must be complete, and released versions must keep
  * working.
@@ -10,6 +11,7 @@ import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
+import { RELEASES } from '../../tools/releases.ts';
 import { installSdk, getReleasedTarball } from '../compat/packed-sdk.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
@@ -83,8 +85,9 @@ describe('the packed SDK', () => {
     after(() => server.remove());
 
     for (const [what, tarballOf] of [
-      ['the SDK of d9f5a09', () => getReleasedTarball('d9f5a09')],
-      ['the SDK of aff3c3ec', () => getReleasedTarball('aff3c3ec')],
+      ...RELEASES.map(
+        ({ name, commit }) => [`the SDK of ${name}`, () => getReleasedTarball(commit)] as const,
+      ),
       ['that of today', () => today],
     ] as const)
       it(`${what} supports sending, delivery, reads, edits and history`, async () => {

@@ -1,0 +1,70 @@
+/** Operators and package managers identify a build by its version, so the version must be new and the same everywhere. */
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { describe, it } from 'mocha';
+import { RELEASES } from '../../tools/releases.ts';
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+/** The server and the Debian package read their version from this file. */
+const { version: VERSION } = JSON.parse(readText('package.json')) as { version: string };
+
+/** The files that repeat the version, and the pattern that captures it. */
+const COPIES: readonly (readonly [glob: string, pattern: RegExp])[] = [
+  ['clients/*/{package,app}.json', /"version": "(.+?)"/g],
+  ['{.,clients/*}/package-lock.json', /"name": "@?parley[^"]*",\s+"version": "(.+?)"/g],
+  ['{.,clients/*}/package{,-lock}.json', /"@parley\/sdk": "(\d.*?)"/g],
+  ['deploy/helm/parley/Chart.yaml', /^(?:version|appVersion): (.+)/gm],
+  [
+    '{README.md,docs/**/*.md,clients/*/README.md,deploy/*.service}',
+    /\bparley(?:-sdk)?[-_:](\d+\.\d+\.\d+)/g,
+  ],
+];
+
+function readText(path: string): string {
+  return readFileSync(join(ROOT, path), 'utf8');
+}
+
+describe('the version', () => {
+  it('is higher than the name and the reported version of every release', () => {
+    const released = RELEASES.flatMap(({ name, reportedVersion }) => [name, reportedVersion]);
+    for (const version of released)
+      assert.ok(
+        VERSION.localeCompare(version, 'en', { numeric: true }) > 0,
+        `${version} is released: set a higher version in package.json`,
+      );
+  });
+
+  it('is the same in every file', () => {
+    const stale = COPIES.flatMap(([glob, pattern]) => {
+      const copies = globSync(glob, { cwd: ROOT }).flatMap((file) =>
+        [...readText(file).matchAll(pattern)].map(([, version]) => `${file}: ${version}`),
+      );
+      assert.ok(copies.length > 0, `no version found in ${glob}`);
+      return copies.filter((copy) => !copy.endsWith(`: ${VERSION}`));
+    });
+    assert.deepEqual(stale, []);
+  });
+});
+
+describe('the table of releases', () => {
+  it('matches the stored data and the packed SDKs', () => {
+    const expected = RELEASES.flatMap(({ commit }) => [
+      `${commit}/killed.tar.br`,
+      `${commit}/stopped.tar.br`,
+      `sdk-${commit}.tgz`,
+    ]);
+    const found = globSync(['*/*.tar.br', '*.tgz'], { cwd: join(ROOT, 'tests/compat') });
+    assert.deepEqual(found.toSorted(), expected.toSorted());
+  });
+
+  it('matches the disk formats in the upgrade guide', () => {
+    const guide = readText('docs/operate/upgrades.md');
+    const rows = guide.matchAll(/\| ([\d.]+) \((\w+)\).*feature level (\d+) \|/g);
+    assert.deepEqual(
+      [...rows].map((row) => row.slice(1)),
+      RELEASES.map(({ name, commit, featureLevel }) => [name, commit, String(featureLevel)]),
+    );
+  });
+});
