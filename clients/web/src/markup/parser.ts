@@ -73,8 +73,8 @@ const URL_END = /([*_~]{1,6})[.,;:!?)"']{0,4}$/;
 const DUNDER =
   /__(?:all|call|class|dev|dict|dir|doc|enter|eq|exit|file|func|future|hash|init|iter|len|line|main|mocks|name|new|next|proto|pycache|repr|slots|str|tests|version|[gs]et(?:attr|item))__/iy;
 const DELIMITERS = /(\\?[*_~])\1*/y;
-/** A delimiter that has one of these characters on its outer side is treated as part of a word, path or expression. */
-const JOINS_BEFORE = /(?:[\p{L}\p{N}]|[)\]}/\\.=^$@#%+<])\p{M}*$/u;
+/** A delimiter that has one of these characters on its outer side is treated as part of a word, path, expression or shrug. */
+const JOINS_BEFORE = /(?:[\p{L}\p{N}]|[)\]}/\\.=^$@#%+<¯])\p{M}*$/u;
 const JOINS_AFTER = /^(?:[\p{L}\p{N}([{/=^$@#+]|\\(?![*_~`])|\.[a-z\d*])/iu;
 const NOT_PUNCTUATION = /[^\s!-/:-@[-`{-~]/;
 /** Limits the nesting depth and the work done for each closing delimiter. */
