@@ -12,6 +12,7 @@ import {
   type SendLoad,
   type ToGenerator,
 } from './load.ts';
+import { NatsBatcher } from './nats-batcher.ts';
 import { NatsClient } from './nats-client.ts';
 import { PublishClient } from './publish-client.ts';
 import { createTextGenerator } from './search-text.ts';
@@ -100,6 +101,7 @@ class SendRun implements Run {
   /** Only tracked for loads that read history back. */
   readonly #acknowledgedKeys = new Set<string>();
   #publisher: PublishClient | undefined;
+  #natsPublisher: NatsClient | undefined;
   #fromMs = Infinity;
   #untilMs = Infinity;
   #serial = 0;
@@ -120,6 +122,7 @@ class SendRun implements Run {
   async prepare(): Promise<void> {
     const { users, marks, focus, transport, senders, publish, natsPorts = [] } = this.#load;
     this.#publisher = publish && new PublishClient(publish);
+    if (this.#load.usesNatsBatches === true) await this.#connectNatsPublisher(natsPorts[0] ?? 0);
     await connectAll(this.#clients, async (client, i) => {
       if (client instanceof NatsClient)
         return client.connect(
@@ -136,6 +139,17 @@ class SendRun implements Run {
     });
   }
 
+  async #connectNatsPublisher(port: number): Promise<void> {
+    const publisher = new NatsClient({
+      onRow: () => undefined,
+      closed: () => this.#counters.closed++,
+    });
+    this.#natsPublisher = publisher;
+    const batcher = new NatsBatcher((messages, answer) => publisher.sendBatch(messages, answer));
+    for (const client of this.#clients) if (client instanceof NatsClient) client.batcher = batcher;
+    await publisher.connect(port, []);
+  }
+
   async run(fromMs: number, untilMs: number): Promise<LoadResult> {
     this.#fromMs = fromMs;
     this.#untilMs = untilMs;
@@ -149,6 +163,7 @@ class SendRun implements Run {
     const isAnyMissed = this.#counters.lost > 0 || this.#clients.some(({ skips }) => skips > 0);
     if (this.#load.readsBack === true && isAnyMissed) await this.#readBack();
     this.#publisher?.close();
+    this.#natsPublisher?.close();
     for (const client of this.#clients) client.close();
     return this.#counters.toResult(this.#clients, cpu, endedMs);
   }

@@ -20,6 +20,8 @@ export interface SendLoad {
   readonly webSocketUrls: readonly string[];
   /** If set, the users connect to these local NATS servers instead, and conversations are subjects. */
   readonly natsPorts?: readonly number[];
+  /** If set, one NATS connection sends for all users, in atomic batches. */
+  readonly usesNatsBatches?: boolean;
   /** If set, the senders stay offline, and one gRPC Publish stream sends on their behalf. */
   readonly publish?: PublishTarget;
   /** The users that are online in this process. Each sender rotates through its `targets`. */

@@ -32,6 +32,8 @@ function print(line: string): void {
 
 type RunOptions = BenchOptions & {
   readonly runs: number;
+  readonly natsStreams: number;
+  readonly natsWarm?: number;
   readonly against?: string;
   readonly costs?: string;
   readonly logUrl?: string;
@@ -253,6 +255,14 @@ const program: Command = new Command('bench')
       'alternating rounds (versus, edge, publish, spread with --beside, pictures)',
     ),
   )
+  .addOption(
+    createNumberOption('nats-streams', 4, 'streams in the NATS setups with batches (versus)'),
+  )
+  .option(
+    '--nats-warm <n>',
+    'warm-up for NATS in seconds (versus; default: --warm)',
+    parseWholeNumber,
+  )
   .addOption(createNumberOption('pictures', 50, 'images sent per minute (pictures)'))
   .addOption(createNumberOption('processes', 1, 'load generator processes'))
   .addOption(createNumberOption('bytes', 1024, 'message size in bytes'))
@@ -280,6 +290,8 @@ const program: Command = new Command('bench')
   })
   .action(async (name: string, script: string, options: RunOptions, command: Command) => {
     const isGiven = (option: string): boolean => command.getOptionValueSource(option) === 'cli';
+    if (name === 'versus' && (options.turns === 0 || options.natsStreams === 0))
+      program.error('--turns and --nats-streams must be at least 1');
     if (name === 'versus') checkNats();
     if (name === 'regions' && ['url', 'logUrl', 'nodes', 'tls'].some(isGiven))
       program.error('regions starts its own six nodes: remove --url, --log-url, --nodes and --tls');

@@ -2,7 +2,10 @@
 import { randomUUID } from 'node:crypto';
 import { connect, type Socket } from 'node:net';
 import { MARKS_PERIOD_MS, type LoadEvents, type SendCallback } from './load-client.ts';
+import type { NatsBatcher, NatsMessage } from './nats-batcher.ts';
 
+/** The generator starts every body with a unique key that fits in this many bytes. */
+const KEY_BYTES = 22;
 const CONNECT = { verbose: false, echo: false, headers: true, no_responders: true, protocol: 1 };
 
 export class NatsClient {
@@ -10,9 +13,14 @@ export class NatsClient {
   readonly duplicates = 0;
   readonly disorder = 0;
   readonly skips = 0;
+  /** If set, sends go through the batcher's connection. */
+  batcher: NatsBatcher | undefined;
   readonly #events: LoadEvents;
   readonly #inbox = `_INBOX.${randomUUID().slice(0, 8)}`;
   readonly #pending = new Map<string, SendCallback>();
+  /** The keys of this user's batched group messages, which NATS delivers to this user too. */
+  readonly #echoes = new Set<string>();
+  #subjects: readonly string[] = [];
   #socket: Socket | undefined;
   #unparsed: Buffer = Buffer.alloc(0);
   #requests = 0;
@@ -27,6 +35,7 @@ export class NatsClient {
   /** Resolves once the server has processed the subscriptions. */
   connect(port: number, subjects: readonly string[], sendsReceipts = false): Promise<void> {
     this.#sendsReceipts = sendsReceipts;
+    this.#subjects = subjects;
     const socket = connect({ host: '127.0.0.1', port, noDelay: true });
     this.#socket = socket;
     socket.on('data', (bytes: Buffer) => this.#parse(bytes));
@@ -44,9 +53,25 @@ export class NatsClient {
 
   /** Publishes to a stream or to the JetStream API. A response without an error counts as a commit. */
   send(subject: string, body: Buffer, answer: SendCallback): void {
+    if (this.batcher === undefined) return this.sendBatch([{ subject, body }], answer);
+    if (this.#subjects.includes(subject)) this.#echoes.add(body.toString('latin1', 0, KEY_BYTES));
+    this.batcher.send(subject, body, answer);
+  }
+
+  /** Publishes an atomic batch to one stream. A single message is published directly, which spares NATS the staging. */
+  sendBatch(messages: readonly NatsMessage[], answer: SendCallback): void {
     const reply = `${this.#inbox}.${++this.#requests}`;
     this.#pending.set(reply, answer);
-    this.#write(`PUB ${subject} ${reply} ${body.length}\r\n${body.toString('latin1')}\r\n`);
+    const frames = messages.map(({ subject, body }, i) => {
+      const text = `${body.toString('latin1')}\r\n`;
+      if (messages.length === 1) return `PUB ${subject} ${reply} ${body.length}\r\n${text}`;
+      const isLast = i === messages.length - 1;
+      const commit = isLast ? 'Nats-Batch-Commit: 1\r\n' : '';
+      const headers = `NATS/1.0\r\nNats-Batch-Id: ${reply}\r\nNats-Batch-Sequence: ${i + 1}\r\n${commit}\r\n`;
+      const address = isLast ? `${subject} ${reply}` : subject;
+      return `HPUB ${address} ${headers.length} ${headers.length + body.length}\r\n${headers}${text}`;
+    });
+    this.#write(frames.join(''));
   }
 
   close(): void {
@@ -82,7 +107,8 @@ export class NatsClient {
       if (fields[0] === 'MSG' || fields[0] === 'HMSG') {
         const end = start + Number(fields.at(-1));
         if (end + 2 > bytes.length) break;
-        this.#handleMessage(fields, { bytes, start, end });
+        const headerBytes = fields[0] === 'HMSG' ? Number(fields.at(-2)) : 0;
+        this.#handleMessage(fields, { bytes, start: start + headerBytes, end });
         at = end + 2;
         continue;
       }
@@ -100,6 +126,11 @@ export class NatsClient {
     const answer = this.#pending.get(subject);
     if (answer === undefined) {
       if (this.#sendsReceipts && reply.startsWith('$JS.ACK.')) this.#acknowledge(reply);
+      if (
+        this.#echoes.size > 0 &&
+        this.#echoes.delete(body.bytes.toString('latin1', body.start, body.start + KEY_BYTES))
+      )
+        return;
       return this.#events.onRow(subject, 0, body);
     }
     this.#pending.delete(subject);

@@ -1,4 +1,4 @@
-/** Starts NATS JetStream on loopback, with one file stream that is synced before every acknowledgement. */
+/** Starts NATS JetStream on loopback, with file streams that are synced before every acknowledgement. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,16 +9,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { MeasuredServer } from './fleet.ts';
 import { getProcessTree } from './machine.ts';
 import { NatsClient } from './nats-client.ts';
+import type { NatsSetup } from './nats-setups.ts';
 
 export interface NatsServer extends MeasuredServer {
   readonly ports: readonly number[];
-  /** Creates a consumer that pushes the subject's messages to the user. Without receipts, its position is not stored. */
-  addConsumer(user: string, subject: string, hasReceipts: boolean): Promise<void>;
+  /** Returns the subject of a conversation. Consecutive conversations are stored in different streams. */
+  getSubject(conversation: number): string;
+  /** Creates a consumer that pushes the conversation's messages to the user. Without receipts, its position is not stored. */
+  addConsumer(user: string, conversation: number, hasReceipts: boolean): Promise<void>;
   stop(): Promise<void>;
 }
 
-/** The stream stores every subject with this prefix. */
-export const STREAM = 'chat';
 const ATTEMPTS_MAX = 60;
 const RETRY_MS = 250;
 const RESPONSE_MS = 2000;
@@ -41,7 +42,11 @@ function runNatsVersion(): string {
   }
 }
 
-export async function startNats(nodes: number): Promise<NatsServer> {
+export async function startNats(
+  nodes: number,
+  streams: number,
+  setup: NatsSetup,
+): Promise<NatsServer> {
   const root = mkdtempSync(join(tmpdir(), 'parley-bench-nats-'));
   const routePorts = await findFreePorts(2 * nodes);
   const ports = routePorts.splice(0, nodes);
@@ -68,26 +73,33 @@ export async function startNats(nodes: number): Promise<NatsServer> {
     rmSync(root, { recursive: true, force: true });
   };
   const [port = 0] = ports;
-  const stream = { name: STREAM, subjects: [`${STREAM}.>`], storage: 'file', num_replicas: nodes };
+  const getStream = (conversation: number): string => `chat${conversation % streams}`;
+  const getSubject = (conversation: number): string => `${getStream(conversation)}.${conversation}`;
   try {
-    await callApi(port, `STREAM.CREATE.${STREAM}`, stream);
+    for (const name of Array.from({ length: streams }, (_, i) => getStream(i)))
+      await callApi(port, `STREAM.CREATE.${name}`, {
+        name,
+        subjects: [`${name}.>`],
+        storage: 'file',
+        num_replicas: nodes,
+        allow_atomic: setup.usesBatches,
+      });
   } catch (error) {
     await stop();
     throw error;
   }
-  const addConsumer = (user: string, subject: string, hasReceipts: boolean): Promise<void> =>
-    callApi(port, `CONSUMER.DURABLE.CREATE.${STREAM}.${user}`, {
-      stream_name: STREAM,
+  const addConsumer = (user: string, conversation: number, hasReceipts: boolean): Promise<void> =>
+    callApi(port, `CONSUMER.DURABLE.CREATE.${getStream(conversation)}.${user}`, {
+      stream_name: getStream(conversation),
       config: {
         durable_name: user,
-        filter_subject: subject,
+        filter_subject: getSubject(conversation),
         deliver_subject: user,
-        ...(hasReceipts
-          ? { ack_policy: 'all', max_ack_pending: 10_000 }
-          : { ack_policy: 'none', mem_storage: true, num_replicas: 1 }),
+        ...(hasReceipts ? { ack_policy: 'all', max_ack_pending: 10_000 } : { ack_policy: 'none' }),
+        ...(!(hasReceipts && setup.syncsPositions) && { mem_storage: true, num_replicas: 1 }),
       },
     });
-  return { pid: parent.pid, nodeUrls: [], ports, addConsumer, stop };
+  return { pid: parent.pid, nodeUrls: [], ports, getSubject, addConsumer, stop };
 }
 
 /** Retries while the servers start and elect their leaders. */

@@ -10,7 +10,8 @@ import {
 } from './fleet.ts';
 import type { SendLoad } from './load.ts';
 import { computeMedians } from './medians.ts';
-import { getNatsVersion, startNats, STREAM } from './nats-server.ts';
+import { getNatsVersion, startNats } from './nats-server.ts';
+import { NATS_SETUPS, selectFastestDurable, type LoadName, type NatsSetup } from './nats-setups.ts';
 import type { BenchOptions, Report } from './options.ts';
 import { buildSendLoad, toDirectTarget } from './send-load.ts';
 import { startServer } from './server-process.ts';
@@ -19,11 +20,20 @@ import { startServer } from './server-process.ts';
 interface Contender {
   readonly server: MeasuredServer;
   readonly load: Omit<SendLoad, 'senders'>;
-  readonly getTarget: (recipient: Account) => string;
+  readonly getTarget: (recipient: Account, pair: number) => string;
   readonly group: string;
 }
 
 type Results = Record<string, Measurements>;
+
+interface Turn {
+  readonly webSocketLibrary: string;
+  readonly parley: Results;
+  readonly natsSetups: Record<string, Results>;
+}
+
+/** Full load comes last, because Parley's search index takes a while to catch up with it. */
+const LOADS: readonly LoadName[] = ['rate', 'group', 'pairs'];
 
 const PARLEY_ONLY = new Set([
   'coresPerNode',
@@ -34,27 +44,42 @@ const PARLEY_ONLY = new Set([
   'skips',
 ]);
 
-export async function runVersus(options: BenchOptions): Promise<Report> {
+type VersusOptions = BenchOptions & { readonly natsStreams: number; readonly natsWarm?: number };
+
+export async function runVersus(options: VersusOptions): Promise<Report> {
   const version = getNatsVersion();
-  const turns: Report[] = [];
-  let invalidRuns = 0;
-  for (let turn = 0; turn < options.turns; turn++) {
-    const { webSocketLibrary, parley } = await measureParley(options);
-    const nats = await measureNats(options);
-    invalidRuns += [...Object.values(parley), ...Object.values(nats)].filter(isInvalid).length;
-    const ratios = Object.entries(parley).map(([name, one]) => [
-      name,
-      divide(one, nats[name] as Measurements),
-    ]);
-    turns.push({
-      webSocketLibrary,
-      ratios: Object.fromEntries(ratios),
-      parley,
-      nats: omitUnmeasured(nats),
-    });
-    process.stderr.write(`${JSON.stringify(turns.at(-1))}\n`);
+  process.stderr.write(`Comparing with ${version}\n`);
+  const turns: Turn[] = [];
+  while (turns.length < options.turns) {
+    const turn: Turn = { ...(await measureParley(options)), natsSetups: {} };
+    for (const [name, setup] of Object.entries(NATS_SETUPS))
+      turn.natsSetups[name] = await measureNats(setup, options);
+    turns.push(turn);
+    process.stderr.write(`${JSON.stringify(formatTurn(turn))}\n`);
   }
-  return { version, invalidRuns, ...(computeMedians(turns) as Report) };
+  const invalidRuns = turns
+    .flatMap(({ parley, natsSetups }) => [parley, ...Object.values(natsSetups)])
+    .flatMap((results) => Object.values(results))
+    .filter(isInvalid).length;
+  return { version, invalidRuns, ...formatTurn(computeMedians(turns) as Turn) };
+}
+
+function formatTurn({ webSocketLibrary, parley, natsSetups }: Turn): Report {
+  const nats = Object.fromEntries(
+    LOADS.map((load) => [load, selectFastestDurable(load, natsSetups)]),
+  );
+  const ratios = Object.entries(nats).map(([load, one]) => [
+    load,
+    { setup: one.setup, ...divide(parley[load] as Measurements, one) },
+  ]);
+  const setups = Object.entries(natsSetups).map(([name, one]) => [name, omitUnmeasured(one)]);
+  return {
+    webSocketLibrary,
+    ratios: Object.fromEntries(ratios),
+    parley,
+    nats: omitUnmeasured(nats),
+    natsSetups: Object.fromEntries(setups),
+  };
 }
 
 async function measureParley(
@@ -66,16 +91,20 @@ async function measureParley(
     const users = await createUsers(server.url, 'versus', Math.max(2 * pairs, members));
     const group = await createGroup(server.url, users.slice(0, members));
     const load = { ...buildSendLoad(options, server), users };
-    const parley = await measure({ server, load, group, getTarget: toDirectTarget }, options);
+    const parley = await measure(
+      { server, load, group, getTarget: toDirectTarget },
+      LOADS,
+      options,
+    );
     return { webSocketLibrary: getWebSocketLibrary(server), parley };
   } finally {
     await server.stop();
   }
 }
 
-async function measureNats(options: BenchOptions): Promise<Results> {
-  const { nodes, pairs, members } = options;
-  const server = await startNats(nodes);
+async function measureNats(setup: NatsSetup, options: VersusOptions): Promise<Results> {
+  const { nodes, pairs, members, natsStreams, natsWarm = options.warm } = options;
+  const server = await startNats(nodes, setup.usesBatches ? natsStreams : 1, setup);
   try {
     const users = Array.from({ length: Math.max(2 * pairs, members) }, (_, i) => ({
       userId: `user${i}`,
@@ -83,33 +112,34 @@ async function measureNats(options: BenchOptions): Promise<Results> {
       accessToken: '',
       refreshToken: '',
     }));
-    const getTarget = ({ userId }: Account): string => `${STREAM}.${userId}`;
+    const getTarget = (_: Account, pair: number): string => server.getSubject(pair);
     const recipients = users.slice(0, 2 * pairs).filter((_, i) => i % 2 === 1);
     await Promise.all(
-      recipients.map((user) => server.addConsumer(user.userId, getTarget(user), options.marks)),
+      recipients.map((user, pair) => server.addConsumer(user.userId, pair, options.marks)),
     );
     const common = buildSendLoad(options, { url: '', webSocketUrls: [] });
-    const load = { ...common, users, natsPorts: server.ports };
-    return await measure({ server, load, group: `${STREAM}.group`, getTarget }, options);
+    const load = { ...common, users, natsPorts: server.ports, usesNatsBatches: setup.usesBatches };
+    const contender = { server, load, group: server.getSubject(pairs), getTarget };
+    // The less durable setup only shows how much throughput the synced positions cost.
+    const loads = setup.syncsPositions ? LOADS : (['pairs'] as const);
+    return await measure(contender, loads, { ...options, warm: natsWarm });
   } finally {
     await server.stop();
   }
 }
 
-/** Full load comes last, because Parley's search index takes a while to catch up with it. */
 async function measure(
   { server, load, group, getTarget }: Contender,
+  names: readonly LoadName[],
   { pairs, members, rate, warm, seconds }: BenchOptions,
 ): Promise<Results> {
-  const run = (one: SendLoad): Promise<Measurements> =>
-    runLoads(server, [one], { warmSeconds: warm, seconds });
   const users = load.users.slice(0, 2 * pairs);
   const senders = users.flatMap((user, i) =>
-    i % 2 === 1 ? [{ user: i - 1, targets: [getTarget(user)] }] : [],
+    i % 2 === 1 ? [{ user: i - 1, targets: [getTarget(user, i >> 1)] }] : [],
   );
-  return {
-    rate: await run({ ...load, users, senders, window: 0, ratePerSecond: rate }),
-    group: await run({
+  const loads: Record<LoadName, SendLoad> = {
+    rate: { ...load, users, senders, window: 0, ratePerSecond: rate },
+    group: {
       ...load,
       users: load.users.slice(0, members),
       senders: Array.from({ length: Math.min(4, members) }, (_, user) => ({
@@ -119,9 +149,13 @@ async function measure(
       window: 2,
       focus: [group],
       deliveriesPerSend: members - 1,
-    }),
-    pairs: await run({ ...load, users, senders }),
+    },
+    pairs: { ...load, users, senders },
   };
+  const results: Results = {};
+  for (const name of names)
+    results[name] = await runLoads(server, [loads[name]], { warmSeconds: warm, seconds });
+  return results;
 }
 
 function isInvalid({ lost, skips, duplicates, disorder, closed }: Measurements): boolean {
