@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { IdMap } from './id-map.ts';
+import { deriveSeed } from './testing/test-seed.ts';
 
 function id(n: number): Uint8Array {
   const raw = new Uint8Array(16);
@@ -13,7 +14,7 @@ describe('IdMap', () => {
   it('finds exactly the keys that were set, across growth and removal', () => {
     const map = new IdMap<number>();
     const model = new Map<number, number>();
-    let state = 12345;
+    let state = deriveSeed(12345);
     for (let i = 0; i < 20_000; i++) {
       state = (Math.imul(state, 1103515245) + 12345) >>> 0;
       const n = state % 3000;

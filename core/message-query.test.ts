@@ -4,6 +4,7 @@ import { findSnippet, parseQuery, toSearchableTexts } from './message-query.ts';
 import { mapOriginalOffsets, getSpellings } from './search-normalization.ts';
 import { SEARCH_CASES, textMessage } from './testing/search-cases.ts';
 import { seededRandom } from './testing/seeded-random.ts';
+import { deriveSeed } from './testing/test-seed.ts';
 
 /** Returns the highlighted parts of the text, or undefined if the query does not match. */
 function findHighlights(query: string, text: string): readonly string[] | undefined {
@@ -65,7 +66,7 @@ describe('a search query', () => {
 
 describe('text normalization', () => {
   it('gives the same result on the fast path as on the path for combining characters', () => {
-    const random = seededRandom(3).unit;
+    const random = seededRandom(deriveSeed(3)).unit;
     const unit = (): number => random() * (random() < 0.7 ? 0x600 : 0xd800);
     for (let i = 0; i < 2_000; i++) {
       const text = String.fromCharCode(...Array.from({ length: 6 }, unit));

@@ -4,6 +4,7 @@ import { afterEach, describe, it } from 'mocha';
 import { ParleyError } from '../core/errors.ts';
 import { encodeId } from '../core/ids.ts';
 import { QUERY } from '../core/query.ts';
+import { deriveSeed } from '../core/testing/test-seed.ts';
 import { waitFor } from '../core/testing/wait-for.ts';
 import { getCodec } from '../proto/codec.ts';
 import { ViewsAnswerSchema } from '../proto/gen/parley/broker/v1/link_pb.ts';
@@ -418,7 +419,7 @@ describe('gateway', () => {
   it('survives 100,000 random frames without growing in memory', async () => {
     running = runGateway({ frameRate: 1e9, frameBurst: 1e9 });
     const users = Array.from({ length: 8 }, (_, i) => running.identity.person(`u${i}`));
-    let seed = 1;
+    let seed = deriveSeed(1);
     const random = (n: number): number => {
       seed = (Math.imul(seed, 1_664_525) + 1_013_904_223) >>> 0;
       return Math.floor((seed / 2 ** 32) * n);

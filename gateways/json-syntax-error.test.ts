@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { deriveSeed } from '../core/testing/test-seed.ts';
 import { describeJsonError } from './json-syntax-error.ts';
 
 describe('locating JSON syntax errors', () => {
@@ -38,7 +39,7 @@ describe('locating JSON syntax errors', () => {
 
   it('finds an error exactly where JSON.parse does', () => {
     const parts = ['{', '}', '[', ']', ',', ':', '"a"', '1', '-0.5e3', 'null', ' ', '"\\u12"', '-'];
-    let seed = 7;
+    let seed = deriveSeed(7);
     const next = (below: number): number => {
       seed = (seed * 48_271) % 2_147_483_647;
       return seed % below;

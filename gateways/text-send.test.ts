@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
+import { deriveSeed } from '../core/testing/test-seed.ts';
 import { getCodec } from '../proto/codec.ts';
 import { ClientFrameSchema } from '../proto/gen/parley/client/v1/session_pb.ts';
 import { decodeTextSend } from './text-send.ts';
@@ -28,7 +29,7 @@ describe('decodeTextSend', () => {
   it('decodes plain text sends exactly like the codec', () => {
     fc.assert(
       fc.property(frames, (bytes) => assert.deepEqual(decodeTextSend(bytes), codec.decode(bytes))),
-      { seed: 1, numRuns: 300 },
+      { seed: deriveSeed(1), numRuns: 300 },
     );
   });
 
@@ -46,7 +47,7 @@ describe('decodeTextSend', () => {
             if (frame !== undefined) assert.deepEqual(frame, codec.decode(changed));
           }
       }),
-      { seed: 2, numRuns: 100 },
+      { seed: deriveSeed(2), numRuns: 100 },
     );
     assert.equal(outcomes.size, 2);
   });

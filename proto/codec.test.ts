@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { create, toBinary, type DescMessage } from '@bufbuild/protobuf';
 import { describe, it } from 'mocha';
+import fc from 'fast-check';
 import { getCodec } from './codec.ts';
 import { DecodeError } from './decode-error.ts';
 import { AddBotRequestSchema } from './gen/parley/admin/v1/admin_pb.ts';
@@ -183,8 +184,7 @@ describe('codec', () => {
   });
   it('never throws anything but a DecodeError on random bytes', () => {
     let refused = 0;
-    for (let i = 0; i < 3000; i++) {
-      const bytes = Uint8Array.from({ length: i % 60 }, () => Math.floor(Math.random() * 256));
+    for (const bytes of fc.sample(fc.uint8Array({ maxLength: 59, size: 'max' }), 3000)) {
       try {
         frames.decode(bytes);
       } catch (error) {

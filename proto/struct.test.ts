@@ -7,7 +7,7 @@ import { DecodeError } from './decode-error.ts';
 import { UserSchema } from './gen/parley/v1/types_pb.ts';
 
 const users = getCodec(UserSchema);
-const RUNS = { seed: Number(process.env['PROPERTY_SEED'] ?? 1), numRuns: 200 };
+const RUNS = { numRuns: 200 };
 
 /** Leaves out what protobuf-es does not preserve: a `__proto__` key and a leading byte order mark. */
 const objects = fc

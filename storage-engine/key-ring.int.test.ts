@@ -6,6 +6,7 @@ import { describe, it } from 'mocha';
 import { hex } from '../core/bytes.ts';
 import { ParleyError } from '../core/errors.ts';
 import { seededRandom } from '../core/testing/seeded-random.ts';
+import { deriveSeeds } from '../core/testing/test-seed.ts';
 import { ENVELOPE_BYTES, Decryptor, Encryptor } from './envelope.ts';
 import { computeFingerprint, formatKey, openKeyFile } from './key-file.ts';
 import { KeyRing, WRAPPED_KEY_BYTES, unwrapKey, wrapKey } from './key-ring.ts';
@@ -145,7 +146,7 @@ describe('key ring (R112)', () => {
   });
 
   it('a key is durable before it is returned', () => {
-    for (let seed = 1; seed <= 20; seed++) {
+    for (const seed of deriveSeeds(20)) {
       const disk = new MemoryDisk({ random: seededRandom(seed) });
       const key = open(disk).create('state', 5);
       disk.crash();

@@ -6,6 +6,7 @@ import path from 'node:path';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../core/errors.ts';
 import { seededRandom } from '../core/testing/seeded-random.ts';
+import { listFixedAndDerivedSeeds } from '../core/testing/test-seed.ts';
 import { FLUSH_EVERY_BATCHES, RING_SLOTS, createRingEntry, verifyRing } from './batch-ring.ts';
 import type { DataKeys } from './key-ring.ts';
 import { MemoryStateStore, StateMedium } from './memory-state-store.ts';
@@ -467,7 +468,7 @@ describe('memory state store: power failures and errors', () => {
   it('keeps every synced batch and any subset of the others, or fails to open because of a hole', async () => {
     let holes = 0;
     let whole = 0;
-    for (let seed = 1; seed <= 200; seed++) {
+    for (const seed of listFixedAndDerivedSeeds(200)) {
       const medium = new StateMedium();
       const store = new MemoryStateStore({ medium });
       await store.open();
@@ -491,7 +492,7 @@ describe('memory state store: power failures and errors', () => {
   });
 
   it('makes the previous process’s batches durable on open, so that no hole can form there', async () => {
-    for (let seed = 1; seed <= 40; seed++) {
+    for (const seed of listFixedAndDerivedSeeds(40)) {
       const medium = new StateMedium();
       const killed = new MemoryStateStore({ medium });
       await killed.open();
@@ -509,7 +510,7 @@ describe('memory state store: power failures and errors', () => {
 
   it('keeps an in-flight batch entirely or not at all', async () => {
     const seen = new Set<number>();
-    for (let seed = 1; seed <= 40; seed++) {
+    for (const seed of listFixedAndDerivedSeeds(40)) {
       const medium = new StateMedium();
       const turns: (() => void)[] = [];
       const store = new MemoryStateStore({ medium, defer: (run) => turns.push(run) });

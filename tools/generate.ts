@@ -118,6 +118,7 @@ async function main(): Promise<void> {
       generateCopy('core/search-normalization.ts'),
     ],
     ['clients/sdk/src/protocol/text-cleanup.ts', generateCopy('core/text-cleanup.ts')],
+    ['clients/sdk/test/test-seed.ts', generateCopy('core/testing/test-seed.ts')],
     ['clients/web/src/text/text-cleanup.ts', generateCopy('core/text-cleanup.ts')],
     ['clients/web/src/media/animated-image.ts', generateCopy('core/animated-image.ts')],
     ['clients/web/src/media/location-metadata.ts', generateCopy('core/location-metadata.ts')],

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ReplicaId } from '../../core/ids.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
+import { listFixedAndDerivedSeeds } from '../../core/testing/test-seed.ts';
 import type { StoredRecord } from '../../storage-engine/log-engines/contract.ts';
 import type { Status } from '../consensus/contract.ts';
 import { EngineCluster } from './testing/engine-cluster.ts';
@@ -223,7 +224,7 @@ describe('stores whose logs are on an engine', () => {
     assert.equal(kept.last, last);
   });
 
-  for (const seed of [1, 2, 3])
+  for (const seed of listFixedAndDerivedSeeds(3))
     it(`lose nothing on a weak engine while nodes are killed and partitioned (seed ${seed})`, async () => {
       const on = await EngineCluster.create(3, { ...ON_ENGINE, isWeak: true, seed });
       const random = seededRandom(seed);
@@ -242,6 +243,7 @@ describe('stores whose logs are on an engine', () => {
       }
       await on.assertConverged();
       const { rejected, doubled } = on.logs.liberties;
-      assert.ok(rejected > 0 && doubled > 0);
+      // Only the fixed seeds are known to cause both faults.
+      if (seed <= 3) assert.ok(rejected > 0 && doubled > 0);
     });
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
+import { deriveSeeds } from '../../core/testing/test-seed.ts';
 import { ENGINE_URL, EngineCluster } from './testing/engine-cluster.ts';
 import { buildMessage } from './testing/test-commands.ts';
 
@@ -90,7 +91,7 @@ describe('moving the logs', () => {
     await assert.rejects(on.cluster.settle(unit.shard.readIndex()), { reason: 'NOT_LEADER' });
   });
 
-  for (let seed = 1; seed <= SEEDS; seed++)
+  for (const seed of deriveSeeds(SEEDS))
     it(`loses nothing when a node is killed or partitioned during the move (seed ${seed})`, async () => {
       const nodes = seed % 6 === 0 ? 1 : 3;
       const on = await EngineCluster.create(nodes, { ...ON_OWN, isWeak: seed % 2 === 0, seed });

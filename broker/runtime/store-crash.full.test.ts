@@ -1,3 +1,4 @@
+// @gate
 /**
  * Runs random single-node histories in which the power can fail at any point: during a sync, a flush, a load or
  * startup. The responses that clients received serve as the model.
@@ -9,6 +10,7 @@ import { directConversationRaw } from '../../core/ids.ts';
 import { RECORD } from '../../core/record.ts';
 import { BODY_KIND, ROW_FLAG, RowView } from '../../core/row.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
+import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { decodeOverlay } from '../conversation/overlay.ts';
 import { testId, buildMarkCommand, buildSendCommand } from '../conversation/test-kit.ts';
 import type { TestGateway } from './testing/test-gateway.ts';
@@ -230,7 +232,7 @@ async function runSimulation(seed: number): Promise<void> {
 }
 
 describe('a store that loses power at any turn', () => {
-  for (let first = 1; first <= 13; first += 6)
+  for (const first of [1, 7, 13].map(deriveSeed))
     it(`keeps acknowledged sends exactly once and in order (R138, R139, R144; seeds ${first}–${first + 5})`, async () => {
       for (let seed = first; seed < first + 6; seed++) {
         try {

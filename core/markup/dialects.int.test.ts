@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
+import { deriveSeed } from '../testing/test-seed.ts';
 import { convertMarkdown, convertMrkdwn, type NameResolver } from './dialects.ts';
 import { EmojiNames } from './emoji-names.ts';
 import { splitText, type FormattedText } from './text-writer.ts';
@@ -117,7 +118,7 @@ describe('text from other chat apps', () => {
           }
         }
       }),
-      { seed: 20_261_223, numRuns: 300 },
+      { seed: deriveSeed(20_261_223), numRuns: 300 },
     );
   });
 });
@@ -289,7 +290,7 @@ describe('both converters', () => {
             assert.deepEqual(summarize(convert(source, NAMES)), [body, ...entities]);
           },
         ),
-        { seed: 31, numRuns: 300 },
+        { seed: deriveSeed(31), numRuns: 300 },
       );
     }
   });
@@ -320,7 +321,7 @@ describe('both converters', () => {
           );
         }
       }),
-      { seed: 31, numRuns: 500 },
+      { seed: deriveSeed(31), numRuns: 500 },
     );
   });
 

@@ -4,6 +4,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
 import type { SearchableMessage } from '../../core/search-normalization.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
+import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { TokenHashes } from '../../services/search/token-hashes.ts';
 import type { SearchPart } from './search-parts.ts';
 import type { Caller } from './caller.ts';
@@ -191,7 +192,7 @@ describe('Messages.Search', () => {
   });
 
   it('returns every match exactly once across pages, however the messages are distributed', () => {
-    const random = seededRandom(3).unit;
+    const random = seededRandom(deriveSeed(3)).unit;
     const words = ['alpha', 'beta', 'gamma', 'delta', '会議', 'été'];
     for (let turn = 0; turn < 40; turn++) {
       const fixture = new SearchFixture();

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { newRawId } from '../../core/ids.ts';
+import { deriveSeed } from '../../core/testing/test-seed.ts';
 import {
   toBase64Url,
   decodeSyncToken,
@@ -37,7 +38,7 @@ describe('sync token', () => {
     const text = encodeSyncToken(token, USER);
     for (let end = 0; end < text.length; end++)
       assert.equal(decodeSyncToken(text.slice(0, end), USER), undefined);
-    let seed = 7;
+    let seed = deriveSeed(7);
     for (let i = 0; i < 20_000; i++) {
       seed = (Math.imul(seed, 1_664_525) + 1_013_904_223) >>> 0;
       const bytes = fromBase64Url(text) ?? new Uint8Array(0);

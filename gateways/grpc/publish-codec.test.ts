@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
+import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { getCodec } from '../../proto/codec.ts';
 import {
   PublishRequestSchema,
@@ -27,7 +28,7 @@ describe('the fast paths of Publish', () => {
             if (decoded !== undefined) assert.deepEqual(decoded, codec.decode(changed));
           }
       }),
-      { seed: 1 },
+      { seed: deriveSeed(1) },
     );
   });
 
@@ -45,7 +46,7 @@ describe('the fast paths of Publish', () => {
         const expected = Buffer.from(getCodec(PublishResponseSchema).encode({ commit }));
         assert.deepEqual(PUBLISH_CODEC.responseSerialize({ commit }), expected);
       }),
-      { seed: 2 },
+      { seed: deriveSeed(2) },
     );
   });
 });

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { connect as connectTcp } from 'node:net';
 import { it } from 'mocha';
+import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import type { Format } from '../wire.ts';
 import type { TransportFixture } from './transport-fixture.ts';
@@ -74,7 +75,7 @@ export function abuseSuite(fixture: TransportFixture): void {
     const { identity } = fixture.running;
     const calm = fixture.createClient();
     await calm.hello(identity.person('bob').token);
-    let seed = 42;
+    let seed = deriveSeed(42);
     const random = (): number =>
       (seed = (Math.imul(seed, 1_664_525) + 1_013_904_223) >>> 0) / 2 ** 32;
     for (let round = 0; round < 20; round++) {

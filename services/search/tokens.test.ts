@@ -3,6 +3,7 @@ import { describe, it } from 'mocha';
 import { findSnippet, parseQuery, toSearchableTexts } from '../../core/message-query.ts';
 import { SEARCH_CASES, textMessage } from '../../core/testing/search-cases.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
+import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { TokenHashes } from './token-hashes.ts';
 import { tokenizeText } from './tokens.ts';
 
@@ -28,7 +29,7 @@ describe('search index tokens', () => {
   });
 
   it('cover every random text that a query matches, and highlights stay inside the text', () => {
-    const random = seededRandom(7).unit;
+    const random = seededRandom(deriveSeed(7)).unit;
     const alphabets = [
       'abes -.1',
       `aäßéİ 会議ガｶﾞ책을🎉👨‍👩🇳🇴الكبהשם कि ﬁ½\n.,-'"(+*1٢𐐀\u200c\u00ad\u0308`,

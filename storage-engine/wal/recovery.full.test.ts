@@ -1,3 +1,4 @@
+// @gate
 /** Property tests for recovery over random histories, with crashes and bit flips at arbitrary points. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
@@ -5,6 +6,7 @@ import fc from 'fast-check';
 import type { Random } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
+import { deriveSeeds } from '../../core/testing/test-seed.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { RECORD_KIND, type WalRecovery } from '../contract.ts';
 import { DiskFault, MemoryDisk } from '../memory-disk.ts';
@@ -162,7 +164,7 @@ describe('recovery with random histories', () => {
   });
 
   it('keeps recovered data across an immediate power failure, even after a failed sync', () => {
-    for (let seed = 1; seed <= 60; seed++) {
+    for (const seed of deriveSeeds(60)) {
       const history = new History(seed);
       history.runUntilCut(40);
       history.disk.kill();

@@ -1,8 +1,10 @@
+// @gate
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { InvariantViolation } from '../../core/invariant.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
+import { deriveSeeds } from '../../core/testing/test-seed.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { RECORD_KIND, type WalRecovery } from '../contract.ts';
 import { DiskFault, MemoryDisk } from '../memory-disk.ts';
@@ -198,7 +200,7 @@ describe('wal: trimming', () => {
   });
 
   it('never brings back a segment that recovery did not see, so its key can be deleted', () => {
-    for (let seed = 1; seed <= 20; seed++) {
+    for (const seed of deriveSeeds(20)) {
       const bench = new Fixture(seed);
       bench.start();
       for (let index = 1; index <= 60; index++) bench.entries(1, index, index, 1000);

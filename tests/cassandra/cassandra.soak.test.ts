@@ -8,6 +8,7 @@ import { mkdtempSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { hex } from '../../core/bytes.ts';
+import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { checkHistoryTable, openHistoryTable } from '../../server/storage/open-history.ts';
 import { checkHistory } from '../checker/chat-checker.ts';
@@ -256,7 +257,7 @@ describe('history in Cassandra', () => {
   });
 
   it('loses nothing when the server is killed while history moves', async () => {
-    const load = await startLoad({ server, random: createRandom(7), users: 2 });
+    const load = await startLoad({ server, random: createRandom(deriveSeed(7)), users: 2 });
     for (let kill = 0; kill < 3; kill++) {
       await waitForMetric('moved_total', 1);
       await server.kill();

@@ -1,7 +1,9 @@
+// @gate
 /** The short version of `npm run fuzz`, with the same inputs on every run. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
+import { TEST_SEED } from '../../core/testing/test-seed.ts';
 import { CLIENT_DECODERS } from './client-decoders.ts';
 import { fuzz, type Decoder } from './fuzz.ts';
 import { INTERNAL_DECODERS } from './internal-decoders.ts';
@@ -11,7 +13,7 @@ const INPUTS = 100;
 describe('decoders with invalid input', () => {
   for (const decoder of [...CLIENT_DECODERS, ...INTERNAL_DECODERS])
     it(`${decoder.name}: parses or rejects each input`, async () => {
-      assert.deepEqual(await fuzz(decoder, { seed: 1, from: 0, to: INPUTS }), []);
+      assert.deepEqual(await fuzz(decoder, { seed: TEST_SEED, from: 0, to: INPUTS }), []);
     });
 
   it('a decoder that throws, or allocates more memory than its input justifies, is reported', async () => {

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
+import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { checkHistory } from '../checker/chat-checker.ts';
 import { startLoad, NEMESIS_ENV, createRandom } from '../system/nemesis-run.ts';
@@ -36,7 +37,11 @@ export class EngineCluster {
   async assertSurvives(
     faults: readonly ((goesOn: () => Promise<unknown>) => Promise<void>)[],
   ): Promise<void> {
-    const options = { server: this.cluster, random: createRandom(1), everyMs: EVERY_MS };
+    const options = {
+      server: this.cluster,
+      random: createRandom(deriveSeed(1)),
+      everyMs: EVERY_MS,
+    };
     const load = await startLoad(options, `load${this.#loads++}x`);
     const count = (what: string): number => load.events.filter(({ is }) => is === what).length;
     const goesOn = (): Promise<boolean> => {

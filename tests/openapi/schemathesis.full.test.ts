@@ -1,4 +1,5 @@
 // @requires python
+// @covers gateways/rest gateways/http proto/parley
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -8,6 +9,7 @@ import { promisify } from 'node:util';
 import { SignJWT } from 'jose';
 import { after, before, describe, it } from 'mocha';
 import { IS_SOAK } from '../../core/testing/soak.ts';
+import { TEST_SEED } from '../../core/testing/test-seed.ts';
 import { createServiceToken } from '../system/server-api/backend.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { RestUser } from '../system/rest-user.ts';
@@ -91,7 +93,7 @@ describe('schemathesis', () => {
     const documentUrl = `${server.url}/v1/openapi.json`;
     const args = [
       ...['--config-file', join(FOLDER, 'schemathesis.toml'), 'run', documentUrl],
-      ...['--url', server.url, '--seed', process.env['SCHEMATHESIS_SEED'] ?? '1'],
+      ...['--url', server.url, '--seed', String(TEST_SEED)],
       // The coverage phase tries the boundary values of every field, which takes minutes.
       ...['--phases', IS_SOAK ? 'examples,coverage,fuzzing' : 'examples,fuzzing'],
       ...['--max-examples', IS_SOAK ? '10' : '6'],

@@ -1,9 +1,11 @@
+// @covers broker/runtime/archive storage-engine/archive
 /** Runs the usual simulations and their checks while history moves to an unreliable archive and back. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ArchiveOptions } from '../../broker/runtime/archive/archiver.ts';
 import { MemoryArchive } from '../../broker/runtime/testing/memory-archive.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
+import { listFixedAndDerivedSeeds } from '../../core/testing/test-seed.ts';
 import { SimRandom } from './sim-random.ts';
 import { Simulation } from './simulation.ts';
 import { withSplits } from './split-faults.ts';
@@ -19,7 +21,8 @@ function createSimulation(seed: number, archive: MemoryArchive): Simulation {
   const random = new SimRandom(seed).fork('archive');
   const plain = createSwarm(seed, new SimRandom(seed).fork('swarm'), ACTS, seed % 2 === 0 ? 3 : 1);
   const unsplit = seed % 5 === 0 ? withEngine(plain) : plain;
-  const swarm = seed > SEEDS ? withSplits(plain) : unsplit;
+  const isSplit = (seed - 1) % (SEEDS + SPLIT_SEEDS) >= SEEDS;
+  const swarm = isSplit ? withSplits(plain) : unsplit;
   const delayMaxMs = random.pick([1, 20]);
   const createHistory = (scope: Scope): ArchiveOptions => ({
     archive: archive.connect((run) => scope.after(random.unit() * delayMaxMs, run)),
@@ -41,7 +44,7 @@ describe('a simulation with a history archive', () => {
   it('holds every invariant through crashes, outages, recalls, splits and state transfers', async () => {
     const violations: string[] = [];
     let [segments, transfers] = [0, 0];
-    for (let seed = 1; seed <= SEEDS + SPLIT_SEEDS; seed++) {
+    for (const seed of listFixedAndDerivedSeeds(SEEDS + SPLIT_SEEDS)) {
       const archive = new MemoryArchive();
       const outcome = await createSimulation(seed, archive).run();
       violations.push(...outcome.violations.map((what) => `seed ${seed}: ${what}`));

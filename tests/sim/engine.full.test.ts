@@ -1,9 +1,11 @@
+// @covers storage-engine/log-engines broker/runtime/log
 /**
  * A short version of `npm run sim -- --engine`. Runs full clusters on an engine that exhibits every behavior that its
  * contract allows.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { listFixedAndDerivedSeeds } from '../../core/testing/test-seed.ts';
 import { SimRandom } from './sim-random.ts';
 import { withEngine, createSwarm } from './swarm.ts';
 import { Simulation, type Outcome } from './simulation.ts';
@@ -18,7 +20,7 @@ function createSimulation(seed: number, acts: number = ACTS): Simulation {
 describe('a simulation on a weak engine (R016)', () => {
   it('holds every invariant, with the same history for the same seed', async () => {
     const outcomes: Outcome[] = [];
-    for (let seed = 1; seed <= RUNS; seed++) {
+    for (const seed of listFixedAndDerivedSeeds(RUNS)) {
       const outcome = await createSimulation(seed).run();
       assert.deepEqual(
         outcome.violations,

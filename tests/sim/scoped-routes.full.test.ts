@@ -1,8 +1,10 @@
+// @covers gateways/route broker/fanout
 /** Delivery with scoped routes, and the work that they save. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { directConversationRaw, encodeUuid, getSlot } from '../../core/ids.ts';
 import { RECORD } from '../../core/record.ts';
+import { deriveSeeds } from '../../core/testing/test-seed.ts';
 import { createCaseSwarm, spreadLeaders } from './case-world.ts';
 import { ScaleDevice } from './scale-device.ts';
 import { simulateScale } from './scale-world.ts';
@@ -126,7 +128,7 @@ describe('scoped routes (R191)', () => {
   });
 
   it('hold every invariant under faults', async () => {
-    for (const seed of [1, 2]) {
+    for (const seed of deriveSeeds(2)) {
       const swarm = createSwarm(seed, new SimRandom(seed).fork('swarm'), 60, 3);
       const { violations } = await new Simulation(withScopedRoutes(swarm)).run();
       assert.deepEqual(

@@ -1,11 +1,13 @@
+// @covers gateways/grpc
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
+import { listFixedAndDerivedSeeds } from '../../core/testing/test-seed.ts';
 import { SimRandom } from './sim-random.ts';
 import { createSwarm, type Swarm } from './swarm.ts';
 import { Simulation } from './simulation.ts';
 
-const SEEDS = [1, 2, 3];
+const SEEDS = 3;
 
 function createPublisherSwarm(seed: number, nodes: number): Swarm {
   const swarm = createSwarm(seed, new SimRandom(seed).fork('swarm'), 20, nodes);
@@ -18,14 +20,14 @@ describe('a simulated service that retries pipelined publishes', () => {
   for (const nodes of [1, 3])
     it(`stores each message once through broken streams and crashes (nodes: ${nodes})`, async () => {
       let breaks = 0;
-      for (const seed of SEEDS) {
+      for (const seed of listFixedAndDerivedSeeds(SEEDS)) {
         const { violations, counts } = await new Simulation(
           createPublisherSwarm(seed, nodes),
         ).run();
         assert.deepEqual(violations, [], `seed ${seed}`);
         breaks += counts['publishBreaks'] ?? 0;
       }
-      assert.ok(breaks >= SEEDS.length, `only ${breaks} streams broke`);
+      assert.ok(breaks >= SEEDS, `only ${breaks} streams broke`);
     });
 
   it('stores duplicates at a feature level without recent ids, and the checker reports them', async () => {

@@ -1,6 +1,8 @@
+// @gate
 /** A short version of `npm run sim`, with enough simulation runs to catch regressions. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { SimRandom } from './sim-random.ts';
 import { createSwarm } from './swarm.ts';
 import { Simulation, type Outcome } from './simulation.ts';
@@ -43,7 +45,7 @@ describe('a simulation run (R016, R138, R139, R141, R144, S1, S5, S7)', () => {
     }
   });
 
-  for (let from = 1; from <= RUNS; from += AT_ONCE)
+  for (let from = deriveSeed(1); from <= deriveSeed(RUNS); from += AT_ONCE)
     it(`holds every invariant under swarms of faults: seeds ${from} to ${from + AT_ONCE - 1}`, async () => {
       for (let seed = from; seed < from + AT_ONCE; seed++) {
         const { violations } = await run(seed);

@@ -1,4 +1,5 @@
 // @no-rerun
+// @covers services/backup cli/backup server/workers/backup
 /** Creates backups while users send messages and processes are killed. The checker validates the backups' contents. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, renameSync } from 'node:fs';
@@ -6,6 +7,7 @@ import { after, describe, it } from 'mocha';
 import { getProcessTree } from '../../bench/machine.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { IS_SOAK } from '../../core/testing/soak.ts';
+import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { checkHistory } from '../checker/chat-checker.ts';
 import type { HistoryEvent } from '../checker/history.ts';
@@ -25,7 +27,7 @@ describe('backups taken while users write and processes are killed', function ()
   this.timeout(500_000);
   const server = new ServerUnderTest({ env: NEMESIS_ENV });
   const kit = new BackupRunner(server);
-  const random = createRandom(7);
+  const random = createRandom(deriveSeed(7));
   after(() => server.remove());
 
   it('contain every message acknowledged before their timestamp', async () => {

@@ -1,5 +1,6 @@
 // @no-rerun
 import { after, before, describe, it } from 'mocha';
+import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { assertGuarantees, NEMESIS_ENV, runNemesis, createRandom } from './nemesis-run.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
@@ -11,7 +12,7 @@ describe('a server that dies under load (R016, R034, R138, R144, R210, R224; cas
   after(() => server.remove());
 
   it('keeps every guarantee through 3 kills at random moments', async () => {
-    const random = createRandom(1);
+    const random = createRandom(deriveSeed(1));
     await server.start();
     const report = await runNemesis({
       server,

@@ -1,6 +1,7 @@
 // @requires cc
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { TEST_SEED } from '../../core/testing/test-seed.ts';
 import { runProgram } from '../run-program.ts';
 import './backup-kills.full.test.ts';
 import './events-kills.full.test.ts';
@@ -8,6 +9,9 @@ import './push-kills.full.test.ts';
 
 describe('one node under load', () => {
   it('does not lose, duplicate or reorder any message in 30 kills and 15 power cuts', async () => {
-    assert.match(await runProgram('system/nemesis.ts', '--kills 30 --cuts 15'), /"good":true/);
+    assert.match(
+      await runProgram('system/nemesis.ts', `--kills 30 --cuts 15 --seed ${TEST_SEED}`),
+      /"good":true/,
+    );
   });
 });

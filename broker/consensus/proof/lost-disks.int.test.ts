@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { listFixedAndDerivedSeeds } from '../../../core/testing/test-seed.ts';
 import { simulateLostDisks } from './lost-disks.ts';
 
 const SEEDS = 700;
@@ -10,7 +11,7 @@ describe('replicas that lose their disks', () => {
     it(`vote only once per term and lose nothing committed, with ${voters} voters`, () => {
       let elections = 0;
       let returned = 0;
-      for (let seed = 1; seed <= SEEDS; seed++) {
+      for (const seed of listFixedAndDerivedSeeds(SEEDS)) {
         try {
           const result = simulateLostDisks(seed, voters, STEPS);
           elections += result.elections;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { listFixedAndDerivedSeeds } from '../../../core/testing/test-seed.ts';
 import { SCOPES } from './scopes.ts';
 import { simulate } from './simulation.ts';
 import { searchSmallScope } from './small-scope.ts';
@@ -12,7 +13,7 @@ describe('consensus simulation', () => {
     let committed = 0;
     let crashes = 0;
     let elections = 0;
-    for (let seed = 1; seed <= SEEDS; seed++) {
+    for (const seed of listFixedAndDerivedSeeds(SEEDS)) {
       try {
         const result = simulate(seed, STEPS);
         committed += result.committed;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { deriveSeed } from '../../../core/testing/test-seed.ts';
 import { testId } from '../../conversation/test-kit.ts';
 import { Heads } from './heads.ts';
 
@@ -18,7 +19,7 @@ describe('heads', () => {
   it('report every change when queried from the floor or above', () => {
     const heads = new Heads(10, 8);
     const model = new Map<number, number>();
-    let state = 7;
+    let state = deriveSeed(7);
     for (let index = 11; index < 2000; index++) {
       state = (Math.imul(state, 1103515245) + 12345) >>> 0;
       const n = (state >>> 8) % 20;

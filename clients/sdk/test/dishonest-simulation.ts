@@ -251,9 +251,9 @@ export class DishonestSimulation {
   }
 }
 
-/** Runs seeds 1 through `seeds` and sums their outcomes. */
+/** Runs one simulation per seed and sums the outcomes. */
 export async function runDishonestSimulations(
-  seeds: number,
+  seeds: readonly number[],
   steps: number,
 ): Promise<DishonestOutcome> {
   const sum: DishonestOutcome = {
@@ -263,7 +263,7 @@ export async function runDishonestSimulations(
     lockedOut: 0,
     faults: [],
   };
-  for (let seed = 1; seed <= seeds; seed++) {
+  for (const seed of seeds) {
     const outcome = await new DishonestSimulation({ seed, steps }).run();
     for (const name of ['encrypted', 'refused', 'overheard', 'lockedOut'] as const)
       sum[name] += outcome[name];

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { encodeId, newRawId } from '../../../core/ids.ts';
 import { EmojiNames } from '../../../core/markup/emoji-names.ts';
+import { deriveSeed } from '../../../core/testing/test-seed.ts';
 import { toMessages } from './slack-message.ts';
 import type { Payload } from './slack-payload.ts';
 
@@ -185,7 +186,7 @@ describe('a Slack payload', () => {
           for (const { offset, length } of entities)
             assert.ok(length > 0 && offset + length <= body.length);
       }),
-      { seed: 31 },
+      { seed: deriveSeed(31) },
     );
   });
 

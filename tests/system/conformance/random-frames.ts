@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { deriveSeed } from '../../../core/testing/test-seed.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import { ClientFrameSchema } from '../../../proto/gen/parley/client/v1/session_pb.ts';
 import { getMethod } from '../../../gateways/methods.ts';
@@ -36,7 +37,7 @@ export class RandomFrames {
   readonly #soundFrames: readonly Json[];
   /** The error reasons seen so far. */
   readonly reasons: Set<string> = new Set();
-  #state = 4711;
+  #state = deriveSeed(4711);
 
   /** `conversationId` is a conversation that the sender is not in. `nobody` is a user who does not exist. */
   constructor(conversationId: string, unknownUser: string) {

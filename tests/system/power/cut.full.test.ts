@@ -1,7 +1,9 @@
 // @requires cc
 // @no-rerun
+// @gate
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
+import { deriveSeed } from '../../../core/testing/test-seed.ts';
 import {
   assertGuarantees,
   cutPower,
@@ -20,7 +22,7 @@ describe('a machine that loses power under load (R016, R144, R210)', () => {
   after(() => server.remove());
 
   it('keeps every guarantee through 3 power cuts that lose, keep or tear unsynced writes', async () => {
-    const random = createRandom(2);
+    const random = createRandom(deriveSeed(2));
     const interposer = buildInterposer(server.dataDir, server.root);
     await server.start(interposer.env);
     const lost: number[] = [];

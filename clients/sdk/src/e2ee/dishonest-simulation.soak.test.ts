@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { runDishonestSimulations } from '../../test/dishonest-simulation.ts';
+import { deriveSeeds } from '../../test/test-seed.ts';
 
 const SEEDS = 1_000;
 const STEPS = 8;
 
 describe('simulated conversations on a dishonest server', () => {
   it(`leak no plaintext and gain no unseen reader in ${SEEDS} seeds`, async () => {
-    const { faults, ...counts } = await runDishonestSimulations(SEEDS, STEPS);
+    const { faults, ...counts } = await runDishonestSimulations(deriveSeeds(SEEDS), STEPS);
     assert.deepEqual(faults, []);
     for (const [name, count] of Object.entries(counts))
       assert.ok(count > 0, `no message was ${name}`);

@@ -6,6 +6,7 @@ import { createCommit } from 'ts-mls/createCommit.js';
 import { initializeEpoch } from 'ts-mls/keySchedule.js';
 import { decodeMlsMessage, encodeMlsMessage } from 'ts-mls/message.js';
 import { createRandom } from '../../test/random.ts';
+import { deriveSeeds } from '../../test/test-seed.ts';
 import { toBase64 } from '../media/bytes.ts';
 import { type Account, type Group, Groups, type PackageKeys } from './group.ts';
 import { buildCommit } from './group-commit.ts';
@@ -32,7 +33,7 @@ async function exportGroupSecret(groups: Groups, { group }: TestUser): Promise<s
 describe('groups of accounts', () => {
   it('gives the secret to added and remaining members but not to removed ones, despite races for each commit', async () => {
     const groups = await Groups.open();
-    for (let seed = 1; seed <= RUNS; seed++) await simulateGroup(groups, seed);
+    for (const seed of deriveSeeds(RUNS)) await simulateGroup(groups, seed);
   });
 
   it('prevents a removed member from deriving later secrets, even if the same commit reuses its leaf', async () => {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { E2eeSimulation } from '../../test/e2ee-simulation.ts';
+import { listFixedAndDerivedSeeds } from '../../test/test-seed.ts';
 
 const RUNS = 3;
 
@@ -11,7 +12,7 @@ describe('simulated encrypted conversations', function () {
   it('let every device decrypt what its account may read, and keep later messages from removed devices and members', async () => {
     let opened = 0;
     let closed = 0;
-    for (let seed = 1; seed <= RUNS; seed++) {
+    for (const seed of listFixedAndDerivedSeeds(RUNS)) {
       const outcome = await new E2eeSimulation({ seed, devices: 5, steps: 40 }).run();
       assert.deepEqual(outcome.faults, [], `seed ${seed}`);
       opened += outcome.opened;

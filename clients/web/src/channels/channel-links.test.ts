@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
+import { deriveSeed } from '../../../sdk/test/test-seed.ts';
 import { parseMarkup, toMarkup } from '../markup/markup.ts';
 import { knownChannels, linkChannels } from './channel-links.ts';
 
@@ -19,7 +20,7 @@ describe('channel links', () => {
       ['#'],
       ['😀İ'],
     ];
-    let seed = 1;
+    let seed = deriveSeed(1);
     for (let round = 0; round < 200; round++) {
       const chosen = Array.from(
         { length: 6 },

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
+import { deriveSeed } from '../../../sdk/test/test-seed.ts';
 import { findStandardEmoji, searchNames } from '../emoji/short-names.ts';
 import { parseMarkup, toMarkup } from './markup.ts';
 
@@ -31,7 +32,7 @@ describe('Slack typing habits', () => {
         const join = (side: number): string => pairs.map((each) => `a ${each[side]}`).join(' ');
         assert.equal(convert(join(0)), join(1));
       }),
-      { seed: 27 },
+      { seed: deriveSeed(27) },
     );
   });
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
+import { deriveSeed } from '../../../sdk/test/test-seed.ts';
 import { createMemberResolver } from '../composer/mentions.ts';
 import { toBlocks } from './blocks.ts';
 import { findLinks } from './links.ts';
@@ -174,6 +175,11 @@ describe('typed text', () => {
       assert.deepEqual(parseAndSummarize(text), [text]);
   });
 
+  it('keeps a shrug intact inside italics', () => {
+    const text = 'oh ¯\\_(ツ)_/¯ well';
+    assert.deepEqual(parseAndSummarize(`_${text}_`), [text, `italic:${text}`]);
+  });
+
   it('is the input without its formatting marks', () => {
     const marks = { '': '', '**': 'bold', _: 'italic', '~~': 'strike', '``': 'code', '```': 'pre' };
     const literal = fc.constantFrom(...LITERALS.filter((text) => !text.includes('`')));
@@ -186,7 +192,7 @@ describe('typed text', () => {
         assert.deepEqual(parseAndSummarize(source), [body, ...entities]);
         assert.deepEqual(parseMarkup(toMarkup(parseMarkup(source))), parseMarkup(source));
       }),
-      { seed: 31 },
+      { seed: deriveSeed(31) },
     );
   });
 
@@ -199,7 +205,7 @@ describe('typed text', () => {
         assert.deepEqual(parseAndSummarize(`${fence}\n${text}\n${fence}`), [text, `pre:${text}`]);
         assert.equal(parseMarkup(toMarkup({ body: text })).body, text);
       }),
-      { seed: 31, numRuns: 200 },
+      { seed: deriveSeed(31), numRuns: 200 },
     );
   });
 
