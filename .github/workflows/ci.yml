@@ -30,7 +30,8 @@ jobs:
       # Some tests create network namespaces and mounts, which needs root. sudo resets PATH.
       - name: Run checks and tests
         env:
-          CI_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+          # A push has no base, because the run of the previous push may have been canceled while it was queued.
+          CI_BASE: ${{ github.event.pull_request.base.sha }}
         run: |
           # Tests that switch to an unprivileged account must be able to read the checkout.
           sudo chmod o+x "$HOME"

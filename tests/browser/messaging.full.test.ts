@@ -1,3 +1,4 @@
+// @no-rerun
 // @requires chromium
 // @group browser-2
 // @covers clients/web/src/chat clients/web/src/timeline clients/web/src/list

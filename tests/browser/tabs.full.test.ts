@@ -1,3 +1,4 @@
+// @no-rerun
 // @requires chromium
 // @group browser-2
 // @covers clients/sdk/src/tabs

@@ -1,3 +1,4 @@
+// @no-rerun
 /**
  * Tests bots on a real server: the operator creates them, they receive updates over a connection or at a URL, and they
  * can be removed.

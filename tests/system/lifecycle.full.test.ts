@@ -1,3 +1,4 @@
+// @no-rerun
 // @covers server/run server/node server/threads server/health-port
 /** Tests the server lifecycle from an operator's point of view, from the first ready line to the exit code. */
 import assert from 'node:assert/strict';

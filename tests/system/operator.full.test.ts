@@ -1,3 +1,4 @@
+// @no-rerun
 // @covers cli/ server/admin
 /** Runs the admin commands the way an operator would, with and without a running server. */
 import assert from 'node:assert/strict';

@@ -11,17 +11,17 @@ describe('the changed paths', () => {
   let root = '';
   before(() => {
     root = mkdtempSync(join(tmpdir(), 'parley-changes-'));
-    const git = (args: string, date = ''): unknown =>
+    const git = (args: string): unknown =>
       execFileSync('git', `-c user.name=Test -c user.email=test@example.com ${args}`.split(' '), {
         cwd: root,
-        env: { ...process.env, GIT_CONFIG_GLOBAL: '/dev/null', GIT_COMMITTER_DATE: date },
+        env: { ...process.env, GIT_CONFIG_GLOBAL: '/dev/null' },
       });
     git('init -q');
-    const times = { first: '01T09', old: '02T09', morning: '05T09', noon: '05T12' };
-    for (const [name, time] of Object.entries(times)) {
+    for (const name of ['first', 'old', 'morning', 'noon']) {
+      if (name === 'noon') for (let i = 0; i < 18; i++) git('commit -qm empty --allow-empty');
       writeFileSync(join(root, name), name);
       git('add .');
-      git(`commit -qm ${name}`, `2020-01-${time}:00:00Z`);
+      git(`commit -qm ${name}`);
     }
     git('mv first renamed');
     writeFileSync(join(root, 'über new'), '');
@@ -37,7 +37,7 @@ describe('the changed paths', () => {
     ]);
   });
 
-  it('fall back to the last day, with a warning if the base is unknown', () => {
+  it('fall back to the last 20 commits, with a warning if the base is unknown', () => {
     const warnings: string[] = [];
     for (const base of [undefined, '', '0'.repeat(40)]) {
       const { paths } = readChanges(root, base, (line) => warnings.push(line));

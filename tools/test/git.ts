@@ -1,7 +1,7 @@
 /** Reads the current commit and the changed paths from git. */
 import { spawnSync } from 'node:child_process';
 
-const DAY_SECONDS = 24 * 60 * 60;
+const RECENT_COMMITS = 20;
 const OUTPUT_BYTES_MAX = 64 << 20;
 
 export interface Changes {
@@ -10,25 +10,20 @@ export interface Changes {
   readonly paths: readonly string[];
 }
 
-/**
- * Returns the changes since HEAD diverged from `base`. Without a usable base, it returns those of the 24 hours before
- * the latest commit, which a nightly run may not have tested.
- */
+/** Returns the changes since HEAD diverged from `base`. Without a usable base, it returns those of the latest commits. */
 export function readChanges(
   root: string,
   base: string | undefined,
   warn: (line: string) => void,
 ): Changes {
   let commit = base ? queryGit(root, 'merge-base', '--', base, 'HEAD') : undefined;
-  // After a force push, the previous commit that GitHub names is not in the clone.
   if (base && commit === undefined)
-    warn(`The base ${base} is not in this clone's history. Using the last day's commits instead.`);
-  if (commit === undefined) {
-    const dayBefore = Number(runGit(root, 'log', '-1', '--format=%ct')) - DAY_SECONDS;
-    commit =
-      runGit(root, 'rev-list', '-1', '--first-parent', `--min-age=${dayBefore}`, 'HEAD') ||
-      runGit(root, 'rev-list', '-1', '--max-parents=0', 'HEAD');
-  }
+    warn(
+      `The base ${base} is not in this clone's history. Using the last ${RECENT_COMMITS} commits instead.`,
+    );
+  commit ??=
+    queryGit(root, 'rev-parse', '--verify', `HEAD~${RECENT_COMMITS}`) ??
+    runGit(root, 'rev-list', '-1', '--max-parents=0', 'HEAD');
   const paths = [
     runGit(root, 'diff', '--name-only', '--no-renames', '-z', commit, '--'),
     runGit(root, 'ls-files', '--others', '--exclude-standard', '-z'),

@@ -12,7 +12,13 @@ export type Status = Outcome | 'pending';
 export interface NightlyState {
   readonly seed: number;
   /** Each file's results, oldest first. */
-  readonly files: Record<string, { readonly outcome: Outcome; readonly commit: string }[]>;
+  readonly files: Record<string, FileResult[]>;
+}
+
+interface FileResult {
+  readonly outcome: Outcome;
+  readonly commit: string;
+  readonly hasViolation?: boolean;
 }
 
 export interface NightlyOptions extends RunOptions {
@@ -52,8 +58,14 @@ export async function runNightly(
 ): Promise<boolean> {
   const { stateFile, commit, print, signal } = options;
   const env = { TEST_SEED: String(state.seed) };
-  const onOutcome = ({ path }: TestFile, outcome: Outcome): void => {
-    state.files[path]?.push({ outcome, commit });
+  const onOutcome = ({ path }: TestFile, outcome: Outcome, hasViolation = false): void => {
+    const results = state.files[path] ?? [];
+    const isUnfixed = results.some(
+      (each) => each.outcome === 'failed' && each.hasViolation === true && each.commit === commit,
+    );
+    if (isUnfixed)
+      print(`${path} stays failed: the chat checker found a violation at ${commit}. Commit a fix.`);
+    results.push({ outcome: isUnfixed ? 'failed' : outcome, commit, hasViolation });
     saveState(stateFile, state);
   };
   saveState(stateFile, state);
@@ -89,8 +101,9 @@ function printSummary(state: NightlyState, print: (line: string) => void): void 
     print(`These results come from several commits: ${[...commits].join(', ')}`);
   const count = (...statuses: Status[]): number => listPaths(state, ...statuses).length;
   if (count('pending') > 0)
-    print(`${count('pending')} files have not run. To continue, use --resume.`);
-  if (count('failed') > 0) print('To rerun only the failures with the same seed, use --failed.');
+    print(`${count('pending')} files have not run. To continue, repeat the command with --resume.`);
+  if (count('failed') > 0)
+    print('To rerun only the failures with the same seed, repeat the command with --failed.');
   print(
     `Files: ${count('passed', 'flaky')} passed, ${count('failed')} failed, ${count('skipped')} skipped`,
   );

@@ -1,7 +1,7 @@
 /** The CLI of `.ci/nightly`. */
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { InvalidArgumentError, Option } from 'commander';
+import { InvalidArgumentError } from 'commander';
 import {
   createCommand,
   createRunOptions,
@@ -21,6 +21,8 @@ import { findTestFiles, selectTestFiles, TIERS, type TestFile } from './test-fil
 import type { RunOptions } from './test-run.ts';
 
 const STATE_FILE = '.parley/nightly.json';
+/** A run of some paths is saved separately, so that it neither replaces nor waits for a whole run. */
+const PATHS_STATE_FILE = '.parley/nightly-paths.json';
 const SEED_MAX = 1_000_000;
 
 interface Part {
@@ -43,7 +45,6 @@ interface Plan {
   readonly files: readonly TestFile[];
 }
 
-const NEW_RUN_FLAGS = ['seed', 'part', 'restart'];
 const program = createCommand('.ci/nightly')
   .description(
     'Run every test tier, including soak, with a new seed. Stop it at any time with Ctrl-C.',
@@ -55,22 +56,20 @@ const program = createCommand('.ci/nightly')
     'run one of several parts of similar duration, such as 2/8',
     parsePart,
   )
-  .addOption(
-    new Option('--resume', 'run the files that the saved run did not finish').conflicts(
-      NEW_RUN_FLAGS,
-    ),
-  )
-  .addOption(
-    new Option('--failed', 'rerun the files that failed in the saved run').conflicts(NEW_RUN_FLAGS),
-  )
+  .option('--resume', 'run the files that the saved run did not finish')
+  .option('--failed', 'rerun the files that failed in the saved run')
   .option('--restart', 'start a new run even if the saved run has not passed')
-  .option('--state <file>', `where the run is saved (default: ${STATE_FILE})`)
+  .option(
+    '--state <file>',
+    `where the run is saved (default: ${STATE_FILE}, or ${PATHS_STATE_FILE} with paths)`,
+  )
   .option('--list', 'print the files without running them')
   .action(main);
 
 async function main(args: readonly string[], flags: Flags): Promise<void> {
   const options = createRunOptions(flags, 'all');
-  const [stateFile = STATE_FILE] = resolvePaths(flags.state === undefined ? [] : [flags.state]);
+  const defaultFile = args.length === 0 ? STATE_FILE : PATHS_STATE_FILE;
+  const [stateFile = defaultFile] = resolvePaths(flags.state === undefined ? [] : [flags.state]);
   const saved = readState(stateFile);
   const all = findTestFiles(ROOT);
   const requested = selectTestFiles(all, [...TIERS.all.kinds, 'soak'], resolvePaths(args));
@@ -78,10 +77,15 @@ async function main(args: readonly string[], flags: Flags): Promise<void> {
   if (flags.resume || flags.failed) {
     if (saved === undefined)
       throw new Error(`There is no saved run at ${stateFile}. To start one, run: .ci/nightly`);
-    forgetDeletedFiles(saved, all, options);
+    for (const path of listPaths(saved, 'pending', 'failed'))
+      if (!all.some((file) => file.path === path))
+        throw new Error(
+          `${path} has not passed and no longer exists. Rename or remove its entry in ${stateFile}.`,
+        );
     plan = planSavedRun(requested, saved, flags);
   } else {
-    if (saved && !flags.restart && !flags.list && listPaths(saved, 'pending', 'failed').length > 0)
+    const mayReplace = flags.restart || flags.list || stateFile === PATHS_STATE_FILE;
+    if (saved && !mayReplace && listPaths(saved, 'pending', 'failed').length > 0)
       throw new Error(
         `The run saved in ${stateFile} has not passed. Continue it with --resume or --failed, discard it with --restart, or save the new run elsewhere with --state.`,
       );
@@ -93,7 +97,7 @@ async function main(args: readonly string[], flags: Flags): Promise<void> {
   }
   const commit = describeCommit(ROOT);
   installMissingPrograms(plan.files, options);
-  const retries = options.retries ?? new Retries();
+  const retries = options.retries ?? new Retries(undefined, listPaths(plan.state, 'flaky').length);
   const isPassed = await runNightly(plan.files, plan.state, {
     ...options,
     retries,
@@ -113,23 +117,13 @@ function planNewRun(requested: readonly TestFile[], flags: Flags, { durations }:
 }
 
 function planSavedRun(requested: readonly TestFile[], state: NightlyState, flags: Flags): Plan {
+  if (flags.seed !== undefined && flags.seed !== state.seed)
+    throw new Error(`The saved run has seed ${state.seed}. Remove --seed, or start a new run.`);
   const paths = [
     ...(flags.resume ? listPaths(state, 'pending') : []),
     ...(flags.failed ? listPaths(state, 'failed') : []),
   ];
   return { state, files: requested.filter(({ path }) => paths.includes(path)) };
-}
-
-function forgetDeletedFiles(
-  state: NightlyState,
-  all: readonly TestFile[],
-  { print }: RunOptions,
-): void {
-  for (const path of listPaths(state, 'pending', 'failed')) {
-    if (all.some((file) => file.path === path)) continue;
-    print(`${path} no longer exists. If you renamed it, run it under its new name.`);
-    state.files[path]?.push({ outcome: 'skipped', commit: describeCommit(ROOT) });
-  }
 }
 
 /** If the installation fails, only the files that need a missing program fail. */

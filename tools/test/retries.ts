@@ -5,21 +5,22 @@ import type { TestFile } from './test-files.ts';
 
 const RETRIED_FILES_MAX = 3;
 /**
- * A failed assertion means that the product gave a wrong result, such as a duplicate or another user's data. Such
- * checks appear in most files, so an annotation alone would miss some.
+ * Matches a failed assertion, a condition of `waitFor` that never held, and an element that Playwright found twice. Any
+ * of these can be a lost or duplicated message, or wrongful access. Such checks appear in most files, so an annotation
+ * alone would miss some.
  */
-const WRONG_RESULT = /\bAssertionError\b/;
+const WRONG_RESULT = /\bAssertionError\b|Timed out after \d+ ms waiting for|strict mode violation/;
 
 export class Retries {
   readonly #flakyFile: string | undefined;
   #used: number;
 
   /** Commands that use the same `flakyFile` share the limit. It has one line per flaky test file. */
-  constructor(flakyFile?: string) {
+  constructor(flakyFile: string | undefined, used = 0) {
     this.#flakyFile = flakyFile;
     const text =
       flakyFile !== undefined && existsSync(flakyFile) ? readFileSync(flakyFile, 'utf8') : '';
-    this.#used = text.split('\n').filter(Boolean).length;
+    this.#used = used + text.split('\n').filter(Boolean).length;
   }
 
   /** Reserves a retry for every failed file of a job, or for none if the job would fail regardless. */

@@ -12,6 +12,7 @@ import { runTests, type RunOptions } from './test-run.ts';
 import { affectedTests, watchSources } from './watch.ts';
 
 const CHECKER = new URL('../../tests/checker/chat-checker.ts', import.meta.url).href;
+const WAIT_FOR = new URL('../../core/testing/wait-for.ts', import.meta.url).href;
 const PASSES = "it('passes', () => {});";
 const REQUIREMENTS = {
   present: { isMet: () => true, fix: '' },
@@ -137,6 +138,14 @@ describe('the test runner', () => {
         ),
       },
     ],
+    [
+      'a condition that never held',
+      {
+        'tests/a.sys.test.ts': failsOnce(
+          `await (await import('${WAIT_FOR}')).waitFor(() => false, 'a message', { timeoutMs: 0 })`,
+        ),
+      },
+    ],
     ['a process that crashed', { 'tests/a.sys.test.ts': failsOnce('process.exit(1)') }],
     [
       'a file that kept the rest of its group from running',
@@ -187,6 +196,15 @@ describe('the test runner', () => {
     assert.equal(await proceed('pending', 'c.soak.test.ts'), true);
     assert.ok(lines.includes('RERUN a.test.ts failed at old and passed at new'));
     assert.equal(lines.at(-1), 'Files: 3 passed, 0 failed, 0 skipped');
+  });
+
+  it('does not clear a violation in a nightly run until the code changes', async () => {
+    writeFileSync(join(root, 'tests/a.sys.test.ts'), failsOnce(findsLoss));
+    const files = findTestFiles(root);
+    const state = createState(files, 2);
+    const options = { ...createOptions([]), stateFile: join(root, 'state.json') };
+    for (const commit of ['old', 'old', 'new'])
+      assert.equal(await runNightly(files, state, { ...options, commit }), commit === 'new');
   });
 
   it('kills a process that a test leaves behind', async () => {

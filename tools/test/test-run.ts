@@ -22,7 +22,7 @@ export interface RunOptions extends MochaOptions {
   /** Called when a job ends without a failure or a retry. */
   readonly onJobPassed?: ((job: Job, result: JobResult) => void) | undefined;
   /** Called with each file's final outcome. An interrupted file has none. */
-  readonly onOutcome?: (file: TestFile, outcome: Outcome) => void;
+  readonly onOutcome?: (file: TestFile, outcome: Outcome, hasViolation?: boolean) => void;
   readonly print: (line: string) => void;
 }
 
@@ -79,7 +79,7 @@ async function runWithRetries(job: Job, summary: Summary, options: RunOptions): 
     if (isRetried && failed.includes(file)) await retryFile(file, first, summary, options);
     else {
       summary.passed += first.files.get(file.path)?.passed ?? 0;
-      options.onOutcome?.(file, failed.includes(file) ? 'failed' : 'passed');
+      options.onOutcome?.(file, failed.includes(file) ? 'failed' : 'passed', first.hasViolation);
     }
   }
 }
@@ -99,7 +99,7 @@ async function retryFile(
   const failures = second?.failures ?? firstFailures;
   summary.passed += second?.passed ?? 0;
   summary.failed.push(...describeFailures('FAILED', job, failures));
-  options.onOutcome?.(file, failures.length === 0 ? 'flaky' : 'failed');
+  options.onOutcome?.(file, failures.length === 0 ? 'flaky' : 'failed', second?.hasViolation);
   if (failures.length > 0) return;
   const [line = ''] = describeFailures('FLAKY', job, firstFailures);
   summary.flaky.push(line);
