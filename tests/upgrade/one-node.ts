@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { afterEach, beforeEach, it } from 'mocha';
 import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
+import { deriveSeed } from '../../core/testing/test-seed.ts';
 import type { Release } from '../../tools/releases.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { startLoad, createRandom, type Load } from '../system/nemesis-run.ts';
@@ -38,7 +39,11 @@ export function testOneNodeUpgrade(release: Release): void {
   it('rolls back without loss while held, and from a backup once finished', async () => {
     const released = await extractRelease(release.commit);
     await startVersion(server, released);
-    const load = await startLoad({ server, random: createRandom(21), everyMs: SEND_INTERVAL_MS });
+    const load = await startLoad({
+      server,
+      random: createRandom(deriveSeed(21)),
+      everyMs: SEND_INTERVAL_MS,
+    });
     running = load;
     await waitForProgress(load);
     assert.equal(await server.stop(), 0);

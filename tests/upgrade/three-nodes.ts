@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, it } from 'mocha';
 import { fetchMetric } from '../../bench/fleet.ts';
 import { findFreePort } from '../../core/testing/free-port.ts';
+import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { EmbeddedPostgres, formatPostgresUrl } from '../../server/postgres/embedded-postgres.ts';
 import { REAL_RANDOM } from '../../services/system/real-time.ts';
@@ -34,7 +35,7 @@ const ENTRIES_IN_FLIGHT = 50;
 export function testThreeNodeUpgrade(release: Release): void {
   const nodes: ServerUnderTest[] = [];
   const serving = new Set<ServerUnderTest>();
-  const random = createRandom(21);
+  const random = createRandom(deriveSeed(21));
   /** A load balancer that sends each connection to a random serving node. */
   const loadBalancer = {
     get url(): string {
