@@ -78,6 +78,8 @@ export async function runLoads(
     const fromMs = now() + timing.warmSeconds * 1000;
     const untilMs = fromMs + timing.seconds * 1000;
     const done = generators.map((generator) => waitForMessage(generator, 'done'));
+    // A failure during the warm-up is thrown below. Unhandled, it would end this process and leave the server running.
+    Promise.all(done).catch(() => undefined);
     for (const generator of generators) sendCommand(generator, { is: 'run', fromMs, untilMs });
     await sleepUntil(fromMs - MEMORY_READ_MS);
     timing.onRunning?.(true);

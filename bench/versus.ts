@@ -65,10 +65,10 @@ export async function runVersus(options: VersusOptions): Promise<Report> {
 }
 
 function formatTurn({ webSocketLibrary, parley, natsSetups }: Turn): Report {
-  const nats = Object.fromEntries(
-    LOADS.map((load) => [load, selectFastestDurable(load, natsSetups)]),
+  const nats = LOADS.map(
+    (load) => [load, selectFastestDurable<Measurements>(load, natsSetups)] as const,
   );
-  const ratios = Object.entries(nats).map(([load, one]) => [
+  const ratios = nats.map(([load, one]) => [
     load,
     { setup: one.setup, ...divide(parley[load] as Measurements, one) },
   ]);
@@ -77,7 +77,7 @@ function formatTurn({ webSocketLibrary, parley, natsSetups }: Turn): Report {
     webSocketLibrary,
     ratios: Object.fromEntries(ratios),
     parley,
-    nats: omitUnmeasured(nats),
+    nats: omitUnmeasured(Object.fromEntries(nats)),
     natsSetups: Object.fromEntries(setups),
   };
 }
