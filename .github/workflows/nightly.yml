@@ -3,7 +3,7 @@ name: Nightly
 on:
   schedule:
     # GitHub delays or drops scheduled runs most often at the start of an hour.
-    - cron: '23 2 * * *'
+    - cron: "23 2 * * *"
   workflow_dispatch:
     inputs:
       seed:

@@ -29,7 +29,7 @@ describe('the changed paths', () => {
   after(() => rmSync(root, { recursive: true, force: true }));
 
   it('include commits since the base, renames and untracked files', () => {
-    assert.deepEqual(readChanges(root, 'HEAD~1', assert.fail).paths, [
+    assert.deepEqual(readChanges(root, 'HEAD~1', (line) => assert.fail(line)).paths, [
       'first',
       'noon',
       'renamed',
