@@ -55,23 +55,27 @@ export async function runVersus(options: VersusOptions): Promise<Report> {
     for (const [name, setup] of Object.entries(NATS_SETUPS))
       turn.natsSetups[name] = await measureNats(setup, options);
     turns.push(turn);
-    process.stderr.write(`${JSON.stringify(formatTurn(turn))}\n`);
+    process.stderr.write(`${JSON.stringify(formatTurns([turn]))}\n`);
   }
   const invalidRuns = turns
     .flatMap(({ parley, natsSetups }) => [parley, ...Object.values(natsSetups)])
     .flatMap((results) => Object.values(results))
     .filter(isInvalid).length;
-  return { version, invalidRuns, ...formatTurn(computeMedians(turns) as Turn) };
+  return { version, invalidRuns, ...formatTurns(turns) };
 }
 
-function formatTurn({ webSocketLibrary, parley, natsSetups }: Turn): Report {
+function formatTurns(turns: Turn[]): Report {
+  const { webSocketLibrary, parley, natsSetups } = computeMedians(turns) as Turn;
   const nats = LOADS.map(
     (load) => [load, selectFastestDurable<Measurements>(load, natsSetups)] as const,
   );
-  const ratios = nats.map(([load, one]) => [
-    load,
-    { setup: one.setup, ...divide(parley[load] as Measurements, one) },
-  ]);
+  // Each ratio is taken within a turn, because the host's speed changes between turns.
+  const ratios = nats.map(([load, { setup }]) => {
+    const ofTurns = turns.map((turn) =>
+      divide(turn.parley[load] as Measurements, turn.natsSetups[setup]?.[load] as Measurements),
+    );
+    return [load, { setup, ...(computeMedians(ofTurns) as Report) }];
+  });
   const setups = Object.entries(natsSetups).map(([name, one]) => [name, omitUnmeasured(one)]);
   return {
     webSocketLibrary,
