@@ -1,4 +1,4 @@
-// @gate
+// @covers broker/placement
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { directConversationRaw, type ReplicaId } from '../../core/ids.ts';

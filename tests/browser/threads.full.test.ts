@@ -1,7 +1,7 @@
 // @no-rerun
 // @requires chromium
 // @group browser-2
-// @gate
+// @covers clients/web/src/threads clients/web/src/timeline
 /** Tests threads in plaintext and encrypted groups, and repeated jumps to replies, pins and links. */
 import assert from 'node:assert/strict';
 import { type Client, type Conversation, createClient, openThread } from '@parley/sdk';

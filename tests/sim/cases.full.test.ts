@@ -1,4 +1,4 @@
-// @gate
+// @covers broker/runtime broker/consensus
 /** Asserts the targets of the named fault cases in cases.ts. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

@@ -1,4 +1,4 @@
-// @gate
+// @covers broker/runtime/split broker/placement
 /** Splits shards in the simulator while processes are killed. sim.soak.test.ts runs more seeds. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

@@ -1,5 +1,5 @@
 // @no-rerun
-// @gate
+// @covers clients/sdk/src/ gateways/protocol
 /** Tests that the guarantees in docs/build/sdk.md hold against a real server, across kills and restarts. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';

@@ -14,8 +14,10 @@ import { findTestFiles } from './test-files.ts';
 import { runTests } from './test-run.ts';
 
 const SELECTION_SECONDS_MAX = 3 * 60;
-/** The selection shrinks so that it ends by this time. The rest of the 25 minutes is for retries and wrong estimates. */
-const PLANNED_END_SECONDS = 23 * 60;
+/** The selection shrinks so that it ends by this time, which leaves room within 25 minutes to overrun and shut down. */
+const PLANNED_END_SECONDS = 23.5 * 60;
+/** Durations are estimates, so the selected files are stopped once they exceed their time by this much. */
+const OVERRUN_SECONDS_MAX = 45;
 
 interface Flags extends RunFlags {
   readonly list?: true;
@@ -45,11 +47,9 @@ async function main(flags: Flags): Promise<void> {
   const selection = selectByChanges(files, { ...options, changed, seconds });
   print(`\nPaths changed since ${base}: ${changed.length}. Time for their tests: ${seconds} s.`);
   printSelection(selection, print);
-  if (
-    flags.list ||
-    selection.selected.length === 0 ||
-    (await runTests(selection.selected, options))
-  )
+  const { selected } = selection;
+  const deadline = AbortSignal.timeout((seconds + OVERRUN_SECONDS_MAX) * 1000);
+  if (flags.list || selected.length === 0 || (await runTests(selected, { ...options, deadline })))
     process.exitCode = 0;
 }
 

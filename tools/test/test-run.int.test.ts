@@ -113,6 +113,22 @@ describe('the test runner', () => {
     assert.match(next.lines.slice(-3).join('\n'), /^FLAKY .*\nFAILED .*\n4 passed, 1 failed$/);
   });
 
+  it('defers the files that have not finished by the deadline', async () => {
+    const deadline = new AbortController();
+    const { isPassed, lines } = await run(
+      {
+        'tests/a.sys.test.ts': PASSES,
+        'tests/b.sys.test.ts': "it('hangs', () => new Promise(() => {}));",
+      },
+      { deadline: deadline.signal, onJobPassed: () => deadline.abort() },
+    );
+    assert.equal(isPassed, true);
+    assert.deepEqual(lines.slice(-2), [
+      'DEFERRED tests/b.sys.test.ts: did not finish in time',
+      '1 passed, 0 failed',
+    ]);
+  });
+
   it('stops at a file that fails twice', async () => {
     const { isPassed, lines } = await run(
       {

@@ -19,6 +19,8 @@ export interface RunOptions extends MochaOptions {
   readonly retries?: Retries | undefined;
   /** Stops at the first failure that a retry does not clear. */
   readonly shouldBail?: boolean;
+  /** Stops the run without failing it. The unfinished files are printed as deferred. */
+  readonly deadline?: AbortSignal;
   /** Called when a job ends without a failure or a retry. */
   readonly onJobPassed?: ((job: Job, result: JobResult) => void) | undefined;
   /** Called with each file's final outcome. An interrupted file has none. */
@@ -30,22 +32,22 @@ export type Outcome = 'passed' | 'flaky' | 'failed' | 'skipped';
 
 interface Summary {
   passed: number;
-  files: number;
+  readonly unfinished: Set<TestFile>;
   readonly flaky: string[];
   readonly failed: string[];
 }
 
 /** Resolves to true if nothing failed. */
 export async function runTests(files: readonly TestFile[], options: RunOptions): Promise<boolean> {
-  const { print, durations, shouldBail = false } = options;
+  const { print, durations, deadline, shouldBail = false } = options;
   const began = performance.now();
   const { runnable, skipped, blocked } = checkRequirements(files, options);
   // Also report these up front, so that the user does not have to wait for a run that is already going to fail.
   for (const line of blocked) print(line);
-  const summary: Summary = { passed: 0, files: 0, flaky: [], failed: blocked };
+  const summary: Summary = { passed: 0, unfinished: new Set(runnable), flaky: [], failed: blocked };
   const bail = new AbortController();
   if (shouldBail && blocked.length > 0) bail.abort();
-  const signal = AbortSignal.any([options.signal, bail.signal]);
+  const signal = AbortSignal.any([options.signal, bail.signal, ...(deadline ? [deadline] : [])]);
   // The longest jobs start first, so that none of them ends up running alone at the end.
   await runJobs(
     sortLongestFirst(planJobs(runnable), durations),
@@ -58,9 +60,11 @@ export async function runTests(files: readonly TestFile[], options: RunOptions):
 
   const failures = [...summary.failed, ...(options.signal.aborted ? ['FAILED interrupted'] : [])];
   const count = signal.aborted
-    ? `Stopped after ${summary.files} of ${runnable.length}`
+    ? `Stopped after ${runnable.length - summary.unfinished.size} of ${runnable.length}`
     : runnable.length;
   print(`\n${count} files in ${Math.round((performance.now() - began) / 1000)} s`);
+  if (deadline?.aborted)
+    for (const { path } of summary.unfinished) print(`DEFERRED ${path}: did not finish in time`);
   for (const line of [...skipped, ...summary.flaky, ...failures]) print(line);
   const skips = skipped.length === 0 ? '' : `, ${skipped.length} skipped`;
   print(`${summary.passed} passed, ${failures.length} failed${skips}`);
@@ -70,7 +74,7 @@ export async function runTests(files: readonly TestFile[], options: RunOptions):
 async function runWithRetries(job: Job, summary: Summary, options: RunOptions): Promise<void> {
   const first = await runAndPrint(job, options);
   if (first === undefined) return;
-  summary.files += job.files.length;
+  for (const file of job.files) summary.unfinished.delete(file);
   const failed = listFailedFiles(job, first);
   if (failed.length === 0) options.onJobPassed?.(job, first);
   const isRetried = failed.length > 0 && options.retries?.claim(failed, first) === true;

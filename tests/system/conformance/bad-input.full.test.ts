@@ -1,5 +1,5 @@
 // @group conformance
-// @gate
+// @covers gateways/ proto/
 // @no-rerun
 /**
  * Tests malformed requests that docs/build/protocol.md forbids. Each request must be rejected with the expected reason

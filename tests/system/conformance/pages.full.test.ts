@@ -1,5 +1,5 @@
 // @group conformance
-// @gate
+// @covers broker/service
 // @no-rerun
 /** Requests many history pages at once over every transport, and checks that each reader receives the right pages. */
 import assert from 'node:assert/strict';
