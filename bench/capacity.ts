@@ -176,6 +176,7 @@ async function compareToModel(run: {
     cores: round(cores),
     'round-trip': 0,
     reconnects: 0,
+    'push-devices': 0,
   };
   const flags = Object.entries(inputs).map(([name, value]) => `--${name}=${value}`);
   const output = await runCapacityCommand([

@@ -43,6 +43,9 @@ interface Options extends JsonOption, Omit<UsageProfile, 'onlineShare' | 'hasSea
   readonly roundTrip: number;
   readonly reconnects: number;
   readonly databaseCores: number;
+  readonly databaseRows: number;
+  readonly pushDevices: number;
+  readonly notified: number;
   readonly steps: number;
   readonly costs?: string;
   readonly showCosts?: boolean;
@@ -185,6 +188,15 @@ function clusterOptions(): readonly Option[] {
     new Option('--database-cores <n>', 'CPU cores of the PostgreSQL server')
       .argParser(quantityParser({ min: 0.1, max: 1024 }))
       .default(DEFAULT_CLUSTER.databaseCoresMax),
+    new Option('--database-rows <count>', 'rows per second that the PostgreSQL server can write')
+      .argParser(countParser({ min: 1, max: 1e9 }))
+      .default(DEFAULT_CLUSTER.databaseRowsMax),
+    new Option('--push-devices <n>', 'devices with push notifications per user')
+      .argParser(quantityParser({ min: 0, max: 100 }))
+      .default(DEFAULT_CLUSTER.pushDevices),
+    new Option('--notified <percent>', 'percentage of recipients who get a push notification')
+      .argParser(shareParser(0))
+      .default(DEFAULT_CLUSTER.notifiedShare, formatPercent(DEFAULT_CLUSTER.notifiedShare)),
     new Option('--costs <file>', 'file from --save-costs (default: built-in measurements)'),
     new Option('--show-costs', 'also print the CPU costs that the estimate uses'),
   ];
@@ -227,6 +239,9 @@ function planCluster(command: Command, options: Options): void {
     replicas,
     reconnectsPerHour: options.reconnects,
     databaseCoresMax: options.databaseCores,
+    databaseRowsMax: options.databaseRows,
+    pushDevices: options.pushDevices,
+    notifiedShare: options.notified,
     nodes,
     shards: options.shards,
     costs: parseCosts(readText(costs), costs),
@@ -267,7 +282,9 @@ async function saveCosts(command: Command, options: Options, file: string): Prom
     );
   const { calibrate } = await import('./capacity/calibration.ts');
   const runs = await withTrialDirectory(command, options, (place) => {
-    printMessage(`Measuring for about two minutes, using temporary servers in ${place.directory}.`);
+    printMessage(
+      `Measuring for about five minutes, using temporary servers in ${place.directory}.`,
+    );
     return calibrate(place, printMessage);
   });
   const saved = { ...fitCosts(runs), ...runs };

@@ -12,19 +12,20 @@ const LIMITS: Readonly<Record<MachineLimit, string>> = {
   gateway: 'the gateway thread (one per node)',
   store: 'the store thread (one per node)',
   nodes: 'the thread that handles Links to other nodes',
-  main: 'the main thread, which refreshes tokens and builds the search index',
+  main: 'the main thread, which refreshes tokens, sends push notifications and builds the search index',
   cores: 'the CPU',
   connections: 'connections per node (PARLEY_CONNECTIONS_MAX)',
   memory: 'memory',
   routes: 'memory for routes to online users',
   database: 'the CPU of the PostgreSQL server (--database-cores)',
+  rows: 'row writes in PostgreSQL (--database-rows)',
   disk: 'disk space',
   files: 'open files (ulimit -n)',
   delay: 'message latency (a slow disk, or other load on this machine)',
   trial: 'the highest rate tested',
 };
 const NOT_COUNTED =
-  'Not included: files, push notifications, sign-ins, account changes, history reads, presence, typing, client TLS.';
+  'Not included: files, sign-ins, account changes, history reads, typing, client TLS.';
 
 export function formatTrial(tried: StepResult): string {
   const { messagesPerSecond, p99Ms, cores, used, limit } = tried;
@@ -50,11 +51,12 @@ export function formatCapacity(fitting: MachineCapacity, habits: UsageProfile): 
     '',
     `Machine: ${machine.name}, ${formatSize(machine.memoryBytes)} of memory, ${formatSize(machine.diskFreeBytes)} of free disk space.`,
     ...formatAssumptions(habits),
-    'To include reconnects and token refreshes, run: parley capacity --users <count> --nodes 1',
+    'To include reconnects, token refreshes, presence and push notifications, run: parley capacity --users <count> --nodes 1',
   ].join('\n');
 }
 
-export function formatPlan(plan: Plan, { users, habits, machine, nodes }: PlanRequest): string {
+export function formatPlan(plan: Plan, request: PlanRequest): string {
+  const { users, habits, machine, nodes, pushDevices, notifiedShare } = request;
   const used = (Object.entries(plan.used) as [Limit, number][])
     .filter(([, share]) => share > 0)
     .toSorted((a, b) => b[1] - a[1]);
@@ -81,6 +83,7 @@ export function formatPlan(plan: Plan, { users, habits, machine, nodes }: PlanRe
     ),
     '',
     `Nodes: ${formatExact(machine.cores)} cores, ${formatSize(machine.memoryBytes)} of memory, up to ${formatExact(machine.connectionsMax)} connections, ${formatExact(machine.roundTripMs)} ms round trip between nodes; every node has all roles.`,
+    `Push: ${pluralize(pushDevices, 'device')} per user; ${formatPercent(notifiedShare)} of recipients get a notification.`,
     ...formatAssumptions(habits),
   ].join('\n');
 }
@@ -141,19 +144,31 @@ export function formatCosts(costs: Costs): string {
     cell(searchUs[part].messages),
     cell(sessionUs.reconnect[part]),
     cell(sessionUs.refresh[part]),
+    cell(costs.push.skipped.us[part]),
+    cell(costs.push.sent.us[part]),
   ]);
   return [
     '',
     `Costs in µs of CPU time per unit, measured on ${machine.replace(/\p{C}/gu, '')}:`,
     formatTable(
-      ['PART', ...titles, 'SEARCH: SHARD', 'MESSAGE', 'RECONNECT', 'REFRESH'],
+      [
+        'PART',
+        ...titles,
+        'SEARCH: SHARD',
+        'MESSAGE',
+        'RECONNECT',
+        'REFRESH',
+        'PUSH: SKIPPED',
+        'SENT',
+      ],
       rows,
       Infinity,
     ),
     'PART: a thread of a node; "rest" is its other threads, and "database" is its share of PostgreSQL.',
     'SECONDS: one idle second. TURNS: one wakeup. SLABS: one batch of records between threads or nodes.',
     'DELIVERIES: one message to one connection. MARKS: one delivery or read receipt. COPIES: one message or receipt sent to another replica.',
-    'SEARCH: indexing cost per shard per second, and per message.',
+    'CALLS: one gRPC call between nodes. SEARCH: indexing cost per shard per second, and per message.',
+    `PUSH: one message for one device. PostgreSQL writes ${costs.push.skipped.rows} rows if the notification is skipped, and ${costs.push.sent.rows} if it is sent.`,
     `The batching window is ${gatherMs} ms. On a saturated node it is ${fullGatherMs} ms, plus ${furtherNodeMs} ms per additional node, up to ${HEARTBEAT_MS} ms.`,
     `P99 on one node: ${formatApproximate(p99Ms.calm)} ms under light load, ${formatApproximate(p99Ms.busy)} ms with no headroom, ${formatApproximate(p99Ms.full)} ms when saturated. Double these values for a cluster.`,
   ].join('\n');

@@ -2,6 +2,8 @@
 import { availableParallelism, cpus } from 'node:os';
 import { CONFIG_TABLE } from '../../server/config/config-table.ts';
 import { computeUtilization, type Run, type Runs } from './fit.ts';
+import { measureLinks } from './link-trial.ts';
+import { measurePush } from './push-trial.ts';
 import { DEFAULT_USAGE } from './usage-profile.ts';
 import { withTrial, type Step, type TrialOptions, type TrialRun } from './trial.ts';
 import { trialError } from './trial-device.ts';
@@ -44,15 +46,19 @@ export async function calibrate(
   context: TrialContext,
   print: (line: string) => void,
 ): Promise<Runs> {
-  print('Measuring one node.');
-  const runs = await withTrial(context, toOptions(1, false), (trial) => runSteps(trial, STEPS));
-  print('Measuring three nodes, reconnects and token refreshes.');
-  const sessionUs = await withTrial(context, toOptions(3, false), async (trial) => {
-    const refresh = await trial.measureSessions('refresh');
-    const reconnect = await trial.measureSessions('reconnect');
-    runs.push(...(await runSteps(trial, STEPS)));
-    return { reconnect, refresh };
-  });
+  print('Measuring Links.');
+  const linkUs = await measureLinks(context);
+  print('Measuring one node and token refreshes.');
+  const runs: Run[] = [];
+  const measure = (nodes: number, operation: 'reconnect' | 'refresh') =>
+    withTrial(context, toOptions(nodes, false), async (trial) => {
+      const us = await trial.measureSessions(operation);
+      runs.push(...(await runSteps(trial, STEPS)));
+      return us;
+    });
+  const refresh = await measure(1, 'refresh');
+  print('Measuring three nodes and reconnects.');
+  const sessionUs = { reconnect: await measure(3, 'reconnect'), refresh };
   const isHeldBack = runs.some((run) => !run.isPaced && computeUtilization(run) < FULL_SHARE_MIN);
   if (isHeldBack)
     print('Other load or a slow disk slowed the nodes down, so these costs are unreliable.');
@@ -61,7 +67,9 @@ export async function calibrate(
   const withSearch = await withTrial(context, toOptions(1, true), (trial) =>
     runSteps(trial, SEARCHED),
   );
-  return { machine, sessionUs, runs, withSearch };
+  print('Measuring push notifications.');
+  const push = await withTrial(context, { ...toOptions(1, false), directsEach: 2 }, measurePush);
+  return { machine, linkUs, sessionUs, push, runs, withSearch };
 }
 
 function toOptions(nodes: number, hasSearch: boolean): TrialOptions {

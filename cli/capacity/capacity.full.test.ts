@@ -31,13 +31,15 @@ const COSTS: Costs = {
   furtherNodeMs: 2,
   unitUs: {
     gateway: { seconds: 2000, turns: 100, slabs: 20, messages: 15, deliveries: 8, marks: 10 },
-    store: { seconds: 9000, turns: 150, slabs: 10, messages: 30, copies: 20, marks: 8 },
+    store: { seconds: 9000, turns: 150, slabs: 10, messages: 30, copies: 20, marks: 8, calls: 400 },
     nodes: { seconds: 3000, turns: 50, slabs: 30, messages: 5, marks: 1 },
     main: { seconds: 9000 },
     rest: { seconds: 5000, turns: 100, messages: 20 },
     database: { seconds: 1000 },
   },
   searchUs: mapParts((part) => ({ seconds: 0, messages: part === 'main' ? 200 : 0 })),
+  linkUs: { storeSlab: 10, gatewaySlab: 20, call: 400 },
+  push: { skipped: { us: mapParts(() => 10), rows: 1 }, sent: { us: mapParts(() => 50), rows: 3 } },
   sessionUs: { reconnect: mapParts(() => 100), refresh: mapParts(() => 30) },
   p99Ms: { calm: 5, busy: 50, full: 120 },
 };
@@ -54,6 +56,9 @@ const QUESTION: PlanRequest = {
   replicas: 3,
   reconnectsPerHour: 0,
   databaseCoresMax: 32,
+  databaseRowsMax: 100_000,
+  pushDevices: 0,
+  notifiedShare: 0.5,
   nodes: undefined,
   shards: undefined,
   costs: COSTS,
@@ -119,7 +124,7 @@ describe('fitting costs to benchmark runs', () => {
       createRun(nodes, 400, { ...DIRECTS, groupShare: 1 }),
     ]);
     const withSearch = [0, 500].map((rate) => createRun(1, rate, DIRECTS, true));
-    return { machine: 'made up', sessionUs: COSTS.sessionUs, runs, withSearch };
+    return { ...COSTS, runs, withSearch };
   }
 
   it('keeps P99 unchanged when two of the runs stall', () => {
@@ -181,12 +186,22 @@ describe('a capacity plan', () => {
   it('charges PostgreSQL for token refreshes and reconnects, and reports it as a limit', () => {
     const query = { ...QUESTION, users: 30e6, nodes: 32 };
     const quiet = planCapacity(query);
-    // 300,000 online users refresh 1,000 tokens per second.
-    assertNear(quiet.databaseCores, 32 * 0.001 + 0.03);
+    // 300,000 online users refresh a token every nine minutes.
+    assertNear(quiet.databaseCores, 32 * 0.001 + (300_000 / 540) * 30e-6, 0.01);
     const busy = planCapacity({ ...query, reconnectsPerHour: 12, databaseCoresMax: 0.1 });
-    assertNear(busy.databaseCores - quiet.databaseCores, 0.1);
+    assertNear(busy.databaseCores - quiet.databaseCores, 0.1, 0.01);
     assert.ok(busy.used.store > quiet.used.store && busy.used.gateway > quiet.used.gateway);
     assert.deepEqual([busy.fits, busy.limit], [false, 'database']);
+  });
+
+  it('counts the rows that push writes, and reports them as a limit', () => {
+    const habits = { ...QUESTION.habits, onlineShare: 0 };
+    // 1,000 messages per second reach two devices each, and write two rows per device on average.
+    const query = { ...QUESTION, habits, users: 720_000, nodes: 3, databaseRowsMax: 4000 };
+    const [without, plan] = [planCapacity(query), planCapacity({ ...query, pushDevices: 2 })];
+    assertNear(plan.used.rows, 1 / 0.7, 0.01);
+    assertNear(plan.databaseCores - without.databaseCores, 2000 * 30e-6, 0.01);
+    assert.deepEqual([without.fits, plan.fits, plan.limit], [true, false, 'rows']);
   });
 
   it('reports that 1,000 nodes were not simulated and cannot be built', () => {

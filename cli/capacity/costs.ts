@@ -4,6 +4,13 @@ import { fileURLToPath } from 'node:url';
 import { ParleyError } from '../../core/errors.ts';
 import { HEARTBEAT_MS, PARTS, UNITS, mapParts, sumBy, type Part, type Units } from './work.ts';
 
+/** The cost of one message for one push device. */
+export interface PushCost {
+  readonly us: Readonly<Record<Part, number>>;
+  /** PostgreSQL rows inserted or updated. */
+  readonly rows: number;
+}
+
 export interface Costs {
   /** The CPU that the costs were measured on. */
   readonly machine: string;
@@ -20,7 +27,11 @@ export interface Costs {
   readonly unitUs: Readonly<Record<Part, Units>>;
   /** The extra cost of the search index: `seconds` is charged for each shard that it follows, and `messages` for each message. */
   readonly searchUs: Readonly<Record<Part, Units>>;
-  /** The CPU time of one reconnect and one token refresh, summed over a cluster of three nodes. */
+  /** The CPU time to send or receive one slab, and that of both ends of a gRPC call. `unitUs` uses these values. */
+  readonly linkUs: Readonly<Record<'storeSlab' | 'gatewaySlab' | 'call', number>>;
+  /** `skipped`: the recipient read the message on a connected device. `sent`: the recipient was notified. */
+  readonly push: Readonly<Record<'skipped' | 'sent', PushCost>>;
+  /** The CPU time of one reconnect, summed over three nodes, and of one token refresh. */
   readonly sessionUs: Readonly<Record<'reconnect' | 'refresh', Readonly<Record<Part, number>>>>;
   /**
    * End-to-end latency on a single node when it is idle, when it has just run out of spare capacity, and when it is
@@ -86,6 +97,10 @@ export function parseCosts(text: string, file: string): Costs {
   const unitUs = unitsAt('unitUs');
   if (PARTS.every((part) => (unitUs[part].messages ?? 0) === 0))
     refuse('the cost per message is zero');
+  const pushAt = (name: string): PushCost => ({
+    us: mapParts((part) => amount('push', name, 'us', part)),
+    rows: amount('push', name, 'rows'),
+  });
   const machine = at('machine');
   return {
     machine: typeof machine === 'string' ? machine : refuse('machine is not a string'),
@@ -94,6 +109,19 @@ export function parseCosts(text: string, file: string): Costs {
     furtherNodeMs: amount('furtherNodeMs'),
     unitUs,
     searchUs: unitsAt('searchUs'),
+    // Files from version 0.3.0 and older have no Link or push costs.
+    linkUs:
+      at('linkUs') === undefined
+        ? readBundledCosts().linkUs
+        : {
+            storeSlab: amount('linkUs', 'storeSlab'),
+            gatewaySlab: amount('linkUs', 'gatewaySlab'),
+            call: amount('linkUs', 'call'),
+          },
+    push:
+      at('push') === undefined
+        ? readBundledCosts().push
+        : { skipped: pushAt('skipped'), sent: pushAt('sent') },
     // Files from version 0.2.0 have no session costs.
     sessionUs:
       at('sessionUs') === undefined

@@ -33,7 +33,7 @@ export interface Run {
   readonly syncsPerSecond: number;
 }
 
-export interface Runs extends Pick<Costs, 'machine' | 'sessionUs'> {
+export interface Runs extends Pick<Costs, 'machine' | 'linkUs' | 'sessionUs' | 'push'> {
   /** The runs that had search disabled. */
   readonly runs: readonly Run[];
   readonly withSearch: readonly Run[];
@@ -43,10 +43,17 @@ const ROUNDS = 2000;
 /** Errors are weighted relative to the measured value. Measurements below this minimum are rounded up to it. */
 const CORES_MIN = 0.02;
 
-export function fitCosts({ machine, sessionUs, runs, withSearch }: Runs): Costs {
+export function fitCosts({ machine, linkUs, sessionUs, push, runs, withSearch }: Runs): Costs {
   const all = runs.map(simulateRun);
+  const known: Partial<Record<Part, Units>> = {
+    gateway: { slabs: linkUs.gatewaySlab },
+    store: { slabs: linkUs.storeSlab, calls: linkUs.call },
+  };
   const unitUs = mapParts((part) =>
-    fitPart(all.map(({ run, work }) => ({ work: work[part], cores: run.cores[part] }))),
+    fitPart(
+      all.map(({ run, work }) => ({ work: work[part], cores: run.cores[part] })),
+      known[part],
+    ),
   );
   const searched = withSearch.map(simulateRun);
   const searchUs = mapParts((part) =>
@@ -70,7 +77,9 @@ export function fitCosts({ machine, sessionUs, runs, withSearch }: Runs): Costs 
     furtherNodeMs: roundSignificant(turns.slope),
     unitUs,
     searchUs,
+    linkUs,
     sessionUs,
+    push,
     p99Ms: fitP99([...runs, ...withSearch]),
   };
 }
@@ -124,16 +133,19 @@ function averageUnits(works: readonly Units[]): Units {
   return Object.fromEntries(mean) as Units;
 }
 
-/** Non-negative least squares: optimizes each cost in turn while holding the others fixed. */
-function fitPart(points: readonly { readonly work: Units; readonly cores: number }[]): Units {
+/** Non-negative least squares: optimizes each cost in turn while holding the others fixed. `known` costs are not fitted. */
+function fitPart(
+  points: readonly { readonly work: Units; readonly cores: number }[],
+  known: Units = {},
+): Units {
   const weights = points.map(({ cores }) => 1 / Math.max(cores, CORES_MIN));
   const weighted = (of: (point: (typeof points)[number]) => number): number[] =>
     points.map((point, i) => of(point) * (weights[i] ?? 0));
   const columns = UNITS.map((unit) => {
     const values = weighted(({ work }) => (work[unit] ?? 0) / 1e6);
     return { unit, values, square: dot(values, values), us: 0 };
-  }).filter(({ square }) => square > 0);
-  const left = weighted(({ cores }) => cores);
+  }).filter(({ unit, square }) => square > 0 && known[unit] === undefined);
+  const left = weighted(({ work, cores }) => cores - computeCores(work, known));
   for (let round = 0; round < ROUNDS; round++)
     for (const column of columns) {
       const step = Math.max(-column.us, dot(column.values, left) / column.square);
@@ -141,14 +153,15 @@ function fitPart(points: readonly { readonly work: Units; readonly cores: number
       for (let i = 0; i < left.length; i++)
         left[i] = (left[i] ?? 0) - step * (column.values[i] ?? 0);
     }
-  return Object.fromEntries(columns.map(({ unit, us }) => [unit, roundSignificant(us)]));
+  const fitted = columns.map(({ unit, us }) => [unit, roundSignificant(us)] as const);
+  return { ...Object.fromEntries(fitted), ...known };
 }
 
 function dot(one: readonly number[], other: readonly number[]): number {
   return one.reduce((sum, value, i) => sum + value * (other[i] ?? 0), 0);
 }
 
-function median(values: readonly number[]): number {
+export function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
   return ((sorted[(sorted.length - 1) >> 1] ?? 0) + (sorted[sorted.length >> 1] ?? 0)) / 2;
 }

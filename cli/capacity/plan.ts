@@ -4,7 +4,7 @@
  */
 import { SHARDS_MAX } from '../../broker/placement/shard-map.ts';
 import { CONFIG_TABLE } from '../../server/config/config-table.ts';
-import { computeCores, maxIterationMs, countWaits, type Costs } from './costs.ts';
+import { computeCores, maxIterationMs, countWaits, type Costs, type PushCost } from './costs.ts';
 import { roundSignificant } from './fit.ts';
 import {
   LOG_BYTES,
@@ -14,9 +14,16 @@ import {
   storedBytesPerUser,
   type UsageProfile,
 } from './usage-profile.ts';
-import { computeSessionCores } from './session-work.ts';
+import { computeSessionCores, countRefreshes } from './session-work.ts';
 import { SIMULATED_NODES_MAX } from './simulated-counts.ts';
-import { MEASURED_NODES, computeTraffic, type Topology, type Traffic } from './traffic.ts';
+import {
+  MEASURED_NODES,
+  addMarkerResends,
+  computeTraffic,
+  countRecipients,
+  type Topology,
+  type Traffic,
+} from './traffic.ts';
 import {
   PARTS,
   THREADS,
@@ -48,6 +55,12 @@ export interface PlanRequest {
   readonly reconnectsPerHour: number;
   /** The size of the PostgreSQL server. */
   readonly databaseCoresMax: number;
+  /** The rows per second that the PostgreSQL server can write. */
+  readonly databaseRowsMax: number;
+  /** Devices with push notifications, per user. */
+  readonly pushDevices: number;
+  /** The share of recipients who get a notification, because they do not read the message in time. */
+  readonly notifiedShare: number;
   /** If undefined, the planner chooses the value. */
   readonly nodes: number | undefined;
   readonly shards: number | undefined;
@@ -61,6 +74,7 @@ export type Limit =
   | 'memory'
   | 'routes'
   | 'database'
+  | 'rows'
   | 'disk';
 
 export interface Plan extends Topology, Required<Demand> {
@@ -92,7 +106,13 @@ export interface Plan extends Topology, Required<Demand> {
 export const NODES_MAX: number = CONFIG_TABLE.nodeId.max;
 export const DEFAULT_CLUSTER: Pick<
   PlanRequest,
-  'machine' | 'replicas' | 'reconnectsPerHour' | 'databaseCoresMax'
+  | 'machine'
+  | 'replicas'
+  | 'reconnectsPerHour'
+  | 'databaseCoresMax'
+  | 'databaseRowsMax'
+  | 'pushDevices'
+  | 'notifiedShare'
 > = {
   machine: {
     cores: 8,
@@ -104,7 +124,12 @@ export const DEFAULT_CLUSTER: Pick<
   replicas: CONFIG_TABLE.clusterReplicas.default,
   reconnectsPerHour: 2,
   databaseCoresMax: 32,
+  databaseRowsMax: 100_000,
+  pushDevices: 1,
+  notifiedShare: 0.2,
 };
+/** A message waits for about eight batches on its way, so a longer window cannot deliver it within 100 ms. */
+const PLANNED_GATHER_MS_MAX = 12.5;
 /** Two is skipped, because a two-node cluster is no more fault-tolerant than a single node. */
 const SIZES_TRIED = [1, 3, 4, 5, 6, 8, 12, 16, 24, 32, 48, 64, 96, SIMULATED_NODES_MAX];
 /** With fewer shards per node than this, some nodes would lead far more shards than others. */
@@ -140,14 +165,18 @@ function computePlan(question: PlanRequest, nodes: number): Plan {
   const shards = Math.min(SHARDS_MAX, Math.max(CONFIG_TABLE.shards.default, even));
   const replicas = Math.min(nodes, question.replicas);
   const shape = { nodes, shards: question.shards ?? shards, replicas };
-  const traffic = computeTraffic(shape, habits);
+  const traffic = addMarkerResends(computeTraffic(shape, habits));
   const loadWith = (count: number): Load => computeLoad(question, traffic, count);
   const { demand, used, diskBytes, memoryBytes } = loadWith(users);
   const usersMax = Math.floor(findLargest((count) => findBottleneck(loadWith(count).used)[1] <= 1));
   const gatherMsMax = maxIterationMs(costs, nodes);
   const isTaken = (messagesPerSecond: number): boolean =>
-    computeCoreUsage(question, traffic, { ...demand, messagesPerSecond }, gatherMsMax).busyShare <=
-    1;
+    computeCoreUsage(
+      question,
+      traffic,
+      { ...demand, ...toRates(question, messagesPerSecond) },
+      gatherMsMax,
+    ).busyShare <= 1;
   const longerMs = estimateIterationMs(question, traffic, demand);
   const cores = computeCoreUsage(question, traffic, demand, costs.gatherMs + longerMs);
   const canBeBuilt = nodes <= NODES_MAX;
@@ -159,6 +188,7 @@ function computePlan(question: PlanRequest, nodes: number): Plan {
     messagesPerSecond: roundSignificant(demand.messagesPerSecond),
     connections: Math.round(demand.connections),
     reconnectsPerSecond: roundSignificant(demand.reconnectsPerSecond),
+    pushesPerSecond: roundSignificant(demand.pushesPerSecond),
     p99Ms: isTaken(demand.messagesPerSecond)
       ? estimateP99Ms(question, nodes, { longerMs, ...cores })
       : null,
@@ -212,13 +242,16 @@ function computeLoad(question: PlanRequest, traffic: Traffic, users: number): Lo
   const { habits, machine } = question;
   const connections = users * habits.onlineShare;
   const demand = {
-    messagesPerSecond: users * peakRatePerUser(habits),
+    ...toRates(question, users * peakRatePerUser(habits)),
     connections,
     reconnectsPerSecond: (connections * question.reconnectsPerHour) / 3600,
   };
   // A lightly loaded node uses its spare capacity to process smaller batches. That capacity becomes available again
   // under load, so we do not count it as used.
-  const gatherMs = maxIterationMs(question.costs, traffic.shape.nodes);
+  const gatherMs = Math.min(
+    PLANNED_GATHER_MS_MAX,
+    maxIterationMs(question.costs, traffic.shape.nodes),
+  );
   const cores = computeCoreUsage(question, traffic, demand, gatherMs);
   const connectionsEach = connections / traffic.stores.length;
   const ledShare = Math.max(...traffic.stores.map(({ led }) => led));
@@ -227,6 +260,7 @@ function computeLoad(question: PlanRequest, traffic: Traffic, users: number): Lo
     SIZES.nodeBytes + (connectionsEach * SIZES.connectionBytes + routeBytes) / UTILIZATION_MAX;
   const heldShare = Math.max(...traffic.stores.map(({ held }) => held));
   const diskBytes = LOG_BYTES + (users * storedBytesPerUser(habits) * heldShare) / UTILIZATION_MAX;
+  const rowWrites = countRefreshes(demand) + sumPushCost(question, demand, ({ rows }) => rows);
   const used = {
     gateway: cores.most.gateway / UTILIZATION_MAX,
     store: (cores.most.store + cores.most.nodes) / UTILIZATION_MAX,
@@ -238,9 +272,31 @@ function computeLoad(question: PlanRequest, traffic: Traffic, users: number): Lo
     memory: memoryBytes / machine.memoryBytes,
     routes: routeBytes / SIZES.heapBytes / UTILIZATION_MAX,
     database: cores.database / question.databaseCoresMax / UTILIZATION_MAX,
+    rows: rowWrites / question.databaseRowsMax / UTILIZATION_MAX,
     disk: diskBytes / (machine.diskBytes ?? Infinity),
   };
   return { demand, used, diskBytes, memoryBytes };
+}
+
+function toRates(
+  { habits, pushDevices }: PlanRequest,
+  messagesPerSecond: number,
+): Record<'messagesPerSecond' | 'pushesPerSecond', number> {
+  return {
+    messagesPerSecond,
+    pushesPerSecond: messagesPerSecond * countRecipients(habits) * pushDevices,
+  };
+}
+
+/** Returns the whole cluster's total per second. */
+function sumPushCost(
+  { costs: { push }, notifiedShare }: PlanRequest,
+  { pushesPerSecond = 0 }: Demand,
+  read: (cost: PushCost) => number,
+): number {
+  return (
+    pushesPerSecond * (notifiedShare * read(push.sent) + (1 - notifiedShare) * read(push.skipped))
+  );
 }
 
 interface CoreUsage {
@@ -255,11 +311,13 @@ interface CoreUsage {
 }
 
 function computeCoreUsage(
-  { costs, habits, machine }: PlanRequest,
+  question: PlanRequest,
   traffic: Traffic,
   demand: Demand,
   gatherMs: number,
 ): CoreUsage {
+  const { costs, habits, machine } = question;
+  const push = mapParts((part) => sumPushCost(question, demand, ({ us }) => us[part]) / 1e6);
   const search = habits.hasSearch ? computeSearchWork(traffic.shape, demand) : {};
   const sessions = computeSessionCores(costs, traffic, demand);
   const nodes = computeWork(traffic, demand, gatherMs).map((work, i) =>
@@ -268,7 +326,7 @@ function computeCoreUsage(
       return (
         computeCores(work[part], costs.unitUs[part]) +
         computeCores(search, costs.searchUs[part]) +
-        share * sessions[part]
+        share * (sessions[part] + push[part])
       );
     }),
   );

@@ -4,8 +4,12 @@ import type { Costs } from './costs.ts';
 import type { Traffic } from './traffic.ts';
 import { countResumes, mapParts, type Demand, type Part } from './work.ts';
 
-/** Clients refresh a token halfway through its lifetime. */
-const REFRESH_SECONDS = CONFIG_TABLE.accessTokenTtlMs.default / 2000;
+/** Clients refresh a token when the server warns them, one minute before it expires. */
+const REFRESH_SECONDS = CONFIG_TABLE.accessTokenTtlMs.default / 1000 - 60;
+
+export function countRefreshes({ connections }: Demand): number {
+  return connections / REFRESH_SECONDS;
+}
 
 /** Returns the cores that the whole cluster uses. */
 export function computeSessionCores(
@@ -13,21 +17,22 @@ export function computeSessionCores(
   { reconnectRecords, measuredReconnectRecords }: Traffic,
   demand: Demand,
 ): Record<Part, number> {
-  const { connections, reconnectsPerSecond = 0 } = demand;
+  const { reconnectsPerSecond = 0 } = demand;
   const { reconnect, refresh } = sessionUs;
   const resumes = countResumes(demand);
-  // A larger cluster reads the same conversations with more records. Each record is priced like a message.
+  // A larger cluster reads the same conversations with more records. Each record is priced like a message at a gateway.
+  const recordUs = unitUs.gateway.messages ?? 0;
   const extraRecords = Math.max(0, reconnectRecords - measuredReconnectRecords);
   const storeUs =
     reconnect.store * Math.min(1, reconnectRecords / measuredReconnectRecords) +
-    extraRecords * (unitUs.store.messages ?? 0);
+    extraRecords * recordUs;
   const gatewayRecords =
     resumes * reconnectRecords - reconnectsPerSecond * (reconnectRecords - extraRecords);
   return mapParts((part) => {
     // A refresh never reaches a store, so the time measured there is idle time.
     if (part === 'store') return (resumes * storeUs) / 1e6;
-    const recordUs = part === 'gateway' ? gatewayRecords * (unitUs.gateway.messages ?? 0) : 0;
-    const refreshUs = (connections / REFRESH_SECONDS) * refresh[part];
-    return (reconnectsPerSecond * reconnect[part] + refreshUs + recordUs) / 1e6;
+    const recordsUs = part === 'gateway' ? gatewayRecords * recordUs : 0;
+    const refreshUs = countRefreshes(demand) * refresh[part];
+    return (reconnectsPerSecond * reconnect[part] + refreshUs + recordsUs) / 1e6;
   });
 }

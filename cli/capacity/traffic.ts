@@ -33,10 +33,12 @@ export interface Traffic extends Omit<SimulatedCounts, 'nodes'> {
 
 /** The size of the largest cluster on which costs are measured. */
 export const MEASURED_NODES = 3;
+/** Assumes that a conversation gets two messages between resends. */
+const RESENT_SHARE = 0.5;
 
 export function computeTraffic(shape: Topology, mix: MessageMix): Traffic {
   const { nodes, ...counts } = readSimulatedCounts(shape.nodes);
-  const deliveries = 2 * (1 - mix.groupShare) + mix.groupMembers * mix.groupShare;
+  const deliveries = 1 + countRecipients(mix);
   return {
     ...counts,
     shape,
@@ -48,6 +50,17 @@ export function computeTraffic(shape: Topology, mix: MessageMix): Traffic {
     markerRecords: (counts.markerRecords * countMarkerHops(mix)) / countMarkerHops(DEFAULT_USAGE),
     measuredReconnectRecords: readSimulatedCounts(MEASURED_NODES).reconnectRecords,
   };
+}
+
+export function countRecipients({ groupShare, groupMembers }: MessageMix): number {
+  return 1 - groupShare + groupShare * (groupMembers - 1);
+}
+
+/** Gateways resend each conversation's latest marker after five minutes, which is longer than a simulation or a trial. */
+export function addMarkerResends(traffic: Traffic): Traffic {
+  const { marks, markerRecords, deliveries } = traffic;
+  const resends = Math.min(marks, deliveries - 1) * RESENT_SHARE;
+  return { ...traffic, marks: marks + resends, markerRecords: markerRecords + resends };
 }
 
 /** Returns the expected number of gateways that serve a member of a message's conversation. */

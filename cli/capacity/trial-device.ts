@@ -24,7 +24,7 @@ export interface ReceivedMessage {
 }
 
 interface SignedIn {
-  readonly tokens: Readonly<Record<'userId' | 'accessToken' | 'refreshToken', string>>;
+  readonly tokens: Readonly<Record<'userId' | 'deviceId' | 'accessToken' | 'refreshToken', string>>;
 }
 
 const clientFrames = getCodec(ClientFrameSchema);
@@ -42,6 +42,7 @@ export class TrialDevice {
   #token = '';
   #refreshToken = '';
   #syncToken = '';
+  #deviceId = '';
   #lastId = 0;
   userId = '';
 
@@ -50,9 +51,18 @@ export class TrialDevice {
     this.#onMessage = arrived;
   }
 
+  signUp(username: string): Promise<void> {
+    return this.#fetchTokens('/v1/auth/signup', { username, password: randomUUID() });
+  }
+
   async signUpAndConnect(username: string): Promise<void> {
-    await this.#fetchTokens('/v1/auth/signup', { username, password: randomUUID() });
+    await this.signUp(username);
     await this.#connect();
+  }
+
+  async registerPush(subscription: string): Promise<void> {
+    const push = { provider: 'webpush', token: subscription };
+    await this.#request(`/v1/devices/${this.#deviceId}`, { push }, 'PATCH');
   }
 
   /** Renews the access token and presents it on the open connection. */
@@ -76,6 +86,7 @@ export class TrialDevice {
   async #fetchTokens(path: string, body: object): Promise<void> {
     const { tokens } = await this.#request<SignedIn>(path, body);
     this.userId = tokens.userId;
+    this.#deviceId = tokens.deviceId;
     this.#token = tokens.accessToken;
     this.#refreshToken = tokens.refreshToken;
   }
@@ -170,11 +181,11 @@ export class TrialDevice {
       }
   }
 
-  async #request<T>(path: string, body?: object): Promise<T> {
+  async #request<T>(path: string, body?: object, method = 'POST'): Promise<T> {
     const signedIn = this.#token === '' ? {} : { authorization: `Bearer ${this.#token}` };
     const response = await fetch(`${this.#address.url}${path}`, {
       headers: { 'content-type': 'application/json', ...signedIn },
-      ...(body && { method: 'POST', body: JSON.stringify(body) }),
+      ...(body && { method, body: JSON.stringify(body) }),
       signal: AbortSignal.timeout(ANSWER_MS_MAX),
     }).catch((cause: unknown) => {
       throw trialError(`${path} did not respond (${String(cause)})`);

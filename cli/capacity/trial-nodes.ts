@@ -5,6 +5,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import pg from 'pg';
 import { ParleyError } from '../../core/errors.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { CONFIG_TABLE } from '../../server/config/config-table.ts';
@@ -12,6 +13,8 @@ import { EmbeddedPostgres, formatPostgresUrl } from '../../server/postgres/embed
 import { LOOPBACK, findNodePorts, type NodePorts } from '../../server/local-cluster/node-ports.ts';
 import { NodeProcess } from '../../server/local-cluster/node-process.ts';
 import { findPostgresProcesses } from '../../server/postgres/postmaster.ts';
+import { formatIdentity, readCluster } from '../../server/storage/cluster.ts';
+import { createSecretWrap } from '../../server/storage/key-wrap.ts';
 import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { THREAD_TIME } from '../../server/monitoring/thread-time.ts';
 import type { Topology } from './traffic.ts';
@@ -25,6 +28,8 @@ export interface TrialContext {
 
 export interface TrialNodesOptions {
   readonly nodes: number;
+  /** If true, even a single node accepts Links. */
+  readonly isCluster?: boolean;
   readonly hasSearch: boolean;
   readonly flushIntervalMs: number;
 }
@@ -51,6 +56,7 @@ const SETTINGS = {
   PARLEY_FRAME_BURST: '1000000',
   PARLEY_ACCESS_TOKEN_TTL_MS: '86400000',
   PARLEY_WAL_RESERVE_BYTES: '1048576',
+  PARLEY_PUSH_PRIVATE: 'on',
   UV_THREADPOOL_SIZE: '16',
 };
 const SERVES = /^node \d+ serves: process \d+, (\S+), (\S+)$/;
@@ -68,6 +74,9 @@ export class TrialNodes {
   readonly #context: TrialContext;
   readonly #options: TrialNodesOptions;
   #root = '';
+  #secret: Uint8Array = new Uint8Array(0);
+  #peerPort = 0;
+  #database: pg.Client | undefined;
   #postgres: EmbeddedPostgres | undefined;
   #processes: readonly NodeProcess[] = [];
   #failure: ParleyError | undefined;
@@ -89,11 +98,15 @@ export class TrialNodes {
       );
     this.#root = mkdtempSync(join(this.#context.directory, 'parley-capacity-'));
     const keyFile = join(this.#root, 'key');
-    openKeyFile(keyFile, { isDataDirectoryNew: true, random: REAL_RANDOM });
+    this.#secret = openKeyFile(keyFile, { isDataDirectoryNew: true, random: REAL_RANDOM }).secret;
     this.#postgres = new EmbeddedPostgres({ dataDir: this.#root, orphanLingerMs: STOP_MS });
     const postgresUrl = formatPostgresUrl(await this.#postgres.start());
     this.assertRunning();
+    // If the connection is lost, the next query reports the error.
+    this.#database = new pg.Client(postgresUrl).on('error', () => undefined);
+    await this.#database.connect();
     const ports = await findNodePorts(this.shape.nodes);
+    this.#peerPort = ports[0]?.peers ?? 0;
     const peers = ports.map((one, i) => `${i + 1}=${LOOPBACK}:${one.peers}`);
     const foreign = Object.entries(process.env).filter(([name]) => !/^(PARLEY|OTEL)_/.test(name));
     const env = {
@@ -103,7 +116,9 @@ export class TrialNodes {
       PARLEY_KEY_FILE: keyFile,
       PARLEY_POSTGRES_URL: postgresUrl,
       PARLEY_MEDIA_DIR: join(this.#root, 'media'),
-      ...(peers.length > 1 && { PARLEY_CLUSTER_NODES: peers.join(',') }),
+      ...((this.#options.isCluster ?? peers.length > 1) && {
+        PARLEY_CLUSTER_NODES: peers.join(','),
+      }),
       ...(!this.#options.hasSearch && { PARLEY_FEATURES_OFF: 'search' }),
     };
     this.#processes = ports.map((one, i) => this.#createNode(i + 1, one, env));
@@ -131,7 +146,26 @@ export class TrialNodes {
     return { cpu, syncs: sumBy(nodes, (node) => node.syncs) };
   }
 
+  /** Returns the number of rows that PostgreSQL has inserted or updated. Its statistics lag by about a second. */
+  async countRowWrites(): Promise<number> {
+    const result = await this.#database?.query<{ count: string }>(
+      'select tup_inserted + tup_updated as count from pg_stat_database where datname = current_database()',
+    );
+    return Number(result?.rows[0]?.count);
+  }
+
+  /** Returns the values that another node needs to open a Link to the first node. */
+  getPeerAccess(): {
+    readonly port: number;
+    readonly secret: Uint8Array;
+    readonly cluster: string;
+  } {
+    const cluster = readCluster(join(this.#root, 'node-1'), createSecretWrap(this.#secret));
+    return { port: this.#peerPort, secret: this.#secret, cluster: formatIdentity(cluster) };
+  }
+
   async stop(): Promise<void> {
+    await this.#database?.end();
     await Promise.all(this.#processes.map((node) => node.stop(STOP_MS)));
     await this.#postgres?.stop(STOP_MS);
     if (this.#root !== '') rmSync(this.#root, { recursive: true, force: true });

@@ -6,6 +6,7 @@ import { TRIAL_MESSAGE_BYTES, type MessageMix } from './usage-profile.ts';
 import { TrialDevice, trialError, type ReceivedMessage } from './trial-device.ts';
 import {
   TrialNodes,
+  type NodeAddress,
   type TrialNodesOptions,
   type ResourceUsage,
   type TrialContext,
@@ -14,6 +15,8 @@ import { mapParts, type Part } from './work.ts';
 
 export interface TrialOptions extends TrialNodesOptions {
   readonly groupMembers: number;
+  /** The direct conversations that each user starts. */
+  readonly directsEach?: number;
 }
 
 export interface Step extends Omit<MessageMix, 'groupMembers'> {
@@ -36,6 +39,8 @@ const AT_ONCE = 16;
 const IN_FLIGHT_MAX = 400;
 const WARM_MS = 500;
 const SESSION_ROUNDS = 4;
+const SESSION_WARM_ROUNDS = 16;
+const IDLE_SECONDS = 3;
 /** Sampling the nodes' resource usage delays messages. This is how long to wait for the delayed messages to arrive. */
 const AFTER_SAMPLE_MS = 100;
 const READ_AFTER_MS = 500;
@@ -49,17 +54,22 @@ interface Target {
   readonly to: string;
 }
 
+interface Targets {
+  readonly directs: Target[];
+  readonly groups: Target[];
+}
+
 /** Always cleans up the trial completely, whether it succeeds or fails. */
 export async function withTrial<T>(
   context: TrialContext,
   wanted: TrialOptions,
-  work: (trial: Pick<Trial, 'run' | 'measureSessions'>) => Promise<T>,
+  work: (trial: Trial) => Promise<T>,
 ): Promise<T> {
   const nodes = new TrialNodes(context, wanted);
   const trial = new Trial(nodes, wanted.groupMembers);
   try {
     await nodes.start();
-    await trial.prepare();
+    await trial.prepare(wanted.directsEach);
     return await work(trial);
   } catch (thrown) {
     // If a node has exited, that is the root cause of any other failure.
@@ -71,12 +81,12 @@ export async function withTrial<T>(
   }
 }
 
-class Trial {
+export class Trial {
   readonly #nodes: TrialNodes;
   readonly #groupMembers: number;
   readonly #devices: TrialDevice[] = [];
-  readonly #directs: Target[] = [];
-  readonly #groups: Target[] = [];
+  readonly #online: Targets = { directs: [], groups: [] };
+  readonly #offline: Targets = { directs: [], groups: [] };
   /** The latency of each message delivered in this step. */
   #delaysMs: number[] = [];
   #measuredFromMs = Infinity;
@@ -93,8 +103,7 @@ class Trial {
     this.#groupMembers = groupMembers;
   }
 
-  /** Sends the first message in every conversation up front, because it is several times as expensive as later ones. */
-  async prepare(): Promise<void> {
+  async prepare(directsEach: number = DIRECTS_EACH): Promise<void> {
     const { addresses } = this.#nodes;
     const devices = this.#devices;
     while (devices.length < TRIAL_USERS)
@@ -102,15 +111,42 @@ class Trial {
         devices.push(new TrialDevice(address, (arrival) => this.#onMessage(arrival)));
     const at = (i: number): TrialDevice => devices[i % TRIAL_USERS] as TrialDevice;
     await this.#runConcurrently(TRIAL_USERS, (i) => at(i).signUpAndConnect(`trial${i}`));
-    for (let further = 1; further <= DIRECTS_EACH; further++)
-      for (const [i, device] of devices.entries())
-        this.#directs.push({ device, to: `direct:${at(i + further).userId}` });
+    await this.#createConversations(this.#online, devices, directsEach);
+  }
+
+  /** Adds users who never connect, and conversations in which the online users write to them. */
+  async addOfflineUsers(): Promise<void> {
+    await this.#runConcurrently(TRIAL_USERS, (i) => {
+      const device = new TrialDevice(this.#nodes.addresses[0] as NodeAddress, () => undefined);
+      this.#devices.push(device);
+      return device.signUp(`offline${i}`);
+    });
+    await this.#createConversations(this.#offline, this.#devices.slice(TRIAL_USERS), 1);
+  }
+
+  registerPush(getSubscription: (index: number) => string): Promise<void> {
+    return this.#runConcurrently(this.#devices.length, async (i) =>
+      this.#devices[i]?.registerPush(getSubscription(i)),
+    );
+  }
+
+  /** Sends the first message in every conversation up front, because it is several times as expensive as later ones. */
+  async #createConversations(
+    { directs, groups }: Targets,
+    recipients: readonly TrialDevice[],
+    directsEach: number,
+  ): Promise<void> {
+    const getSender = (i: number): TrialDevice => this.#devices[i % TRIAL_USERS] as TrialDevice;
+    const getUserId = (i: number): string => recipients[i % TRIAL_USERS]?.userId ?? '';
+    for (let further = 1; further <= directsEach; further++)
+      for (let i = 0; i < TRIAL_USERS; i++)
+        directs.push({ device: getSender(i), to: `direct:${getUserId(i + further)}` });
     const size = this.#groupMembers;
     await this.#runConcurrently(Math.ceil((TRIAL_USERS * GROUPS_EACH) / size), async (i) => {
-      const others = Array.from({ length: size - 1 }, (_, k) => at(i + k + 1).userId);
-      this.#groups.push({ device: at(i), to: await at(i).createGroup(others) });
+      const others = Array.from({ length: size - 1 }, (_, k) => getUserId(i + k + 1));
+      groups.push({ device: getSender(i), to: await getSender(i).createGroup(others) });
     });
-    const all = [...this.#directs, ...this.#groups];
+    const all = [...directs, ...groups];
     await this.#runConcurrently(
       all.length,
       (i) => this.#sendFirst(all[i] as Target),
@@ -124,7 +160,12 @@ class Trial {
     this.#delaysMs = [];
     this.#measuredFromMs = this.#measuredUntilMs = Infinity;
     const ended = new AbortController();
-    const writing = this.#generateLoad(messagesPerSecond, step.groupShare, ended.signal);
+    const writing = this.#generateLoad(
+      this.#online,
+      messagesPerSecond,
+      step.groupShare,
+      ended.signal,
+    );
     const [before, after] = await this.#takeSamples(seconds).finally(() => ended.abort());
     await writing;
     await this.#waitForPending();
@@ -149,53 +190,78 @@ class Trial {
     };
   }
 
-  /** Returns the CPU time of one operation in µs, summed over all nodes. An equally long warm-up comes first. */
+  /** Sends all of the step's messages, however long that takes, and waits for their commits. */
+  async sendAll(to: 'online' | 'offline', step: Step): Promise<void> {
+    const { messagesPerSecond: rate, groupShare, marks, seconds } = step;
+    const targets = to === 'online' ? this.#online : this.#offline;
+    this.#markersPerMessage = marks;
+    this.#rejection = '';
+    const deadline = AbortSignal.timeout(seconds * 1000 + LAST_ONES_MS);
+    await this.#generateLoad(targets, rate, groupShare, deadline, rate * seconds);
+    await this.#waitForPending();
+    if (this.#rejection !== '' || deadline.aborted)
+      throw trialError(
+        `this machine is too busy (messages failed with ${this.#rejection || 'no response'})`,
+      );
+  }
+
+  /** Returns the CPU time of one operation in µs, summed over all nodes, above the time that idle nodes use. */
   async measureSessions(operation: 'reconnect' | 'refresh'): Promise<Record<Part, number>> {
-    const repeat = async (): Promise<ResourceUsage> => {
-      for (let round = 0; round < SESSION_ROUNDS; round++)
+    const repeat = async (rounds: number): Promise<Sample> => {
+      for (let round = 0; round < rounds; round++)
         await this.#runConcurrently(TRIAL_USERS, async (i) => this.#devices[i]?.[operation]());
-      return this.#nodes.readUsage();
+      return this.takeSample();
     };
-    const [before, after] = [await repeat(), await repeat()];
-    const count = SESSION_ROUNDS * TRIAL_USERS;
-    return mapParts((part) =>
-      roundSignificant((Math.max(0, after.cpu[part] - before.cpu[part]) * 1e6) / count),
-    );
+    const [before, after] = [await repeat(SESSION_WARM_ROUNDS), await repeat(SESSION_ROUNDS)];
+    const [idleBefore, idleAfter] = await this.#takeSamples(IDLE_SECONDS);
+    const idleScale = (after.atMs - before.atMs) / (idleAfter.atMs - idleBefore.atMs);
+    return mapParts((part) => {
+      const idle = (idleAfter.cpu[part] - idleBefore.cpu[part]) * idleScale;
+      const seconds = Math.max(0, after.cpu[part] - before.cpu[part] - idle);
+      return roundSignificant((seconds * 1e6) / SESSION_ROUNDS / TRIAL_USERS);
+    });
   }
 
   close(): void {
     for (const device of this.#devices) device.close();
   }
 
+  async takeSample(): Promise<Sample> {
+    this.#nodes.assertRunning();
+    const rows = await this.#nodes.countRowWrites();
+    const spent = await this.#nodes.readUsage();
+    const { user, system } = process.cpuUsage();
+    const own = (user + system) / 1e6;
+    return { atMs: performance.now(), acknowledged: this.#acknowledged, ...spent, rows, own };
+  }
+
   async #takeSamples(seconds: number): Promise<readonly [Sample, Sample]> {
-    const sample = async (): Promise<Sample> => {
-      this.#nodes.assertRunning();
-      const spent = await this.#nodes.readUsage();
-      const { user, system } = process.cpuUsage();
-      const own = (user + system) / 1e6;
-      return { atMs: performance.now(), acknowledged: this.#acknowledged, ...spent, own };
-    };
     await sleep(WARM_MS);
-    const before = await sample();
+    const before = await this.takeSample();
     this.#measuredFromMs = performance.now() + AFTER_SAMPLE_MS;
     await sleep(seconds * 1000);
     this.#measuredUntilMs = performance.now();
-    return [before, await sample()];
+    return [before, await this.takeSample()];
   }
 
   /** Latency is measured from the scheduled send time, so stalls are not hidden. */
-  async #generateLoad(perSecond: number, groupShare: number, ended: AbortSignal): Promise<void> {
+  async #generateLoad(
+    { directs, groups }: Targets,
+    perSecond: number,
+    groupShare: number,
+    ended: AbortSignal,
+    countMax = Infinity,
+  ): Promise<void> {
     const beganMs = performance.now();
     for (let count = 0; !ended.aborted; await sleep(1))
       while (perSecond > 0 && this.#inFlight < IN_FLIGHT_MAX) {
         const nowMs = performance.now();
         const dueMs = perSecond === Infinity ? nowMs : beganMs + (count * 1000) / perSecond;
+        if (count === countMax) return;
         if (dueMs > nowMs) break;
         const isGroup = Math.floor(++count * groupShare) > Math.floor((count - 1) * groupShare);
         const toGroups = Math.floor(count * groupShare);
-        const [targets, turn] = isGroup
-          ? [this.#groups, toGroups]
-          : [this.#directs, count - toGroups];
+        const [targets, turn] = isGroup ? [groups, toGroups] : [directs, count - toGroups];
         this.#send(targets[turn % targets.length] as Target, dueMs, (rejection) => {
           this.#rejection ||= rejection;
         });
@@ -265,8 +331,9 @@ class Trial {
   }
 }
 
-interface Sample extends ResourceUsage {
+export interface Sample extends ResourceUsage {
   readonly atMs: number;
+  readonly rows: number;
   readonly acknowledged: number;
   /** CPU time of this process, which generates the load. */
   readonly own: number;

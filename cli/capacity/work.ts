@@ -5,6 +5,7 @@
  * event loop iteration and a single slab. As a result, each message is cheaper on a busy node, and more expensive when
  * the same traffic is spread over more Links.
  */
+import { PROGRESS_MS } from '../../broker/runtime/store-bounds.ts';
 import { LAN_TICKS } from '../../broker/runtime/store-options.ts';
 import type { Topology, Traffic } from './traffic.ts';
 import { CONFIG_TABLE } from '../../server/config/config-table.ts';
@@ -24,7 +25,7 @@ export type Part = (typeof PARTS)[number];
 
 /**
  * `seconds` is the fixed cost of a part when it is idle. `copies` counts replicated entries, and their cost is split
- * evenly between the two ends of the Link.
+ * evenly between the two ends of the Link. `calls` counts gRPC calls to other nodes.
  */
 export const UNITS = [
   'seconds',
@@ -35,6 +36,7 @@ export const UNITS = [
   'marks',
   'copies',
   'markCopies',
+  'calls',
 ] as const;
 export type Unit = (typeof UNITS)[number];
 export type Units = Readonly<Partial<Record<Unit, number>>>;
@@ -45,6 +47,8 @@ export interface Demand {
   readonly messagesPerSecond: number;
   readonly connections: number;
   readonly reconnectsPerSecond?: number;
+  /** Each message counts once for every push device of its recipients. */
+  readonly pushesPerSecond?: number;
 }
 
 export const HEARTBEAT_MS: number = LAN_TICKS.tickMs * LAN_TICKS.heartbeatTicks;
@@ -55,6 +59,19 @@ export const HEARTBEAT_MS: number = LAN_TICKS.tickMs * LAN_TICKS.heartbeatTicks;
 const HEARTBEATS_PER_SECOND = 2000 / HEARTBEAT_MS;
 /** Each connection checks for missed changes at this interval, with the same reads as a resume. */
 export const CHECK_SECONDS = 300;
+/** Five heartbeats, and a ping from each end. */
+const LINK_FRAMES_PER_SECOND = 7;
+/** Each of two nodes dials a gateway Link and a Raft Link to the other. */
+const LINKS_PER_PEER = 4;
+/** The maximum rate of each gRPC call that a node makes to every other node. */
+const CALLS_PER_SECOND = { checkpoint: 1, address: 1 / 3, push: 1000 / 350 };
+/** A store whose shards advance reports their progress to every gateway at this rate. */
+const PROGRESS_PER_SECOND = 1000 / PROGRESS_MS;
+/** A gateway reports each online user at this interval, in its polls of the stores. */
+const PRESENCE_SECONDS = 30;
+const PRESENCE_POLLS_PER_SECOND = 2;
+/** The assumed cost of one user's presence report, relative to a marker. */
+const PRESENCE_MARKS = 0.3;
 
 export function mapParts<T>(of: (part: Part) => T): Record<Part, T> {
   return Object.fromEntries(PARTS.map((part) => [part, of(part)])) as Record<Part, T>;
@@ -82,8 +99,25 @@ export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number):
   const rows = (rate * (1 + traffic.rowRecords)) / nodes;
   const marks = (rate * traffic.markerRecords) / nodes;
   const resumeRecords = (countResumes(demand) * traffic.reconnectRecords) / nodes;
-  const records = rows + marks + resumeRecords + traffic.idleGatewayRecords;
-  const slabs = sumBy(stores, ({ led }) => gathered(led * records));
+  const reports = demand.connections / nodes / PRESENCE_SECONDS;
+  // The simulation has so few users that a gateway polls only some of the stores.
+  const polls = Math.min(
+    nodes * PRESENCE_POLLS_PER_SECOND,
+    traffic.idleGatewayRecords / 2 + reports,
+  );
+  const progress = Math.min(nodes * PROGRESS_PER_SECOND, rate);
+  const records = rows + marks + resumeRecords + 2 * polls + progress;
+  // Each direction of a Link has its own slabs.
+  const upward = (rate * (1 + traffic.marks)) / nodes + resumeRecords / 2 + polls;
+  const countSlabs = (led: number): number =>
+    gathered(led * upward) + gathered(led * (records - upward));
+  const slabs = sumBy(stores, ({ led }) => countSlabs(led));
+  const { checkpoint, address, push } = CALLS_PER_SECOND;
+  const pushRounds = Math.min(push, (demand.pushesPerSecond ?? 0) / nodes);
+  const calls = (nodes - 1) * (Math.min(checkpoint, rate) + address + pushRounds);
+  // A store receives as many idle records as it sends.
+  const idleFrames =
+    (nodes - 1) * LINKS_PER_PEER * LINK_FRAMES_PER_SECOND + 2 * traffic.idlePeerRecords;
   const gateway = {
     seconds: 1,
     turns: gathered(records + pings),
@@ -92,15 +126,15 @@ export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number):
     // Pings and pongs were not measured. We assume that a ping costs as much as a delivery, and a pong as much as a
     // marker.
     deliveries: (rate * traffic.deliveries) / nodes + pings,
-    marks: marks + pings,
+    marks: marks + pings + reports * PRESENCE_MARKS,
   };
   const shared = { seconds: 1, messages: rate / nodes };
   return stores.map(({ led, held, peers }) => {
     const raft = [...peers.values()].map(
       (share) => 2 * rate * share * (1 + traffic.marks) + HEARTBEATS_PER_SECOND,
     );
-    const peerRecords = sumBy(raft, (count) => count) + traffic.idlePeerRecords;
-    const peerSlabs = sumBy(raft, gathered) + traffic.idlePeerRecords;
+    const peerRecords = sumBy(raft, (count) => count) + idleFrames;
+    const peerSlabs = sumBy(raft, (count) => 2 * gathered(count / 2)) + idleFrames;
     const copies = (rate * sumBy(peers.values(), (share) => share)) / 2;
     const markCopies = copies * traffic.marks;
     const own = led * records;
@@ -110,7 +144,7 @@ export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number):
     const links = {
       seconds: 1,
       turns: gathered(crossing(records, own) + peerRecords),
-      slabs: crossing(slabs, gathered(own)) + peerSlabs,
+      slabs: crossing(slabs, countSlabs(led)) + peerSlabs,
       messages: crossing(rows, led * rows) + 2 * copies,
       marks: crossing(marks, led * marks) + 2 * markCopies,
     };
@@ -119,12 +153,14 @@ export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number):
       store: {
         seconds: 1,
         turns,
-        slabs: nodes * gathered(own) + peerSlabs,
+        // The store's thread also pipes the slabs between its node's gateway and the other stores.
+        slabs: (nodes - 1) * countSlabs(led) + slabs + peerSlabs,
         messages: rate * led,
         deliveries: rate * led * traffic.rowRecords,
-        marks: rate * led * traffic.marks,
+        marks: led * (rate * traffic.marks + nodes * reports * PRESENCE_MARKS),
         copies,
         markCopies,
+        calls,
       },
       nodes: nodes === 1 ? {} : links,
       main: shared,

@@ -99,9 +99,9 @@ export class ScaleDevice {
       for (const row of asList(item['rows'])) this.#handleRow(item, row);
   }
 
-  #handleRow({ conversationId, epoch }: Json, { sequence, senderId }: Json): void {
+  #handleRow({ conversationId, epoch }: Json, { sequence, senderUserId }: Json): void {
     this.rows++;
-    if (senderId === this.account.userId) return;
+    if (senderUserId === this.account.userId) return;
     const markers = [{ conversationId, epoch, sequence }];
     if (this.marks >= 1) this.#write({ receipt: { delivered: markers } });
     if (this.marks >= 2)

@@ -21,7 +21,7 @@ import type { ScaleResult } from './scale-world.ts';
 export const TABLE_SIZES: readonly number[] = [1, 3, 8, 16, 32, SIMULATED_NODES_MAX];
 export const GUIDE_FILE: URL = new URL('../../docs/operate/sizing.md', import.meta.url);
 
-const GUIDE_SIZES = [...TABLE_SIZES, 64].toSorted((a, b) => a - b);
+const GUIDE_SIZES = [...TABLE_SIZES, 64, 85].toSorted((a, b) => a - b);
 const TARGET_PER_SECOND = 500_000;
 const BACKEND_USAGE = {
   ...DEFAULT_USAGE,
@@ -57,6 +57,7 @@ export function renderGuide(guide: string): string {
     const backend = planAtLimit(createRequest(nodes, BACKEND_USAGE));
     return formatRow(String(nodes), [
       chat.messagesPerSecond,
+      planAtLimit({ ...createRequest(nodes, DEFAULT_USAGE), pushDevices: 0 }).messagesPerSecond,
       chat.connections,
       chat.reconnectsPerSecond,
       chat.databaseCores,
@@ -77,8 +78,13 @@ export function renderGuide(guide: string): string {
 /** Returns the nodes, online users and PostgreSQL cores for the target rate if Links cost nothing and PostgreSQL has no limit. */
 function sizeForTarget(habits: UsageProfile): number[] {
   const request = createRequest(SIMULATED_NODES_MAX, habits);
-  const unitUs = mapParts((part) => ({ ...request.costs.unitUs[part], slabs: 0 }));
-  const ideal = { ...request, databaseCoresMax: Infinity, costs: { ...request.costs, unitUs } };
+  const unitUs = mapParts((part) => ({ ...request.costs.unitUs[part], slabs: 0, calls: 0 }));
+  const ideal = {
+    ...request,
+    databaseCoresMax: Infinity,
+    databaseRowsMax: Infinity,
+    costs: { ...request.costs, unitUs },
+  };
   const { nodes, messagesPerSecond } = planAtLimit(ideal);
   const target = planCapacity({ ...ideal, users: TARGET_PER_SECOND / peakRatePerUser(habits) });
   return [
@@ -91,6 +97,7 @@ function sizeForTarget(habits: UsageProfile): number[] {
 function createRequest(nodes: number, habits: UsageProfile): PlanRequest {
   return {
     ...DEFAULT_CLUSTER,
+    ...(habits === BACKEND_USAGE && { pushDevices: 0 }),
     users: 1,
     habits,
     nodes,
