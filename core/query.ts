@@ -43,6 +43,17 @@ export const QUERY = {
   'Link.Quarantine': 60,
 } as const;
 
+/**
+ * Queries that a leader forwards to gateways. They share the number space of QUERY, and carry the ID that selects the
+ * shard in place of the caller. Older stores reject them with PROTOCOL_UNSUPPORTED.
+ */
+export const RELAY_QUERY = {
+  /** Takes a hint (user-hint.ts) and returns nothing. */
+  hint: 128,
+  /** Takes a list of 16-byte user IDs and returns their connections (live-connection.ts). */
+  devices: 129,
+} as const;
+
 export type QueryMethod = keyof typeof QUERY;
 export type QueryNumber = (typeof QUERY)[QueryMethod];
 

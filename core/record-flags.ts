@@ -6,6 +6,12 @@ export const ROUTES_FLAG = {
   scoped: 2,
 } as const;
 
+/** The bits in `extra` of a `routes` record. Older gateways set none. */
+export const ROUTES_FEATURE = {
+  /** The gateway accepts `hint` and `deviceQuery`. */
+  relays: 1,
+} as const;
+
 export const COMMIT_FLAG = {
   /** The command had already been applied, and this is a replay of its original response. */
   replayed: 1,

@@ -28,7 +28,7 @@ const FREE_SLABS_MAX = 24;
 export const RECORD = {
   /**
    * From a gateway to a store. Payload: a list of routes, each a u32 handle and a 16-byte user ID. Flag 1 means that
-   * the list is complete.
+   * the list is complete. `extra` is a set of ROUTES_FEATURE bits.
    */
   routes: 1,
   /** From a gateway to a store. Payload: a list of u32 handles. */
@@ -62,6 +62,8 @@ export const RECORD = {
    * responds with `resumed`.
    */
   resume: 8,
+  /** From a gateway to a store. Responds to the `deviceQuery` with number `request`. Payload: live-connection.ts. */
+  deviceReport: 9,
   /**
    * From a store to a gateway. `id` is the conversation ID, `position` is the sequence number, and `count` is the
    * number of queued recipients (capped at 65,535). Flag 1 marks a replayed response. Payload: u53 timestamp, u53 log
@@ -128,6 +130,13 @@ export const RECORD = {
    * joined conversation `id` at sequence number `position`, or left it if `position` is 0.
    */
   membership: 30,
+  /** From a store to a gateway that announced ROUTES_FEATURE.relays. It is not logged. Payload: user-hint.ts. */
+  hint: 31,
+  /**
+   * From a store to a gateway that announced ROUTES_FEATURE.relays. Payload: a list of 16-byte user IDs. The gateway
+   * responds with `deviceReport`.
+   */
+  deviceQuery: 32,
   /**
    * From a store to a gateway. Two of these records respond to the `resume` with number `request`, and enclose the
    * missed pushes or a `resync`. `flags` is a RESUMED_FLAG value.

@@ -4,7 +4,7 @@
  */
 import { toDataView } from '../../core/bytes.ts';
 import { ReconnectingLink } from '../../core/reconnecting-link.ts';
-import { ROUTE_BYTES } from '../../core/record-flags.ts';
+import { ROUTE_BYTES, ROUTES_FEATURE } from '../../core/record-flags.ts';
 import { RECORD } from '../../core/record.ts';
 
 /** A user served by this gateway, with the gateway's handle for that user. */
@@ -30,7 +30,7 @@ export class StoreLink extends ReconnectingLink {
       view.setUint32(i * ROUTE_BYTES, handle, true);
       payload.set(user, i * ROUTE_BYTES + 4);
     }
-    this.write({ kind: RECORD.routes, flags }, payload);
+    this.write({ kind: RECORD.routes, flags, extra: ROUTES_FEATURE.relays }, payload);
   }
 
   removeRoutes(handles: readonly number[]): void {

@@ -259,6 +259,11 @@ export class Stores implements Metered {
     this.#getLeaderLink(this.#getShard(conversation))?.sendTyping(conversation, user, isTyping);
   }
 
+  /** Responds to the `deviceQuery` record that `onPush` is handling. */
+  reportDevices(request: number, report: Uint8Array): void {
+    this.#links[this.#currentStore]?.write({ kind: RECORD.deviceReport, request }, report);
+  }
+
   /** Subscribes this gateway to all rows in these conversations, or unsubscribes it. */
   subscribe(conversations: readonly Uint8Array[], isOn: boolean): void {
     for (const link of this.#links) link.subscribe(conversations, isOn);

@@ -21,6 +21,10 @@ export interface Outlet {
   readonly takesArrivals: boolean;
   /** True if the gateway has requested `membership` records. */
   readonly takesMemberships?: boolean;
+  /** True if the gateway accepts `hint` and `deviceQuery` records. */
+  readonly takesRelays?: boolean;
+  /** False if the gateway lags so far that even pushes that cannot wait are dropped. */
+  readonly hasQueueRoom?: boolean;
 }
 
 export interface Route {

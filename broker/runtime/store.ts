@@ -137,6 +137,8 @@ export class Store implements Metered {
       onFatal: (error) => this.#onFatal('engine', error),
     });
     this.gateways = new Gateways({
+      clock,
+      timers,
       map: this.map,
       budget: this.budget,
       log,

@@ -19,6 +19,7 @@ import {
   payloadAt,
   positionAt,
   RECORD,
+  requestAt,
   shardAt,
   type RecordKind,
   type Slab,
@@ -47,6 +48,8 @@ interface FanOutOptions {
   /** Reports the arrival position of one of this device's connections, which may be on another gateway. */
   readonly onArrival: (device: Uint8Array, arrival: Arrival) => void;
   readonly revoke: (user: Uint8Array, session: Uint8Array) => void;
+  readonly onHint: (hint: Uint8Array) => void;
+  readonly onDeviceQuery: (request: number, users: Uint8Array) => void;
 }
 
 export class FanOut {
@@ -79,6 +82,10 @@ export class FanOut {
         return this.#handleAccount(at, slab);
       case RECORD.typingOut:
         return this.#handleTyping(at, slab);
+      case RECORD.hint:
+        return this.#options.onHint(payloadAt(slab, at));
+      case RECORD.deviceQuery:
+        return this.#options.onDeviceQuery(requestAt(slab, at), payloadAt(slab, at));
       default:
         this.#options.log.warn('received a record of a kind that gateways do not support', {
           kind,

@@ -8,12 +8,13 @@
  */
 import { getElectionTimeoutMs } from '../../core/election-timeout.ts';
 import { hex } from '../../core/bytes.ts';
-import type { UserHint } from '../../core/user-hint.ts';
+import { decodeHint, type UserHint } from '../../core/user-hint.ts';
 import type { Clock, Random, Timers } from '../../core/clock.ts';
 import { ParleyError, toParleyError, type Reason } from '../../core/errors.ts';
 import { IDLE_PERIOD_MS, IdleTimer } from '../../core/idle-timer.ts';
-import { newRawId, parseId } from '../../core/ids.ts';
+import { newRawId, parseId, splitRawIds } from '../../core/ids.ts';
 import type { Link } from '../../core/link.ts';
+import { encodeConnections, type LiveConnection } from '../../core/live-connection.ts';
 import {
   counter,
   gauge,
@@ -103,15 +104,6 @@ interface GatewayOptions {
   readonly sharedPresence?: SharedPresence | undefined;
   /** If absent, event loop iterations are not throttled. */
   readonly loop?: EventLoop;
-}
-
-interface LiveConnection {
-  readonly user: Uint8Array;
-  readonly device: Uint8Array;
-  /** The time since the client last sent anything. */
-  readonly heardMs: number;
-  /** The time since the last user activity, or Infinity if there has been none. */
-  readonly usedMs: number;
 }
 
 const VERIFICATIONS_MAX = 10_000;
@@ -449,6 +441,11 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
         const connection = this.#routes.getByDevice(device);
         if (connection !== undefined && this.#arrivals.isOlder(connection, arrival))
           closeReplaced(connection);
+      },
+      onHint: (hint) => this.pushHint(decodeHint(hint)),
+      onDeviceQuery: (request, users) => {
+        const devices = this.getLiveDevices(splitRawIds(users));
+        this.stores.reportDevices(request, encodeConnections(devices));
       },
       revoke: (user, session) => {
         options.verifier.rejectSession?.(session);

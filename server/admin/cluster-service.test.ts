@@ -158,6 +158,18 @@ describe('cluster admin service', () => {
     }
   });
 
+  it('repeats a feature level check only with the node that was behind', async () => {
+    const service = createService(getCodec(FeatureLevelSchema).encode({ level: 1 }));
+    const getCalls = service.getCalls.bind(service);
+    const called: number[] = [];
+    service.getCalls = (node) => {
+      called.push(node);
+      return getCalls(node);
+    };
+    for (let i = 0; i < 3; i++) assert.equal(await service.haveAllReached(2), false);
+    assert.deepEqual(called, [1, 2, 2, 2]);
+  });
+
   it('does not advertise an address that the operator has not configured', async () => {
     const getUrl = async (more: Partial<Config>): Promise<string | undefined> => {
       const { state } = await createService(new Uint8Array(), true, more).getNode({});

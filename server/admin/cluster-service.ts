@@ -25,7 +25,7 @@ import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { formatIdentity, type Cluster } from '../storage/cluster.ts';
 import { hasRole, getAdvertisedRoles } from '../config/config.ts';
 import type { Backups } from '../../services/backup/backups.ts';
-import type { LiveConnection } from '../../services/push/live-users.ts';
+import type { LiveConnection } from '../../core/live-connection.ts';
 import type { Config, Role } from '../config/config-table.ts';
 import type { GatewayCalls } from '../threads/gateway-thread.ts';
 import { readProgramVersion } from '../monitoring/version.ts';
@@ -122,6 +122,7 @@ export class ClusterService implements ClusterHandlers {
   readonly #checks: ServiceChecks;
   readonly health: HealthService;
   #isDrained = false;
+  #nodeBehind: number | undefined;
   #gateways: GatewayDirectory | undefined;
 
   constructor(options: ClusterServiceOptions) {
@@ -236,15 +237,20 @@ export class ClusterService implements ClusterHandlers {
 
   /** Whether every node in the cluster is reachable and has reached this feature level. */
   async haveAllReached(level: number): Promise<boolean> {
-    const known = this.#options.membership.nodes.map((node) =>
+    const { nodes } = this.#options.membership;
+    const hasReached = (node: number): Promise<boolean> =>
       this.getCalls(node)
         .getFeatureLevel({})
         .then(
           (answer) => answer.level >= level,
           () => false,
-        ),
-    );
-    return (await Promise.all(known)).every(Boolean);
+        );
+    // Callers repeat this check throughout an upgrade, and one node that is still behind decides it.
+    const behind = nodes.find((node) => node === this.#nodeBehind);
+    if (behind !== undefined && !(await hasReached(behind))) return false;
+    const reached = await Promise.all(nodes.map(hasReached));
+    this.#nodeBehind = nodes.find((_, i) => reached[i] === false);
+    return this.#nodeBehind === undefined;
   }
 
   /** Periodically reports the client-facing addresses of the other nodes that serve clients, until `stop` is called. */
@@ -252,6 +258,7 @@ export class ClusterService implements ClusterHandlers {
     if (this.#options.config.clusterNodes.length === 0) return;
     this.#gateways = new GatewayDirectory({
       listOtherNodes: () => this.#listOtherNodes(),
+      listLinkedNodes: async () => (await this.#options.links()?.getLinkedNodes()) ?? [],
       fetchAddress: (node) => this.#fetchGatewayAddress(node),
       onAddresses,
       timers: REAL_TIMERS,
@@ -285,9 +292,11 @@ export class ClusterService implements ClusterHandlers {
     this.#gateways?.stop();
   }
 
+  /** Starts after this node, so that the nodes do not all poll the same node at once. */
   #listOtherNodes(): readonly number[] {
-    const { config, membership } = this.#options;
-    return membership.nodes.filter((node) => node !== config.nodeId);
+    const { nodes } = this.#options.membership;
+    const { nodeId } = this.#options.config;
+    return [...nodes.filter((node) => node > nodeId), ...nodes.filter((node) => node < nodeId)];
   }
 
   async #fetchGatewayAddress(node: number): Promise<GatewayAddress | undefined> {

@@ -12,14 +12,17 @@ describe('the directory of other gateways', () => {
   let time: VirtualTime;
   let nodes: number[];
   let respond: (node: number) => Promise<GatewayAddress | undefined>;
+  let lost: number | undefined;
   let listed: readonly GatewayAddress[];
   let directory: GatewayDirectory;
 
   beforeEach(async () => {
     [time, nodes, listed] = [new VirtualTime(), [2, 3], []];
     respond = async (node) => createAddress(node);
+    lost = undefined;
     directory = new GatewayDirectory({
       listOtherNodes: () => nodes,
+      listLinkedNodes: async () => nodes.filter((node) => node !== lost),
       fetchAddress: (node) => respond(node),
       onAddresses: async (others) => void (listed = others),
       timers: time,
@@ -33,6 +36,22 @@ describe('the directory of other gateways', () => {
     respond = async (node) => createAddress(node, true);
     await directory.refresh(3);
     assert.deepEqual(listed, [createAddress(2), createAddress(3, true)]);
+  });
+
+  it('polls eight nodes per round in rotation, and first a node whose Links are lost', async () => {
+    nodes = Array.from({ length: 32 }, (_, i) => i + 2);
+    const polled: number[] = [];
+    respond = async (node) => {
+      polled.push(node);
+      return node === lost ? undefined : createAddress(node);
+    };
+    for (let round = 1; round <= 4; round++) {
+      await time.advance(3000);
+      assert.deepEqual([polled.length, new Set(polled).size], [8 * round, 8 * round]);
+    }
+    lost = polled.at(-1);
+    await time.advance(3000);
+    assert.deepEqual([polled.length, listed.length], [40, 31]);
   });
 
   it('drops a failed node without waiting for a frozen one', async () => {

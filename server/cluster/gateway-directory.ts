@@ -1,12 +1,14 @@
 /**
  * Tracks the other nodes that serve clients, for `GET /v1/gateways`. Each node is queried separately, so an
- * unresponsive node does not delay news about the others.
+ * unresponsive node does not delay news about the others. A large cluster is polled in rotation.
  */
 import type { Timer, Timers } from '../../core/clock.ts';
 import type { GatewayAddress } from '../../gateways/rest/gateway-list.ts';
 
 interface GatewayDirectoryOptions {
   readonly listOtherNodes: () => readonly number[];
+  /** Lists the nodes that this node has a Link with. */
+  readonly listLinkedNodes: () => Promise<readonly number[]>;
   /** Resolves to undefined if the node does not serve clients. Rejects if it does not respond. */
   readonly fetchAddress: (node: number) => Promise<GatewayAddress | undefined>;
   readonly onAddresses: (others: readonly GatewayAddress[]) => Promise<void>;
@@ -20,10 +22,14 @@ interface QueryResult {
 }
 
 const POLL_MS = 3000;
+const POLLED_NODES_MAX = 8;
 
 export class GatewayDirectory {
   readonly #options: GatewayDirectoryOptions;
   readonly #results = new Map<number, QueryResult>();
+  /** The other nodes, in the order in which they will be polled. */
+  #rotation: readonly number[] = [];
+  #linked: ReadonlySet<number> = new Set();
   #queries = 0;
   #timer: Timer | undefined;
 
@@ -32,14 +38,7 @@ export class GatewayDirectory {
   }
 
   start(): void {
-    const { timers, listOtherNodes } = this.#options;
-    this.#timer ??= timers.every(POLL_MS, () => {
-      const nodes = listOtherNodes();
-      const removed = [...this.#results.keys()].filter((node) => !nodes.includes(node));
-      for (const node of removed) this.#results.delete(node);
-      if (removed.length > 0) void this.#publish();
-      for (const node of nodes) void this.refresh(node);
-    });
+    this.#timer ??= this.#options.timers.every(POLL_MS, () => void this.#poll());
   }
 
   stop(): void {
@@ -55,6 +54,23 @@ export class GatewayDirectory {
     if (query < (this.#results.get(node)?.query ?? 0)) return;
     this.#results.set(node, { query, address });
     await this.#publish();
+  }
+
+  /** A node that has lost or gained its Links is polled first. A lost Link alone does not show that clients cannot connect. */
+  async #poll(): Promise<void> {
+    const { listOtherNodes, listLinkedNodes } = this.#options;
+    const linked = new Set(await listLinkedNodes().catch(() => this.#linked));
+    const nodes = listOtherNodes();
+    const removed = [...this.#results.keys()].filter((node) => !nodes.includes(node));
+    for (const node of removed) this.#results.delete(node);
+    if (removed.length > 0) void this.#publish();
+    const changed = nodes.filter((node) => linked.has(node) !== this.#linked.has(node));
+    const waiting = this.#rotation.filter((node) => nodes.includes(node));
+    const order = [...new Set([...changed, ...waiting, ...nodes])];
+    const due = order.splice(0, POLLED_NODES_MAX);
+    this.#linked = linked;
+    this.#rotation = [...order, ...due];
+    for (const node of due) void this.refresh(node);
   }
 
   async #publish(): Promise<void> {

@@ -141,6 +141,16 @@ describe('a node’s view of the cluster members', () => {
     await waitFor(() => isRemoved).finally(() => membership.stop());
   });
 
+  it('polls eight of 32 brokers for the map', async () => {
+    const brokers = Array.from({ length: 32 }, (_, i) => `${i + 1}=host${i}:1`);
+    const called: number[] = [];
+    const callBroker = (node: number): Promise<Uint8Array> =>
+      new Promise(() => void called.push(node));
+    void start({ clusterNodes: brokers }, { callBroker }).follow(async () => []);
+    await waitFor(() => called.length > 0);
+    assert.equal(called.length, 8);
+  });
+
   it('discovers its cluster through an updated list as well as an old map', () => {
     start().accept(first);
     const moved = start({ nodeId: 9, clusterNodes: ['7=g:1'], roles: ['gateway'] });

@@ -36,6 +36,7 @@ export interface MembershipOptions {
 
 const JOIN_RETRY_MS = 1000;
 const SYNC_MS = 3000;
+const POLLED_BROKERS_MAX = 8;
 const REMOVED =
   'this node was removed from the cluster: you can switch off the machine. To use it again, empty its data directory and run parley node add with the same address';
 
@@ -47,6 +48,7 @@ export class Membership {
   #isRecovered = false;
   #isStopped = false;
   #lastProblem = '';
+  #polls = 0;
 
   constructor(options: MembershipOptions) {
     this.#options = options;
@@ -173,7 +175,7 @@ export class Membership {
     while (!this.#isStopped) {
       try {
         const awaitsFirstMap = this.#isRecovered && this.#map === undefined;
-        if (awaitsFirstMap || !this.#receivesMaps(await getLinkedNodes())) await this.#fetchMap();
+        if (awaitsFirstMap || !this.#receivesMaps(await getLinkedNodes())) await this.#pollMap();
         if (this.#isLeftOut) await this.#changeRemotely({ kind: 'add', ...this.#own });
         await this.#publishOwnEntry();
       } catch (error) {
@@ -248,10 +250,19 @@ export class Membership {
     return role === 'broker' && state === 'active' && 2 * count > others.length;
   }
 
-  async #fetchMap(): Promise<void> {
+  /** Polls the brokers in rotation. Each node starts at a different broker. */
+  #pollMap(): Promise<void> {
+    const brokers = this.#otherBrokers;
+    const first = (this.#options.config.nodeId + this.#polls++) * POLLED_BROKERS_MAX;
+    return this.#fetchMap(
+      brokers.filter((_, i) => (first + i) % brokers.length < POLLED_BROKERS_MAX),
+    );
+  }
+
+  async #fetchMap(brokers = this.#otherBrokers): Promise<void> {
     // Ignore brokers that are down, have no map, or run the previous version.
     await Promise.allSettled(
-      this.#otherBrokers.map(async (node) =>
+      brokers.map(async (node) =>
         this.accept(decodeClusterMap(await this.#options.callBroker(node))),
       ),
     );

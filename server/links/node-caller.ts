@@ -1,5 +1,5 @@
 /**
- * Makes admin.v1 calls to other nodes. Every node polls the others every few seconds, and a TLS handshake for each poll
+ * Makes admin.v1 calls to other nodes. Every node polls some others every few seconds, and a TLS handshake for each poll
  * would keep the thread that also carries Raft traffic busy, so those calls reuse one connection per node.
  */
 import { Client, type ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js';
@@ -23,6 +23,7 @@ const CHECK_METHODS: ReadonlySet<string> = new Set([
 /** These methods are idempotent, so they are safe to repeat if a kept connection turns out to be broken. */
 const POLLED_METHODS: ReadonlySet<string> = new Set([
   'GetNode',
+  'FindDevices',
   'GetNodeHealth',
   'ListSettings',
   'GetBackupStatus',

@@ -82,7 +82,7 @@ export class MessageTrace implements TraceHandlers {
     const [nodes, pushed, live, names] = await Promise.all([
       this.#queryNodes(conversation, found),
       this.#findPushDeliveries(conversationId, sequence),
-      this.#options.live.getDevices(shown.map(({ userId }) => toUuid(userId))),
+      this.#options.live.getDevices(shown.map(({ userId }) => ({ user: toUuid(userId) }))),
       this.#fetchNames([found.senderUserId, ...shown.map(({ userId }) => userId)]),
     ]);
     const hops = buildTraceLines(found, nodes);

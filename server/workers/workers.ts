@@ -6,6 +6,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import type { MetricSample } from '../../core/observe.ts';
 import type { MessageModerator, SearchPort } from '../../api/runtime/ports.ts';
+import { UserGateways } from '../../api/store-client/user-gateways.ts';
 import { findRunningDatabase } from '../accounts/accounts.ts';
 import { GroupService } from '../admin/groups.ts';
 import { QuarantineService } from '../admin/quarantine-service.ts';
@@ -23,7 +24,7 @@ import type { ExportCalls } from '../../services/history/export-calls.ts';
 import { History } from '../../services/history/history.ts';
 import { Privacy } from '../../services/privacy/privacy.ts';
 import { Push } from '../../services/push/push.ts';
-import { REAL_CLOCK } from '../../services/system/real-time.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import type { UsageHistory } from '../../services/workspace/usage/usage-history.ts';
 import type { ModerationService } from '../admin/moderation-service.ts';
 import { createModeration } from './moderation.ts';
@@ -57,6 +58,7 @@ export class Workers {
   readonly workspace: Workspace | undefined;
   /** Undefined if the operator has not configured any message rules. */
   readonly sendHook: SendHook | undefined;
+  readonly #gateways: UserGateways | undefined;
   readonly #config: Config;
   readonly #cluster: Cluster;
   /** Factories for the user-facing features that an operator can disable. */
@@ -105,14 +107,10 @@ export class Workers {
       this.kafka = new KafkaExport({ ...shared, topics, url, publicUrl });
     }
     this.bots = new Bots({ ...shared, identity, broker, shards, allowsPrivate });
-    const live = new GatewayLiveUsers({
-      get nodes() {
-        return options.membership.nodes;
-      },
-      query: (node, users) => nodes.getLiveConnections(node, users),
-      clock: REAL_CLOCK,
-    });
-    const hooks = { sendHook: this.sendHook, getPush: () => this.push };
+    const gateways = new UserGateways({ ...options, clock: REAL_CLOCK, timers: REAL_TIMERS });
+    this.#gateways = gateways;
+    const live = new GatewayLiveUsers(gateways, REAL_CLOCK);
+    const hooks = { sendHook: this.sendHook, getPush: () => this.push, gateways };
     this.workspace = new Workspace({ ...options, ...shared, ...hooks, broker, shards });
     this.trace = new MessageTrace({
       ...{ broker, shards, identity, live },
@@ -202,7 +200,8 @@ export class Workers {
 
   metrics(): readonly MetricSample[] {
     const { push, search, webhooks, kafka, bots, sendHook } = this;
-    return [push, search, webhooks, kafka, bots, sendHook].flatMap((part) => part?.metrics() ?? []);
+    const parts = [push, search, webhooks, kafka, bots, sendHook, this.#gateways];
+    return parts.flatMap((part) => part?.metrics() ?? []);
   }
 
   async stop(): Promise<void> {

@@ -1,5 +1,6 @@
 /** Creates the services in services/workspace, which share one connection pool, and routes calls to them. */
 import { hkdfSync } from 'node:crypto';
+import type { UserGateways } from '../../api/store-client/user-gateways.ts';
 import type { ShardCount } from '../../core/shard-count.ts';
 import type { DatabaseTarget } from '../../services/database/database-target.ts';
 import { Database } from '../../services/database/database.ts';
@@ -27,6 +28,7 @@ import type { WorkersOptions } from './workers-options.ts';
 interface WorkspaceOptions extends WorkersOptions {
   readonly target: DatabaseTarget;
   readonly broker: BrokerReader;
+  readonly gateways: UserGateways;
   readonly shards: ShardCount;
   readonly sendHook: SendHook | undefined;
   readonly getPush: () => CallPusher | undefined;
@@ -47,7 +49,7 @@ export class Workspace implements WorkspaceCalls {
     const cipher = new FieldCipher();
     const secret = options.secret ?? options.cluster.hashKey;
     cipher.setSecret(new Uint8Array(hkdfSync('sha256', secret, '', 'parley.workspace.v1', 32)));
-    const sendHint: SendHint = (hint) => void options.nodes.broadcastHint(hint);
+    const sendHint: SendHint = (hint) => void options.gateways.sendHint(hint);
     const isEnabled = (): boolean => !options.config.featuresOff.includes('channels');
     const channels = new DefaultChannels({ ...options, database, isEnabled, timers: REAL_TIMERS });
     channels.start();

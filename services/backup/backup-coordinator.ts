@@ -35,6 +35,13 @@ const ATTEMPTS_MAX = 3;
 /** Long enough for the processes of a failed attempt to exit, and for a shard to finish splitting. */
 const SETTLE_MS = 10_000;
 const POLL_MS = 500;
+const CHECKING_NODES_MAX = 8;
+
+/** While a backup is due or running, a schedule check calls every node, so the nodes of a large cluster take turns. */
+export function isCheckRound(nodes: readonly number[], node: number, round: number): boolean {
+  const period = Math.ceil(nodes.length / CHECKING_NODES_MAX);
+  return period <= 1 || (round + nodes.indexOf(node)) % period === 0;
+}
 
 /** Omits the nodes that do not respond. */
 export async function fetchStatuses(peers: BackupPeers): Promise<readonly NodeStatus[]> {

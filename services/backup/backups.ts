@@ -10,7 +10,12 @@ import { splitRawIds } from '../../core/ids.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';
 import type { AdminHandlers } from '../admin/admin-calls.ts';
 import { REAL_CLOCK } from '../system/real-time.ts';
-import { BackupCoordinator, fetchStatuses, type BackupPeers } from './backup-coordinator.ts';
+import {
+  BackupCoordinator,
+  fetchStatuses,
+  isCheckRound,
+  type BackupPeers,
+} from './backup-coordinator.ts';
 import type { BackupOutcome } from './backup-job.ts';
 import { readProgress } from './backup-progress.ts';
 import {
@@ -71,6 +76,7 @@ export class Backups implements BackupHandlers {
   #timer: NodeJS.Timeout | undefined;
   #phase: 'starting' | 'started' | 'stopped' = 'starting';
   #isChecking = false;
+  #checkRounds = 0;
   /** True from finding that work is due until starting it or yielding to another node. */
   #isClaiming = false;
   /** The last work that another node requested. */
@@ -256,6 +262,8 @@ export class Backups implements BackupHandlers {
 
   async #runIfDue(): Promise<void> {
     if (this.#isChecking || this.#runner.running !== undefined) return;
+    const { peers, config } = this.#options;
+    if (!isCheckRound(peers.listNodes(), config.nodeId, this.#checkRounds++)) return;
     this.#isChecking = true;
     const isTurn = !this.#isClustered || (await this.#claimTurn());
     this.#isChecking = this.#isClaiming = false;

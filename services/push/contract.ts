@@ -83,7 +83,9 @@ export interface LiveDevice {
 /** Looks up users' connections across all gateways. */
 export interface LiveUsers {
   /** Does not wait for slow gateways. A gateway that does not respond is treated as having no connections. */
-  getDevices(users: readonly string[]): Promise<ReadonlyMap<string, readonly LiveDevice[]>>;
+  getDevices(
+    recipients: readonly { user: string; conversation?: string; sequence?: number }[],
+  ): Promise<ReadonlyMap<string, readonly LiveDevice[]>>;
 }
 
 /** Looks up account data. All IDs are UUIDs. */

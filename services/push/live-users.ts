@@ -1,74 +1,53 @@
-/** Queries all gateways to find which of the users' devices are currently connected. */
-import { setTimeout as sleep } from 'node:timers/promises';
+/**
+ * Finds the recipients' connected devices. The users of a gateway that does not respond in time count as offline, because
+ * an extra notification is better than a missed one.
+ */
 import type { Clock } from '../../core/clock.ts';
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
+import type { LiveConnection } from '../../core/live-connection.ts';
 import type { LiveDevice, LiveUsers } from './contract.ts';
 
-/** Times are relative, and give how long ago the event happened. */
-export interface LiveConnection {
-  readonly user: Uint8Array;
-  readonly device: Uint8Array;
-  readonly heardMs: number;
-  readonly usedMs: number;
+export type { LiveConnection };
+
+interface DeviceFinder {
+  /** Looks up each user at the leader of the shard that `key` belongs to. */
+  findDevices(
+    users: readonly { readonly user: Uint8Array; readonly key: Uint8Array }[],
+    onFound: (connections: readonly LiveConnection[]) => void,
+  ): Promise<void>;
 }
 
-interface GatewayLiveUsersOptions {
-  /** All nodes, including this one. */
-  readonly nodes: readonly number[];
-  readonly query: (
-    node: number,
-    users: readonly Uint8Array[],
-  ) => Promise<readonly LiveConnection[]>;
-  readonly clock: Clock;
-}
-
-/**
- * If a node does not respond in time, its users are treated as offline, because an extra notification is better than a
- * missed one.
- */
-const ANSWER_MS_MAX = 250;
-/** How long to stop waiting for a node's responses after it has failed to respond once. */
-const SILENT_MS = 5_000;
-const USERS_AT_ONCE = 5_000;
+/** A conversation's first rows can precede its members' routes at the leader, so their lookups use the home shards. */
+const FIRST_ROWS = 3;
 
 export class GatewayLiveUsers implements LiveUsers {
-  readonly #options: GatewayLiveUsersOptions;
-  readonly #skipUntilMs = new Map<number, number>();
+  readonly #gateways: DeviceFinder;
+  readonly #clock: Clock;
 
-  constructor(options: GatewayLiveUsersOptions) {
-    this.#options = options;
+  constructor(gateways: DeviceFinder, clock: Clock) {
+    this.#gateways = gateways;
+    this.#clock = clock;
   }
 
-  async getDevices(users: readonly string[]): Promise<ReadonlyMap<string, readonly LiveDevice[]>> {
+  readonly getDevices: LiveUsers['getDevices'] = async (recipients) => {
+    const keys = new Map<string, string>();
+    for (const { user, conversation = user, sequence = Infinity } of recipients)
+      if (sequence <= FIRST_ROWS) keys.set(user, user);
+      else if (!keys.has(user)) keys.set(user, conversation);
+    const users = [...keys].flatMap((pair) => {
+      const [user, key] = pair.map((uuid) => decodeUuid(uuid));
+      return user === undefined ? [] : [{ user, key: key ?? user }];
+    });
     const found = new Map<string, LiveDevice[]>();
-    const raw = users.flatMap((user) => decodeUuid(user) ?? []);
-    for (let at = 0; at < raw.length; at += USERS_AT_ONCE) {
-      const some = raw.slice(at, at + USERS_AT_ONCE);
-      const answers = await Promise.all(
-        this.#options.nodes.map((node) => this.#queryNode(node, some)),
-      );
-      const nowMs = this.#options.clock.nowMs();
-      for (const { user, device, heardMs: lastSeenMs, usedMs } of answers.flat()) {
+    await this.#gateways.findDevices(users, (connections) => {
+      const nowMs = this.#clock.nowMs();
+      for (const { user, device, heardMs, usedMs } of connections) {
         const key = encodeUuid(user);
         const live = found.get(key) ?? [];
-        live.push({
-          device: encodeUuid(device),
-          heardMs: nowMs - lastSeenMs,
-          usedMs: nowMs - usedMs,
-        });
+        live.push({ device: encodeUuid(device), heardMs: nowMs - heardMs, usedMs: nowMs - usedMs });
         found.set(key, live);
       }
-    }
+    });
     return found;
-  }
-
-  async #queryNode(node: number, users: readonly Uint8Array[]): Promise<readonly LiveConnection[]> {
-    const { clock, query } = this.#options;
-    if ((this.#skipUntilMs.get(node) ?? 0) > clock.monotonicMs()) return [];
-    const late = sleep(ANSWER_MS_MAX, undefined, { ref: false });
-    const answer = await Promise.race([query(node, users).catch(() => undefined), late]);
-    if (answer !== undefined) return answer;
-    this.#skipUntilMs.set(node, clock.monotonicMs() + SILENT_MS);
-    return [];
-  }
+  };
 }

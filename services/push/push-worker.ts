@@ -327,9 +327,8 @@ export class PushWorker implements Consumer, Metered {
     const unread = candidates.filter(
       ({ member, message }) => member.readThrough < message.sequence || isThreadOnly(message),
     );
-    const users = [...new Set(unread.map(({ delivery }) => delivery.user))];
     const [present, blocked] = await Promise.all([
-      live.getDevices(users),
+      live.getDevices(unread.map(({ delivery }) => delivery)),
       findBlockedCandidates(this.#options.people, unread),
     ]);
     const nowMs = clock.nowMs();

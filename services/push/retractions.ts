@@ -76,7 +76,7 @@ export class Retractions {
     const users = [...new Set([...read, ...deleted].map(({ user }) => user))];
     if (users.length === 0) return;
     const nowMs = clock.nowMs();
-    const [badges, connected] = await Promise.all([tables.badges(users), live.getDevices(users)]);
+    const [badges, connected] = await Promise.all([tables.badges(users), live.getDevices(read)]);
     // Skip connected clients, which are notified of the read over their connection.
     const offline = read.filter(
       (one) => connected.get(one.user)?.some(({ device }) => device === one.device) !== true,

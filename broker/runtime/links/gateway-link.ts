@@ -15,6 +15,7 @@ import {
   RECORD_COUNT_MAX,
   RESUME_FLAG,
   ROUTE_BYTES,
+  ROUTES_FEATURE,
   ROUTES_FLAG,
 } from '../../../core/record-flags.ts';
 import {
@@ -61,6 +62,7 @@ interface GatewayLinkOptions {
   readonly schedule: (flush: () => void) => void;
   readonly onCommand: (bytes: Uint8Array, from: Responder, request: number) => void;
   readonly onTyping: (conversation: Uint8Array, user: Uint8Array, state: number) => void;
+  readonly onDeviceReport?: (request: number, report: Uint8Array) => void;
   readonly onClose: (link: GatewayLink) => void;
   /** Returns the term in which the store leads the shard, or 0 if it is not the leader. */
   readonly getLeaderTerm: (shard: number) => number;
@@ -77,6 +79,7 @@ export class GatewayLink implements Outlet, Responder {
   readonly planned: number[] = [];
   takesArrivals = false;
   takesMemberships = false;
+  takesRelays = false;
   readonly feed: Feed;
   readonly #options: GatewayLinkOptions;
   #isClosed = false;
@@ -200,7 +203,11 @@ export class GatewayLink implements Outlet, Responder {
       }
       case RECORD.routes:
         if (flagsAt(slab, at) === ROUTES_FLAG.scoped) this.takesMemberships = true;
+        if ((extraAt(slab, at) & ROUTES_FEATURE.relays) !== 0) this.takesRelays = true;
         this.#addRoutes(payloadAt(slab, at), flagsAt(slab, at) === ROUTES_FLAG.all);
+        return;
+      case RECORD.deviceReport:
+        this.#options.onDeviceReport?.(requestAt(slab, at), payloadAt(slab, at));
         return;
       case RECORD.resume:
         this.#resumeFeed(at, slab);

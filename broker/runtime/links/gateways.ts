@@ -1,6 +1,8 @@
 /** Manages a store's Links to its gateways and notifies the gateways about its shards. */
+import type { Clock, Timers } from '../../../core/clock.ts';
 import type { Link } from '../../../core/link.ts';
 import type { Logger } from '../../../core/observe.ts';
+import { RELAY_QUERY } from '../../../core/query.ts';
 import { RECORD } from '../../../core/record.ts';
 import type { Planner } from '../../fanout/planner.ts';
 import { Replay } from '../../fanout/replay.ts';
@@ -14,11 +16,14 @@ import type { QueryHandler } from '../contract.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import { GatewayLink } from './gateway-link.ts';
 import type { GroupCounts } from './group-counts.ts';
+import { UserRelay } from './user-relay.ts';
 
 interface GatewaysOptions {
   readonly map: ShardMap;
   readonly budget: StoreBudget;
   readonly log: Logger;
+  readonly clock: Clock;
+  readonly timers: Timers;
   /** Schedules `flush` to run at the end of the current event loop iteration. */
   readonly schedule: (flush: () => void) => void;
   readonly submit: (command: Uint8Array, from: Responder, request: number) => void;
@@ -39,6 +44,7 @@ export class Gateways {
   readonly routes: Routes = new Routes();
   readonly links: Set<GatewayLink> = new Set();
   readonly #options: GatewaysOptions;
+  readonly #relay: UserRelay;
   #store: RecoveredStore | undefined;
   #isClosed = false;
   readonly #initialShards: number;
@@ -47,6 +53,12 @@ export class Gateways {
   constructor(options: GatewaysOptions) {
     this.#options = options;
     this.#initialShards = options.map.shards;
+    this.#relay = new UserRelay({
+      ...options,
+      routes: this.routes,
+      getShard: (key) => options.map.getShard(key),
+      isLeading: (shard) => this.#store?.units[shard]?.shard.isLeading === true,
+    });
   }
 
   /** Called when the store has recovered. Queries are rejected until then. */
@@ -65,7 +77,10 @@ export class Gateways {
       routes: this.routes,
       queries: {
         query: (query, reply) => {
+          const { method, caller, request } = query;
           if (this.#store === undefined) reply.error(REJECTIONS.starting);
+          else if (method === RELAY_QUERY.hint) this.#relay.sendHint(caller, request, reply);
+          else if (method === RELAY_QUERY.devices) this.#relay.findDevices(caller, request, reply);
           else this.#store.queries.query(query, reply);
         },
       },
@@ -73,7 +88,11 @@ export class Gateways {
       schedule,
       onCommand: submit,
       onTyping: (conversation, user, state) => this.#handleTyping(conversation, user, state),
-      onClose: (ended) => this.links.delete(ended),
+      onDeviceReport: (request, report) => this.#relay.onReport(gateway, request, report),
+      onClose: (ended) => {
+        this.links.delete(ended);
+        this.#relay.onGatewayClose(ended);
+      },
       getLeaderTerm: (shard) => {
         const unit = this.#store?.units[shard];
         return unit?.shard.isLeading === true ? unit.log.leaderTerm : 0;
@@ -108,6 +127,7 @@ export class Gateways {
 
   /** Called when the store gains or loses leadership of the shard. */
   onLeadershipChange(shard: number): void {
+    this.#relay.onLeadershipChange(shard);
     for (const link of this.links) {
       link.notifyLeadership(shard);
       link.feed.onLeadershipChange(shard);
