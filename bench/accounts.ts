@@ -146,12 +146,16 @@ export async function fetchTexts(base: string, reader: Account, of: string): Pro
   }
 }
 
-async function mapParallel<T>(count: number, make: (i: number) => Promise<T>): Promise<T[]> {
+export async function mapParallel<T>(
+  count: number,
+  make: (i: number) => Promise<T>,
+  atOnce: number = AT_ONCE,
+): Promise<T[]> {
   const made: T[] = [];
   let next = 0;
   const worker = async (): Promise<void> => {
     for (let i = next++; i < count; i = next++) made[i] = await make(i);
   };
-  await Promise.all(Array.from({ length: Math.min(AT_ONCE, count) }, worker));
+  await Promise.all(Array.from({ length: Math.min(atOnce, count) }, worker));
   return made;
 }

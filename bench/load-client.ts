@@ -34,6 +34,8 @@ export interface LoadEvents {
   /** Called with the other user's read marker in a DM. */
   readonly onRead?: (conversation: string, sequence: number) => void;
   readonly onTyping?: () => void;
+  /** If set, this replaces the client's own renewal of its access token. */
+  readonly onExpiring?: () => void;
   readonly closed: (code: number) => void;
 }
 
@@ -259,6 +261,7 @@ export class LoadClient {
    * within the same second, so they would otherwise all renew at once.
    */
   #scheduleRenewal(expiresInMs: number): void {
+    if (this.#events.onExpiring !== undefined) return this.#events.onExpiring();
     this.#renewTimer = setTimeout(
       () => void this.#renew?.().then((token) => this.#socket?.send(encodeAuth(token))),
       (Math.random() * expiresInMs) / 2,

@@ -12,6 +12,7 @@ import { HEAVY_REQUESTS } from './heavy-requests.ts';
 import { countDiskFlushes } from './machine.ts';
 import { K6_SCRIPTS, runK6 } from './k6-scripts.ts';
 import { computeMedians, computeRatios } from './medians.ts';
+import { ONLINE_SETTINGS } from './online.ts';
 import type { BenchOptions, Report, Scenario } from './options.ts';
 import { getNatsVersion } from './nats-server.ts';
 import { runBackupScale, runMigration, runRegions } from './test-programs.ts';
@@ -130,6 +131,7 @@ function prepareServer(
     push: { PARLEY_PUSH_PRIVATE: 'on' },
     team: { PARLEY_PUSH_PRIVATE: 'on' },
     'heavy-account': DEFAULT_RATE_SETTINGS,
+    online: ONLINE_SETTINGS,
     console: { PARLEY_RATE_LIMITS: 'off' },
     'thread-open': { PARLEY_RATE_LIMITS: 'off' },
     e2ee: { PARLEY_ENCRYPTION: 'on', PARLEY_RATE_LIMITS: 'off' },
@@ -248,7 +250,7 @@ const program: Command = new Command('bench')
   )
   .addOption(createNumberOption('channels', 10_000, 'channels to create (channel-directory)'))
   .addOption(createNumberOption('accounts', 100_000, 'accounts to create (console, upsert-users)'))
-  .addOption(createNumberOption('connections', 10_000, 'idle connections (idle)'))
+  .addOption(createNumberOption('connections', 10_000, 'idle connections (idle, online)'))
   .addOption(
     createNumberOption('devices', 0, 'devices that reconnect at once; 0 = 2,000 (reconnect)'),
   )
@@ -269,7 +271,7 @@ const program: Command = new Command('bench')
     createNumberOption(
       'turns',
       5,
-      'alternating rounds (versus, edge, publish, spread with --beside, pictures, decode-budget)',
+      'alternating rounds (versus, edge, publish, spread with --beside, pictures, decode-budget, online)',
     ),
   )
   .addOption(

@@ -64,7 +64,7 @@ export async function runReconnect(
 }
 
 /** Each user messages the next `each` users, so every user ends up in 2 × `each` conversations. */
-async function seedConversations(
+export async function seedConversations(
   server: ServerUnderLoad,
   users: readonly Account[],
   options: BenchOptions,

@@ -18,6 +18,7 @@ import type { SendLoad } from './load.ts';
 import { getProcessTree, readResidentBytes } from './machine.ts';
 import { runLargeFile, runMedia, startImageUploads } from './media.ts';
 import { computeMedians } from './medians.ts';
+import { runOnline } from './online.ts';
 import type { BenchOptions, Report, Scenario } from './options.ts';
 import { runPresence } from './presence.ts';
 import { runPublish } from './publish.ts';
@@ -342,6 +343,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   spread: runSpread,
   group: runGroup,
   idle: runIdle,
+  online: runOnline,
   history: runHistory,
   'thread-open': runThreadOpen,
   resume: runResume,
