@@ -291,7 +291,8 @@ export interface RaftCore {
   readonly lastIndex: Index;
   readonly commitIndex: Index;
 
-  tick(): void;
+  /** A `weight` below 1 lengthens the election timeout, but not the heartbeat interval. */
+  tick(weight?: number): void;
   step(message: Message): void;
   /**
    * Atomically appends the payloads as consecutive entries. At least one payload is required, and the bytes must not be

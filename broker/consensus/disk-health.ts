@@ -27,8 +27,8 @@ export class DiskHealth {
     this.#waitedTicks = 0;
   }
 
-  tick(isWaiting: boolean): void {
-    this.#waitedTicks = isWaiting ? this.#waitedTicks + 1 : 0;
+  tick(isWaiting: boolean, weight: number): void {
+    this.#waitedTicks = isWaiting ? this.#waitedTicks + weight : 0;
     this.#healthyTicks = this.#waitedTicks <= 1 ? this.#healthyTicks + 1 : 0;
     if (this.#waitedTicks >= this.#ticksMax) this.#isStalled = true;
     else if (this.#healthyTicks >= this.#ticksMax) this.#isStalled = false;

@@ -51,8 +51,9 @@ export class Election {
   }
 
   /** Returns true if the timeout has expired, in which case the timer restarts. */
-  tick(): boolean {
-    this.#elapsed++;
+  tick(weight = 1): boolean {
+    // A shortened timeout means that the leader is known to be gone, so there is no reason to wait longer.
+    this.#elapsed += this.#timeout < this.#ticks ? 1 : weight;
     if (this.#elapsed < this.#timeout) return false;
     this.#elapsed = 0;
     return true;

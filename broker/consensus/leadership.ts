@@ -211,8 +211,9 @@ export class Leadership {
    * Returns false if the leader has not heard from a quorum within an election timeout, in which case there may already
    * be another leader.
    */
-  tick(): boolean {
-    if (++this.#electionElapsed >= this.#settings.electionTicks) {
+  tick(weight: number): boolean {
+    this.#electionElapsed += weight;
+    if (this.#electionElapsed >= this.#settings.electionTicks) {
       this.#electionElapsed = 0;
       this.#transferee = NO_ID;
       if (!this.#checkQuorum()) return false;

@@ -270,12 +270,12 @@ export class Raft implements RaftCore {
 
   // ---- roles
 
-  tick(): void {
-    this.#disk.tick(this.#tokensReturned < this.#tokensIssued);
+  tick(weight = 1): void {
+    this.#disk.tick(this.#tokensReturned < this.#tokensIssued, weight);
     if (this.#leadership === undefined) {
-      if (this.#election.tick()) this.#onElectionTimeout();
+      if (this.#election.tick(weight)) this.#onElectionTimeout();
     } else if (this.#disk.isStalled && !this.#isSoleVoter()) this.#stepDown('disk-stalled');
-    else if (!this.#leadership.tick()) this.#stepDown('quorum-lost');
+    else if (!this.#leadership.tick(weight)) this.#stepDown('quorum-lost');
   }
 
   #onElectionTimeout(): void {

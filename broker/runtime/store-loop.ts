@@ -13,6 +13,7 @@ import { SlowLog } from '../../core/slow-log.ts';
 import type { Wal, WalListener } from '../../storage-engine/contract.ts';
 import { FrameWriter } from '../../storage-engine/wal/frame.ts';
 import type { RestoredReplica } from '../consensus/contract.ts';
+import { ElectionPace } from './election-pace.ts';
 import type { RaftShardLog } from './log/raft-shard-log.ts';
 import { packReset } from './log/wal-records.ts';
 import type { Shard } from './shard/shard.ts';
@@ -27,6 +28,7 @@ interface StoreLoopOptions extends Pick<StoreOptions, 'rounds'> {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly tickMs: number;
+  readonly electionTicks: number;
   /** Whether ticks may slow down while nothing is written. */
   readonly canIdle?: () => boolean;
   /** Called after each loop iteration that applied at least one entry. */
@@ -40,6 +42,7 @@ export class StoreLoop implements WalListener {
   readonly #options: StoreLoopOptions;
   /** Tracks log syncs (`disk`) and event loop stalls (`store`) that were slow enough for users to notice. */
   readonly slow: SlowLog;
+  readonly #pace: ElectionPace;
   readonly #frame = new FrameWriter();
   readonly #flushes: (() => void)[] = [];
   readonly #syncWaiters: { readonly frame: number; readonly done: () => void }[] = [];
@@ -63,6 +66,7 @@ export class StoreLoop implements WalListener {
   constructor(options: StoreLoopOptions) {
     this.#options = options;
     this.slow = new SlowLog(options.clock);
+    this.#pace = new ElectionPace(options.clock, options.tickMs * options.electionTicks);
   }
 
   start(wal: Wal, shards: readonly LoopShard[]): void {
@@ -137,6 +141,7 @@ export class StoreLoop implements WalListener {
     this.syncLongestMs = Math.max(this.syncLongestMs, tookMs);
     this.syncSeconds.observe(tookMs / 1000);
     this.slow.record('disk', tookMs);
+    this.#pace.recordDelay(tookMs);
     this.#isInFlight = false;
     this.#frame.recycle(frame);
     while (this.#syncWaiters[0]?.frame === this.frames) this.#syncWaiters.shift()?.done();
@@ -233,9 +238,12 @@ export class StoreLoop implements WalListener {
     if (this.#isInFlight || this.#options.canIdle?.() !== true) this.#ticker?.wake();
     this.loopDelayLongestMs = Math.max(this.loopDelayLongestMs, delayMs);
     this.slow.record('store', delayMs);
+    this.#pace.recordDelay(delayMs);
+    if (this.#options.rounds?.isContended === true) this.#pace.markSlow();
+    const { tickWeight } = this.#pace;
     let isAny = false;
     for (const { log } of this.#shards) {
-      log.tick();
+      log.tick(tickWeight);
       if (log.hasEffects()) isAny = true;
     }
     if (isAny) this.arm();

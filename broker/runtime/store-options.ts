@@ -115,7 +115,7 @@ export interface StoreOptions {
   /** Wraps each shard's log. The simulator uses this to inject faulty logs. */
   readonly wrapLog?: (log: ShardLog) => ShardLog;
   /** `acquire` returns 0 if the store may propose now, and otherwise how long it must wait. */
-  readonly rounds?: { acquire(): number } | undefined;
+  readonly rounds?: { acquire(): number; readonly isContended: boolean } | undefined;
   readonly createMachine: () => ConversationMachine;
   readonly createAccounts: () => AccountMachine;
   readonly render: RenderConversation;

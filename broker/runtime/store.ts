@@ -112,6 +112,7 @@ export class Store implements Metered {
       clock,
       timers,
       tickMs: limits.tickMs,
+      electionTicks: limits.electionTicks,
       rounds: options.rounds,
       canIdle: () => this.#canIdle(),
       onApplied: () => {

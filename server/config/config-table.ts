@@ -345,7 +345,7 @@ export const CONFIG_TABLE: ConfigTable = {
     250,
     'ms',
     { min: 250, max: 2_000 },
-    'Time without a heartbeat after which another node takes over a shard. Leaders send five heartbeats in this time. A higher value suits busy or distant machines: idle nodes use less CPU and pauses cause fewer elections, but failover takes longer. Use the same value on every node.',
+    'Time without a heartbeat after which another node takes over a shard. Leaders send five heartbeats in this time. A node whose CPU or disk is overloaded waits at least a second. A higher value suits busy or distant machines: idle nodes use less CPU and pauses cause fewer elections, but failover takes longer. Use the same value on every node.',
   ),
   scopedRoutesNodesMin: integer(
     17,

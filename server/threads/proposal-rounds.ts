@@ -25,10 +25,14 @@ export class ProposalRounds {
     this.#getWaitedMs = getWaitedMs;
   }
 
+  get isContended(): boolean {
+    this.#sample();
+    return this.#isContended;
+  }
+
   /** Returns 0 if the store may propose now, and otherwise the time until the next round. */
   acquire(): number {
-    this.#sample();
-    if (!this.#isContended) return 0;
+    if (!this.isContended) return 0;
     const wallMs = this.#clock.nowMs();
     const round = Math.floor(wallMs / ROUND_MS);
     if (round === this.#round) return ROUND_MS - (wallMs % ROUND_MS);

@@ -8,6 +8,7 @@ const NAMES = [
   'leader-transfer',
   'node-dead',
   'two-of-five-dead',
+  'nodes-slow',
   'link-cut',
   'link-full',
 ] as const;

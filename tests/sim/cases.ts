@@ -37,6 +37,7 @@ type CaseName =
   | 'node-dead'
   | 'node-silent'
   | 'two-of-five-dead'
+  | 'nodes-slow'
   | 'link-cut'
   | 'link-reconnect'
   | 'link-full';
@@ -46,6 +47,7 @@ const CASES: Readonly<Record<CaseName, FaultCase>> = {
   'node-dead': { nodes: 3, shards: 4, run: (world) => loseNode(world, 'kill', 300_000) },
   'node-silent': { nodes: 5, shards: 8, run: (world) => loseNode(world, 'silent', 20_000) },
   'two-of-five-dead': { nodes: 5, shards: 16, run: loseTwoNodes },
+  'nodes-slow': { nodes: 3, shards: 4, run: slowDownNodes },
   'link-cut': { nodes: 3, shards: 16, run: cutLink },
   'link-reconnect': { nodes: 3, shards: 4, run: (world) => disturbLinks(world, 'cut') },
   'link-full': {
@@ -192,6 +194,26 @@ function checkPartialLists(
       name: 'lists that are empty because the account log is unavailable',
       value: users.filter(({ user }) => isLost(user)).length,
     },
+  ];
+}
+
+/** Every node takes longer and longer to answer, up to twice the election timeout, as on overloaded machines. */
+async function slowDownNodes(world: CaseWorld): Promise<readonly Figure[]> {
+  const { cluster } = world.simulation;
+  const sumTerms = (): number =>
+    cluster.nodes[0]?.store?.units.reduce((sum, { log }) => sum + log.status.term, 0) ?? Infinity;
+  const termsBefore = sumTerms();
+  const operations: Operation[] = [];
+  for (const stallMs of [100, 300, 500, 500]) {
+    for (const node of cluster.nodes) node.stallMs = stallMs;
+    operations.push(...(await world.runLoad(3000, 50)));
+  }
+  await world.waitFor(operations);
+  return [
+    { name: 'elections', value: sumTerms() - termsBefore, max: 0 },
+    { name: 'median send or list, ms', value: findPercentileMs(operations, 50), min: 100 },
+    { name: 'slowest send or list, ms', value: findPercentileMs(operations, 100), max: 3000 },
+    ...measureDisruption(world),
   ];
 }
 

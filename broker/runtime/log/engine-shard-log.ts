@@ -137,10 +137,10 @@ export class EngineShardLog extends RaftShardLog {
     this.#endEngineReplica();
   }
 
-  override tick(): void {
+  override tick(weight = 1): void {
     this.#engineReplica?.tick();
     this.#syncBackend();
-    super.tick();
+    super.tick(weight);
   }
 
   override campaign(): void {

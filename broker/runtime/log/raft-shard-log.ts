@@ -266,8 +266,8 @@ export class RaftShardLog implements ShardLog {
     this.#raft.reportSnapshot(to, isWhole);
   }
 
-  tick(): void {
-    if (!this.#isRetired) this.#raft.tick();
+  tick(weight = 1): void {
+    if (!this.#isRetired) this.#raft.tick(weight);
   }
 
   campaign(): void {
