@@ -96,7 +96,7 @@ export class ReconnectingLink {
   /** Flushes pending writes and closes the Link. */
   stop(): void {
     this.#isStopped = true;
-    this.#writer.flush();
+    this.#writer.flushAll();
     this.#link?.close();
   }
 
@@ -115,7 +115,12 @@ export class ReconnectingLink {
     return this.#writer.slab.bytes.subarray(at, at + bytes);
   }
 
-  /** Sends everything written in this event loop iteration. */
+  /** Turns deferral (record.ts) on or off for the current Link. Each new Link starts without deferral. */
+  setDeferral(isOn: boolean): void {
+    this.#writer.setDeferral(isOn ? this.#options.timers : undefined);
+  }
+
+  /** Sends the buffered records, unless all of them are deferred. */
   flush(): void {
     this.#writer.flush();
   }
@@ -134,6 +139,8 @@ export class ReconnectingLink {
   #onClose(link: Link, why: string): void {
     if (this.#link !== link) return;
     this.#link = undefined;
+    // Discard deferred records. On the next Link, they would follow newer records.
+    this.#writer.flushAll();
     this.#options.onDisconnect();
     this.#scheduleReconnect(why);
   }

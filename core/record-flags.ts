@@ -4,6 +4,11 @@ export const ROUTES_FLAG = {
   all: 1,
   /** The gateway does not send every route to every store, so it needs `membership` records. Never combined with `all`. */
   scoped: 2,
+  /**
+   * The record has no routes. `extra` is 1 if the store should defer records on this Link (record.ts), and 0 if it should
+   * stop. Older stores ignore the record. Never combined with other flags.
+   */
+  deferral: 8,
 } as const;
 
 /** The bits in `extra` of a `routes` record. Older gateways set none. */

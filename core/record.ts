@@ -18,12 +18,15 @@
  *
  * A slab's first word is the number of bytes used. Records start at byte 8.
  */
+import type { Timer, Timers } from './clock.ts';
 import { invariant } from './invariant.ts';
 
 const RECORD_HEADER_BYTES = 48;
 export const SLAB_BYTES = 65_536;
 const SLAB_START = 8;
 const FREE_SLABS_MAX = 24;
+/** The longest time that a deferred record waits for an urgent one. */
+export const DEFER_MS = 200;
 
 export const RECORD = {
   /**
@@ -330,10 +333,28 @@ export interface RecordHeader {
   readonly id?: Uint8Array;
 }
 
+/** Whether the record may be deferred, because no request or message waits for it. */
+function isDeferrable({ kind, request = 0 }: RecordHeader): boolean {
+  switch (kind) {
+    case RECORD.receipts:
+    case RECORD.progress:
+    case RECORD.unroutes:
+      return true;
+    // A command without a response is a read or delivery marker.
+    case RECORD.command:
+      return request === 0;
+    default:
+      return false;
+  }
+}
+
 /**
  * Packs records into a slab, and sends the slab when it is full or at the end of the event loop iteration. `schedule`
  * is called once per new slab to schedule that flush. `recycle` reuses slabs received from the other side. If this side
  * receives more slabs than it sends, the surplus is sent back, so there are no allocations in the steady state.
+ *
+ * With deferral, a deferrable record does not schedule a flush. It leaves with the next urgent record or after DEFER_MS,
+ * so records keep their order.
  */
 export class SlabWriter {
   /** The simulation of large clusters replaces this function, so that thousands of writers share their slabs. */
@@ -342,17 +363,27 @@ export class SlabWriter {
   readonly #schedule: (flush: () => void) => void;
   #current: Slab | undefined;
   #free: Slab[] = [];
+  /** True if the current slab has an urgent record, and its flush is therefore scheduled. */
   #armed = false;
+  /** Undefined while deferral is off. */
+  #timers: Timers | undefined;
+  #deferTimer: Timer | undefined;
 
   constructor(ship: (slab: Slab) => void, schedule: (flush: () => void) => void) {
     this.#send = ship;
     this.#schedule = schedule;
   }
 
+  /** Turns deferral on, or off if `timers` is undefined. */
+  setDeferral(timers: Timers | undefined): void {
+    this.#timers = timers;
+  }
+
   /** Writes the header, zeroes the padding and returns the offset of the payload in `slab`. */
   begin(header: RecordHeader, payloadBytes: number): number {
     const length = (RECORD_HEADER_BYTES + payloadBytes + 7) & ~7;
     const slab = this.#ensureSlab(length);
+    if (!this.#armed) this.#scheduleFlush(header);
     const at = slab.used;
     slab.used = at + length;
     const word = at >>> 2;
@@ -384,9 +415,16 @@ export class SlabWriter {
     this.slab.bytes.set(payload, at);
   }
 
-  /** Sends any buffered records. */
+  /** Sends the buffered records, unless all of them are deferred. */
   flush(): void {
+    if (this.#armed) this.flushAll();
+  }
+
+  /** Sends all buffered records. Call this before closing a Link that defers records. */
+  flushAll(): void {
     this.#armed = false;
+    this.#deferTimer?.cancel();
+    this.#deferTimer = undefined;
     const slab = this.#current;
     if (slab === undefined || slab.used === SLAB_START) return;
     this.#current = undefined;
@@ -405,17 +443,22 @@ export class SlabWriter {
   #ensureSlab(length: number): Slab {
     const current = this.#current;
     if (current !== undefined && current.used + length <= current.buffer.byteLength) return current;
-    if (current !== undefined) this.flush();
+    if (current !== undefined) this.flushAll();
     const large = length + SLAB_START > SLAB_BYTES;
     const slab = large
       ? new Slab(new ArrayBuffer(length + SLAB_START))
       : (this.#free.pop() ?? SlabWriter.allocate());
     slab.used = SLAB_START;
     this.#current = slab;
-    if (!this.#armed) {
-      this.#armed = true;
-      this.#schedule(() => this.flush());
-    }
     return slab;
+  }
+
+  #scheduleFlush(header: RecordHeader): void {
+    if (this.#timers !== undefined && isDeferrable(header)) {
+      this.#deferTimer ??= this.#timers.after(DEFER_MS, () => this.flushAll());
+      return;
+    }
+    this.#armed = true;
+    this.#schedule(() => this.flush());
   }
 }

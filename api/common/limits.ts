@@ -132,6 +132,8 @@ export interface ConnectionLimits {
   readonly connectionsMax: number;
   /** The minimum number of brokers at which routes and presence are scoped. */
   readonly scopedRoutesNodesMin: number;
+  /** The minimum number of brokers at which Links defer markers and receipts. */
+  readonly deferredRecordsNodesMin: number;
   readonly electionTimeoutMs: number;
   readonly roundTripMs: number;
   readonly syncTokenTtlMs: number;

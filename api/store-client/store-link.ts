@@ -2,9 +2,9 @@
  * A gateway's Link to one store, and the records other than requests that the gateway sends over it. stores.ts chooses
  * the store for each request.
  */
-import { toDataView } from '../../core/bytes.ts';
+import { EMPTY, toDataView } from '../../core/bytes.ts';
 import { ReconnectingLink } from '../../core/reconnecting-link.ts';
-import { ROUTE_BYTES, ROUTES_FEATURE } from '../../core/record-flags.ts';
+import { ROUTE_BYTES, ROUTES_FEATURE, ROUTES_FLAG } from '../../core/record-flags.ts';
 import { RECORD } from '../../core/record.ts';
 
 /** A user served by this gateway, with the gateway's handle for that user. */
@@ -14,6 +14,12 @@ export interface Route {
 }
 
 export class StoreLink extends ReconnectingLink {
+  /** Applies to both directions. */
+  override setDeferral(isOn: boolean): void {
+    super.setDeferral(isOn);
+    this.write({ kind: RECORD.routes, flags: ROUTES_FLAG.deferral, extra: Number(isOn) }, EMPTY);
+  }
+
   sendTyping(conversation: Uint8Array, user: Uint8Array, isTyping: boolean): void {
     if (!this.isWritable) return;
     const payload = new Uint8Array(17);

@@ -19,6 +19,8 @@ export interface StoreLinksOptions {
   readonly nodes?: readonly number[] | undefined;
   /** If absent, the set of stores never changes. */
   readonly cluster?: ClusterMapHandlers | undefined;
+  /** Links defer records if the cluster has at least this many brokers. If absent, they never do. */
+  readonly deferredRecordsNodesMin?: number;
   readonly timers: Timers;
   readonly log: Logger;
 }
@@ -40,6 +42,7 @@ export class StoreLinks {
   readonly #nodes: number[];
   readonly #removed = new Set<number>();
   #version = 0;
+  #isDeferring = false;
 
   constructor(options: StoreLinksOptions, events: StoreLinkEvents) {
     const { connect, nodes, cluster } = options;
@@ -48,6 +51,7 @@ export class StoreLinks {
     this.#nodes = connect.map((_, store) => nodes?.[store] ?? store);
     this.isSingle = connect.length === 1 && cluster === undefined;
     this.all = connect.map((connectOne, store) => this.#create(store, connectOne, true));
+    this.#updateDeferral();
   }
 
   get brokerCount(): number {
@@ -76,6 +80,15 @@ export class StoreLinks {
       this.all[store] = link;
       link.connect();
     }
+    this.#updateDeferral();
+  }
+
+  #updateDeferral(): void {
+    const isOn = this.brokerCount >= (this.#options.deferredRecordsNodesMin ?? Infinity);
+    if (isOn === this.#isDeferring) return;
+    this.#isDeferring = isOn;
+    for (const [store, node] of this.#nodes.entries())
+      if (!this.#removed.has(node)) this.all[store]?.setDeferral(isOn);
   }
 
   /** A Link that is added later never counts as a first connection, because its store has missed the subscriptions. */
@@ -90,7 +103,10 @@ export class StoreLinks {
       timers,
       log,
       onSlab: (slab) => events.onSlab(store, slab),
-      onDial: () => events.onDial(store),
+      onDial: () => {
+        events.onDial(store);
+        if (this.#isDeferring) this.all[store]?.setDeferral(true);
+      },
       onConnect: (isFirst) => events.onConnect(store, isFirst && isInitial),
       onDisconnect: () => events.onDisconnect(store),
     });

@@ -158,6 +158,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       nodes: options.storeNodes,
       cluster: options.cluster,
       shardCount: options.shardCount,
+      deferredRecordsNodesMin: options.limits.deferredRecordsNodesMin,
       electionTimeoutMs: getElectionTimeoutMs(options.limits),
       clock: options.clock,
       timers: options.timers,

@@ -14,6 +14,7 @@ export const DEFAULT_LIMITS: ConnectionLimits = {
   socketBufferHardBytes: 4 * 1024 * 1024,
   connectionsMax: 100_000,
   scopedRoutesNodesMin: 17,
+  deferredRecordsNodesMin: 17,
   electionTimeoutMs: 250,
   roundTripMs: 0,
   syncTokenTtlMs: 30 * 24 * 3_600_000,

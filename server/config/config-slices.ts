@@ -50,6 +50,7 @@ interface ConnectionSlice {
   readonly socketBufferHardBytes: number;
   readonly connectionsMax: number;
   readonly scopedRoutesNodesMin: number;
+  readonly deferredRecordsNodesMin: number;
   readonly electionTimeoutMs: number;
   readonly roundTripMs: number;
   readonly groupHeadsMembersMin: number;
@@ -129,6 +130,7 @@ export function connectionSlice(config: Config): ConnectionSlice {
     'socketBufferHardBytes',
     'connectionsMax',
     'scopedRoutesNodesMin',
+    'deferredRecordsNodesMin',
     'electionTimeoutMs',
     'roundTripMs',
     'groupHeadsMembersMin',

@@ -52,6 +52,7 @@ export interface Config {
   readonly clusterReplicas: number;
   readonly electionTimeoutMs: number;
   readonly scopedRoutesNodesMin: number;
+  readonly deferredRecordsNodesMin: number;
   readonly nodeTlsCertFile: string;
   readonly nodeTlsKeyFile: string;
   readonly nodeTlsCaFile: string;
@@ -352,6 +353,12 @@ export const CONFIG_TABLE: ConfigTable = {
     'nodes',
     { min: 2, max: 256 },
     'Minimum number of brokers at which a connected user is registered only with the brokers that lead their conversations. This saves memory and traffic, but the first message of a new conversation arrives a few round trips later.',
+  ),
+  deferredRecordsNodesMin: integer(
+    17,
+    'nodes',
+    { min: 1, max: 256 },
+    'Minimum number of brokers at which read markers, delivery markers and receipts wait to share a write with other traffic between a gateway and a broker. This reduces writes, but receipts arrive up to 400 ms later. Messages never wait. Use 1 to always defer, even on a single server, and 256 to never defer.',
   ),
   nodeTlsCertFile: path(
     '',

@@ -3,6 +3,7 @@ import { describe, it } from 'mocha';
 import { LINK_QUEUE_BYTES_MAX, type Link, type LinkEvents } from '../../../core/link.ts';
 import { NOOP_LOGGER } from '../../../core/observe.ts';
 import { RECORD, SlabWriter, forEachRecord, kindAt, type Slab } from '../../../core/record.ts';
+import { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import { Routes } from '../../fanout/routes.ts';
 import type { QueryReply } from '../contract.ts';
 import { GatewayLink } from './gateway-link.ts';
@@ -37,6 +38,7 @@ describe('a gateway link on the store side', () => {
       routes: new Routes(),
       queries: { query: (_question, reply) => void replies.push(reply) },
       log: NOOP_LOGGER,
+      timers: new VirtualTime(),
       schedule: () => undefined,
       onCommand: () => undefined,
       onTyping: () => undefined,

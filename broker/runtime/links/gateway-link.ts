@@ -3,6 +3,7 @@
  * and pushes into slabs that are sent at the end of the event loop iteration.
  */
 import { writeU53 } from '../../../core/bytes.ts';
+import type { Timers } from '../../../core/clock.ts';
 import type { ParleyError } from '../../../core/errors.ts';
 import { encodeError, type ErrorFields } from '../../../core/link-payload.ts';
 import { LINK_QUEUE_BYTES_MAX, type Link } from '../../../core/link.ts';
@@ -58,6 +59,7 @@ interface GatewayLinkOptions {
   readonly routes: Routes;
   readonly queries: QueryHandler;
   readonly log: Logger;
+  readonly timers: Timers;
   /** Schedules `flush` to run at the end of the current event loop iteration. */
   readonly schedule: (flush: () => void) => void;
   readonly onCommand: (bytes: Uint8Array, from: Responder, request: number) => void;
@@ -148,7 +150,7 @@ export class GatewayLink implements Outlet, Responder {
   }
 
   close(reason?: ParleyError): void {
-    this.out.flush();
+    this.out.flushAll();
     this.#options.link.close(reason);
     this.#onEnd(reason);
   }
@@ -202,6 +204,8 @@ export class GatewayLink implements Outlet, Responder {
         return;
       }
       case RECORD.routes:
+        if (flagsAt(slab, at) === ROUTES_FLAG.deferral)
+          this.out.setDeferral(extraAt(slab, at) === 1 ? this.#options.timers : undefined);
         if (flagsAt(slab, at) === ROUTES_FLAG.scoped) this.takesMemberships = true;
         if ((extraAt(slab, at) & ROUTES_FEATURE.relays) !== 0) this.takesRelays = true;
         this.#addRoutes(payloadAt(slab, at), flagsAt(slab, at) === ROUTES_FLAG.all);

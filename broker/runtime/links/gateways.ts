@@ -85,6 +85,7 @@ export class Gateways {
         },
       },
       log,
+      timers: this.#options.timers,
       schedule,
       onCommand: submit,
       onTyping: (conversation, user, state) => this.#handleTyping(conversation, user, state),
