@@ -164,18 +164,19 @@ export class FanOut {
     const conversation = idAt(slab, at);
     const receipts = decodeReceipts(new ByteReader(payload, handles.end));
     if (receipts.is === 'peer') this.#options.feed.recordPush(conversation, receipts.timeMs, false);
-    const encode = (format: Format): Buffer => {
-      const conversationId = encodeId('cnv', conversation);
-      return format === 'proto' && (receipts.is === 'me' || receipts.is === 'peer')
+    const conversationId = encodeId('cnv', conversation);
+    const encode = (format: Format): Buffer =>
+      format === 'proto' && (receipts.is === 'me' || receipts.is === 'peer')
         ? encodeReceiptsProto(conversationId, receipts)
         : encodeFrame(format, toReceiptsFrame(conversationId, receipts));
-    };
     const chunks: Partial<Record<Format, Buffer>> = {};
     for (let i = 0; i < handles.count; i++)
       for (const connection of this.#options.routes.getByHandle(
         handles.view.getUint32(4 + i * 4, true),
       )) {
         if (!connection.protocol.acceptsReceipts()) continue;
+        if (receipts.is === 'me')
+          connection.protocol.confirmMarkers(conversationId, receipts, this.#options.nowMs());
         const { format } = connection.socket;
         connection.writeShared((chunks[format] ??= encode(format)));
       }

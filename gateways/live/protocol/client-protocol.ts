@@ -22,6 +22,7 @@ import * as bounds from '../../../api/common/limits.ts';
 import { checkTypingEnabled } from '../../../api/methods/features.ts';
 import { tokenExpiredError } from '../../../api/methods/authorize.ts';
 import { GapTracker } from './gap-tracker.ts';
+import type { MarkerPositions } from './marker-coalescer.ts';
 import type { MembershipReport } from './membership-sync.ts';
 import { SyncProgress } from './sync-progress.ts';
 import { badField, oneOf } from '../../../api/common/field-errors.ts';
@@ -224,6 +225,11 @@ export class ClientProtocol {
     if (this.#phase !== 'live') return false;
     this.#parts().progress.onWrite();
     return true;
+  }
+
+  /** Called for each `me` receipt, which shows the markers that the log has committed. */
+  confirmMarkers(conversationId: string, receipt: MarkerPositions, nowMs: number): void {
+    this.#admitted?.requests.confirmMarkers(conversationId, receipt, nowMs);
   }
 
   typing(who: { conversationId: string; userId: string }, isTyping: boolean, nowMs: number): void {

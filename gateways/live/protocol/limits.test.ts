@@ -75,8 +75,9 @@ describe('limits', () => {
         deliveredThrough: 1,
         readThrough: 0,
       };
-      assert.equal(merger.offer(mark, 200, i * 10), true);
+      assert.notEqual(merger.offer(mark, user, 200, i * 10), undefined);
     }
+    assert.ok(merger.getUnconfirmed(user).length < 2100);
     assert.deepEqual(
       merger.takeDue(Infinity, user, () => 200),
       [],

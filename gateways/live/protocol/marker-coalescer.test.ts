@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { decodeCommand } from '../../../core/command-codec.ts';
-import { newRawId } from '../../../core/ids.ts';
+import { encodeId, newRawId } from '../../../core/ids.ts';
 import { createCaller, SCRIPT_EPOCH, ScriptedProtocol } from '../../testing/scripted-protocol.ts';
 import { ID } from '../../testing/one-conversation.ts';
 
@@ -38,7 +38,7 @@ describe('client protocol: read and delivery markers', () => {
       script.frame({ receipt: { read: [{ conversationId: ID, epoch: SCRIPT_EPOCH, sequence }] } });
     assert.equal(script.count('mark'), 2);
   });
-  it('are resent after a gap and at the periodic check, so that a lost marker is recovered', () => {
+  it('are resent after a gap and after five minutes, so that a lost marker is recovered', () => {
     const caller = createCaller(newRawId(1), 9_000_000);
     const script = new ScriptedProtocol({ pingIntervalMs: 9_000_000 }, caller).connect();
     script.frame(report(5));
@@ -70,6 +70,62 @@ describe('client protocol: read and delivery markers', () => {
       times.add(script.nowMs - fromMs);
     }
     assert.ok(times.size >= 10, `${times.size} times`);
+  });
+  const connect = (): ScriptedProtocol =>
+    new ScriptedProtocol({ pingIntervalMs: 9_000_000 }, createCaller(new Uint8Array(16), 9_000_000)).connect();
+  const confirm = (script: ScriptedProtocol, deliveredThrough: number, id = ID): void =>
+    script.protocol.confirmMarkers(id, { deliveredThrough, readThrough: 0 }, script.nowMs);
+  const resumeFeed = (script: ScriptedProtocol): void => {
+    script.protocol.onFeedResumed();
+    script.frame({ ping: {} });
+  };
+  it('are resent only until a receipt covers them', () => {
+    const script = connect();
+    script.frame(report(5));
+    confirm(script, 4);
+    resumeFeed(script);
+    assert.equal(script.count('mark'), 2);
+    confirm(script, 5);
+    resumeFeed(script);
+    script.advance(700_000);
+    assert.equal(script.count('mark'), 2);
+  });
+  it('are dropped if another device has confirmed them, even while they are queued', () => {
+    const script = connect();
+    confirm(script, 3);
+    script.frame(report(3));
+    assert.equal(script.count('mark'), 0);
+    for (const sequence of [4, 5]) script.frame(report(sequence));
+    confirm(script, 5);
+    script.advance(700_000);
+    assert.equal(script.count('mark'), 1);
+  });
+  it('are not resent while they may be in flight, but in the next round', () => {
+    const script = connect();
+    script.frame(report(1));
+    confirm(script, 1);
+    script.advance(299_900);
+    script.frame(report(2));
+    script.advance(1000);
+    assert.equal(script.count('mark'), 2);
+    script.advance(301_000);
+    assert.equal(script.count('mark'), 3);
+  });
+  it('carry a lost read along with the next delivery', () => {
+    const script = connect();
+    script.frame({ receipt: { read: [{ conversationId: ID, sequence: 4 }] } });
+    script.take('mark');
+    script.advance(1000);
+    script.frame(report(5));
+    assert.partialDeepStrictEqual(decodeCommand(script.take('mark').command), { deliveredThrough: 5, readThrough: 4 });
+  });
+  it('stay tracked while they are unconfirmed, however many conversations follow', () => {
+    const script = connect();
+    script.frame(report(5));
+    script.advance(1000);
+    for (let i = 0; i < 2000; i++) confirm(script, 1, encodeId('cnv', newRawId(i)));
+    resumeFeed(script);
+    assert.equal(script.count('mark'), 2);
   });
   it('are ignored for another epoch and rejected if invalid, and read implies delivered', () => {
     const script = new ScriptedProtocol().connect();

@@ -2,10 +2,14 @@
  * Coalesces a connection's read and delivery markers before they are sent to the log. Only the highest marker per
  * conversation is sent, at most once every 200 ms (2 s in large groups). Outside large groups, a read is
  * not delayed by an earlier delivery. Markers never decrease, so merging them is
- * lossless and resending them is harmless. Markers are not acknowledged, so all recent markers are resent periodically
- * in case they were lost in a Link failure or rejected by a busy store.
+ * lossless and resending them is harmless.
+ *
+ * The `me` receipt confirms a marker. An unconfirmed marker may have been lost with a Link or rejected by a busy store,
+ * so it is resent whenever a feed resumes, and a last time after about five minutes. The number of resends is limited
+ * because a marker that changes nothing has no receipt.
  */
-import { MARKER_INTERVAL_MS } from '../../../api/common/limits.ts';
+import { EMPTY } from '../../../core/bytes.ts';
+import { MARKER_INTERVAL_MS, MARKERS_PER_REPORT_MAX } from '../../../api/common/limits.ts';
 import { encodeMarkerCommand } from '../../../api/messages/mark-command.ts';
 
 export interface Marker {
@@ -15,21 +19,31 @@ export interface Marker {
   readonly readThrough: number;
 }
 
+export type MarkerPositions = Pick<Marker, 'deliveredThrough' | 'readThrough'>;
+
 interface MarkerState {
-  readonly conversation: Uint8Array;
+  /** Empty until this connection reports a marker. */
+  conversation: Uint8Array;
   delivered: number;
   read: number;
+  /** The positions in the latest `me` receipt, which any of the user's devices may have caused. */
+  confirmedDelivered: number;
+  confirmedRead: number;
   isPending: boolean;
   /** When the read position last advanced. */
   readMs: number;
   /** When this conversation's next marker may be sent. */
   dueMs: number;
-  /** When this conversation's last marker was sent. */
-  toldMs: number;
+  /** When the unconfirmed marker was sent, or Infinity if no marker needs a resend. */
+  sentMs: number;
 }
 
-/** When more than this many conversations are tracked, those without a pending marker are dropped. */
+/** When more than this many conversations are tracked, those without a pending or unconfirmed marker are dropped. */
 const REMEMBERED_MAX = 256;
+/** A prune keeps this many unconfirmed markers. */
+const UNCONFIRMED_MAX = MARKERS_PER_REPORT_MAX;
+/** A more recent marker may still be in flight, so its last resend waits for the next round. */
+const CONFIRM_WITHIN_MS = 10_000;
 
 export class MarkerCoalescer {
   readonly #markers = new Map<string, MarkerState>();
@@ -42,28 +56,21 @@ export class MarkerCoalescer {
     return this.#nextDueMs;
   }
 
-  /** Returns true if the marker may be sent immediately. Otherwise it is either queued or redundant. */
-  offer(mark: Marker, intervalMs: number, nowMs: number): boolean {
-    const known = this.#markers.get(mark.conversationId);
-    if (known === undefined) {
-      this.#prune(nowMs);
-      this.#markers.set(mark.conversationId, {
-        conversation: mark.conversation,
-        delivered: mark.deliveredThrough,
-        read: mark.readThrough,
-        isPending: false,
-        readMs: mark.readThrough > 0 ? nowMs : -Infinity,
-        dueMs: nowMs + intervalMs,
-        toldMs: nowMs,
-      });
-      return true;
-    }
+  get hasUnconfirmed(): boolean {
+    for (const { sentMs, isPending } of this.#markers.values())
+      if (isPending || sentMs < Infinity) return true;
+    return false;
+  }
+
+  /** Returns the command if the marker may be sent immediately. Otherwise the marker is either queued or redundant. */
+  offer(mark: Marker, caller: Uint8Array, intervalMs: number, nowMs: number): Uint8Array | undefined {
+    const known = this.#getState(mark.conversationId, nowMs);
+    if (known.conversation === EMPTY) known.conversation = mark.conversation;
     if (mark.deliveredThrough <= known.delivered && mark.readThrough <= known.read) {
-      if (known.isPending || nowMs < known.dueMs) return false;
-      // Clients resend their markers after a disconnect, because the original may have been lost.
-      known.dueMs = nowMs + intervalMs;
-      known.toldMs = nowMs;
-      return true;
+      if (known.isPending || nowMs < known.dueMs) return undefined;
+      // A client that repeats a marker may have changed its privacy setting, which the command carries.
+      recordSend(known, intervalMs, nowMs);
+      return encodeMarkerCommand(caller, mark.conversation, mark.deliveredThrough, mark.readThrough);
     }
     // Users often read a message just after its delivery, and the sender is waiting to see that.
     const isRead = mark.readThrough > known.read;
@@ -72,14 +79,26 @@ export class MarkerCoalescer {
     if (isRead) known.readMs = nowMs;
     known.delivered = Math.max(known.delivered, mark.deliveredThrough);
     known.read = Math.max(known.read, mark.readThrough);
+    if (isConfirmed(known)) return undefined;
     if (!known.isPending && (isUrgent || nowMs >= known.dueMs)) {
-      known.dueMs = nowMs + intervalMs;
-      known.toldMs = nowMs;
-      return true;
+      recordSend(known, intervalMs, nowMs);
+      // This postpones the resend of an unconfirmed read, so include that read.
+      const read = known.read > known.confirmedRead ? known.read : mark.readThrough;
+      return encodeMarkerCommand(caller, mark.conversation, mark.deliveredThrough, read);
     }
     known.isPending = true;
     this.#nextDueMs = Math.min(this.#nextDueMs, known.dueMs);
-    return false;
+    return undefined;
+  }
+
+  /** Records a `me` receipt. */
+  confirm(conversationId: string, receipt: MarkerPositions, nowMs: number): void {
+    const known = this.#getState(conversationId, nowMs);
+    known.confirmedDelivered = receipt.deliveredThrough;
+    known.confirmedRead = receipt.readThrough;
+    if (!isConfirmed(known)) return;
+    known.isPending = false;
+    known.sentMs = Infinity;
   }
 
   /** Returns the commands for all markers that are due. Pass Infinity as `nowMs` to take all pending markers. */
@@ -97,30 +116,70 @@ export class MarkerCoalescer {
         continue;
       }
       mark.isPending = false;
-      mark.dueMs = nowMs + intervalOf(mark.conversation);
-      mark.toldMs = nowMs;
+      recordSend(mark, intervalOf(mark.conversation), nowMs);
       commands.push(encodeMarkerCommand(caller, mark.conversation, mark.delivered, mark.read));
     }
     this.#nextDueMs = next;
     return commands;
   }
 
-  /**
-   * Returns commands that resend all markers sent since the given time. Limitation: only covers conversations that are still
-   * being tracked.
-   */
-  getSentSince(sinceMs: number, caller: Uint8Array): Uint8Array[] {
+  /** Returns the commands that resend all unconfirmed markers. */
+  getUnconfirmed(caller: Uint8Array): Uint8Array[] {
     const commands: Uint8Array[] = [];
     for (const mark of this.#markers.values())
-      if (mark.toldMs >= sinceMs)
+      if (mark.sentMs < Infinity)
         commands.push(encodeMarkerCommand(caller, mark.conversation, mark.delivered, mark.read));
     return commands;
   }
 
+  /** Returns the commands for the last resend of the markers whose confirmation is overdue. */
+  takeOverdue(nowMs: number, caller: Uint8Array): Uint8Array[] {
+    const commands: Uint8Array[] = [];
+    for (const mark of this.#markers.values()) {
+      if (mark.sentMs > nowMs - CONFIRM_WITHIN_MS) continue;
+      mark.sentMs = Infinity;
+      commands.push(encodeMarkerCommand(caller, mark.conversation, mark.delivered, mark.read));
+    }
+    return commands;
+  }
+
+  #getState(conversationId: string, nowMs: number): MarkerState {
+    const known = this.#markers.get(conversationId);
+    if (known !== undefined) return known;
+    this.#prune(nowMs);
+    const state: MarkerState = {
+      conversation: EMPTY,
+      delivered: 0,
+      read: 0,
+      confirmedDelivered: 0,
+      confirmedRead: 0,
+      isPending: false,
+      readMs: -Infinity,
+      dueMs: -Infinity,
+      sentMs: Infinity,
+    };
+    this.#markers.set(conversationId, state);
+    return state;
+  }
+
   #prune(nowMs: number): void {
     if (this.#markers.size < this.#pruneAt) return;
-    for (const [conversationId, mark] of this.#markers)
-      if (!mark.isPending && mark.dueMs <= nowMs) this.#markers.delete(conversationId);
+    let unconfirmed = 0;
+    // Newest first, so that markers that can never be confirmed do not displace later ones.
+    for (const [conversationId, mark] of [...this.#markers].reverse()) {
+      if (mark.isPending || mark.dueMs > nowMs) continue;
+      if (mark.sentMs === Infinity || ++unconfirmed > UNCONFIRMED_MAX)
+        this.#markers.delete(conversationId);
+    }
     this.#pruneAt = Math.max(REMEMBERED_MAX, 2 * this.#markers.size);
   }
+}
+
+function isConfirmed(state: MarkerState): boolean {
+  return state.delivered <= state.confirmedDelivered && state.read <= state.confirmedRead;
+}
+
+function recordSend(state: MarkerState, intervalMs: number, nowMs: number): void {
+  state.dueMs = nowMs + intervalMs;
+  if (!isConfirmed(state)) state.sentMs = nowMs;
 }

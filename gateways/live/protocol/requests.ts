@@ -11,8 +11,7 @@ import type { Address } from '../../../api/common/address.ts';
 import { METHOD_RULES, parseMethod } from '../../../api/methods/method-table.ts';
 import { errorFrame } from './server-frames.ts';
 import * as bounds from '../../../api/common/limits.ts';
-import { MarkerCoalescer } from './marker-coalescer.ts';
-import { encodeMarkerCommand } from '../../../api/messages/mark-command.ts';
+import { MarkerCoalescer, type MarkerPositions } from './marker-coalescer.ts';
 import { reportMediaChange } from '../../../api/media/media-calls.ts';
 import { badField } from '../../../api/common/field-errors.ts';
 import {
@@ -53,6 +52,7 @@ interface Lane {
 
 const OUTBOXES_MAX = 4;
 const OWN_SENDS_MAX = 512;
+const MARKER_RESEND_MS = 5 * 60_000;
 
 export class Requests {
   readonly #context: GatewayContext;
@@ -70,9 +70,8 @@ export class Requests {
   readonly #lanes = new TransientMap<string, Lane>();
   #markers: MarkerCoalescer | undefined;
   #markerRate: bounds.TokenBucket | undefined;
-  /** When to next resend markers. Each resend covers the markers that were sent since the previous one. */
+  /** When to next resend unconfirmed markers. */
   #resendDueMs = Infinity;
-  #resentMs = -Infinity;
   /** The outboxes that this connection sends from. Their rows are echoed without bodies. */
   readonly #outboxes: Uint8Array[] = [];
   /** The IDs of messages that were sent without an outbox and whose rows have not been pushed yet. */
@@ -139,17 +138,11 @@ export class Requests {
     this.#chargeMarkers(marks.length, nowMs);
     this.#emit({ is: 'reported', marks });
     if (this.#resendDueMs === Infinity) this.#resendDueMs = nowMs + getResendDelayMs(caller.user);
-    for (const mark of marks)
-      if (this.#markers.offer(mark, this.#getMarkerInterval(mark.conversation), nowMs))
-        this.#emit({
-          is: 'mark',
-          command: encodeMarkerCommand(
-            caller.user,
-            mark.conversation,
-            mark.deliveredThrough,
-            mark.readThrough,
-          ),
-        });
+    for (const mark of marks) {
+      const intervalMs = this.#getMarkerInterval(mark.conversation);
+      const command = this.#markers.offer(mark, caller.user, intervalMs, nowMs);
+      if (command !== undefined) this.#emit({ is: 'mark', command });
+    }
     if (id > 0) this.#emit({ is: 'result', id, method: undefined, response: EMPTY });
   }
 
@@ -172,19 +165,23 @@ export class Requests {
       this.#emit({ is: 'mark', command });
   }
 
-  /** Resends recent markers when due, because a busy store may have rejected some. */
-  resendMarkersIfDue(nowMs: number): void {
-    if (nowMs < this.#resendDueMs) return;
-    this.#resendDueMs = Infinity;
-    this.resendMarkers();
-    this.#resentMs = nowMs;
+  confirmMarkers(conversationId: string, receipt: MarkerPositions, nowMs: number): void {
+    (this.#markers ??= new MarkerCoalescer()).confirm(conversationId, receipt, nowMs);
   }
 
-  /** Resends recent markers, because any that were in flight on a failed Link are lost. */
+  /** Resends unconfirmed markers when due, because a busy store may have rejected them. */
+  resendMarkersIfDue(nowMs: number): void {
+    if (nowMs < this.#resendDueMs || this.#markers === undefined) return;
+    const { user } = this.#caller();
+    for (const command of this.#markers.takeOverdue(nowMs, user))
+      this.#emit({ is: 'mark', command });
+    this.#resendDueMs = this.#markers.hasUnconfirmed ? nowMs + getResendDelayMs(user) : Infinity;
+  }
+
+  /** Resends unconfirmed markers, because any that were in flight on a failed Link are lost. */
   resendMarkers(): void {
     if (this.#markers === undefined) return;
-    const { user } = this.#caller();
-    for (const command of this.#markers.getSentSince(this.#resentMs, user))
+    for (const command of this.#markers.getUnconfirmed(this.#caller().user))
       this.#emit({ is: 'mark', command });
   }
 
@@ -385,5 +382,5 @@ function inFlightExceeded(what: string): ParleyError {
  */
 function getResendDelayMs(user: Uint8Array): number {
   const share = (((user[14] ?? 0) << 8) | (user[15] ?? 0)) % bounds.MARKER_RESEND_SPREAD_MS;
-  return bounds.CHECK_INTERVAL_MS + share;
+  return MARKER_RESEND_MS + share;
 }
