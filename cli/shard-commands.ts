@@ -80,7 +80,7 @@ function splitCommand(): Command {
     .description('double the number of shards while the server runs; this cannot be undone')
     .requiredOption(
       '--to <count>',
-      'shard count to reach: a power of two up to 256',
+      `shard count to reach: a power of two up to ${SHARDS_MAX}`,
       parseShardCount,
     )
     .option('--yes', 'confirm the split, which cannot be undone');

@@ -1,6 +1,8 @@
 /** The shard count doubles with each split: shard s of n hands half of its slots to shard s + n, which continues its log indexes. */
 
-export const SHARDS_MAX = 256;
+export const SHARDS_MAX = 1024;
+/** The limit below feature level 9, whose peers number shards in one byte. */
+export const BYTE_SHARDS_MAX = 256;
 
 /** A fixed number of partitions, or a function that returns the cluster's current shard count. */
 export type ShardCount = number | (() => number);
@@ -23,4 +25,17 @@ export function resizeIndexes(
       lowest = Math.min(lowest, indexes[part] ?? 0);
     return lowest;
   });
+}
+
+/** Encodes each number as a u8, or as a u16 if the cluster has more than 256 shards. */
+export function encodeShardList(shards: readonly number[], shardCount: number): Uint8Array {
+  if (shardCount <= BYTE_SHARDS_MAX) return Uint8Array.from(shards);
+  return Uint8Array.from(shards.flatMap((shard) => [shard & 255, shard >>> 8]));
+}
+
+/** `shardCount` is the sender's count. */
+export function decodeShardList(bytes: Uint8Array, shardCount: number): number[] {
+  if (shardCount <= BYTE_SHARDS_MAX) return [...bytes];
+  const length = bytes.length >>> 1;
+  return Array.from({ length }, (_, i) => (bytes[2 * i] ?? 0) | ((bytes[2 * i + 1] ?? 0) << 8));
 }

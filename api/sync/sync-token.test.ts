@@ -33,6 +33,17 @@ describe('sync token', () => {
     assert.ok(text.length <= SYNC_TOKEN_CHARS_MAX, String(text.length));
     assert.deepEqual(decodeSyncToken(text, USER), token);
   });
+  it('omits the shards that do not fit, and keeps high shard numbers that do', () => {
+    const roundTrip = (indexes: number[]): readonly number[] | undefined => {
+      const position = { accountSequence: 1, shardCount: 1024, indexes };
+      const text = encodeSyncToken({ epoch: 1, timeMs: 1, position }, USER);
+      return decodeSyncToken(text, USER)?.position.indexes;
+    };
+    const all = Array.from({ length: 1024 }, (_, shard) => shard + 1);
+    assert.deepEqual(roundTrip(all), all.slice(0, 300));
+    const some = all.map((index) => (index % 4 === 0 ? index : 0));
+    assert.deepEqual(roundTrip(some), some);
+  });
   it('is treated as unknown, without throwing, if truncated, modified or from another version', () => {
     const token = { epoch: 1, timeMs: 1, position: { accountSequence: 1, indexes: [3, 4] } };
     const text = encodeSyncToken(token, USER);

@@ -14,6 +14,8 @@ import type { GatewayContext } from '../common/contract.ts';
 
 const SYNC_TOKEN_VERSION = 1;
 export const SYNC_TOKEN_CHARS_MAX = 4096;
+/** The number of shards that fit into a sync token or a page token of that length. */
+const TOKEN_SHARDS_MAX = 300;
 
 /** How far a device has synced. A shard that is missing from `indexes` is treated as 0. */
 export interface SyncPosition {
@@ -33,7 +35,7 @@ interface SyncToken {
 
 export function encodeSyncToken(token: SyncToken, user: Uint8Array): string {
   const { indexes, accountSequence } = token.position;
-  const out = new ByteWriter(64 + indexes.length * 10);
+  const out = new ByteWriter(64 + Math.min(indexes.length, TOKEN_SHARDS_MAX) * 10);
   out.u8(SYNC_TOKEN_VERSION).u53(token.epoch).raw(getUserSuffix(user));
   out.u53(token.timeMs).u53(accountSequence);
   writeIndexes(out, token.position);
@@ -94,10 +96,17 @@ export function advancePosition(base: SyncPosition, feed: readonly number[]): Sy
   return { ...base, indexes };
 }
 
-/** Writes the last part of a token. */
+/** Writes the last part of a token. Shards that do not fit are omitted, so a resume repeats their conversations. */
 export function writeIndexes(out: ByteWriter, { indexes, shardCount }: SyncPosition): void {
-  out.u16(indexes.reduce((count, index) => (index > 0 ? count + 1 : count), 0));
-  for (const [shard, index] of indexes.entries()) if (index > 0) out.u16(shard).u53(index);
+  const count = indexes.reduce((sum, index) => (index > 0 ? sum + 1 : sum), 0);
+  let left = Math.min(count, TOKEN_SHARDS_MAX);
+  out.u16(left);
+  for (let shard = 0; left > 0; shard++) {
+    const index = indexes[shard] ?? 0;
+    if (index <= 0) continue;
+    out.u16(shard).u53(index);
+    left--;
+  }
   if (shardCount !== undefined) out.u16(shardCount);
 }
 

@@ -24,6 +24,8 @@ export const FEATURE_LEVEL = {
   quarantine: 9,
   /** An etag on the system user's commands. Older replicas ignore it, so the proposer checks the level. */
   systemConditions: 9,
+  /** More than 256 shards. */
+  manyShards: 9,
 } as const;
 
 /** The highest level that this version supports. */

@@ -48,7 +48,7 @@ class FeedFixture {
     const replay = new Replay({ planner, routes, gateway });
     this.feed = new Feed({
       out,
-      countShards: () => 4,
+      listLedShards: () => [0, 1, 2, 3],
       link: this.link,
       isLeading: () => true,
       getSource: (shard) => this.#getSource(shard),

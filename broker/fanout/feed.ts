@@ -13,8 +13,8 @@ import type { FeedCursor, FeedSource, Replay, ReplayBudget } from './replay.ts';
 
 interface FeedOptions {
   readonly out: SlabWriter;
-  readonly countShards: () => number;
-
+  /** Includes every shard that this store leads. */
+  readonly listLedShards: () => readonly number[];
   readonly link: {
     /** False while the Link's window is full. */
     readonly isWritable: boolean;
@@ -133,14 +133,13 @@ export class Feed {
    * could repeat rows from that result.
    */
   settle(): void {
-    const { link, countShards, getSource } = this.#options;
+    const { link, listLedShards, getSource } = this.#options;
     this.#sendResyncs();
     if (!this.#isResumable) return;
     const budget = { work: SETTLE_WORK_MAX, hasRoom: () => link.hasQueueRoom };
     for (const [shard, pause] of this.#pauses)
       this.#endPause(shard, pause, this.#replay(shard, pause, budget) === 'done' ? 'done' : 'lost');
-    const shards = countShards();
-    for (let shard = 0; shard < shards; shard++) {
+    for (const shard of listLedShards()) {
       const source = getSource(shard);
       if (source !== undefined) this.reportProgress(shard, source.applied);
     }
@@ -183,8 +182,7 @@ export class Feed {
   }
 
   #sendResyncs(): void {
-    const shards = this.#options.countShards();
-    for (let shard = 0; shard < shards; shard++)
+    for (const shard of this.#options.listLedShards())
       if (this.#missed[shard] === 1 && this.#options.isLeading(shard)) this.#sendResync(shard);
   }
 

@@ -145,7 +145,7 @@ function toGroup(conversation: Plain<Conversation>): Fields<pb.Group> {
   };
 }
 
-const PLACE = /^(\d{1,3})\.(\d{1,16})\.([0-9a-f]{32}|all|)$/;
+const PLACE = /^(\d{1,4})\.(\d{1,16})\.([0-9a-f]{32}|all|)$/;
 
 function shardStartCursor(shard: number): ListCursor {
   return { shard, through: Number.MAX_SAFE_INTEGER, after: new Uint8Array(0) };

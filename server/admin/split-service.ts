@@ -1,7 +1,7 @@
 /** The admin.v1 handlers that split shards. They keep no state, so any node can continue an interrupted split. */
-import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { SHARDS_MAX } from '../../broker/placement/shard-map.ts';
 import type { StoreReport } from '../../broker/runtime/peers/store-report.ts';
+import { getSplitLevel } from '../../broker/runtime/split/split-level.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { AdminCalls, AdminHandlers } from '../../services/admin/admin-calls.ts';
 import type { Problem } from './problems.ts';
@@ -59,7 +59,7 @@ export class SplitService {
     }
     if (target === current) return { phase: 'done', shards: current };
 
-    await this.#assertNodesReady();
+    await this.#assertNodesReady(target);
     const shards = 2 * current;
     const prepared = await Promise.all(brokers.map((node) => this.#stepNode(node, { shards })));
     const remaining = prepared.reduce((sum, { replicasUnprepared }) => sum + replicasUnprepared, 0);
@@ -71,7 +71,7 @@ export class SplitService {
   readonly step: AdminHandlers['stepSplit'] = async ({ shards, begin }) => {
     const store = this.#options.store();
     if (begin) {
-      await this.#assertNodesReady();
+      await this.#assertNodesReady(shards);
       await store.beginSplit(shards);
     }
     const replicasUnprepared = begin || shards === 0 ? 0 : await store.prepareSplit(shards);
@@ -108,14 +108,14 @@ export class SplitService {
       });
   }
 
-  async #assertNodesReady(): Promise<void> {
+  async #assertNodesReady(shards: number): Promise<void> {
     const { nodes, getCalls } = this.#options;
     const checks = nodes().map((node) =>
       getCalls(node)
         .getFeatureLevel({})
         .then(
           ({ level }) =>
-            level >= FEATURE_LEVEL.hardening
+            level >= getSplitLevel(shards)
               ? []
               : [`node ${node} is starting or has not finished its upgrade`],
           () => [`node ${node} is unreachable`],

@@ -1,13 +1,20 @@
 /**
  * The position that a topic's reader receives: one [shard, epoch, index] per shard, as base64url JSON. Once the cluster has
  * been split, each item ends with the shard count, so that later splits can pass the index on to the new shards.
+ * A list of more than 256 items is compressed, so that it still fits into a URL.
  */
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { ParleyError } from '../../core/errors.ts';
 import { SLOT_COUNT } from '../../core/ids.ts';
+import { BYTE_SHARDS_MAX, SHARDS_MAX } from '../../core/shard-count.ts';
 import type { EventSource, GroupPosition } from './contract.ts';
 
 type Shards = Pick<EventSource, 'shards' | 'initialShards'>;
 type Item = readonly [shard: number, epoch: number, position: number, shards?: number];
+
+/** An uncompressed position starts with W, which encodes the opening bracket. */
+const COMPRESSED_PREFIX = 'z';
+const JSON_BYTES_MAX = 64 * SHARDS_MAX;
 
 export function encodePositions(
   positions: readonly GroupPosition[],
@@ -15,7 +22,9 @@ export function encodePositions(
 ): string {
   const count = shards === initialShards ? [] : [shards];
   const items = positions.map(({ shard, epoch, position }) => [shard, epoch, position, ...count]);
-  return Buffer.from(JSON.stringify(items)).toString('base64url');
+  const json = Buffer.from(JSON.stringify(items));
+  if (items.length <= BYTE_SHARDS_MAX) return json.toString('base64url');
+  return COMPRESSED_PREFIX + deflateRawSync(json).toString('base64url');
 }
 
 /** Returns the positions under the current shard count. */
@@ -54,7 +63,10 @@ export function unknownSplitError(): ParleyError {
 
 function parseItems(text: string): readonly Item[] {
   try {
-    const read: unknown = JSON.parse(Buffer.from(text, 'base64url').toString('utf8'));
+    const json = text.startsWith(COMPRESSED_PREFIX)
+      ? inflateRawSync(Buffer.from(text.slice(1), 'base64url'), { maxOutputLength: JSON_BYTES_MAX })
+      : Buffer.from(text, 'base64url');
+    const read: unknown = JSON.parse(json.toString('utf8'));
     if (Array.isArray(read) && read.every(isItem)) return read;
   } catch {
     // Fall through and treat this like any other invalid position.

@@ -28,8 +28,9 @@ const CODE_POINT_BYTES = 12;
 const LONGEST_POSITIONS = encodePositions(
   Array.from({ length: SHARDS_MAX }, (_, shard) => ({
     shard,
-    epoch: 9999,
-    position: Number.MAX_SAFE_INTEGER,
+    epoch: 1_800_000_000,
+    // Unrelated numbers compress worst.
+    position: Math.floor(Math.abs(Math.sin(shard + 1)) * Number.MAX_SAFE_INTEGER),
   })),
   { shards: SHARDS_MAX, initialShards: 1 },
 );

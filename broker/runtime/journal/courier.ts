@@ -61,7 +61,8 @@ interface CourierOptions {
 
 export class Courier implements SimpleResponder {
   readonly #options: CourierOptions;
-  #routes: readonly Route[];
+  /** Keyed by destination. Routes are created on demand, because a store has a dispatcher even for shards that it does not hold. */
+  readonly #routes = new Map<number, Route>();
   #cursors: Float64Array;
   readonly #inFlight = new TransientMap<
     number,
@@ -80,26 +81,25 @@ export class Courier implements SimpleResponder {
   constructor(options: CourierOptions) {
     this.#options = options;
     this.#cursors = new Float64Array(options.shards);
-    this.#routes = createRoutes(options.shards);
   }
 
   /** Called when the shard count grows. Each new destination takes over its parent's cursor and its share of the queue. */
   resize(shards: number): void {
     const wasActive = this.#isActive;
     this.stop();
-    const pending = this.#routes
+    const pending = [...this.#routes.values()]
       .flatMap(({ deliveries }) => deliveries)
       .filter(({ isDone }) => !isDone);
     this.#cursors = resizeCursors(this.#cursors, shards);
-    this.#routes = createRoutes(shards);
+    this.#routes.clear();
     for (const delivery of pending)
-      this.#routes[this.#options.getShard(delivery.change.user)]?.deliveries.push(delivery);
+      this.#getRoute(this.#options.getShard(delivery.change.user)).deliveries.push(delivery);
     if (wasActive) this.activate();
   }
 
   /** The number of known undelivered changes. */
   get undelivered(): number {
-    return this.#routes.reduce((sum, { deliveries }) => sum + deliveries.length, 0);
+    return [...this.#routes.values()].reduce((sum, { deliveries }) => sum + deliveries.length, 0);
   }
 
   /**
@@ -139,7 +139,7 @@ export class Courier implements SimpleResponder {
   /** Called when the journal scan has finished. */
   finishScan(): void {
     this.#isComplete = true;
-    for (const route of this.#routes) this.#send(route);
+    for (const route of this.#routes.values()) this.#send(route);
     for (const go of this.#scanWaiters.splice(0)) go();
   }
 
@@ -152,7 +152,7 @@ export class Courier implements SimpleResponder {
   /** Called when this replica becomes the leader. Sends all undelivered changes. */
   activate(): void {
     this.#isActive = true;
-    for (const route of this.#routes) this.#send(route);
+    for (const route of this.#routes.values()) this.#send(route);
     // The previous leader may have stopped before publishing its progress.
     this.schedulePublish();
   }
@@ -163,7 +163,7 @@ export class Courier implements SimpleResponder {
     this.#publishTimer?.cancel();
     this.#publishTimer = undefined;
     this.#inFlight.clear();
-    for (const route of this.#routes) {
+    for (const route of this.#routes.values()) {
       route.next = 0;
       route.underWay = 0;
       route.retry?.cancel();
@@ -201,8 +201,8 @@ export class Courier implements SimpleResponder {
   /** Returns the cursors, assuming that this replica has seen every change up to `applied`. */
   getCursors(applied: number): Float64Array {
     if (!this.#isComplete) return this.#cursors.slice();
-    for (const { destination, deliveries } of this.#routes) {
-      const first = deliveries[0];
+    for (let destination = 0; destination < this.#cursors.length; destination++) {
+      const first = this.#routes.get(destination)?.deliveries[0];
       const reached = first === undefined ? applied : Math.min(applied, first.change.index - 1);
       this.#advanceCursor(destination, reached);
     }
@@ -213,10 +213,10 @@ export class Courier implements SimpleResponder {
   applyCursors(cursors: readonly number[], index: number): void {
     this.isPublished = true;
     if (index <= this.#epochStart) return;
-    const resized = resizeCursors(cursors, this.#routes.length);
-    for (const route of this.#routes) {
+    const resized = resizeCursors(cursors, this.#cursors.length);
+    resized.forEach((cursor, destination) => this.#advanceCursor(destination, cursor));
+    for (const route of this.#routes.values()) {
       const cursor = resized[route.destination] ?? 0;
-      this.#advanceCursor(route.destination, cursor);
       const { deliveries } = route;
       let covered = 0;
       while ((deliveries[covered]?.change.index ?? Infinity) <= cursor) covered++;
@@ -263,8 +263,18 @@ export class Courier implements SimpleResponder {
 
   // ---- internals
 
+  #getRoute(destination: number): Route {
+    let route = this.#routes.get(destination);
+    if (route === undefined) {
+      invariant(destination < this.#cursors.length, 'courier.destination-known', { destination });
+      route = { destination, deliveries: [], next: 0, underWay: 0, retry: undefined };
+      this.#routes.set(destination, route);
+    }
+    return route;
+  }
+
   #findNewest(user: Uint8Array): Delivery | undefined {
-    const route = this.#routes[this.#options.getShard(user)];
+    const route = this.#routes.get(this.#options.getShard(user));
     return route?.deliveries.findLast(
       ({ change, isDone }) => !isDone && sameBytes(change.user, user),
     );
@@ -285,8 +295,7 @@ export class Courier implements SimpleResponder {
 
   #add(change: JournalMembership): Route | undefined {
     const destination = this.#options.getShard(change.user);
-    const route = this.#routes[destination];
-    invariant(route !== undefined, 'courier.destination-known', { destination });
+    const route = this.#getRoute(destination);
     if (change.index <= (this.#cursors[destination] ?? 0)) return undefined;
     // Changes read from the journal are older than the ones applied since startup, so insert them ahead of those.
     const { deliveries } = route;
@@ -315,16 +324,6 @@ export class Courier implements SimpleResponder {
       );
     }
   }
-}
-
-function createRoutes(shards: number): Route[] {
-  return Array.from({ length: shards }, (_, destination) => ({
-    destination,
-    deliveries: [],
-    next: 0,
-    underWay: 0,
-    retry: undefined,
-  }));
 }
 
 function resizeCursors(cursors: ArrayLike<number>, shards: number): Float64Array {

@@ -34,7 +34,7 @@ describe('a gateway link on the store side', () => {
     const replies: QueryReply[] = [];
     const gateway = new GatewayLink({
       link,
-      countShards: () => 1,
+      listLedShards: () => [],
       routes: new Routes(),
       queries: { query: (_question, reply) => void replies.push(reply) },
       log: NOOP_LOGGER,

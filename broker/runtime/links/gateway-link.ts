@@ -55,7 +55,7 @@ const COMMIT_BYTES = 24;
 
 interface GatewayLinkOptions {
   readonly link: Link;
-  readonly countShards: () => number;
+  readonly listLedShards: () => readonly number[];
   readonly routes: Routes;
   readonly queries: QueryHandler;
   readonly log: Logger;
@@ -118,7 +118,7 @@ export class GatewayLink implements Outlet, Responder {
   }
 
   listen(): void {
-    for (let shard = 0; shard < this.#options.countShards(); shard++)
+    for (const shard of this.#options.listLedShards())
       if (this.#options.getLeaderTerm(shard) > 0) this.notifyLeadership(shard);
     this.#options.link.listen({
       onSlab: (slab) => this.#onSlab(slab),

@@ -49,6 +49,8 @@ export class Gateways {
   #isClosed = false;
   readonly #initialShards: number;
   #progressRounds = 0;
+  /** Undefined after a leadership change, until the list is needed again. */
+  #ledShards: readonly number[] | undefined;
 
   constructor(options: GatewaysOptions) {
     this.#options = options;
@@ -64,16 +66,17 @@ export class Gateways {
   /** Called when the store has recovered. Queries are rejected until then. */
   serve(store: RecoveredStore): void {
     this.#store = store;
+    this.#ledShards = undefined;
   }
 
   attach(link: Link, clusterMap: ClusterMap | undefined): void {
     // When the gateway retries, it will connect to this store's replacement.
     if (this.#isClosed) return link.close();
-    const { map, budget, log, schedule, submit } = this.#options;
+    const { budget, log, schedule, submit } = this.#options;
     let replay: Replay | undefined;
     const gateway: GatewayLink = new GatewayLink({
       link,
-      countShards: () => map.shards,
+      listLedShards: () => this.#listLedShards(),
       routes: this.routes,
       queries: {
         query: (query, reply) => {
@@ -129,6 +132,7 @@ export class Gateways {
   /** Called when the store gains or loses leadership of the shard. */
   onLeadershipChange(shard: number): void {
     this.#relay.onLeadershipChange(shard);
+    this.#ledShards = undefined;
     for (const link of this.links) {
       link.notifyLeadership(shard);
       link.feed.onLeadershipChange(shard);
@@ -142,13 +146,15 @@ export class Gateways {
       size > PROGRESS_LINKS_MAX && [...this.links].some((link) => link.takesMemberships);
     const turns = isThrottled ? Math.ceil(size / PROGRESS_LINKS_MAX) : 1;
     let turn = this.#progressRounds++;
+    const units = this.#store?.units.filter(({ shard, log }) => shard.isLeading || shard.isHalted || log.isEngineAway);
     for (const link of this.links) {
       const isDue = turn++ % turns === 0;
       const { isWritable, feed } = link;
       if (!isWritable) continue;
       link.catchUp();
       // Only a shard's leader knows what it has sent.
-      for (const [shard, unit] of this.#store?.units.entries() ?? [])
+      for (const unit of units ?? []) {
+        const { shard } = unit.shard;
         if (unit.shard.isLeading) {
           if (isDue) feed.reportProgress(shard, unit.shard.applied);
         } else if (unit.log.isEngineAway && unit.log.leader === 0)
@@ -156,12 +162,18 @@ export class Gateways {
         // After a storage error, the other replicas continue without this one.
         else if (unit.shard.isHalted && (unit.shard.fault !== undefined || unit.log.isAlone))
           link.notifyStopped(shard);
+      }
     }
   }
 
   close(): void {
     this.#isClosed = true;
     for (const link of [...this.links]) link.close();
+  }
+
+  #listLedShards(): readonly number[] {
+    const units = this.#store?.units ?? [];
+    return (this.#ledShards ??= units.filter(({ shard }) => shard.isLeading).map(({ shard }) => shard.shard));
   }
 
   #handleTyping(conversation: Uint8Array, user: Uint8Array, state: number): void {

@@ -19,6 +19,7 @@ import {
   type Slab,
 } from '../../../core/record.ts';
 import { LEADERS_FLAG } from '../../../core/record-flags.ts';
+import { decodeShardList, encodeShardList } from '../../../core/shard-count.ts';
 import type { Tasks } from '../../../core/tasks.ts';
 import type { Message } from '../../consensus/message.ts';
 import { FEATURE_LEVEL } from '../../conversation/features.ts';
@@ -406,7 +407,7 @@ export class Peers {
     if (!this.areCurrent([leader]))
       return answered(this.#options.clock.monotonicMs() - this.#startedMs > OLD_AFTER_MS);
     const header = { kind: RECORD.delivered, id: user, extra: this.#units.length };
-    this.#links.request(leader, { header, payload: Uint8Array.from(shards) }, answered);
+    this.#links.request(leader, { header, payload: encodeShardList(shards, header.extra) }, answered);
   }
 
   /** Called when the replica needs entries that this store no longer has in memory. */
@@ -491,7 +492,8 @@ export class Peers {
       );
     else if (kind === RECORD.peerCommand) this.#handleCommand(shard, payload, answers, request);
     else if (kind === RECORD.delivered) {
-      const delivery = this.#waits?.waitLocal(idAt(slab, at).slice(), [...payload]);
+      const listed = decodeShardList(payload, extraAt(slab, at));
+      const delivery = this.#waits?.waitLocal(idAt(slab, at).slice(), listed);
       // A store that has not learned of a split would not wait for the new shards.
       const shards = extraAt(slab, at) || this.#options.limits.shards;
       void delivery?.then((isDone) =>

@@ -12,7 +12,6 @@ import type { Logger } from '../../../core/observe.ts';
 import type { StateStore } from '../../../storage-engine/contract.ts';
 import { shardKey } from '../../../storage-engine/keys.ts';
 import { isJoint } from '../../consensus/configuration.ts';
-import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import type { ClusterMap, MapChange } from '../../placement/cluster-map.ts';
 import { type ShardMap, SHARDS_MAX } from '../../placement/shard-map.ts';
 import { getSettingsKey } from '../../placement/shard-settings.ts';
@@ -25,6 +24,7 @@ import type { InboundTransfers } from '../peers/inbound-transfers.ts';
 import type { ShardReloader } from '../shard/shard-reloader.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import type { StoreOptions } from '../store-options.ts';
+import { getSplitLevel } from './split-level.ts';
 import { isChildStarting } from './split-progress.ts';
 import { StateSplit } from './state-split.ts';
 
@@ -85,7 +85,7 @@ export class Splitter {
   async prepare(shards: number): Promise<number> {
     const { store, units, arrivals, flusher } = this.#deps;
     const { clock } = store.options;
-    this.#assertSupported();
+    this.#assertSupported(shards);
     const isDue = (unit: ShardUnit): boolean =>
       !unit.log.isPassive &&
       2 * unit.modulus === shards &&
@@ -110,7 +110,7 @@ export class Splitter {
   async begin(shards: number): Promise<void> {
     const { store, units, state, arrivals } = this.#deps;
     if (shards !== 2 * units.length || shards > SHARDS_MAX) return;
-    this.#assertSupported();
+    this.#assertSupported(shards);
     if (store.options.cluster !== undefined || store.options.nodes.length > 1) {
       await store.changeClusterMap({ kind: 'split', shards });
       return;
@@ -200,7 +200,7 @@ export class Splitter {
     // The child inherits the configuration, so the majority that commits the entry must also be able to elect its leader.
     const isStable = !isJoint(log.status.configuration) && !isJoint(log.appliedConfiguration);
     const isBusy = this.#proposing.has(unit) || isChildStarting(unit, this.#deps.units);
-    return shard.isServing && isStable && !isBusy && log.engineState === 'own' && isUpgraded(unit);
+    return shard.isServing && isStable && !isBusy && log.engineState === 'own' && isUpgraded(unit, 2 * unit.modulus);
   }
 
   #propose(unit: ShardUnit): void {
@@ -215,7 +215,7 @@ export class Splitter {
     unit.shard.proposeSplit(command, { onCommit: settle, refused: settle });
   }
 
-  #assertSupported(): void {
+  #assertSupported(shards: number): void {
     const held = this.#deps.units.filter(({ log }) => !log.isPassive);
     if (held.some(({ log }) => log.engineState !== 'own'))
       throw new ParleyError(
@@ -227,7 +227,7 @@ export class Splitter {
         'SHARD_UNAVAILABLE',
         'the disk of a node is nearly full: free up space (parley doctor), then try again',
       );
-    if (!held.every(isUpgraded))
+    if (!held.every((unit) => isUpgraded(unit, shards)))
       throw new ParleyError(
         'SHARD_UNAVAILABLE',
         'some shards have not finished the upgrade: try again in a few seconds',
@@ -244,8 +244,8 @@ export class Splitter {
 }
 
 /** An older version would halt on the split entry. */
-function isUpgraded({ machine }: ShardUnit): boolean {
-  return machine.settings.featureLevel >= FEATURE_LEVEL.hardening;
+function isUpgraded({ machine }: ShardUnit, shards: number): boolean {
+  return machine.settings.featureLevel >= getSplitLevel(shards);
 }
 
 /** Frees the parent's in-memory copies of the conversations and accounts that now belong to its child. */
