@@ -162,7 +162,7 @@ function clusterOptions(): readonly Option[] {
     ).argParser(countParser({ min: 1, max: 1000 })),
     new Option(
       '--shards <count>',
-      'number of shards (default: four per node, 16 to 256)',
+      'number of shards (default: four per node, 16 to 1,024)',
     ).argParser(parseShardCount),
     new Option('--replicas <count>', 'replicas per conversation')
       .argParser(countParser(CONFIG_TABLE.clusterReplicas))

@@ -5,7 +5,7 @@ export const ROUTES_FLAG = {
   /** The gateway does not send every route to every store, so it needs `membership` records. Never combined with `all`. */
   scoped: 2,
   /**
-   * The record has no routes. `extra` is 1 if the store should defer records on this Link (record.ts), and 0 if it should
+   * The record has no routes. `count` is 1 if the store should defer records on this Link (record.ts), and 0 if it should
    * stop. Older stores ignore the record. Never combined with other flags.
    */
   deferral: 8,

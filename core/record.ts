@@ -333,12 +333,14 @@ export interface RecordHeader {
   readonly id?: Uint8Array;
 }
 
-/** Whether the record may be deferred, because no request or message waits for it. */
+/** Whether the record may be deferred, because no client request or message waits for it. */
 function isDeferrable({ kind, request = 0 }: RecordHeader): boolean {
   switch (kind) {
     case RECORD.receipts:
     case RECORD.progress:
     case RECORD.unroutes:
+    case RECORD.deviceQuery:
+    case RECORD.deviceReport:
       return true;
     // A command without a response is a read or delivery marker.
     case RECORD.command:

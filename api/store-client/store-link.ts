@@ -17,7 +17,7 @@ export class StoreLink extends ReconnectingLink {
   /** Applies to both directions. */
   override setDeferral(isOn: boolean): void {
     super.setDeferral(isOn);
-    this.write({ kind: RECORD.routes, flags: ROUTES_FLAG.deferral, extra: Number(isOn) }, EMPTY);
+    this.write({ kind: RECORD.routes, flags: ROUTES_FLAG.deferral, count: Number(isOn) }, EMPTY);
   }
 
   sendTyping(conversation: Uint8Array, user: Uint8Array, isTyping: boolean): void {

@@ -162,7 +162,8 @@ describe('a gateway with three stores', () => {
     let isLeading = false;
     const store = new GatewayLink({
       link: theirs,
-      countShards: () => SHARDS,
+      listLedShards: () => [],
+      timers: time,
       routes: new Routes(),
       queries: { query: () => undefined },
       log: NOOP_LOGGER,

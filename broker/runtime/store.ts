@@ -143,7 +143,6 @@ export class Store implements Metered {
       map: this.map,
       budget: this.budget,
       log,
-      timers,
       schedule: this.loop.schedule,
       submit: (command, from, request) => this.submit(command, from, request),
     });

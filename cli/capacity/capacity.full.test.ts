@@ -206,9 +206,12 @@ describe('a capacity plan', () => {
 
   it('reports that 1,000 nodes were not simulated and cannot be built', () => {
     const plan = planCapacity({ ...QUESTION, nodes: 1000 });
-    assert.deepEqual([plan.canBeBuilt, plan.fits, plan.shards], [false, false, 256]);
+    assert.deepEqual([plan.canBeBuilt, plan.fits, plan.shards], [false, false, 1024]);
     assert.equal(plan.isSimulated, false);
-    assert.equal(plan.leadingNothing, 1000 - 256);
+    assert.equal(
+      planCapacity({ ...QUESTION, nodes: 1000, shards: 256 }).leadingNothing,
+      1000 - 256,
+    );
   });
 
   it('finds no cluster size for fifty million connections, and suggests only a simulated size', () => {

@@ -358,7 +358,7 @@ export const CONFIG_TABLE: ConfigTable = {
     17,
     'nodes',
     { min: 1, max: 256 },
-    'Minimum number of brokers at which read markers, delivery markers and receipts wait to share a write with other traffic between a gateway and a broker. This reduces writes, but receipts arrive up to 400 ms later. Messages never wait. Use 1 to always defer, even on a single server, and 256 to never defer.',
+    'Minimum number of brokers at which read markers, delivery markers and receipts wait to share a write with other traffic between a gateway and a broker. This reduces writes, but receipts and push notifications arrive up to 400 ms later. Messages never wait. Use 1 to always defer, even on a single server, and 256 to never defer.',
   ),
   nodeTlsCertFile: path(
     '',

@@ -8,7 +8,10 @@ const SPLIT = { shards: 1024, initialShards: 256 };
 describe('topic positions with 1,024 shards', () => {
   it('continue from a position of 256 shards, and round-trip', () => {
     const old = Array.from({ length: 256 }, (_, shard) => [shard, 7, 1000 + shard]);
-    const positions = decodePositions(Buffer.from(JSON.stringify(old)).toString('base64url'), SPLIT);
+    const positions = decodePositions(
+      Buffer.from(JSON.stringify(old)).toString('base64url'),
+      SPLIT,
+    );
     assert.equal(positions.length, 1024);
     assert.ok(positions.every(({ shard, position }) => position === 1000 + (shard % 256)));
     assert.deepEqual(decodePositions(encodePositions(positions, SPLIT), SPLIT), positions);

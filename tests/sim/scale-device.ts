@@ -16,12 +16,15 @@ export class ScaleDevice {
   /** The number of markers to send for each received message. */
   marks = 0;
   rows = 0;
+  /** The sum of the virtual times at which the rows arrived. */
+  arrivalsMs = 0;
+  syncToken = '';
+  onFrame: ((frame: Json) => void) | undefined;
   readonly #world: Simulation;
   readonly #gateway: VirtualGateway;
   #token: string;
   readonly #pending = new Set<number>();
   #socket: VirtualSocket | undefined;
-  #syncToken = '';
   #lastId = 0;
   #isConnecting = false;
 
@@ -44,7 +47,7 @@ export class ScaleDevice {
   connect(then: 'wait' | 'list' | 'resume'): void {
     const { scope } = this.#gateway;
     this.#isConnecting = true;
-    const resume = then === 'resume' ? { resume: { syncToken: this.#syncToken } } : {};
+    const resume = then === 'resume' ? { resume: { syncToken: this.syncToken } } : {};
     this.#socket = new VirtualSocket({
       device: scope,
       gateway: scope,
@@ -88,19 +91,21 @@ export class ScaleDevice {
   }
 
   #handleFrame(frame: Json): void {
+    this.onFrame?.(frame);
     this.#pending.delete(asNumber(frame['id']));
     if ('error' in frame || 'close' in frame || asObject(frame['gap'])['reason'] === 'EXPIRED')
       this.#world.reportViolation(`${this.account.name} received ${JSON.stringify(frame)}`);
     if ('caughtUp' in frame) this.#isConnecting = false;
     if ('ping' in frame) this.#write({ pong: {} });
     const { syncToken } = asObject(frame['token'] ?? frame['result']);
-    this.#syncToken = asString(syncToken) || this.#syncToken;
+    this.syncToken = asString(syncToken) || this.syncToken;
     for (const item of asList(asObject(frame['rows'])['items']))
       for (const row of asList(item['rows'])) this.#handleRow(item, row);
   }
 
   #handleRow({ conversationId, epoch }: Json, { sequence, senderUserId }: Json): void {
     this.rows++;
+    this.arrivalsMs += this.#world.time.nowMs;
     if (senderUserId === this.account.userId) return;
     const markers = [{ conversationId, epoch, sequence }];
     if (this.marks >= 1) this.#write({ receipt: { delivered: markers } });

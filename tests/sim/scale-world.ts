@@ -25,8 +25,10 @@ interface ScaleOptions {
   readonly groupShare: number;
   /** The number of markers that a recipient sends per message, from 0 to 2. */
   readonly marks: number;
-  /** These messages are sent within one second. */
+  /** These messages are sent within `sendSeconds`, which defaults to 1. */
   readonly messagesPerNode: number;
+  readonly sendSeconds?: number;
+  readonly deferredRecordsNodesMin?: number;
   readonly seed: number;
 }
 
@@ -40,6 +42,8 @@ export interface ScaleResult {
   readonly shardsLedMax: number;
   readonly shardsHeldMax: number;
   readonly deliveriesPerMessage: number;
+  /** The mean virtual time from a send to the arrival of its row. */
+  readonly deliveryMs: number;
   /** Per node and second. */
   readonly idle: Cost;
   /** A message with its markers and receipts. */
@@ -98,6 +102,8 @@ class ScaleWorld {
   readonly #devices: ScaleDevice[] = [];
   readonly #freeSlabs: Slab[] = [];
   #cost = createCost();
+  /** The sum of the send times of all deliveries. */
+  #departuresMs = 0;
 
   constructor(options: ScaleOptions) {
     this.#options = options;
@@ -109,7 +115,10 @@ class ScaleWorld {
       if (slab.buffer.byteLength === SLAB_BYTES) this.#freeSlabs.push(slab);
       return slab.buffer.slice(0, slab.used);
     };
-    this.#world = new Simulation({ ...swarm, users: 0, node: { ...swarm.node, limits, copySlab } });
+    const { deferredRecordsNodesMin = swarm.node.connection.deferredRecordsNodesMin } = options;
+    const connection = { ...swarm.node.connection, deferredRecordsNodesMin };
+    const node = { ...swarm.node, limits, connection, copySlab };
+    this.#world = new Simulation({ ...swarm, users: 0, node });
   }
 
   run(): Promise<ScaleResult> {
@@ -145,13 +154,14 @@ class ScaleWorld {
       movers.slice(half).map((device) => () => device.connect('list')),
     );
     const { sends, deliveries } = this.#planMessages();
-    const message = await measureEach(4, sends);
+    const message = await measureEach(4 * (this.#options.sendSeconds ?? 1), sends);
     const received = sum(this.#devices.map(({ rows }) => rows));
     if (received !== deliveries) throw new Error(`${received} of ${deliveries} rows arrived`);
     return {
       options: this.#options,
       ...this.#inspectNodes(),
       deliveriesPerMessage: received / sends.length,
+      deliveryMs: (sum(this.#devices.map((one) => one.arrivalsMs)) - this.#departuresMs) / received,
       idle: averageCost(idle, nodes),
       message,
       connect,
@@ -231,15 +241,19 @@ class ScaleWorld {
   #planMessages(): { sends: (() => void)[]; deliveries: number } {
     const { nodes, messagesPerNode, groupShare, groupMembers, marks } = this.#options;
     const random = this.#random;
-    for (const device of this.#devices) Object.assign(device, { marks, rows: 0 });
+    for (const device of this.#devices) Object.assign(device, { marks, rows: 0, arrivalsMs: 0 });
     const inGroups = this.#devices.filter(({ groups }) => groups.length > 0);
     let deliveries = 0;
     const sends = Array.from({ length: nodes * messagesPerNode }, (_, i) => {
       const isGroup = Math.floor((i + 1) * groupShare) > Math.floor(i * groupShare);
       const sender = random.pick(isGroup ? inGroups : this.#devices);
       const to = random.pick(isGroup ? sender.groups : sender.directs);
-      deliveries += isGroup ? groupMembers : 2;
-      return () => sender.send(to, encodeUuid(random.uuid()), TEXT);
+      const members = isGroup ? groupMembers : 2;
+      deliveries += members;
+      return () => {
+        this.#departuresMs += members * this.#world.time.nowMs;
+        sender.send(to, encodeUuid(random.uuid()), TEXT);
+      };
     });
     return { sends, deliveries };
   }

@@ -4,6 +4,7 @@ import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { runProgram } from '../run-program.ts';
 import './archive.full.test.ts';
 import './long-scenarios.full.test.ts';
+import './many-shards.full.test.ts';
 import './mutants.full.test.ts';
 
 function formatSeedRange(count: number): string {

@@ -139,7 +139,7 @@ export class Courier implements SimpleResponder {
   /** Called when the journal scan has finished. */
   finishScan(): void {
     this.#isComplete = true;
-    for (const route of this.#routes.values()) this.#send(route);
+    this.#sendAll();
     for (const go of this.#scanWaiters.splice(0)) go();
   }
 
@@ -152,7 +152,7 @@ export class Courier implements SimpleResponder {
   /** Called when this replica becomes the leader. Sends all undelivered changes. */
   activate(): void {
     this.#isActive = true;
-    for (const route of this.#routes.values()) this.#send(route);
+    this.#sendAll();
     // The previous leader may have stopped before publishing its progress.
     this.schedulePublish();
   }
@@ -304,6 +304,11 @@ export class Courier implements SimpleResponder {
     deliveries.splice(at, 0, { change, isSent: false, isDone: false });
     route.next = Math.min(route.next, at);
     return route;
+  }
+
+  #sendAll(): void {
+    const routes = [...this.#routes.values()].sort((a, b) => a.destination - b.destination);
+    for (const route of routes) this.#send(route);
   }
 
   #send(route: Route): void {

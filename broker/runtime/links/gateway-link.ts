@@ -22,6 +22,7 @@ import {
 import {
   RECORD,
   SlabWriter,
+  countAt,
   forEachRecord,
   extraAt,
   flagsAt,
@@ -205,7 +206,7 @@ export class GatewayLink implements Outlet, Responder {
       }
       case RECORD.routes:
         if (flagsAt(slab, at) === ROUTES_FLAG.deferral)
-          this.out.setDeferral(extraAt(slab, at) === 1 ? this.#options.timers : undefined);
+          this.out.setDeferral(countAt(slab, at) === 1 ? this.#options.timers : undefined);
         if (flagsAt(slab, at) === ROUTES_FLAG.scoped) this.takesMemberships = true;
         if ((extraAt(slab, at) & ROUTES_FEATURE.relays) !== 0) this.takesRelays = true;
         this.#addRoutes(payloadAt(slab, at), flagsAt(slab, at) === ROUTES_FLAG.all);

@@ -146,7 +146,9 @@ export class Gateways {
       size > PROGRESS_LINKS_MAX && [...this.links].some((link) => link.takesMemberships);
     const turns = isThrottled ? Math.ceil(size / PROGRESS_LINKS_MAX) : 1;
     let turn = this.#progressRounds++;
-    const units = this.#store?.units.filter(({ shard, log }) => shard.isLeading || shard.isHalted || log.isEngineAway);
+    const units = this.#store?.units.filter(
+      ({ shard, log }) => shard.isLeading || shard.isHalted || log.isEngineAway,
+    );
     for (const link of this.links) {
       const isDue = turn++ % turns === 0;
       const { isWritable, feed } = link;
@@ -173,7 +175,9 @@ export class Gateways {
 
   #listLedShards(): readonly number[] {
     const units = this.#store?.units ?? [];
-    return (this.#ledShards ??= units.filter(({ shard }) => shard.isLeading).map(({ shard }) => shard.shard));
+    return (this.#ledShards ??= units
+      .filter(({ shard }) => shard.isLeading)
+      .map(({ shard }) => shard.shard));
   }
 
   #handleTyping(conversation: Uint8Array, user: Uint8Array, state: number): void {

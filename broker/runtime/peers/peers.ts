@@ -407,7 +407,11 @@ export class Peers {
     if (!this.areCurrent([leader]))
       return answered(this.#options.clock.monotonicMs() - this.#startedMs > OLD_AFTER_MS);
     const header = { kind: RECORD.delivered, id: user, extra: this.#units.length };
-    this.#links.request(leader, { header, payload: encodeShardList(shards, header.extra) }, answered);
+    this.#links.request(
+      leader,
+      { header, payload: encodeShardList(shards, header.extra) },
+      answered,
+    );
   }
 
   /** Called when the replica needs entries that this store no longer has in memory. */

@@ -200,7 +200,13 @@ export class Splitter {
     // The child inherits the configuration, so the majority that commits the entry must also be able to elect its leader.
     const isStable = !isJoint(log.status.configuration) && !isJoint(log.appliedConfiguration);
     const isBusy = this.#proposing.has(unit) || isChildStarting(unit, this.#deps.units);
-    return shard.isServing && isStable && !isBusy && log.engineState === 'own' && isUpgraded(unit, 2 * unit.modulus);
+    return (
+      shard.isServing &&
+      isStable &&
+      !isBusy &&
+      log.engineState === 'own' &&
+      isUpgraded(unit, 2 * unit.modulus)
+    );
   }
 
   #propose(unit: ShardUnit): void {

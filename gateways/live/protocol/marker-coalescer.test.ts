@@ -72,7 +72,10 @@ describe('client protocol: read and delivery markers', () => {
     assert.ok(times.size >= 10, `${times.size} times`);
   });
   const connect = (): ScriptedProtocol =>
-    new ScriptedProtocol({ pingIntervalMs: 9_000_000 }, createCaller(new Uint8Array(16), 9_000_000)).connect();
+    new ScriptedProtocol(
+      { pingIntervalMs: 9_000_000 },
+      createCaller(new Uint8Array(16), 9_000_000),
+    ).connect();
   const confirm = (script: ScriptedProtocol, deliveredThrough: number, id = ID): void =>
     script.protocol.confirmMarkers(id, { deliveredThrough, readThrough: 0 }, script.nowMs);
   const resumeFeed = (script: ScriptedProtocol): void => {
@@ -117,7 +120,10 @@ describe('client protocol: read and delivery markers', () => {
     script.take('mark');
     script.advance(1000);
     script.frame(report(5));
-    assert.partialDeepStrictEqual(decodeCommand(script.take('mark').command), { deliveredThrough: 5, readThrough: 4 });
+    assert.partialDeepStrictEqual(decodeCommand(script.take('mark').command), {
+      deliveredThrough: 5,
+      readThrough: 4,
+    });
   });
   it('stay tracked while they are unconfirmed, however many conversations follow', () => {
     const script = connect();

@@ -63,14 +63,24 @@ export class MarkerCoalescer {
   }
 
   /** Returns the command if the marker may be sent immediately. Otherwise the marker is either queued or redundant. */
-  offer(mark: Marker, caller: Uint8Array, intervalMs: number, nowMs: number): Uint8Array | undefined {
+  offer(
+    mark: Marker,
+    caller: Uint8Array,
+    intervalMs: number,
+    nowMs: number,
+  ): Uint8Array | undefined {
     const known = this.#getState(mark.conversationId, nowMs);
     if (known.conversation === EMPTY) known.conversation = mark.conversation;
     if (mark.deliveredThrough <= known.delivered && mark.readThrough <= known.read) {
       if (known.isPending || nowMs < known.dueMs) return undefined;
       // A client that repeats a marker may have changed its privacy setting, which the command carries.
       recordSend(known, intervalMs, nowMs);
-      return encodeMarkerCommand(caller, mark.conversation, mark.deliveredThrough, mark.readThrough);
+      return encodeMarkerCommand(
+        caller,
+        mark.conversation,
+        mark.deliveredThrough,
+        mark.readThrough,
+      );
     }
     // Users often read a message just after its delivery, and the sender is waiting to see that.
     const isRead = mark.readThrough > known.read;

@@ -743,7 +743,7 @@ export const TransferShardResponseSchema: GenMessage<TransferShardResponse> = /*
  */
 export type SplitShardsRequest = Message<"parley.admin.v1.SplitShardsRequest"> & {
   /**
-   * A power of two from the current count up to 256.
+   * A power of two from the current count up to 1,024.
    *
    * @generated from field: int32 shards = 1;
    */
