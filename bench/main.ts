@@ -7,6 +7,7 @@ import { runCapacity } from './capacity.ts';
 import { withCheckout } from './checkout.ts';
 import { runDecodeBudget } from './decode-budget.ts';
 import { fetchSearchLag, getServerRss, getWebSocketLibrary } from './fleet.ts';
+import { GATEWAY_THREADS } from './gateway-threads.ts';
 import { DEFAULT_RATE_SETTINGS } from './heavy-account.ts';
 import { HEAVY_REQUESTS } from './heavy-requests.ts';
 import { countDiskFlushes } from './machine.ts';
@@ -132,6 +133,7 @@ function prepareServer(
     team: { PARLEY_PUSH_PRIVATE: 'on' },
     'heavy-account': DEFAULT_RATE_SETTINGS,
     online: ONLINE_SETTINGS,
+    'gateway-threads': { PARLEY_GATEWAY_THREADS: String(GATEWAY_THREADS.length) },
     console: { PARLEY_RATE_LIMITS: 'off' },
     'thread-open': { PARLEY_RATE_LIMITS: 'off' },
     e2ee: { PARLEY_ENCRYPTION: 'on', PARLEY_RATE_LIMITS: 'off' },

@@ -11,6 +11,7 @@ import { measureEmptyNode } from './empty-node.ts';
 import { measureEvents } from './events.ts';
 import { runFailover } from './failover.ts';
 import { sumMetric, round, runLoads, type Measurements } from './fleet.ts';
+import { withThreadShares } from './gateway-threads.ts';
 import { runHeavyAccount } from './heavy-account.ts';
 import { runMissingScope } from './missing-scope.ts';
 import { runImport } from './imports.ts';
@@ -338,6 +339,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   edge: (server, options) => runEdge(server, options, buildPairLoads),
   publish: runPublish,
   rate: runRate,
+  'gateway-threads': withThreadShares(runRate),
   overload: runOverload,
   single: runSingle,
   spread: runSpread,

@@ -4,7 +4,7 @@
  *
  *   main      lifecycle, metrics; gateway: accounts (PostgreSQL), broker.v1
  *   store-0   broker: shards, state (RocksDB)      store-0-sync  its log
- *   gateway   gateway: WebSockets, REST, the web client
+ *   gateway   gateway: WebSockets, REST, the web client; a large machine also runs gateway-1 and so on
  */
 import {
   MessageChannel,
@@ -55,9 +55,11 @@ import { MainStores, type MainStoresOptions } from './broker-client/main-stores.
 import { MetricsPage, collectWithTimeout } from './monitoring/metrics.ts';
 import { buildGatewayOptions, buildStoreOptions } from './threads/node-options.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../services/system/real-time.ts';
-import { createRpcClient, serveCalls, markTransferable } from './links/rpc.ts';
+import { markTransferable } from './links/rpc.ts';
 import { startGrpcFrontend, type GrpcFrontend } from './grpc-frontend.ts';
-import type { GatewayCalls, GatewayThreadOptions, NodeCalls } from './threads/gateway-thread.ts';
+import type { NodeGateway } from './threads/gateway-fanout.ts';
+import type { NodeCalls } from './threads/gateway-thread.ts';
+import { GatewayThreads } from './threads/gateway-threads.ts';
 import type { StoreCalls } from './threads/store-host.ts';
 import { restoreClusterFile } from './cluster/restore-cluster.ts';
 import { CLIENTS_SHARE, stopAccounts, stopWorkers } from './shutdown-budget.ts';
@@ -89,7 +91,7 @@ export class ParleyNode {
   #accounts: DeferredAccounts | undefined;
   #store: Thread<StoreCalls> | undefined;
   #links: ClusterLinks | undefined;
-  #gateway: Thread<GatewayCalls> | undefined;
+  #gateway: GatewayThreads | undefined;
   readonly #gatewayLinks: GatewayLinks;
   readonly #settings: NodeSettings;
   #grpc: GrpcFrontend | undefined;
@@ -155,7 +157,7 @@ export class ParleyNode {
     });
     this.#gatewayLinks = new GatewayLinks({
       node: parts.config.nodeId,
-      gateways: () => (this.#gateway === undefined ? [] : [this.#gateway.calls]),
+      gateways: () => this.#gateway?.threads.map(({ calls }) => calls) ?? [],
       links: () => this.#links,
     });
     this.#accountWatcher = new AccountWatcher({
@@ -307,7 +309,7 @@ export class ParleyNode {
       ...{ secret: this.#keyFile?.secret, stores: this.#grpc.stores, log },
       areNodesUpgraded: () => this.#clusterService.haveAllReached(FEATURE_LEVEL.hardening),
     });
-    const ports = await gateway.calls.start();
+    const ports = await gateway.start();
     this.#accountWatcher.start(this.#probe);
     this.#clusterService.watchGateways((others) => gateway.calls.setRemoteGateways(others));
     return getAddresses(this.#options.config, ports, this.#grpc.port);
@@ -348,7 +350,7 @@ export class ParleyNode {
       this.#health?.stop();
       // uWebSockets.js aborts the process if its thread ends while it still holds a handle. The process exits right after
       // this, which also ends its threads.
-      this.#gateway?.worker.unref();
+      for (const { worker } of this.#gateway?.threads ?? []) worker.unref();
       await (this.#links?.stop() ?? this.#store?.worker.terminate());
     }
     this.#data?.release();
@@ -441,13 +443,11 @@ export class ParleyNode {
     return this.#store.calls;
   }
 
-  async #startGateway(cluster: Cluster, keys: VerificationKeys): Promise<Thread<GatewayCalls>> {
+  async #startGateway(cluster: Cluster, keys: VerificationKeys): Promise<GatewayThreads> {
     const { config, log } = this.#options;
     const { identity, signIn, opened } = this.#requireAccounts();
     const [admin, grpc] = [this.#admin, this.#grpc];
     invariant(admin !== undefined && grpc !== undefined, 'node.admin-started');
-    const control = new MessageChannel();
-    const main = new MessageChannel();
     const own: NodeCalls = {
       renderMetrics: () => this.#metricsPage.render(),
       connectStore: (port, node) => this.#connectStore(port, node),
@@ -458,9 +458,11 @@ export class ParleyNode {
       handleServerCall: (call) => grpc.serverApi.handleServerCall(call),
       ...Workers.createCalls(() => this.#workers),
     };
-    serveCalls(main.port1, log, own, this.#files, identity, signIn, admin.setup);
-    const options: GatewayThreadOptions = {
-      ...buildGatewayOptions({
+    return new GatewayThreads({
+      config,
+      log,
+      services: [own, this.#files, identity, signIn, admin.setup],
+      common: buildGatewayOptions({
         config,
         cluster,
         secret: this.#keyFile?.secret,
@@ -472,13 +474,8 @@ export class ParleyNode {
           (await opened?.identity.listRevokedSince(REAL_CLOCK.nowMs() - config.accessTokenTtlMs)) ??
           [],
       }),
-      control: control.port2,
-      main: main.port2,
-      link: await this.#createLink(),
-    };
-    const ports = [options.control, options.main, options.link];
-    const worker = this.#spawn('gateway-thread', options, ports);
-    return { worker, calls: createRpcClient<GatewayCalls>(control.port1) };
+      spawn: (options, transfer) => this.#spawn('gateway-thread', options, transfer),
+    });
   }
 
   #startWorkers(cluster: Cluster, keyWrap: SecretWrap, stores: Stores): void {
@@ -512,7 +509,7 @@ export class ParleyNode {
   async #startGrpc(cluster: Cluster): Promise<GrpcFrontend> {
     const accounts = this.#requireAccounts();
     const stores = await this.#buildStoresOptions(cluster);
-    const gateway = (): GatewayCalls | undefined => this.#gateway?.calls;
+    const gateway = (): NodeGateway | undefined => this.#gateway?.calls;
     const media = this.#files;
     const { backends } = this.#accountWatcher;
     return startGrpcFrontend({ ...this.#options, ...stores, accounts, backends, media, gateway });

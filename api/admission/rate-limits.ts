@@ -2,6 +2,7 @@
 import type { Clock } from '../../core/clock.ts';
 import type { SharedCounts } from '../runtime/ports.ts';
 import type { ConnectionLimits } from '../common/limits.ts';
+import type { NodeLimits } from './node-limits.ts';
 import { RateLimiter } from './request-rate.ts';
 import { SharedCountSync } from './shared-count-sync.ts';
 import { TokenAttempts } from './token-attempts.ts';
@@ -34,18 +35,20 @@ export class RateLimits {
     limits: Pick<ConnectionLimits, 'rateLimits' | 'requestRate' | 'frameRate' | 'frameBurst'>,
     clock: Clock,
     counts?: SharedCounts,
+    node?: NodeLimits,
   ) {
     const countSync = counts && new SharedCountSync(counts, clock);
     // An operator may change the limits while the gateway is running.
     const rate = (name: string, wanted: () => number): RateLimiter => {
       const perMinute = (): number => (limits.rateLimits === 'off' ? Infinity : wanted());
-      return new RateLimiter({ name, perMinute, telling: countSync });
+      return new RateLimiter({ name, perMinute, telling: countSync, windows: node?.windows });
     };
     this.create = rate;
     this.requests = rate('requests', () => limits.requestRate);
     this.tokens = new TokenAttempts(
       rate('tokens', () => limits.requestRate),
       clock,
+      node,
     );
     this.looks = rate('looks', () => INVITE_LOOKUPS_MAX);
     this.claims = rate('claims', () => CLAIMS_MAX);

@@ -4,6 +4,7 @@
  * each node counts locally, and notifies the other nodes each time a caller uses up a fixed fraction of the limit.
  */
 import { ParleyError } from '../../core/errors.ts';
+import type { SharedTable } from '../../core/shared-table.ts';
 import type { CountedWindow, SharedCountSync } from './shared-count-sync.ts';
 
 interface RateDecision {
@@ -20,6 +21,8 @@ interface RateOptions {
   readonly perMinute: () => number;
   /** If absent, the limit applies to this node only. */
   readonly telling?: SharedCountSync | undefined;
+  /** The windows of all gateway threads on this node. Absent if there is only one thread. */
+  readonly windows?: SharedTable | undefined;
 }
 
 export const WINDOW_MS = 60_000;
@@ -30,7 +33,7 @@ export const WINDOW_MS = 60_000;
 const CALLERS_MAX = 50_000;
 /**
  * A caller's count is reported to other nodes each time it grows by 1/20 of the limit. Human users stay below that, so
- * they never touch the shared counters. Each node can exceed the limit by at most 1/20.
+ * they never touch the shared counters. Each gateway thread can exceed the limit by at most 1/20.
  */
 const PARTS = 20;
 const UNLIMITED: RateDecision = { isGranted: true, remaining: Infinity, resetMs: 0 };
@@ -42,10 +45,35 @@ export function requireGranted({ isGranted, resetMs }: RateDecision): void {
   throw new ParleyError('RATE_LIMITED', 'too many requests per minute', {}, { retryAfterMs });
 }
 
+function addCount(window: CountedWindow, count: number, quota: number): boolean {
+  if (window.count >= quota) return false;
+  window.count += count;
+  return true;
+}
+
+function addSharedCount(
+  windows: SharedTable,
+  window: CountedWindow,
+  { count, quota, nowMs }: { count: number; quota: number; nowMs: number },
+): boolean {
+  return windows.update(window.name, (row) => {
+    // This thread's count is the higher one if it includes other nodes, or if the row was evicted.
+    if (row.timeMs > nowMs && row.value > window.count) {
+      window.count = row.value;
+      window.endsMs = row.timeMs;
+    }
+    const isGranted = addCount(window, count, quota);
+    row.value = window.count;
+    row.timeMs = window.endsMs;
+    return isGranted;
+  });
+}
+
 export class RateLimiter {
   readonly #perMinute: () => number;
   readonly #name: string;
   readonly #countSync: SharedCountSync | undefined;
+  readonly #windows: SharedTable | undefined;
   /**
    * The windows are split into two generations by age, so that the oldest can be dropped all at once. With a single
    * Map, each removal of the first entry would have to scan past all previously removed entries (measured at 90 µs per
@@ -55,7 +83,8 @@ export class RateLimiter {
   #youngSinceMs = -Infinity;
   #old: ReadonlyMap<string, CountedWindow> = new Map();
 
-  constructor({ name, perMinute, telling: countSync }: RateOptions) {
+  constructor({ name, perMinute, telling: countSync, windows }: RateOptions) {
+    this.#windows = windows;
     this.#perMinute = perMinute;
     this.#name = name;
     this.#countSync = countSync;
@@ -70,9 +99,11 @@ export class RateLimiter {
     const { quota } = this;
     if (quota === Infinity) return UNLIMITED;
     const window = this.#getWindow(caller, nowMs);
-    const isGranted = window.count < quota;
+    const isGranted =
+      this.#windows === undefined
+        ? addCount(window, count, quota)
+        : addSharedCount(this.#windows, window, { count, quota, nowMs });
     if (isGranted) {
-      window.count += count;
       window.untold += count;
       if (window.untold >= Math.ceil(quota / PARTS)) this.#countSync?.enqueue(window);
     }

@@ -7,11 +7,19 @@ import { hash } from 'node:crypto';
 import { BoundedSet } from '../../core/bounded-map.ts';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
+import type { SharedTable } from '../../core/shared-table.ts';
+import type { NodeLimits } from './node-limits.ts';
 import type { RateLimiter } from './request-rate.ts';
 
 export interface Attempt {
   readonly token: string;
   readonly address: string;
+}
+
+interface TokenSet {
+  has(key: string): boolean;
+  add(key: string): void;
+  delete(key: string): void;
 }
 
 /** Matches service, bot and webhook tokens, which require a database lookup to verify. */
@@ -22,11 +30,13 @@ export class TokenAttempts {
   readonly #failures: RateLimiter;
   readonly #clock: Clock;
   /** Hashes of opaque tokens that were valid at their last verification, least recently verified first. */
-  readonly #valid = new BoundedSet<string>(REMEMBERED_MAX);
+  readonly #valid: TokenSet;
   /** Hashes of revoked or unknown opaque tokens that have already been counted, so that retries with the same token count only once. */
-  readonly #counted = new BoundedSet<string>(REMEMBERED_MAX);
+  readonly #counted: TokenSet;
 
-  constructor(failures: RateLimiter, clock: Clock) {
+  constructor(failures: RateLimiter, clock: Clock, node?: NodeLimits) {
+    this.#valid = createTokenSet(node?.validTokens, clock);
+    this.#counted = createTokenSet(node?.countedTokens, clock);
     this.#failures = failures;
     this.#clock = clock;
   }
@@ -74,6 +84,15 @@ export class TokenAttempts {
       { retryAfterMs: Math.ceil(resetMs) },
     );
   }
+}
+
+function createTokenSet(table: SharedTable | undefined, clock: Clock): TokenSet {
+  if (table === undefined) return new BoundedSet<string>(REMEMBERED_MAX);
+  return {
+    has: (key) => table.update(key, (row) => row.timeMs > -Infinity),
+    add: (key) => table.update(key, (row) => (row.timeMs = clock.monotonicMs())),
+    delete: (key) => table.update(key, (row) => (row.timeMs = -Infinity)),
+  };
 }
 
 function hashToken(token: string): string {

@@ -6,6 +6,7 @@
 import { BoundedMap } from '../../core/bounded-map.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
+import type { SharedTable } from '../../core/shared-table.ts';
 import { KIB, MIB } from '../../core/units.ts';
 import type { ConnectionLimits } from '../common/limits.ts';
 
@@ -54,6 +55,15 @@ export function computeResponseCost(bytes: number, elements: number): number {
   return bytes * RESPONSE_BYTE_COST + elementCost;
 }
 
+/** Returns the time at which the debt is paid off. */
+function addDebt(paidMs: number, costMs: number, nowMs: number): number {
+  return Math.min(Math.max(paidMs, nowMs - BURST_MS) + costMs, nowMs + DEBT_MS_MAX);
+}
+
+function addSharedDebt(debts: SharedTable, account: string, costMs: number, nowMs: number): number {
+  return debts.update(account, (row) => (row.timeMs = addDebt(row.timeMs, costMs, nowMs)));
+}
+
 /** An account is a user ID, or `@` and an address before authentication. */
 export class WorkBudget {
   readonly #limits: Limits;
@@ -63,8 +73,11 @@ export class WorkBudget {
   readonly #accounts = new BoundedMap<string, { paidMs: number; pacedMs: number }>(ACCOUNTS_MAX);
   /** Has an entry for each account that is in debt or has input waiting. */
   readonly #queues = new Map<string, Set<() => void>>();
+  /** The debts on all of the node's gateway threads. A thread learns an account's total whenever it charges the account. */
+  readonly #nodeDebts: SharedTable | undefined;
 
-  constructor(limits: Limits, clock: Clock, timers: Timers) {
+  constructor(limits: Limits, clock: Clock, timers: Timers, nodeDebts?: SharedTable) {
+    this.#nodeDebts = nodeDebts;
     this.#limits = limits;
     this.#clock = clock;
     this.#timers = timers;
@@ -82,7 +95,10 @@ export class WorkBudget {
     if (state === undefined)
       this.#accounts.set(account, (state = { paidMs: -Infinity, pacedMs: -Infinity }));
     const costMs = (cost * 1000) / (COST_PER_SECOND * scale);
-    state.paidMs = Math.min(Math.max(state.paidMs, nowMs - BURST_MS) + costMs, nowMs + DEBT_MS_MAX);
+    state.paidMs =
+      this.#nodeDebts === undefined
+        ? addDebt(state.paidMs, costMs, nowMs)
+        : addSharedDebt(this.#nodeDebts, account, costMs, nowMs);
     if (cost >= PACED_COST_MIN) {
       const pacedMs = Math.max(state.pacedMs, nowMs - PEAK_BURST_MS) + costMs / PEAK_FACTOR;
       state.pacedMs = Math.min(pacedMs, nowMs + PEAK_DELAY_MS_MAX);

@@ -1,5 +1,5 @@
 /** Listens on a port, or explains why that failed and which setting to change. */
-import type { Server } from 'node:net';
+import { createServer, type Server } from 'node:net';
 import { ParleyError } from '../../core/errors.ts';
 
 interface ListenFailure {
@@ -13,13 +13,26 @@ interface ListenFailure {
   readonly code: string | undefined;
 }
 
+interface ListenAddress extends Omit<ListenFailure, 'code'> {
+  /** Shares the port with other threads. Check the port with `findFreePorts` first. */
+  readonly reusePort?: boolean;
+}
+
 export const HTTP_LISTENER = {
   what: 'HTTP',
   hostSetting: 'PARLEY_HOST',
   portSetting: 'PARLEY_HTTP_PORT',
 } as const;
 
+export const WEBSOCKET_LISTENER = {
+  what: 'WebSocket',
+  hostSetting: 'PARLEY_HOST',
+  portSetting: 'PARLEY_WS_PORT',
+} as const;
+
 const PRIVILEGED_PORTS_BELOW = 1024;
+/** Node's default of 511 overflows when all clients reconnect at once. Linux caps this at net.core.somaxconn. */
+const BACKLOG = 65_535;
 
 /** Formats a host and port as one string, with an IPv6 address in brackets. */
 export function formatAddress(host: string, port: number): string {
@@ -27,18 +40,36 @@ export function formatAddress(host: string, port: number): string {
 }
 
 /** Returns the listening port. Rejects with BACKEND_UNAVAILABLE. */
-export function listenOn(server: Server, where: Omit<ListenFailure, 'code'>): Promise<number> {
-  const { host, port } = where;
+export function listenOn(server: Server, where: ListenAddress): Promise<number> {
+  const { host, port, reusePort = false } = where;
   return new Promise((done, fail) => {
     const refused = (error: NodeJS.ErrnoException): void =>
       fail(listenError({ ...where, code: error.code ?? error.message }));
     server.once('error', refused);
-    server.listen(port, host, () => {
+    server.listen({ port, host, reusePort, backlog: BACKLOG }, () => {
       server.off('error', refused);
       const address = server.address();
       done(typeof address === 'object' && address !== null ? address.port : port);
     });
   });
+}
+
+/**
+ * Binds the addresses exclusively for a moment, and returns their port numbers, with a free port in place of 0. Rejects
+ * if a port is in use. A listener with `reusePort` would instead split the connections with another server.
+ */
+export async function findFreePorts(addresses: readonly ListenAddress[]): Promise<number[]> {
+  const probes = addresses.map((address) => ({
+    address,
+    server: createServer((socket) => socket.destroy()),
+  }));
+  try {
+    const ports: number[] = [];
+    for (const { server, address } of probes) ports.push(await listenOn(server, address));
+    return ports;
+  } finally {
+    await Promise.all(probes.map(({ server }) => new Promise((done) => server.close(done))));
+  }
 }
 
 export function listenError(failure: ListenFailure): ParleyError {

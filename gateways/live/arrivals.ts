@@ -9,7 +9,7 @@
  * announces its positions again, and a gateway that sees an older position replies with its own. Eventually only the
  * newest connection remains.
  *
- * Limitation: if two connections arrive within `ANSWER_MS` of each other, and the second arrives before the first has been
+ * Limitation in a cluster: if two connections arrive within `ANSWER_MS` of each other, and the second arrives before the first has been
  * assigned a position, either one may be treated as newer. If a response is delayed in transit, the connection appears
  * to be older by the length of that delay.
  */
@@ -27,6 +27,8 @@ interface ArrivalsOptions {
   readonly stores: Pick<Stores, 'query' | 'shardCount'>;
   readonly timers: Timers;
   readonly nowMs: () => number;
+  /** True if all gateways are threads of one process, whose clock orders their connections exactly. */
+  readonly isStandalone?: boolean;
 }
 
 const { number, input, output } = getQuery('Link.Arrivals');
@@ -131,7 +133,10 @@ export class Arrivals {
       const { index = 0, count = 0, shared = false } = places[i] ?? {};
       if (!this.#inFlight.delete(connection)) continue;
       const waitedMs = Math.floor(this.#options.nowMs() - connection.admittedMs) - ANSWER_MS;
-      const cameAt = count - Math.max(0, waitedMs) * ARRIVALS_PER_MS;
+      const cameAt =
+        this.#options.isStandalone === true
+          ? Math.floor(connection.admittedMs * ARRIVALS_PER_MS)
+          : count - Math.max(0, waitedMs) * ARRIVALS_PER_MS;
       connection.arrival = { index, count: Math.max(1, cameAt) };
       if (this.#contested.delete(connection) || shared) this.onAdmitted(connection);
     }

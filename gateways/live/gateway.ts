@@ -24,9 +24,11 @@ import {
 } from '../../core/observe.ts';
 import { hashPayload } from '../../core/payload-hash.ts';
 import { admitFrame } from '../../api/admission/admit-frame.ts';
+import type { NodeLimits } from '../../api/admission/node-limits.ts';
 import { WorkBudget } from '../../api/admission/work-budget.ts';
 import { Arrivals } from './arrivals.ts';
 import { Connection, type ConnectionHost } from './connection.ts';
+import { ConnectionSet } from './connection-set.ts';
 import { FanOut } from './fan-out.ts';
 import { Feed } from '../../api/store-client/feed.ts';
 import { FeedResumer } from '../../api/store-client/feed-resumer.ts';
@@ -72,6 +74,7 @@ interface GatewayOptions {
   /** One function per store, which creates a Link to that store. If the function throws, it is retried later. */
   readonly connectStores: readonly (() => Link)[];
   readonly storeNodes?: readonly number[];
+  readonly isStandalone?: boolean;
   readonly cluster?: ClusterMapHandlers | undefined;
   readonly identity: IdentityPort;
   readonly verifier: TokenVerifier;
@@ -100,6 +103,8 @@ interface GatewayOptions {
   readonly place?: GatewayLocation;
   /** If absent, this node enforces per-user and per-address limits on its own. */
   readonly counts?: SharedCounts | undefined;
+  /** Absent if this is the node's only gateway thread. */
+  readonly node?: NodeLimits | undefined;
   /** If absent, presence is not shared with other processes. */
   readonly sharedPresence?: SharedPresence | undefined;
   /** If absent, event loop iterations are not throttled. */
@@ -126,7 +131,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
   readonly #routes = new Routes();
   readonly #scopes: RouteScopes;
   readonly #feed: Feed;
-  readonly #connections = new Set<Connection>();
+  readonly #connections: ConnectionSet;
   readonly #fanOut: FanOut;
   readonly #arrivals: Arrivals;
   readonly #wheel: TimingWheel<Connection>;
@@ -145,8 +150,9 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     this.media = options.media;
     this.#throttle = options.loop && new LoopThrottle(options.clock, options.loop);
     this.#writeDelay = new WriteDelay(options.timers, () => this.#armFlush());
-    this.rates = new RateLimits(options.limits, options.clock, options.counts);
-    this.work = new WorkBudget(options.limits, options.clock, options.timers);
+    this.#connections = new ConnectionSet(options.node?.inUse);
+    this.rates = new RateLimits(options.limits, options.clock, options.counts, options.node);
+    this.work = new WorkBudget(options.limits, options.clock, options.timers, options.node?.work);
     this.quality = new QualityMetrics(options.clock);
     this.#feed = new Feed(options.shardCount);
     this.#wheel = new TimingWheel(options.clock.monotonicMs());
@@ -260,6 +266,10 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     return this.#connections.size;
   }
 
+  get nodeConnectionCount(): number {
+    return this.#connections.nodeSize;
+  }
+
   get isDraining(): boolean {
     return this.#isDraining;
   }
@@ -324,7 +334,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       nowMs,
     });
     const connection = new Connection(protocol, socket, this);
-    const isFull = this.#connections.size >= this.#options.limits.connectionsMax;
+    const isFull = this.#connections.nodeSize >= this.#options.limits.connectionsMax;
     this.#connections.add(connection);
     const reason =
       rejection ?? (this.#isDraining ? 'DRAINING' : isFull ? 'TOO_MANY_CONNECTIONS' : undefined);

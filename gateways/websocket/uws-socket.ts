@@ -3,7 +3,7 @@
  * The library is optional. If it cannot be loaded, only `ws` is used.
  */
 import type { ClientAddresses } from '../http/client-addresses.ts';
-import { listenError } from '../http/listen.ts';
+import { listenError, WEBSOCKET_LISTENER } from '../http/listen.ts';
 import type { ConnectionLimits } from '../../api/common/limits.ts';
 import { WEBSOCKET_PATH } from '../http/websocket-endpoint.ts';
 import type { Batch, Format } from '../live/wire.ts';
@@ -42,12 +42,6 @@ interface SocketState {
   socket: UwsSocket | undefined;
   events: SocketEvents | undefined;
 }
-
-export const WEBSOCKET_LISTENER = {
-  what: 'WebSocket',
-  hostSetting: 'PARLEY_HOST',
-  portSetting: 'PARLEY_WS_PORT',
-} as const;
 
 const IDLE_MIN_S = 120;
 const IDLE_MARGIN_S = 60;

@@ -56,15 +56,33 @@ import { SEARCH_MAX } from '../../services/identity/profiles.ts';
 /** The services, other than accounts, that users and applications can call. */
 type ExtraServices = PushCalls & TopicCalls & SignInService & WorkspaceCalls;
 
+/** A change that a user has just made to their profile or to a contact. */
+export interface UserWrite {
+  readonly userId: UserId;
+  readonly contactId?: UserId;
+  /** Set if the privacy settings may have changed. */
+  readonly hidesReads?: boolean;
+}
+
+/** Resolves once every gateway thread of the node has applied the write to its caches. */
+type PublishWrite = (write: UserWrite) => Promise<void>;
+
 export class IdentityGateway implements IdentityPort {
   readonly #identity: IdentityService;
   readonly #extraServices: ExtraServices | undefined;
   readonly #recentUsers: RecentUsers;
   readonly #relations: Relations;
   readonly #handlers: IdentityHandlers;
+  readonly #publish: PublishWrite | undefined;
 
   /** `more` is omitted if the additional services are not called through this port. */
-  constructor(identity: IdentityService, clock: Clock, more?: ExtraServices) {
+  constructor(
+    identity: IdentityService,
+    clock: Clock,
+    more?: ExtraServices,
+    publish?: PublishWrite,
+  ) {
+    this.#publish = publish;
     this.#identity = identity;
     this.#relations = new Relations(identity, clock);
     this.#recentUsers = new RecentUsers(identity, clock, this.#relations);
@@ -132,6 +150,11 @@ export class IdentityGateway implements IdentityPort {
   invalidate({ contacts, profiles }: UserEvents): void {
     for (const contact of contacts) this.#relations.invalidate(contact);
     for (const profile of profiles) this.#recentUsers.invalidate(profile);
+  }
+
+  invalidateWrite({ userId, contactId }: UserWrite): void {
+    if (contactId === undefined) this.#recentUsers.invalidate({ userId });
+    else this.#relations.invalidate({ ownerId: userId, userId: contactId });
   }
 
   webPushKey(): Promise<string> {
@@ -204,13 +227,7 @@ export class IdentityGateway implements IdentityPort {
       'Users.Get': async (request, context) =>
         toApiUser(await identity.getUser(requireCaller(context), request.userId)),
       'Users.Search': (request, context) => this.#search(request, requireCaller(context)),
-      'Users.UpdateMe': async (request, context) => {
-        const { user, updateMask, ifMatch } = request;
-        const caller = requireCaller(context);
-        const patch = buildUserPatch(user, updateMask);
-        const changed = identity.updateMe(caller, patch, parseEtag(ifMatch));
-        return toApiUser(await this.#invalidateAfter(caller, changed));
-      },
+      'Users.UpdateMe': async (request, context) => this.#updateMe(request, requireCaller(context)),
       'Users.DeleteMe': async (request, context) => {
         const caller = requireCaller(context);
         await this.#invalidateAfter(caller, identity.deleteMe(caller, request));
@@ -220,7 +237,7 @@ export class IdentityGateway implements IdentityPort {
         const caller = requireCaller(context);
         const { userId, state } = request;
         const contact = await identity.setContact(caller, userId, state);
-        this.#relations.invalidate({ ownerId: caller.userId, userId: contact.userId });
+        await this.#onWrite({ userId: caller.userId, contactId: contact.userId });
         return { ...contact };
       },
       'Users.ListContacts': async (request, context) => ({
@@ -325,8 +342,24 @@ export class IdentityGateway implements IdentityPort {
     try {
       return await change;
     } finally {
-      this.#recentUsers.invalidate(caller);
+      await this.#onWrite({ userId: caller.userId });
     }
+  }
+
+  /** The user's next request may reach another thread, so the response waits for all of them. */
+  async #onWrite(write: UserWrite): Promise<void> {
+    this.invalidateWrite(write);
+    await this.#publish?.(write);
+  }
+
+  async #updateMe(request: Plain<pb.UpdateMeRequest>, caller: Caller): Promise<Fields<types.User>> {
+    const { user, updateMask, ifMatch } = request;
+    const patch = buildUserPatch(user, updateMask);
+    const changed = this.#identity.updateMe(caller, patch, parseEtag(ifMatch));
+    const updated = await this.#invalidateAfter(caller, changed);
+    const hidesReads = updated.privacy?.reads === 'none';
+    if ('privacy' in patch) await this.#onWrite({ userId: caller.userId, hidesReads });
+    return toApiUser(updated);
   }
 
   async #search(

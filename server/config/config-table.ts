@@ -197,6 +197,7 @@ export interface Config {
   readonly socketBufferSoftBytes: number;
   readonly socketBufferHardBytes: number;
   readonly connectionsMax: number;
+  readonly gatewayThreads: number;
 }
 
 type ConfigTable = { readonly [N in keyof Config]: EntryForType<Config[N]> };
@@ -1138,6 +1139,12 @@ export const CONFIG_TABLE: ConfigTable = {
     'connections',
     { min: 1, max: 10_000_000 },
     'Maximum live connections per process. Further connections are rejected with TOO_MANY_CONNECTIONS.',
+  ),
+  gatewayThreads: integer(
+    0,
+    'threads',
+    { min: 0, max: 16 },
+    'Number of threads that serve clients. More than one requires Linux. With 0, the node uses up to four, depending on its cores and memory, and a broker in a cluster uses one.',
   ),
   rateLimits: reloadable(
     choice(

@@ -1,6 +1,7 @@
 /** Validates, limits and runs the requests of authenticated users. */
 import { ParleyError } from '../../core/errors.ts';
 import { counter, type Logger, type MetricSample } from '../../core/observe.ts';
+import { allocateTable, SharedTable } from '../../core/shared-table.ts';
 import type { Caller } from '../../api/common/caller.ts';
 import { badField, unknownField } from '../../api/common/field-errors.ts';
 import { getHeader, type HttpExchange, type HttpResponse } from '../../gateways/http/exchange.ts';
@@ -8,7 +9,7 @@ import { jsonResponse } from '../../gateways/http/http-error.ts';
 import type { RateLimiter } from '../../api/admission/request-rate.ts';
 import { readBody, type Fields } from '../../gateways/rest/request-input.ts';
 import type { UnaryCalls } from '../../api/runtime/unary-calls.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
+import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
 import type {
   AssistantRequest,
   AssistantResult,
@@ -25,24 +26,28 @@ export interface AssistantDependencies {
   readonly settings: AssistantSettings;
   readonly calls: UnaryCalls;
   readonly rate: RateLimiter;
+  /** Shared with the node's other gateway threads, if it has any. */
+  readonly inUse: SharedTable | undefined;
   readonly log: Logger;
 }
 
 const BODY_BYTES_MAX = 1024;
 const RUNNING_MAX = 32;
 const RUNNING_PER_USER_MAX = 2;
+const RUNNING_ROWS = 4096;
 const RETRY = { retryAfterMs: 5_000 };
 
 export class Assistant {
   readonly #deps: AssistantDependencies;
   readonly #model: ModelClient;
-  /** The user ID of each request in flight. */
-  readonly #running: string[] = [];
+  /** The number of requests in flight, in total and for each user. */
+  readonly #running: SharedTable;
   #requests = 0;
   #failures = 0;
 
   constructor(deps: AssistantDependencies) {
     this.#deps = deps;
+    this.#running = deps.inUse ?? new SharedTable(allocateTable(RUNNING_ROWS, REAL_RANDOM));
     this.#model = new ModelClient(deps.settings);
   }
 
@@ -84,20 +89,29 @@ export class Assistant {
 
   /** Returns a function that frees the request's slot. */
   #admit(userId: string): () => void {
-    const running = this.#running;
-    if (running.length >= RUNNING_MAX)
-      throw new ParleyError('OVERLOADED', 'the assistant is busy: try again shortly', {}, RETRY);
-    if (running.filter((id) => id === userId).length >= RUNNING_PER_USER_MAX) {
+    const keys = ['assistant', `assistant ${userId}`];
+    const [total = 0, own = 0] = keys.map((key) => this.#running.add(key, 1));
+    const release = (): void => {
+      for (const key of keys) this.#running.add(key, -1);
+    };
+    const error = this.#checkLimits(userId, total, own);
+    if (error === undefined) return release;
+    release();
+    throw error;
+  }
+
+  /** The counts include the new request. */
+  #checkLimits(userId: string, total: number, own: number): ParleyError | undefined {
+    if (total > RUNNING_MAX)
+      return new ParleyError('OVERLOADED', 'the assistant is busy: try again shortly', {}, RETRY);
+    if (own > RUNNING_PER_USER_MAX) {
       const message = 'too many assistant requests are in progress: wait for them to finish';
-      throw new ParleyError('RATE_LIMITED', message, {}, RETRY);
+      return new ParleyError('RATE_LIMITED', message, {}, RETRY);
     }
     const { isGranted, resetMs } = this.#deps.rate.take(userId, REAL_CLOCK.monotonicMs());
-    if (!isGranted) {
-      const message = 'too many assistant requests: try again in a minute';
-      throw new ParleyError('RATE_LIMITED', message, {}, { retryAfterMs: resetMs });
-    }
-    running.push(userId);
-    return () => void running.splice(running.indexOf(userId), 1);
+    if (isGranted) return undefined;
+    const message = 'too many assistant requests: try again in a minute';
+    return new ParleyError('RATE_LIMITED', message, {}, { retryAfterMs: resetMs });
   }
 
   async #run(generation: Generation, canceled: AbortSignal): Promise<AssistantResult> {

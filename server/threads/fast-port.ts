@@ -5,13 +5,10 @@
 import type { Logger } from '../../core/observe.ts';
 import { HttpPort, type PortTls } from '../../gateways/http/http-port.ts';
 import type { HttpHandler } from '../../gateways/http/exchange.ts';
+import { WEBSOCKET_LISTENER } from '../../gateways/http/listen.ts';
 import type { SocketAcceptor } from '../../gateways/live/socket.ts';
 import type { LoadedUws } from '../../gateways/websocket/uws-library.ts';
-import {
-  UwsTransport,
-  WEBSOCKET_LISTENER,
-  type UwsOptions,
-} from '../../gateways/websocket/uws-socket.ts';
+import { UwsTransport, type UwsOptions } from '../../gateways/websocket/uws-socket.ts';
 import type { WsTransport } from '../../gateways/websocket/ws-socket.ts';
 
 export interface FastPort {
@@ -30,14 +27,18 @@ interface FastPortOptions extends Omit<UwsOptions, 'tls'> {
   /** The WebSocket URL advertised to clients, or '' for none. */
   readonly webSocketUrl: string;
   readonly log: Logger;
+  /** If several threads share the port, its number, which is known even if `port` is 0. */
+  readonly sharedPort?: number | undefined;
 }
 
 export async function openFastPort(options: FastPortOptions): Promise<FastPort> {
-  const { host, port, log, webSockets, idleTimeoutMs, tls, uws } = options;
+  const { host, port, log, webSockets, idleTimeoutMs, tls, uws, sharedPort } = options;
   if (uws.library !== undefined && (tls === undefined || port !== 0)) {
     const certificate = tls?.certificate;
     const transport = new UwsTransport(uws.library, options.acceptor, {
       ...options,
+      // The library shares every port other than 0.
+      port: sharedPort ?? port,
       tls: certificate?.files,
     });
     certificate?.onChange(() => {
@@ -67,7 +68,8 @@ export async function openFastPort(options: FastPortOptions): Promise<FastPort> 
     return { port: 0, stop: () => undefined };
   }
   const listener = new HttpPort({ handle: notFound, webSockets, idleTimeoutMs, tls });
-  const bound = await listener.listen({ ...WEBSOCKET_LISTENER, host, port });
+  const reusePort = sharedPort !== undefined;
+  const bound = await listener.listen({ ...WEBSOCKET_LISTENER, host, port, reusePort });
   log[level]('serving WebSockets with the ws library on PARLEY_WS_PORT and the HTTP port', {
     port: bound,
     whyNot,

@@ -10,6 +10,7 @@ import type { Timer } from '../../core/clock.ts';
 import { parseId } from '../../core/ids.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';
 import type { SlowOperation } from '../../core/slow-log.ts';
+import { openNodeLimits, type NodeLimits } from '../../api/admission/node-limits.ts';
 import { watchIsolation } from '../../gateways/live/isolation-watch.ts';
 import { Gateway } from '../../gateways/live/gateway.ts';
 import type { GatewayLocation } from '../../gateways/live/gateway-location.ts';
@@ -35,7 +36,7 @@ import type { SignInService } from '../../services/identity/sign-in/contract.ts'
 import type { MediaService } from '../../services/media/contract.ts';
 import type { ExportCalls } from '../../services/history/export-calls.ts';
 import { listRevokedSessions } from '../accounts/grace-revocations.ts';
-import { IdentityGateway } from '../accounts/identity-port.ts';
+import { IdentityGateway, type UserWrite } from '../accounts/identity-port.ts';
 import { createLinkSource } from '../links/link-source.ts';
 import { MessagePortLink } from '../links/message-port-link.ts';
 import type { LiveConnection } from '../../services/push/live-users.ts';
@@ -60,17 +61,22 @@ import {
 } from './http-frontend.ts';
 import { THREAD_LOOP } from './thread-loop.ts';
 
-export interface GatewayThreadOptions extends HttpFrontendSettings {
-  readonly name: string;
+export interface GatewayThreadOptions extends CommonGatewayOptions {
+  readonly name: `gateway${string}`;
   /** Calls from the main thread: GatewayCalls. */
   readonly control: MessagePort;
   /** Calls to the main thread: MainCalls. */
   readonly main: MessagePort;
-  readonly link: MessagePort;
-  /** The numbers of all nodes that have a store. The node that `link` connects to comes first. */
+  readonly place: GatewayLocation;
+  /** Undefined if this is the node's only gateway thread. */
+  readonly nodeLimits: NodeLimits<SharedArrayBuffer> | undefined;
+}
+
+/** The options that are the same for all gateway threads of a node. */
+export interface CommonGatewayOptions extends HttpFrontendSettings {
+  /** The numbers of all nodes that have a store, with this node first. */
   readonly nodes: readonly number[];
   readonly isClustered: boolean;
-  readonly place: GatewayLocation;
   readonly allowedOrigins: readonly string[];
   readonly epoch: number;
   readonly shardCount: number;
@@ -91,7 +97,7 @@ export interface GatewayThreadOptions extends HttpFrontendSettings {
 /** The calls that the node handles itself instead of passing them to a service. */
 export type NodeCalls = Omit<
   MainCalls,
-  keyof (IdentityService & SignInService & MediaService & SetupCalls)
+  keyof (IdentityService & SignInService & MediaService & SetupCalls) | 'onUserWrite'
 >;
 
 /** Calls from a gateway to the main thread, for accounts and the metrics page. */
@@ -109,6 +115,8 @@ interface MainCalls
     ServerApiPort,
     OperatorPort {
   renderMetrics(): Promise<string>;
+  /** Passes the write to all gateway threads of this node. */
+  onUserWrite(write: UserWrite): Promise<void>;
   /** Connects a new Link to the store. */
   connectStore(port: MessagePort, node: number): Promise<void>;
   /** Connects a new Link to another gateway. Rejects if that gateway does not exist. */
@@ -145,12 +153,16 @@ interface RecordedHops {
 
 /** Calls from the main thread to a gateway. */
 export interface GatewayCalls {
-  start(): Promise<GatewayPorts>;
+  start(): Promise<void>;
+  /** Opens the configured ports, or the ports that this thread shares with others. */
+  listen(shared: GatewayPorts | undefined): Promise<GatewayPorts>;
   onRevoked(revocations: readonly Revocation[]): Promise<void>;
   /** Reports the time at which an outage of the accounts database started, or undefined once it has ended. */
   setDatabaseOutage(startMs: number | undefined): Promise<void>;
   /** Reports contact and profile changes made on this or another node. */
   onUserEvents(events: UserEvents): Promise<void>;
+  /** Reports a change made through this node, before the user gets the response. */
+  onUserWrite(write: UserWrite): Promise<void>;
   pushHint(hint: UserHint): Promise<void>;
   metrics(): Promise<readonly MetricSample[]>;
   /** Applies settings that an operator changed. */
@@ -207,16 +219,13 @@ class GatewayThread implements GatewayCalls {
     this.#log = createLogger(options.logLevel, options.name);
     this.#main = createRpcClient<MainCalls>(options.main);
     this.#verifier = this.#createVerifier();
-    const origins = new Origins({
-      allowed: [...options.allowedOrigins, ...parseOrigins(options.publicUrl)],
-      httpPort: () => this.#frontend.ports.httpPort,
-      log: this.#log,
-    });
+    const origins = this.#createOrigins();
     this.#counts = this.#createRedisCounts();
-    const identity = (this.#identity = new IdentityGateway(this.#main, REAL_CLOCK, this.#main));
+    const nodeLimits = options.nodeLimits && openNodeLimits(options.nodeLimits);
+    const identity = (this.#identity = this.#createIdentity());
     this.#gateway = new Gateway({
-      connectStores: options.nodes.map((node, i) =>
-        createLinkSource(i === 0 ? options.link : undefined, (port) =>
+      connectStores: options.nodes.map((node) =>
+        createLinkSource(undefined, (port) =>
           this.#main.connectStore(markTransferable(port), node),
         ),
       ),
@@ -241,6 +250,8 @@ class GatewayThread implements GatewayCalls {
       features: this.#features,
       place: options.place,
       counts: this.#counts,
+      node: nodeLimits,
+      isStandalone: !options.isClustered,
       sharedPresence: this.#counts && new RedisPresence(this.#counts, this.#log),
       loop: { ...THREAD_LOOP, pause: (ms) => this.#pauseLoop(ms) },
     });
@@ -268,6 +279,7 @@ class GatewayThread implements GatewayCalls {
       operators: this.#main,
       serverApi: this.#main,
       elsewhere: this.#remoteSessions,
+      inUse: nodeLimits?.inUse,
       getRemoteGateways: () => this.#remoteGateways,
     });
   }
@@ -293,13 +305,16 @@ class GatewayThread implements GatewayCalls {
     return this.#log;
   }
 
-  async start(): Promise<GatewayPorts> {
+  async start(): Promise<void> {
     await this.onRevoked(this.#options.revoked);
     await this.#counts?.start();
-    this.#flushSpans = await startTelemetry('gateway', this.#log);
+    this.#flushSpans = await startTelemetry(this.#options.name, this.#log);
     this.#gateway.start();
     if (this.#options.nodes.length > 1) this.#cutOffWatch = this.#watchCutOff();
-    return this.#frontend.start();
+  }
+
+  listen(shared: GatewayPorts | undefined): Promise<GatewayPorts> {
+    return this.#frontend.start(shared);
   }
 
   onRevoked(revocations: readonly Revocation[]): Promise<void> {
@@ -331,6 +346,16 @@ class GatewayThread implements GatewayCalls {
     return Promise.resolve();
   }
 
+  onUserWrite(write: UserWrite): Promise<void> {
+    this.#identity.invalidateWrite(write);
+    if (write.hidesReads !== undefined) {
+      const user = parseId('usr', write.userId, 'userId');
+      this.#gateway.readsPrivacy.update(user, write.hidesReads);
+      this.#gateway.presence.onStatusChange(user);
+    }
+    return Promise.resolve();
+  }
+
   metrics(): Promise<readonly MetricSample[]> {
     const parts = [
       this.#gateway,
@@ -340,7 +365,7 @@ class GatewayThread implements GatewayCalls {
     ];
     return Promise.resolve([
       ...parts.flatMap((part) => part.metrics()),
-      ...sampleThreadTime('gateway'),
+      ...sampleThreadTime(this.#options.name),
     ]);
   }
 
@@ -460,6 +485,21 @@ class GatewayThread implements GatewayCalls {
         if (!this.#isDraining) this.#gateway.undrain();
       },
     });
+  }
+
+  #createOrigins(): Origins {
+    const { allowedOrigins, publicUrl } = this.#options;
+    return new Origins({
+      allowed: [...allowedOrigins, ...parseOrigins(publicUrl)],
+      httpPort: () => this.#frontend.ports.httpPort,
+      log: this.#log,
+    });
+  }
+
+  #createIdentity(): IdentityGateway {
+    const main = this.#main;
+    const publish = this.#options.nodeLimits && ((write: UserWrite) => main.onUserWrite(write));
+    return new IdentityGateway(main, REAL_CLOCK, main, publish);
   }
 
   #createRedisCounts(): RedisCounts | undefined {

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import type { Reason } from '../../core/errors.ts';
 import type { Link } from '../../core/link.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';
+import type { SharedTable } from '../../core/shared-table.ts';
 import { ClientAddresses } from '../../gateways/http/client-addresses.ts';
 import { ConnectService } from '../../gateways/connect/connect-service.ts';
 import { SessionHost } from '../../gateways/edge/session-host.ts';
@@ -106,6 +107,8 @@ interface HttpFrontendOptions {
   readonly getRemoteGateways: () => readonly GatewayAddress[];
   /** Provides access to sessions on other gateways. */
   readonly elsewhere: SessionForwarder;
+  /** Undefined if this is the node's only gateway thread. */
+  readonly inUse: SharedTable | undefined;
 }
 
 export class HttpFrontend {
@@ -152,7 +155,7 @@ export class HttpFrontend {
   }
 
   /** Rejects with BACKEND_UNAVAILABLE if a port or a certificate cannot be used. */
-  async start(): Promise<GatewayPorts> {
+  async start(shared: GatewayPorts | undefined): Promise<GatewayPorts> {
     const { settings, gateway, log } = this.#options;
     const { host, httpIdleTimeoutMs: idleTimeoutMs } = settings;
     const webSockets = this.#webSockets;
@@ -163,13 +166,19 @@ export class HttpFrontend {
       idleTimeoutMs,
       tls,
     });
-    const httpPort = await this.#port.listen({ ...HTTP_LISTENER, host, port: settings.httpPort });
+    const httpPort = await this.#port.listen({
+      ...HTTP_LISTENER,
+      host,
+      port: shared?.httpPort ?? settings.httpPort,
+      reusePort: shared !== undefined,
+    });
     this.#fastPort = await openFastPort({
       uws: loadUws(),
       acceptor: gateway,
       webSockets,
       host,
       port: settings.wsPort,
+      sharedPort: shared?.wsPort,
       addresses: this.#addresses,
       limits: settings.limits,
       idleTimeoutMs,
@@ -233,7 +242,7 @@ export class HttpFrontend {
         {
           url: settings.gatewayUrl || this.#getUrl(host),
           region: settings.region,
-          load: computeLoad(gateway.connectionCount, settings.limits.connectionsMax),
+          load: computeLoad(gateway.nodeConnectionCount, settings.limits.connectionsMax),
           draining: gateway.isDraining,
         },
         ...getRemoteGateways(),
@@ -276,6 +285,7 @@ export class HttpFrontend {
       admission,
       log,
       settings: settings.assistant,
+      inUse: this.#options.inUse,
       calls: new UnaryCalls(gateway.runner, gateway.surroundings),
       rate: gateway.rates.create('assistant', () => settings.assistant.requestsPerMinute),
       isEnabled: () => gateway.surroundings.features.includes('assistant'),

@@ -18,7 +18,7 @@ import {
 import type { Config } from '../config/config-table.ts';
 import { divideMemory } from '../config/memory-budget.ts';
 import { snapshotSlice } from '../snapshots/snapshot-storage.ts';
-import type { GatewayThreadOptions } from './gateway-thread.ts';
+import type { CommonGatewayOptions } from './gateway-thread.ts';
 import type { StoreThreadOptions } from './store-host.ts';
 import { getFileOrigins, getDirectorySlice } from '../config/media-settings.ts';
 
@@ -125,12 +125,10 @@ export function buildGatewayOptions({
   nodes,
   keys,
   revoked,
-}: GatewayInputs): Omit<GatewayThreadOptions, 'control' | 'main' | 'link'> {
+}: GatewayInputs): CommonGatewayOptions {
   return {
-    name: 'gateway',
     nodes,
     isClustered: config.clusterNodes.length > 0,
-    place: { node: config.nodeId, gateway: 0 },
     ...httpSlice(config),
     limits: connectionSlice(config),
     epoch: cluster.epoch,

@@ -138,9 +138,12 @@ interface Options {
   readonly seed: number;
   readonly minutes?: number;
   readonly logs?: string;
+  readonly gatewayThreads: number;
 }
 
 async function main(options: Options): Promise<void> {
+  // Every server inherits the environment.
+  process.env['PARLEY_GATEWAY_THREADS'] = String(options.gatewayThreads);
   if (options.nodes === 3 || options.nodes === 5) return runClusterNemesis(options);
   if (options.nodes !== 1) throw new TypeError('--nodes must be 1, 3 or 5');
   const killed = await runKills(options.kills, options.seed);
@@ -185,6 +188,7 @@ const program = new Command('nemesis')
   .option('--faults <n>', 'faults of a cluster', Number, 200)
   .option('--minutes <n>', 'stop injecting cluster faults after this time', Number)
   .option('--logs <directory>', 'save the log of each machine in this directory')
+  .option('--gateway-threads <n>', 'gateway threads of each node', Number, 1)
   .option('--kills <n>', 'kills of real processes', Number, 50)
   .option('--cuts <n>', 'power cuts', Number, 20)
   .option('--seed <n>', 'seed of the choices', Number, 1)

@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, before, describe, it } from 'mocha';
 import { findFreePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
+import { parseLocation } from '../../gateways/live/gateway-location.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
 import { createUser } from '../system/conformance/accounts.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
@@ -48,13 +49,33 @@ describe('uWebSockets.js', () => {
     assert.equal(await server.stop(), 0, server.log);
   });
 
+  it('shares a free port among three gateway threads, and the server stops cleanly', async () => {
+    server = new ServerUnderTest({ within: loader, env: { ...env, PARLEY_GATEWAY_THREADS: '3' } });
+    await reachThreeThreads(server, await startAndChat(server, 'with uWebSockets.js'));
+    assert.equal(await server.stop(), 0, server.log);
+  });
+
   it('is optional: without it, ws serves PARLEY_WS_PORT', async () => {
     const port = String(await findFreePort());
-    server = new ServerUnderTest({ env: { PARLEY_WS_PORT: port, NODE_PATH: '' } });
+    server = new ServerUnderTest({
+      env: { PARLEY_WS_PORT: port, NODE_PATH: '', PARLEY_GATEWAY_THREADS: '3' },
+    });
     const url = await startAndChat(server, 'with the ws library on PARLEY_WS_PORT');
     assert.equal(url.port, port);
+    await reachThreeThreads(server, url);
   });
 });
+
+async function reachThreeThreads(server: ServerUnderTest, url: URL): Promise<void> {
+  const threads = new Set<number | undefined>();
+  await waitFor(async () => {
+    const { accessToken } = await createUser(server.url);
+    const client = new TestClient({ url: url.href, format: 'json' });
+    const { ready } = await client.hello(accessToken);
+    client.close();
+    return threads.add(parseLocation(ready?.connectionId ?? '')?.gateway).size === 3;
+  }, 'a connection to each thread');
+}
 
 /** Delivers a message through the WebSocket URL that the server advertises, and returns that URL. */
 async function startAndChat(server: ServerUnderTest, logLine: string): Promise<URL> {

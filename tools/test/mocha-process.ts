@@ -81,6 +81,8 @@ export async function runMocha(job: Job, { root, signal, env }: MochaOptions): P
       PARLEY_MEDIA_PRIORITY: 'normal',
       // Fewer heartbeats leave more CPU for the tests. Fault injection tests restore the default.
       PARLEY_ELECTION_TIMEOUT_MS: '1000',
+      // The default depends on the machine.
+      PARLEY_GATEWAY_THREADS: '1',
       MLS_VECTORS,
       SOAK: job.kind === 'soak' ? '1' : '',
       VIOLATIONS_FILE: violationsFile,

@@ -1,0 +1,72 @@
+/** Spawns a node's gateway threads and makes them listen on the same ports (docs/decisions/0086). */
+import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads';
+import { allocateNodeLimits } from '../../api/admission/node-limits.ts';
+import type { Logger } from '../../core/observe.ts';
+import { findFreePorts, HTTP_LISTENER, WEBSOCKET_LISTENER } from '../../gateways/http/listen.ts';
+import { REAL_RANDOM } from '../../services/system/real-time.ts';
+import type { Config } from '../config/config-table.ts';
+import { countGatewayThreads, readMachineResources } from '../config/gateway-thread-count.ts';
+import { createRpcClient, serveCalls } from '../links/rpc.ts';
+import { combineGateways, type NodeGateway } from './gateway-fanout.ts';
+import type { CommonGatewayOptions, GatewayCalls, GatewayThreadOptions } from './gateway-thread.ts';
+import type { GatewayPorts } from './http-frontend.ts';
+import { RevocationBarrier } from './revocation-barrier.ts';
+import type { Thread } from './spawn.ts';
+
+interface GatewayThreadsOptions {
+  readonly config: Config;
+  readonly log: Logger;
+  readonly common: CommonGatewayOptions;
+  /** The objects that serve the threads' calls to the main thread. */
+  readonly services: readonly object[];
+  readonly spawn: (options: GatewayThreadOptions, transfer: MessagePort[]) => Worker;
+}
+
+export class GatewayThreads {
+  /** Indexed by the gateway number in connection IDs. */
+  readonly threads: readonly Thread<GatewayCalls>[];
+  readonly calls: NodeGateway;
+  readonly #config: Config;
+
+  constructor({ config, log, common, services, spawn }: GatewayThreadsOptions) {
+    this.#config = config;
+    const count = countGatewayThreads(config, readMachineResources());
+    if (count < config.gatewayThreads)
+      log.warn('PARLEY_GATEWAY_THREADS is ignored: several gateway threads require Linux');
+    if (count > 1) log.info('serving clients on several gateway threads', { threads: count });
+    const nodeLimits = count > 1 ? allocateNodeLimits(REAL_RANDOM) : undefined;
+    const barrier = new RevocationBarrier();
+    const targets = count > 1 ? services.map((service) => barrier.guard(service)) : services;
+    const siblings: Pick<NodeGateway, 'onUserWrite'> = {
+      onUserWrite: (write) => this.calls.onUserWrite(write),
+    };
+    this.threads = Array.from({ length: count }, (_, gateway) => {
+      const [control, main] = [new MessageChannel(), new MessageChannel()];
+      serveCalls(main.port1, log, ...targets, siblings);
+      const options: GatewayThreadOptions = {
+        ...common,
+        name: gateway === 0 ? 'gateway' : `gateway-${gateway}`,
+        place: { node: config.nodeId, gateway },
+        nodeLimits,
+        control: control.port2,
+        main: main.port2,
+      };
+      const worker = spawn(options, [options.control, options.main]);
+      return { worker, calls: createRpcClient<GatewayCalls>(control.port1) };
+    });
+    const all = combineGateways(this.threads.map(({ calls }) => calls));
+    this.calls = { ...all, onRevoked: (revocations) => barrier.track(all.onRevoked(revocations)) };
+  }
+
+  /** No thread listens until all have started. Otherwise the fastest would take every client after a restart. */
+  async start(): Promise<GatewayPorts> {
+    await this.calls.start();
+    if (this.threads.length === 1) return this.calls.listen(undefined);
+    const { host } = this.#config;
+    const [httpPort = 0, wsPort = 0] = await findFreePorts([
+      { ...HTTP_LISTENER, host, port: this.#config.httpPort },
+      { ...WEBSOCKET_LISTENER, host, port: this.#config.wsPort },
+    ]);
+    return this.calls.listen({ httpPort, wsPort });
+  }
+}
