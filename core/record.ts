@@ -180,7 +180,8 @@ export const RECORD = {
   leaders: 45,
   /**
    * Between stores. `handle` is the sender's replica ID, and `position` is its wall-clock time in ms. `extra` is the
-   * highest feature level that the sender supports, where 0 means the first level.
+   * highest feature level that the sender supports, where 0 means the first level. The payload, if any, is the
+   * sender's disk checkpoint as a float64.
    */
   clock: 46,
   /**
@@ -215,6 +216,8 @@ export class Slab {
    * The other side can, because posting a slab detaches all of its views.
    */
   wasHeld = false;
+  /** While payloads are held: the reader's index of the Link that gets the slab back. */
+  source = 0;
 
   constructor(buffer: ArrayBuffer) {
     this.buffer = buffer;

@@ -208,7 +208,7 @@ export class ParleyNode {
     const store = hasRole(config, 'broker') ? this.#spawnStore(keyFile, cluster) : undefined;
     await store?.open();
     data.claim();
-    if (store !== undefined) await links?.startCheckpoints(store);
+    if (store !== undefined) await links?.startCheckpoints();
     saveFeatureLevel(data.path, cluster, wrap);
     this.#cluster = cluster;
     const stores = (): Promise<Stores> => this.#createStores(cluster);
@@ -458,7 +458,7 @@ export class ParleyNode {
       handleServerCall: (call) => grpc.serverApi.handleServerCall(call),
       ...Workers.createCalls(() => this.#workers),
     };
-    return new GatewayThreads({
+    return GatewayThreads.create({
       config,
       log,
       services: [own, this.#files, identity, signIn, admin.setup],
@@ -474,6 +474,7 @@ export class ParleyNode {
           (await opened?.identity.listRevokedSince(REAL_CLOCK.nowMs() - config.accessTokenTtlMs)) ??
           [],
       }),
+      createDialPort: async () => this.#links?.createDialPort(),
       spawn: (options, transfer) => this.#spawn('gateway-thread', options, transfer),
     });
   }
@@ -521,6 +522,7 @@ export class ParleyNode {
       log,
       cluster,
       port: await this.#createLink(),
+      dialer: await this.#links?.createMainDialer(),
       nodes: membership.brokers,
       onSplit: (shards) => recordSplit(cluster, shards, { ...config, log }),
       onMap: this.#links && ((bytes) => membership.accept(decodeClusterMap(bytes))),

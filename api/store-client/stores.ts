@@ -368,13 +368,14 @@ export class Stores implements Metered {
     slab.holds++;
     forEachRecord(slab, this.#onRecord);
     if (--slab.holds === 0) this.#links[store]?.recycle(slab);
+    else slab.source = store;
     this.#options.onSlabDone();
   }
 
   /** Releases the bytes of a response so that its slab can be reused. */
   release(part: Uint8Array): void {
     const slab = releaseHold(part);
-    if (slab !== undefined) this.#links[0]?.recycle(slab);
+    if (slab !== undefined) this.#links[slab.source]?.recycle(slab);
   }
 
   #handleRecord(at: number, slab: Slab): void {

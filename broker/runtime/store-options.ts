@@ -101,6 +101,7 @@ export interface StoreOptions {
   readonly onShardCount?: (shards: number) => void;
   /** Creates a Link to the store that holds another replica. If it throws, the connection is retried. */
   readonly connectPeer: PeerLinksOptions['connect'];
+  readonly checkpoints?: DiskCheckpoints | undefined;
   /**
    * True if this store is new or has lost its disk, and its shards exist on other stores. The store must not vote until
    * it has received the shards' state, because it may have voted before.
@@ -141,4 +142,11 @@ export function getLogSettings({
     uncommittedBytesMax: limits.uncommittedShardBytesMax,
     keptBytes: limits.keptLogBytes,
   };
+}
+
+/** The counters that reveal a disk rollback. The store only carries them, in its `clock` records. */
+export interface DiskCheckpoints {
+  /** Returns a value that is already on this node's disk. */
+  readonly getOwn: () => number;
+  readonly onPeer: (peer: ReplicaId, checkpoint: number) => void;
 }

@@ -1,10 +1,12 @@
 /** The client that the main thread uses to talk to the stores on all nodes. It has its own Links. */
 import type { MessagePort } from 'node:worker_threads';
+import type { Link } from '../../core/link.ts';
 import type { Logger } from '../../core/observe.ts';
 import { RECORD, idAt, positionAt } from '../../core/record.ts';
 import { Stores } from '../../api/store-client/stores.ts';
 import type { Cluster } from '../storage/cluster.ts';
 import { createLinkSource } from '../links/link-source.ts';
+import type { StoreDialer } from '../links/store-dialer.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 
 export interface MainStoresOptions {
@@ -16,6 +18,8 @@ export interface MainStoresOptions {
   readonly nodes: readonly number[];
   /** Connects an additional Link to the store of the given node. */
   readonly connectStore: (port: MessagePort, node: number) => Promise<void>;
+  /** If set, Links to other nodes do not use `connectStore`. */
+  readonly dialer?: StoreDialer | undefined;
   readonly onSplit?: (shards: number) => void;
   /** Receives each new cluster map. Absent on a standalone server. */
   readonly onMap?: ((bytes: Uint8Array) => void) | undefined;
@@ -34,23 +38,19 @@ export class MainStores extends Stores {
 
   /** The constructor does not start the Links. */
   constructor(options: MainStoresOptions, notifications: StoreNotifications = NOTHING) {
-    const { cluster, log, nodes, port, connectStore, onMap } = options;
+    const { cluster, log, nodes, port, connectStore, dialer, onMap } = options;
     const listeners = new Set<() => void>();
     const stirred = (): void => {
       for (const listener of listeners) listener();
     };
+    const createSource = (node: number, first?: MessagePort): (() => Link) => {
+      const connectPort = createLinkSource(first, (further) => connectStore(further, node));
+      return () => dialer?.dial(node) ?? connectPort();
+    };
     super({
-      connect: nodes.map((node, i) =>
-        createLinkSource(i === 0 ? port : undefined, (further) => connectStore(further, node)),
-      ),
+      connect: nodes.map((node, i) => createSource(node, i === 0 ? port : undefined)),
       nodes,
-      ...(onMap && {
-        cluster: {
-          connectNode: (node: number) =>
-            createLinkSource(undefined, (further) => connectStore(further, node))(),
-          onMap,
-        },
-      }),
+      ...(onMap && { cluster: { connectNode: (node: number) => createSource(node)(), onMap } }),
       shardCount: cluster.shards,
       onSplit: options.onSplit,
       clock: REAL_CLOCK,

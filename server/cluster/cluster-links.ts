@@ -10,7 +10,6 @@ import {
 } from 'node:worker_threads';
 import type { UserHint } from '../../core/user-hint.ts';
 import type { DescMethod } from '@bufbuild/protobuf';
-import type { Timer } from '../../core/clock.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';
 import { formatIdentity, type Cluster } from '../storage/cluster.ts';
 import { hasRole } from '../config/config.ts';
@@ -28,6 +27,8 @@ import { withPreviousNodes } from '../links/previous-nodes.ts';
 import { beginRun } from '../links/known-runs.ts';
 import type { NodeLane } from '../links/node-links.ts';
 import { REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
+import { StoreDialer } from '../links/store-dialer.ts';
+import { findDistantPeers } from './distant-peers.ts';
 import { EpochFence } from './epoch-fence.ts';
 import { PgEpochs } from './pg-epochs.ts';
 import { RecoveryWatch } from './recovery-watch.ts';
@@ -55,7 +56,6 @@ export interface ClusterLinksOptions {
 
 /** EX_DATAERR from sysexits.h. */
 const EXIT_OLD_DATA = 65;
-const CHECKPOINT_MS = 1000;
 
 export class ClusterLinks {
   readonly #options: ClusterLinksOptions;
@@ -63,7 +63,6 @@ export class ClusterLinks {
   readonly #worker: Worker;
   readonly #recoveries: RecoveryWatch;
   #fence: EpochFence | undefined;
-  #checkpointTimer: Timer | undefined;
 
   constructor(deps: ClusterLinksOptions) {
     const { config, membership, log, secret, spawn } = deps;
@@ -141,6 +140,7 @@ export class ClusterLinks {
     await this.#startFence(cluster);
     await this.#calls.setCluster(formatIdentity(cluster));
     await membership.join(hasMarker(config.dataDir, 'joining'));
+    await this.#updateDistantPeers();
   }
 
   /** Keeps the node's map and its own entry up to date from now on. */
@@ -150,10 +150,16 @@ export class ClusterLinks {
 
   updateMembers(): void {
     const { membership, log, isStopping } = this.#options;
-    this.#calls.setMembers(membership.dialAddresses).catch((error: unknown) => {
+    const updates = [this.#calls.setMembers(membership.dialAddresses), this.#updateDistantPeers()];
+    Promise.all(updates).catch((error: unknown) => {
       if (!isStopping())
         log.warn('could not update the addresses of the other nodes', { cause: String(error) });
     });
+  }
+
+  #updateDistantPeers(): Promise<void> {
+    const { config, membership } = this.#options;
+    return this.#calls.setDistantPeers(findDistantPeers(membership.map, config.nodeId));
   }
 
   async #startFence(cluster: Cluster): Promise<void> {
@@ -171,20 +177,12 @@ export class ClusterLinks {
   }
 
   /** Call this after acquiring the store's lock and before the store starts, because its greetings include checkpoints. */
-  async startCheckpoints(store: { getSyncCount(): Promise<number> }): Promise<void> {
-    await this.#calls.advanceCheckpoint(0);
-    this.#checkpointTimer = REAL_TIMERS.every(CHECKPOINT_MS, () => {
-      store
-        .getSyncCount()
-        .then((syncCount) => this.#calls.advanceCheckpoint(syncCount))
-        // A call fails only while the store is starting or the disk is stalled. The next tick tries again.
-        .catch(() => undefined);
-    });
+  startCheckpoints(): Promise<void> {
+    return this.#calls.startCheckpoints();
   }
 
   /** Call this before releasing the store's lock. */
   async stopCheckpoints(): Promise<void> {
-    this.#checkpointTimer?.cancel();
     await this.#calls.stopCheckpoints();
   }
 
@@ -218,6 +216,22 @@ export class ClusterLinks {
         cause: String(error),
       });
     }
+  }
+
+  /** Returns the port for one thread's StoreDialer. On a broker, call this after `startCheckpoints`. */
+  async createDialPort(): Promise<MessagePort> {
+    const { port1, port2 } = new MessageChannel();
+    await this.#calls.shareDialSettings(markTransferable(port2));
+    return port1;
+  }
+
+  /**
+   * Returns undefined on a node without a store. Its router has no Raft Links to watch, so the main thread's Links go
+   * through the nodes thread, which is otherwise idle.
+   */
+  async createMainDialer(): Promise<StoreDialer | undefined> {
+    if (!hasRole(this.#options.config, 'broker')) return undefined;
+    return new StoreDialer(await this.createDialPort());
   }
 
   dial(node: number, lane: NodeLane, port: MessagePort): Promise<void> {

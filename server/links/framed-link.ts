@@ -7,7 +7,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { LinkEvents } from '../../core/link.ts';
 import { decodeError, encodeError } from '../../core/link-payload.ts';
-import { SLAB_BYTES, isCompleteSlab, type Slab } from '../../core/record.ts';
+import { SLAB_BYTES, Slab, isCompleteSlab } from '../../core/record.ts';
 import { CreditWindow, type RelayLink } from './credit-window.ts';
 
 const PROTOCOL_VERSION = 1;
@@ -62,7 +62,9 @@ export class FramedLink implements RelayLink {
   }
 
   recycle(slab: Slab): void {
-    if (slab.buffer.byteLength === SLAB_BYTES) this.#transport.recycle(slab);
+    if (slab.buffer.byteLength !== SLAB_BYTES) return;
+    // Detach the views of held payloads, so that they can never show the next frame. The transfer copies nothing.
+    this.#transport.recycle(slab.wasHeld ? new Slab(slab.buffer.transfer()) : slab);
   }
 
   withholdCredits(isOn: boolean): void {

@@ -146,6 +146,11 @@ export class KnownRuns {
     return this.#known.get(node)?.name === name;
   }
 
+  /** Returns the name of the run that the node's open Links belong to. */
+  getLinkedRun(node: number): string | undefined {
+    return this.#open.get(node)?.name;
+  }
+
   /** Nodes with an open Link. */
   get linked(): readonly number[] {
     return [...this.#open.keys()];

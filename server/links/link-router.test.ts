@@ -60,6 +60,28 @@ describe('the link router', () => {
     assert.deepEqual([probes, answered], [[], [DIRECT]]);
   });
 
+  it('probes a distant peer only after two seconds of silence', () => {
+    const time = new VirtualTime();
+    let probes = 0;
+    const router = new LinkRouter({
+      getOthers: () => [PEER, 3],
+      isDistant: () => true,
+      probe: () => probes++,
+      clock: time,
+      timers: time,
+      log: NOOP_LOGGER,
+    });
+    const { pings } = router.dial(PEER, (_, { onData }) => ({
+      pings: time.every(1250, onData),
+      close: () => undefined,
+    }));
+    time.advanceSync(60_000);
+    assert.equal(probes, 0);
+    pings.cancel();
+    time.advanceSync(2200);
+    assert.equal(probes, 1);
+  });
+
   it('does not probe a busy peer that needs two seconds for its first handshake', () => {
     const { time, probes, answered } = createFixture([PEER, 3], 2000);
     time.advanceSync(10_000);

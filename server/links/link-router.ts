@@ -10,7 +10,7 @@ import type { Logger } from '../../core/observe.ts';
 
 /** The `via` of a route without a relay. Node IDs start at 1. */
 export const DIRECT = 0;
-/** A node sends something on every Link that it has accepted at least this often. */
+/** The period of heartbeats on the Links that the router watches, unless the peer is distant. */
 export const HEARTBEAT_MS = 200;
 
 export interface Route {
@@ -31,6 +31,10 @@ interface LinkRouterOptions {
   readonly getOthers: () => readonly number[];
   /** Checks whether the peer itself answers on the route. Calls `done` exactly once, and never synchronously. */
   readonly probe: (route: Route, timeoutMs: number, done: (isAnswered: boolean) => void) => void;
+  /** A distant peer sends only one ping per second. */
+  readonly isDistant?: (node: number) => boolean;
+  /** Called after `relays` has changed. */
+  readonly onChange?: () => void;
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly timers: Timers;
   readonly log: Logger;
@@ -60,6 +64,8 @@ interface Peer {
 
 /** After this much silence, the router searches for another route. */
 const SILENT_MS = 500;
+/** Shorter than the timeout of a Link, because a redialed Link would get FIRST_ANSWER_MS on top. */
+const DISTANT_SILENT_MS = 2000;
 /** New Links get longer to answer. A busy peer is slow to finish handshakes, and probes would add more of them. */
 const FIRST_ANSWER_MS = 3000;
 const PROBE_TIMEOUT_MS = 2000;
@@ -93,6 +99,12 @@ export class LinkRouter {
     return [...this.#peers.values()]
       .filter((peer) => peer.via !== DIRECT && !this.#isSilent(peer))
       .map(({ node, via }) => ({ to: node, via }));
+  }
+
+  /** The relay that new Links use, for each peer that has one. */
+  get relays(): ReadonlyMap<number, number> {
+    const peers = [...this.#peers.values()].filter(({ via }) => via !== DIRECT);
+    return new Map(peers.map(({ node, via }) => [node, via]));
   }
 
   /** Calls `open` to create a Link on the current route to the node, and watches that Link until it closes. */
@@ -141,10 +153,11 @@ export class LinkRouter {
     peer.failedSearches = 0;
   }
 
-  #isSilent({ links, answeredLinks, isFailing, heardMs }: Peer): boolean {
+  #isSilent({ node, links, answeredLinks, isFailing, heardMs }: Peer): boolean {
     if (links.size === 0) return isFailing;
     const isNew = answeredLinks.size === 0 && !isFailing;
-    return this.#nowMs - heardMs > (isNew ? FIRST_ANSWER_MS : SILENT_MS);
+    const silentMs = this.#options.isDistant?.(node) === true ? DISTANT_SILENT_MS : SILENT_MS;
+    return this.#nowMs - heardMs > (isNew ? FIRST_ANSWER_MS : silentMs);
   }
 
   #checkPeers(): void {
@@ -153,11 +166,15 @@ export class LinkRouter {
     this.#checkedMs = this.#nowMs;
     if (isLate) return;
     for (const peer of this.#peers.values()) {
-      if (peer.links.size === 0 && this.#nowMs - peer.dialedMs > UNUSED_MS)
-        this.#peers.delete(peer.node);
+      if (peer.links.size === 0 && this.#nowMs - peer.dialedMs > UNUSED_MS) this.#forget(peer);
       else if (this.#isSilent(peer)) this.#searchIfSilent(peer);
       else if (peer.via !== DIRECT) this.#probeDirect(peer);
     }
+  }
+
+  #forget({ node, via }: Peer): void {
+    this.#peers.delete(node);
+    if (via !== DIRECT) this.#options.onChange?.();
   }
 
   /** Probes several other routes at once, and takes the first on which the peer answers. */
@@ -232,9 +249,13 @@ export class LinkRouter {
     const links = [...peer.links];
     peer.links.clear();
     peer.answeredLinks.clear();
-    const reason = new ParleyError('SHARD_UNAVAILABLE', 'the route between the nodes changed');
-    for (const link of links) link.close(reason);
+    this.#options.onChange?.();
+    for (const link of links) link.close(routeChangedError());
   }
+}
+
+export function routeChangedError(): ParleyError {
+  return new ParleyError('SHARD_UNAVAILABLE', 'the route between the nodes changed');
 }
 
 function createPeer(node: number): Peer {

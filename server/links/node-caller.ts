@@ -45,7 +45,12 @@ export class NodeCaller {
 
   constructor(channelOptions: ChannelOptions) {
     // A shared connection would make other calls to the node inherit a kept client's reconnection backoff.
-    this.#channelOptions = { ...channelOptions, 'grpc.use_local_subchannel_pool': 1 };
+    this.#channelOptions = {
+      ...channelOptions,
+      'grpc.use_local_subchannel_pool': 1,
+      // An idle connection needs no pings, because a call that finds it broken is repeated.
+      'grpc.keepalive_permit_without_calls': 0,
+    };
   }
 
   /** Rejects with the error that the node returned, or with a connection error. */

@@ -3,6 +3,7 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { MessageChannel } from 'node:worker_threads';
 import type { DescMethod } from '@bufbuild/protobuf';
 import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import type { Clock } from '../../core/clock.ts';
@@ -15,7 +16,7 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
 import { NODE_METHODS } from './node-methods.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
-import { beginRun, type Run } from './known-runs.ts';
+import { beginRun, encodeRun, type Run } from './known-runs.ts';
 import {
   issueCertificate,
   generateAuthority,
@@ -24,6 +25,10 @@ import {
 } from './node-certificates.ts';
 import { NodeLinks, type NodeLane } from './node-links.ts';
 import { parsePort } from '../config/node-address.ts';
+import { LinkDialer } from './link-dialer.ts';
+import { DIRECT } from './link-router.ts';
+import { StoreDialer } from './store-dialer.ts';
+import { dialTlsLink } from './tls-link.ts';
 import { CuttableProxy } from './testing/cuttable-proxy.ts';
 import { issueTestCertificate } from './testing/test-certificate.ts';
 
@@ -74,6 +79,14 @@ function waitForClose(link: Link): Promise<ParleyError | undefined> {
   return new Promise((done) =>
     link.listen({ onSlab: () => undefined, onWritable: () => undefined, closed: done }),
   );
+}
+
+/** Returns a function that dials node 1 as a gateway thread of the given node does. */
+function createGatewayDial(node: NodeLinks): () => Link {
+  const { port1, port2 } = new MessageChannel();
+  node.shareDialSettings(port2);
+  const dialer = new StoreDialer(port1);
+  return () => dialer.dial(1) ?? assert.fail('node 1 is another node');
 }
 
 async function findPorts(): Promise<void> {
@@ -216,7 +229,8 @@ describe('links from a node that is not in the list', () => {
         name: data,
         earlier: [],
       });
-      return (await waitForClose(node.dial(1, lane)))?.message ?? '';
+      const link = lane === 'gateway' ? createGatewayDial(node)() : node.dial(1, lane);
+      return (await waitForClose(link))?.message ?? '';
     };
     await restart([1]);
     assert.equal(await dial('old'), 'accepted', 'a new node starts before the others list it');
@@ -335,6 +349,32 @@ describe('links between nodes with certificates from the operator’s own author
     assert.equal(await isAccepted(unchanged), false);
   });
 
+  it('are renewed on a gateway thread too', async () => {
+    const node = await nodeWith(await issueCertificate(authority, REAL_CLOCK));
+    const dial = createGatewayDial(node);
+    const ended = waitForClose(dial());
+    await waitFor(() => accepted.length > 0);
+    node.setCertificates(await issueCertificate(authority, at(-10), 5));
+    assert.equal((await ended)?.message, 'a certificate was renewed');
+    assert.match((await waitForClose(dial()))?.message ?? '', /its certificate has expired/);
+  });
+
+  it('reach a node that joined after the gateway thread started', async () => {
+    const certificates = await issueCertificate(authority, REAL_CLOCK);
+    const node = await createLinks(2, { secret: 1, clusterId: 'ours', certificates, listed: [2] });
+    const dial = createGatewayDial(node);
+    assert.throws(dial, /node 1 is not a member/);
+    node.setMembers(ADDRESSES);
+    void waitForClose(
+      await waitFor(() =>
+        Promise.resolve()
+          .then(dial)
+          .catch(() => undefined),
+      ),
+    );
+    await waitFor(() => accepted.length > 0);
+  });
+
   it('reconnect with the new certificate if they are already open', async () => {
     const node = await nodeWith(await issueCertificate(authority, REAL_CLOCK));
     const ended = waitForClose(node.dial(1, 'raft'));
@@ -378,11 +418,38 @@ describe('notices between nodes', () => {
     assert.equal(await notify(), false);
   });
 
-  it('make a peer reject a disk that was rolled back within a run, but not the current disk', async () => {
+  /** Dials node 2 with the greeting of version 0.3.0. */
+  async function dialAsOlderPeer(): Promise<Link> {
+    const certificates = await createNodeCertificates(new Uint8Array(32).fill(1), REAL_CLOCK);
+    const dialer = new LinkDialer(certificates, (node) => ADDRESSES.get(node));
+    const run = encodeRun({ data: 'a', start: 1, name: 'a', earlier: [] });
+    const greeting = { cluster: 'ours', node: '1', lane: 'raft', ...run };
+    return dialTlsLink(dialer.connect({ to: 2, via: DIRECT }), greeting);
+  }
+
+  it('carry checkpoints only while the peer runs an older version', async () => {
+    const { node } = await startRun(mkdtempSync(join(root, 'node-')));
+    await node.start();
+    let notices = 0;
+    node.notify = async () => ++notices > 0;
+    const countNotices = async (link: Link): Promise<number> => {
+      notices = 0;
+      void waitForClose(link);
+      await waitFor(() => node.linked.length === 1);
+      for (const syncCount of [1, 2, 3]) await node.checkpoints.advance(syncCount);
+      link.close();
+      await waitFor(() => node.linked.length === 0);
+      return notices;
+    };
+    assert.equal(await countNotices(peer.dial(2, 'raft')), 0);
+    assert.equal(await countNotices(await dialAsOlderPeer()), 3);
+  });
+
+  it('make an older peer reject a disk that was rolled back within a run, but not the current disk', async () => {
     const dataDir = mkdtempSync(join(root, 'node-'));
     const { node } = await startRun(dataDir);
     await node.start();
-    const links = [node.dial(1, 'raft'), peer.dial(2, 'raft')];
+    const links = [node.dial(1, 'raft'), await dialAsOlderPeer()];
     for (const link of links) void waitForClose(link);
     await waitFor(() => peer.linked.includes(2) && node.linked.includes(1), 'both Links');
     cpSync(dataDir, `${dataDir}-snapshot`, { recursive: true });
@@ -399,6 +466,7 @@ describe('notices between nodes', () => {
     const erasure = { kind: 'checkpoint', from: 2, run, checkpoint: 9 } as const;
     assert.equal(await restored.notify(1, erasure), false);
     assert.match((await waitForClose(restored.dial(1, 'raft')))?.message ?? '', /rolled back/);
+    assert.match((await waitForClose(createGatewayDial(restored)()))?.message ?? '', /rolled back/);
     assert.match(peer.refusals.get(2) ?? '', /rolled back/);
 
     const link = (await startRun(dataDir)).node.dial(1, 'raft');

@@ -3,9 +3,8 @@
  * gRPC, which is used for one-off requests. A connecting node sends its cluster, its own identity and the purpose of
  * the Link. Nodes that have been removed or belong to another cluster are rejected with a reason.
  */
-import { X509Certificate } from 'node:crypto';
-import { connect, createServer, type Server as TlsServer, type TLSSocket } from 'node:tls';
-import { createSecureContext, type ConnectionOptions, type SecureContext } from 'node:tls';
+import { createServer, type Server as TlsServer, type TLSSocket } from 'node:tls';
+import type { MessagePort } from 'node:worker_threads';
 import {
   Client,
   Server,
@@ -27,12 +26,20 @@ import { NODE_METHODS } from './node-methods.ts';
 import { JOIN_PROTOCOL, handleJoin } from './join-protocol.ts';
 import type { RelayLink } from './credit-window.ts';
 import { KnownRuns, encodeRun, parseRun, type Run } from './known-runs.ts';
-import { DIRECT, LinkRouter, type Route } from './link-router.ts';
+import { LinkDialer } from './link-dialer.ts';
+import type { LinkKeepalive, NodeActivity } from './link-keepalive.ts';
+import { LinkRouter, type Route } from './link-router.ts';
 import { parseHost, parsePort } from '../config/node-address.ts';
 import { NodeCaller } from './node-caller.ts';
 import { NoticeSender, serveNotices, type Notice } from './node-notices.ts';
 import { RunCheckpoints } from './run-checkpoints.ts';
-import { getIssuerFingerprint, explainTlsError, checkNodeName } from './node-trust.ts';
+import {
+  getIssuerFingerprint,
+  explainTlsError,
+  checkNodeName,
+  checkServerName,
+} from './node-trust.ts';
+import type { DialSettings } from './store-dialer.ts';
 import {
   LINK_PROTOCOL,
   acceptTlsLink,
@@ -41,7 +48,7 @@ import {
   rejectTlsLink,
   type Greeting,
 } from './tls-link.ts';
-import { TUNNEL_PROTOCOL, TunnelRelay, connectThroughRelay } from './tunnel.ts';
+import { TUNNEL_PROTOCOL, TunnelRelay } from './tunnel.ts';
 
 /**
  * What a Link is used for: gateway requests to the store, Raft messages, state transfer to a lagging replica, or client
@@ -97,8 +104,10 @@ const GRPC_OPTIONS = {
   // The name in the certificates. TLS does not allow IP addresses as server names.
   'grpc.ssl_target_name_override': 'parley-node',
 };
-/** After the certificates change, existing Links are reconnected one at a time over this period. */
-const RENEW_MS = 60_000;
+/** No caller waits for the server's pings, which only free the connections of dead nodes. */
+const GRPC_SERVER_OPTIONS = { ...GRPC_OPTIONS, 'grpc.keepalive_time_ms': 30_000 };
+/** In a greeting's `features`: the node reads checkpoints from `clock` records, and needs no notices. */
+const CLOCK_CHECKPOINTS = 'clock-checkpoints';
 /** The maximum number of untrusted peers to log per minute. */
 const STRANGERS_MAX = 20;
 const STRANGERS_MS = 60_000;
@@ -125,10 +134,16 @@ const INTRODUCTIONS: ServiceDefinition = {
 
 export class NodeLinks {
   #options: NodeLinksOptions;
-  readonly #server = new Server(GRPC_OPTIONS);
+  readonly #server = new Server(GRPC_SERVER_OPTIONS);
   #certificates: PemBundle;
-  /** Shared by all outbound connections, because creating a context costs about as much as a handshake. */
-  #secureContext: SecureContext;
+  readonly #dialer: LinkDialer;
+  /** The ports of the threads that dial stores themselves. */
+  readonly #dialPorts: MessagePort[] = [];
+  readonly #activity = new Map<number, NodeActivity>();
+  /** The features in each node's last accepted greeting. */
+  readonly #features = new Map<number, readonly string[]>();
+  /** The nodes whose routes are watched without heartbeats. */
+  distantPeers: ReadonlySet<number> = new Set();
   #credentials: ChannelCredentials;
   #clusterId = '';
   #listener: TlsServer | undefined;
@@ -166,13 +181,17 @@ export class NodeLinks {
     this.#runs = new KnownRuns(options.dataDir, new Set(options.addresses.keys()));
     this.#router = new LinkRouter({
       getOthers: () => this.#others,
-      probe: (route, timeoutMs, done) => probeSocket(this.#connect(route), timeoutMs, done),
+      probe: (route, timeoutMs, done) => probeSocket(this.#dialer.connect(route), timeoutMs, done),
+      isDistant: (node) => this.distantPeers.has(node),
+      onChange: () => this.#publishDialSettings(),
       clock: REAL_CLOCK,
       timers: REAL_TIMERS,
       log: options.log,
     });
     this.#certificates = options.certificates;
-    this.#secureContext = createSecureContext(options.certificates);
+    this.#dialer = new LinkDialer(options.certificates, (node) =>
+      this.#options.addresses.get(node),
+    );
     this.#credentials = this.#createCredentials(options.certificates);
     this.#server.addService(INTRODUCTIONS, {
       Introduce: (_: unknown, answer: sendUnaryData<Buffer>) =>
@@ -184,7 +203,10 @@ export class NodeLinks {
     this.checkpoints = new RunCheckpoints({
       ...options,
       run: own.run,
-      listPeers: () => this.linked,
+      listPeers: () =>
+        this.linked.filter(
+          (node) => this.#features.get(node)?.includes(CLOCK_CHECKPOINTS) !== true,
+        ),
       announce: (to, checkpoint) => this.notify(to, { kind: 'checkpoint', ...own, checkpoint }),
     });
   }
@@ -209,7 +231,9 @@ export class NodeLinks {
         this.#sockets.add(socket);
         socket.on('close', () => this.#sockets.delete(socket));
         if (socket.alpnProtocol === LINK_PROTOCOL)
-          acceptTlsLink(socket, (link, greeting) => this.#accept(link, greeting, socket));
+          acceptTlsLink(socket, (link, greeting, keepalive) =>
+            this.#accept(link, greeting, socket, keepalive),
+          );
         else if (socket.alpnProtocol === TUNNEL_PROTOCOL) this.#relay.accept(socket);
         else calls.injectConnection(socket);
       },
@@ -256,33 +280,22 @@ export class NodeLinks {
    */
   setCertificates(certificates: PemBundle): void {
     this.#certificates = certificates;
-    this.#secureContext = createSecureContext(certificates);
     this.#credentials = this.#createCredentials(certificates);
     this.#notices.disconnect();
     this.#caller.disconnect();
     this.#listener?.setSecureContext(certificates);
-    const links = [...this.#open];
-    const renewed = new ParleyError('SHARD_UNAVAILABLE', 'a certificate was renewed');
-    for (const [i, link] of links.entries())
-      setTimeout(() => link.close(renewed), (i * RENEW_MS) / links.length).unref();
+    this.#dialer.renew(certificates, [...this.#open]);
+    this.#publishDialSettings();
   }
 
   #createCredentials({ ca, cert, key }: PemBundle): ChannelCredentials {
     return credentials.createSsl(Buffer.from(ca), Buffer.from(key), Buffer.from(cert), {
-      checkServerIdentity: (_, { raw }) => this.#checkIdentity(raw, this.#getHosts()),
+      checkServerIdentity: (_, { raw }) => checkServerName(raw, this.#getHosts()),
     });
   }
 
-  /** Returns the hosts of all nodes, or the host of the given node. */
-  #getHosts(node?: number): readonly string[] {
-    const { addresses } = this.#options;
-    const meant = node === undefined ? [...addresses.values()] : [addresses.get(node) ?? ''];
-    return meant.map((address) => parseHost(address));
-  }
-
-  #checkIdentity(certificate: Buffer, hosts: readonly string[]): Error | undefined {
-    const fault = checkNodeName(new X509Certificate(certificate), hosts);
-    return fault === undefined ? undefined : new Error(fault);
+  #getHosts(): readonly string[] {
+    return [...this.#options.addresses.values()].map((address) => parseHost(address));
   }
 
   #getTrustError(socket: TLSSocket): string | undefined {
@@ -324,6 +337,7 @@ export class NodeLinks {
     this.#clusterId = clusterId;
     this.#runs.setCluster(clusterId);
     this.checkpoints.setCluster(clusterId);
+    this.#publishDialSettings();
   }
 
   /** Follows the cluster map. A removed node keeps its address and is still trusted, so that it can learn why it is rejected. */
@@ -333,6 +347,7 @@ export class NodeLinks {
     this.#others = [...members.keys()].filter((node) => node !== this.#options.node);
     this.#runs.setListed(new Set(members.keys()));
     for (const node of this.refusals.keys()) if (!members.has(node)) this.refusals.delete(node);
+    this.#publishDialSettings();
   }
 
   /** Nodes that have a Link to this node, and are therefore in the same cluster and epoch. */
@@ -376,19 +391,46 @@ export class NodeLinks {
     return true;
   }
 
+  /** Records the checkpoint in a `clock` record, which can only arrive on an accepted Link. */
+  recordCheckpoint(from: number, checkpoint: number): void {
+    const run = this.#runs.getLinkedRun(from);
+    if (run !== undefined) this.checkpoints.record(from, run, checkpoint);
+  }
+
+  /** Keeps a StoreDialer up to date. On a broker, call this after the first checkpoint, which completes the greeting. */
+  shareDialSettings(port: MessagePort): void {
+    this.#dialPorts.push(port);
+    this.#publishDialSettings([port]);
+  }
+
+  #publishDialSettings(ports = this.#dialPorts): void {
+    const { node, addresses } = this.#options;
+    const { relays } = this.#router;
+    const identity = { node, certificates: this.#certificates, greeting: this.#greeting };
+    const settings: DialSettings = { ...identity, addresses, relays };
+    for (const port of ports) port.postMessage(settings);
+  }
+
+  get #greeting(): Greeting {
+    return {
+      cluster: this.#clusterId,
+      node: String(this.#options.node),
+      ...encodeRun(this.#options.run),
+      checkpoints: this.checkpoints.greeting,
+      features: CLOCK_CHECKPOINTS,
+    };
+  }
+
   dial(to: number, lane: NodeLane): RelayLink {
-    const { addresses, node, run } = this.#options;
-    const address = addresses.get(to);
-    if (address === undefined)
-      throw new ParleyError('SHARD_UNAVAILABLE', `node ${to} is not a member of the cluster`);
-    const greeting = { cluster: this.#clusterId, node: String(node), lane, ...encodeRun(run) };
+    this.#dialer.assertKnown(to);
+    const needsHeartbeats = (): boolean => !this.distantPeers.has(to);
     return this.#router.dial(to, (via, { onData, onClose }) => {
-      const socket = this.#connect({ to, via });
+      const socket = this.#dialer.connect({ to, via });
       socket.once('error', ({ message }) => {
         const distrust = explainTlsError(message);
         if (distrust !== undefined) this.#logUntrusted(`node ${to}`, distrust);
       });
-      const link = dialTlsLink(socket, { ...greeting, checkpoints: this.checkpoints.greeting });
+      const link = dialTlsLink(socket, { ...this.#greeting, lane }, { needsHeartbeats });
       socket.on('data', onData).once('close', onClose);
       this.#trackLink(link, socket);
       return link;
@@ -400,35 +442,23 @@ export class NodeLinks {
     return this.#router.relayed;
   }
 
-  #connect({ to, via }: Route): TLSSocket {
-    const target = { ...this.#getConnectOptions(to), ALPNProtocols: [LINK_PROTOCOL] };
-    if (via === DIRECT) return connect(target);
-    return connectThroughRelay({ to, target, relay: this.#getConnectOptions(via) });
-  }
-
-  #getConnectOptions(node: number): ConnectionOptions {
-    const address = this.#options.addresses.get(node) ?? '';
-    return {
-      secureContext: this.#secureContext,
-      host: parseHost(address),
-      port: parsePort(address),
-      checkServerIdentity: (_, { raw }) => this.#checkIdentity(raw, this.#getHosts(node)),
-    };
-  }
-
   #trackLink(link: RelayLink, socket: TLSSocket): void {
     this.#open.add(link);
     socket.once('close', () => this.#open.delete(link));
   }
 
   /** `socket` is the connection dedicated to this Link. */
-  #accept(link: RelayLink, greeting: Greeting, socket: TLSSocket): void {
-    const { node = '', lane = '' } = greeting;
+  #accept(link: RelayLink, greeting: Greeting, socket: TLSSocket, keepalive: LinkKeepalive): void {
+    const { node = '', lane = '', features = '' } = greeting;
     const from = Number(node);
     const isKnown = isLane(lane) && Number.isInteger(from);
     const rejection = isKnown ? this.#getRejection(from, greeting) : 'it runs a different version';
     if (rejection === undefined && isLane(lane)) {
       this.refusals.delete(from);
+      this.#features.set(from, features.split(' '));
+      const activity = this.#activity.get(from) ?? { heardMs: -Infinity };
+      this.#activity.set(from, activity);
+      keepalive.shareActivity(activity, { toleratesStalls: lane === 'gateway' });
       this.#trackLink(link, socket);
       const run = parseRun(greeting);
       if (run !== undefined && !socket.closed)

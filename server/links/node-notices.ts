@@ -1,6 +1,6 @@
 /**
- * Small JSON notifications between nodes, sent as gRPC calls on the node port. Connections stay open, because
- * checkpoints are announced every second. Older versions reject the method without logging anything.
+ * Small JSON notifications between nodes, sent as gRPC calls on the node port. Connections stay open for a while,
+ * because version 0.3.0 receives a checkpoint every second. Earlier versions reject the method without logging anything.
  */
 import {
   Client,
@@ -28,6 +28,8 @@ export type Notice =
 
 const PATH = '/parley.broker.v1.LinkService/Notify';
 const DEADLINE_MS = 1000;
+/** An open connection costs a ping per second. */
+const IDLE_MS_MAX = 30_000;
 /** A connection survives this many timeouts in a row, because a new handshake would add to the load of a slow node. */
 const TIMEOUTS_MAX = 8;
 
@@ -56,7 +58,11 @@ export class NoticeSender {
 
   constructor(channelOptions: ChannelOptions) {
     // A shared connection would make other calls to the node inherit this client's reconnection backoff.
-    this.#channelOptions = { ...channelOptions, 'grpc.use_local_subchannel_pool': 1 };
+    this.#channelOptions = {
+      ...channelOptions,
+      'grpc.use_local_subchannel_pool': 1,
+      'grpc.client_idle_timeout_ms': IDLE_MS_MAX,
+    };
   }
 
   /** Resolves to true if the node accepted the notice in time. Never rejects. */

@@ -53,6 +53,12 @@ export function checkNodeName(
   return isNamed ? undefined : NAMELESS;
 }
 
+/** Adapts `checkNodeName` to the `checkServerIdentity` option of TLS. */
+export function checkServerName(certificate: Buffer, hosts: readonly string[]): Error | undefined {
+  const fault = checkNodeName(new X509Certificate(certificate), hosts);
+  return fault === undefined ? undefined : new Error(fault);
+}
+
 /**
  * Checks whether other nodes with the same CAs would accept a node at this host. Returns the reason they would reject
  * it, or undefined if they would accept it.

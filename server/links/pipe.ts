@@ -5,16 +5,17 @@ import type { RelayLink } from './credit-window.ts';
  * Link is full, credits are withheld from the sender on the other Link, so backpressure works the same way as on a
  * single Link.
  */
-export function pipe(a: RelayLink, b: RelayLink): void {
-  forward(a, b);
-  forward(b, a);
+export function pipe(a: RelayLink, b: RelayLink, onSlab?: () => void): void {
+  forward(a, b, onSlab);
+  forward(b, a, onSlab);
 }
 
-function forward(from: RelayLink, to: RelayLink): void {
+function forward(from: RelayLink, to: RelayLink, onSlab?: () => void): void {
   from.listen({
     onSlab: (slab) => {
       // Forward empty slabs that were returned for reuse, because this thread never fills slabs itself.
       if (slab.isEmpty) return to.recycle(slab);
+      onSlab?.();
       to.send(slab);
       if (!to.isWritable) from.withholdCredits(true);
     },

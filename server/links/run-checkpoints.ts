@@ -23,6 +23,7 @@ interface RunCheckpointsOptions {
   readonly dataDir: string;
   /** The name of this node's current run. */
   readonly run: string;
+  /** Lists the older peers, which do not read the checkpoint from the store's `clock` record. */
   readonly listPeers: () => readonly number[];
   /** Resolves to true if the peer recorded the checkpoint. Never rejects. */
   readonly announce: (peer: number, checkpoint: number) => Promise<boolean>;
@@ -67,6 +68,11 @@ export class RunCheckpoints {
     const stored = this.#read();
     const peers = stored.cluster === cluster ? Object.entries(stored.peers ?? {}) : [];
     this.#peers = new Map(peers.map(([node, known]) => [Number(node), known]));
+  }
+
+  /** The checkpoint that may be announced. */
+  get durable(): number {
+    return this.#durable;
   }
 
   /** The greeting field that lists the last checkpoint of each earlier run. */

@@ -6,28 +6,20 @@
 import type { TLSSocket } from 'node:tls';
 import { ParleyError } from '../../core/errors.ts';
 import { SLAB_BYTES, Slab } from '../../core/record.ts';
-import { REAL_TIMERS } from '../../services/system/real-time.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import type { RelayLink } from './credit-window.ts';
 import { FramedLink, type FrameTransport } from './framed-link.ts';
-import { HEARTBEAT_MS } from './link-router.ts';
+import { LinkKeepalive, SILENT_MS_MAX, type KeepaliveTime } from './link-keepalive.ts';
 
 const FRAME_BYTES_MAX = 32 * 1024 * 1024;
 const LENGTH_BYTES = 4;
 const CONTROL_BIT = 0x8000_0000;
 /** The maximum number of used slabs to keep in the pool for incoming frames. */
 const POOLED_MAX = 16;
-const PING_MS = 1000;
-/** This timeout is needed because a machine that loses power does not close its connections. */
-const SILENT_MS_MAX = 2500;
-/**
- * The timeout from an established TCP connection to the first data. Overloaded nodes are slow to finish handshakes. If
- * they gave up and dialed again, the discarded handshakes would keep them overloaded.
- */
-const HANDSHAKE_MS_MAX = 15_000;
-/** A no-op control frame. */
-const PING: Buffer = Buffer.from(Uint32Array.of(0, 0, 0).buffer);
+const PING = 0;
 const GREETING = 5;
 const CONTROL_BYTES = 12;
+const REAL_TIME: KeepaliveTime = { clock: REAL_CLOCK, timers: REAL_TIMERS };
 
 /** The ALPN name of this protocol. */
 export const LINK_PROTOCOL = 'parley-link/1';
@@ -37,30 +29,44 @@ export type Greeting = Readonly<Record<string, string>>;
 
 type FrameListener = (slab: Slab, bytes: number) => void;
 
+interface TransportOptions {
+  /** Whether the router watches this Link closely. A dialed Link declines heartbeats by default. */
+  readonly needsHeartbeats?: () => boolean;
+  readonly time?: KeepaliveTime;
+}
+
 /** `socket` must still be connecting, and must offer LINK_PROTOCOL as its only protocol. */
-export function dialTlsLink(socket: TLSSocket, greeting: Greeting): RelayLink {
-  const transport = new TlsTransport(socket, (cause) => link.onTransportError(cause));
+export function dialTlsLink(
+  socket: TLSSocket,
+  greeting: Greeting,
+  options: TransportOptions = {},
+): RelayLink {
+  const transport = new TlsTransport(socket, (cause) => link.onTransportError(cause), {
+    needsHeartbeats: () => false,
+    ...options,
+  });
   transport.write(Buffer.concat([encodeControl(GREETING), Buffer.from(JSON.stringify(greeting))]));
   const link = new FramedLink(transport);
+  transport.keepalive.announceNeed();
   return link;
 }
 
 /** Calls `accept` for each connection that sends a greeting. */
 export function acceptTlsLink(
   socket: TLSSocket,
-  accept: (link: RelayLink, greeting: Greeting) => void,
+  accept: (link: RelayLink, greeting: Greeting, keepalive: LinkKeepalive) => void,
+  time: KeepaliveTime = REAL_TIME,
 ): void {
   let link: FramedLink | undefined;
-  const transport = new TlsTransport(socket, (cause) => link?.onTransportError(cause));
+  const transport = new TlsTransport(socket, (cause) => link?.onTransportError(cause), { time });
   transport.listen((slab, bytes) => {
     const greeting = parseGreeting(slab, bytes);
     if (greeting === undefined) return void socket.destroy();
     transport.pause();
     link = new FramedLink(transport);
     // The other node's router uses these heartbeats to detect a broken route long before the Link times out.
-    const heartbeats = REAL_TIMERS.every(HEARTBEAT_MS, () => transport.write(PING));
-    socket.once('close', () => heartbeats.cancel());
-    accept(link, greeting);
+    transport.keepalive.startHeartbeats();
+    accept(link, greeting, transport.keepalive);
   });
 }
 
@@ -100,9 +106,10 @@ function parseGreeting({ words, bytes: all }: Slab, bytes: number): Greeting | u
   return Object.fromEntries(Object.entries(parsed).map(([name, value]) => [name, String(value)]));
 }
 
-function encodeControl(kind: number): Buffer {
+function encodeControl(kind: number, value = 0): Buffer {
   const control = Buffer.alloc(CONTROL_BYTES);
   control.writeUInt32LE(kind, 4);
+  control.writeUInt32LE(value, 8);
   return control;
 }
 
@@ -110,21 +117,22 @@ class TlsTransport implements FrameTransport {
   readonly #socket: TLSSocket;
   readonly #onError: (cause: unknown) => void;
   readonly #pool: Slab[] = [];
-  readonly #pingTimer: NodeJS.Timeout;
+  readonly keepalive: LinkKeepalive;
   readonly #length = Buffer.alloc(LENGTH_BYTES);
   #lengthRead = 0;
   #slab: Slab | undefined;
   #frameBytes = 0;
   #frameRead = 0;
-  #lastReceivedMs = performance.now();
-  #pingedMs = performance.now();
-  #hasReceived = false;
   #onFrame: FrameListener | undefined;
   /** Data received while no listener was attached. */
   #rest: Buffer = Buffer.alloc(0);
 
   /** `broken` is called when the connection closes, regardless of which side closed it. */
-  constructor(socket: TLSSocket, broken: (cause: unknown) => void) {
+  constructor(
+    socket: TLSSocket,
+    broken: (cause: unknown) => void,
+    { needsHeartbeats, time = REAL_TIME }: TransportOptions = {},
+  ) {
     this.#socket = socket;
     this.#onError = broken;
     socket.setNoDelay(true);
@@ -132,14 +140,25 @@ class TlsTransport implements FrameTransport {
     socket.on('data', (chunk: Buffer) => this.#receive(chunk));
     socket.on('error', broken);
     socket.on('close', () => {
-      clearInterval(this.#pingTimer);
+      this.keepalive.stop();
       broken(undefined);
     });
-    this.#pingTimer = setInterval(() => this.#ping(), PING_MS).unref();
+    this.keepalive = new LinkKeepalive({
+      ...time,
+      needsHeartbeats,
+      isConnecting: () => socket.connecting,
+      isReading: () => this.#onFrame !== undefined,
+      ping: (value) => this.write(encodeControl(PING, value)),
+      onTimeout: () => {
+        socket.destroy();
+        broken(new ParleyError('PING_TIMEOUT', 'the other node is not responding'));
+      },
+    });
   }
 
   write(frame: Buffer, written?: () => void): void {
     if (this.#socket.destroyed || this.#socket.writableEnded) return;
+    this.keepalive.onSent();
     if (frame.readUInt32LE(0) !== 0) {
       this.#socket.write(frame, (error) => {
         if (error === undefined || error === null) written?.();
@@ -152,7 +171,7 @@ class TlsTransport implements FrameTransport {
   }
 
   end(): void {
-    clearInterval(this.#pingTimer);
+    this.keepalive.stop();
     // A paused socket would not notice that the peer has closed.
     this.#onFrame ??= () => undefined;
     this.#socket.resume().end();
@@ -162,7 +181,6 @@ class TlsTransport implements FrameTransport {
 
   listen(arrived: FrameListener): void {
     this.#onFrame = arrived;
-    this.#lastReceivedMs = performance.now();
     const rest = this.#rest;
     this.#rest = Buffer.alloc(0);
     this.#receive(rest);
@@ -185,23 +203,8 @@ class TlsTransport implements FrameTransport {
     this.#pool.push(slab);
   }
 
-  #ping(): void {
-    const limitMs = this.#hasReceived || this.#socket.connecting ? SILENT_MS_MAX : HANDSHAKE_MS_MAX;
-    const nowMs = performance.now();
-    // A stall of this thread does not count as silence, because the peer's data may be waiting to be read.
-    const stalledMs = Math.max(0, nowMs - this.#pingedMs - PING_MS);
-    this.#pingedMs = nowMs;
-    const silentMs = nowMs - this.#lastReceivedMs - stalledMs;
-    // Skip the timeout check until a listener is attached, because nothing is read from the socket before then.
-    if (this.#onFrame !== undefined && silentMs > limitMs) {
-      this.#socket.destroy();
-      this.#onError(new ParleyError('PING_TIMEOUT', 'the other node is not responding'));
-    } else this.write(PING);
-  }
-
   #receive(chunk: Buffer): void {
-    this.#lastReceivedMs = performance.now();
-    this.#hasReceived ||= chunk.length > 0;
+    this.keepalive.onReceived(chunk.length);
     let at = 0;
     while (at < chunk.length && this.#onFrame !== undefined && !this.#socket.destroyed)
       at +=
@@ -244,6 +247,8 @@ class TlsTransport implements FrameTransport {
     this.#frameRead += taken;
     if (this.#frameRead < this.#frameBytes) return taken;
     this.#slab = undefined;
+    const { words } = slab;
+    if (words[0] === 0 && words[1] === PING) this.keepalive.onPing(words[2] ?? 0);
     this.#onFrame?.(slab, this.#frameBytes);
     return taken;
   }

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer } from 'node:tls';
+import { MessageChannel } from 'node:worker_threads';
 import { afterEach, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import type { Link } from '../../core/link.ts';
@@ -15,6 +16,7 @@ import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { JOIN_PROTOCOL } from './join-protocol.ts';
 import { createNodeCertificates } from './node-certificates.ts';
 import { NodeLinks } from './node-links.ts';
+import { StoreDialer } from './store-dialer.ts';
 import { CuttableProxy } from './testing/cuttable-proxy.ts';
 import { LINK_PROTOCOL, probeSocket } from './tls-link.ts';
 import { connectThroughRelay } from './tunnel.ts';
@@ -124,6 +126,27 @@ describe('a tunnel through another node', () => {
     await waitFor(() => relayed.echoed.length === 1000 && link.isWritable);
     assert.deepEqual(relayed.echoed, [...relayed.echoed.keys()]);
     assert.deepEqual(new Set(accepted.map(String)), new Set([`${TARGET},${CALLER}`]));
+  });
+
+  it('carries the Links of a gateway thread to a distant node until the direct route is back', async () => {
+    const { caller, proxy } = await createFixture();
+    caller.distantPeers = new Set([TARGET]);
+    const { port1, port2 } = new MessageChannel();
+    caller.shareDialSettings(port2);
+    const dialer = new StoreDialer(port1);
+    const dial = () => exchange(dialer.dial(TARGET) ?? assert.fail());
+    const [watched, direct] = [exchange(caller.dial(TARGET, 'raft')), dial()];
+    await waitFor(() => watched.echoed.length > 0 && direct.echoed.length > 0);
+    const published = once(port1, 'message');
+    proxy.cut('silent');
+    await published;
+    assert.notEqual(direct.closeReason, undefined);
+    exchange(caller.dial(TARGET, 'raft'));
+    const relayed = dial();
+    await waitFor(() => relayed.echoed.length > 0);
+    proxy.restore();
+    assert.match(await waitFor(() => relayed.closeReason), /the route between the nodes changed/);
+    assert.deepEqual(caller.relayed, []);
   });
 
   it('leaves authorization to the target, and passes on its reason', async () => {

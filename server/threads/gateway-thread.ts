@@ -39,6 +39,7 @@ import { listRevokedSessions } from '../accounts/grace-revocations.ts';
 import { IdentityGateway, type UserWrite } from '../accounts/identity-port.ts';
 import { createLinkSource } from '../links/link-source.ts';
 import { MessagePortLink } from '../links/message-port-link.ts';
+import { StoreDialer } from '../links/store-dialer.ts';
 import type { LiveConnection } from '../../services/push/live-users.ts';
 import { createLogger, type LogLevel } from '../monitoring/log.ts';
 import type { SetupCalls } from '../../services/workspace/setup/contract.ts';
@@ -67,6 +68,8 @@ export interface GatewayThreadOptions extends CommonGatewayOptions {
   readonly control: MessagePort;
   /** Calls to the main thread: MainCalls. */
   readonly main: MessagePort;
+  /** The port for this thread's StoreDialer. Undefined on a standalone server. */
+  readonly dialPort: MessagePort | undefined;
   readonly place: GatewayLocation;
   /** Undefined if this is the node's only gateway thread. */
   readonly nodeLimits: NodeLimits<SharedArrayBuffer> | undefined;
@@ -198,6 +201,7 @@ class GatewayThread implements GatewayCalls {
   readonly #options: GatewayThreadOptions;
   readonly #log: Logger;
   readonly #main: MainCalls;
+  readonly #dialer: StoreDialer | undefined;
   readonly #verifier: LocalVerifier;
   readonly #identity: IdentityGateway;
   readonly #gateway: Gateway;
@@ -218,17 +222,14 @@ class GatewayThread implements GatewayCalls {
     this.#features = [...options.features];
     this.#log = createLogger(options.logLevel, options.name);
     this.#main = createRpcClient<MainCalls>(options.main);
+    this.#dialer = options.dialPort && new StoreDialer(options.dialPort);
     this.#verifier = this.#createVerifier();
     const origins = this.#createOrigins();
     this.#counts = this.#createRedisCounts();
     const nodeLimits = options.nodeLimits && openNodeLimits(options.nodeLimits);
     const identity = (this.#identity = this.#createIdentity());
     this.#gateway = new Gateway({
-      connectStores: options.nodes.map((node) =>
-        createLinkSource(undefined, (port) =>
-          this.#main.connectStore(markTransferable(port), node),
-        ),
-      ),
+      connectStores: options.nodes.map((node) => () => this.#connectStore(node)),
       storeNodes: options.nodes,
       ...(options.isClustered && { cluster: this.#createMapHandlers() }),
       identity,
@@ -290,12 +291,15 @@ class GatewayThread implements GatewayCalls {
     THREAD_LOOP.pause(ms);
   }
 
+  #connectStore(node: number): Link {
+    const attach = (port: MessagePort): Promise<void> =>
+      this.#main.connectStore(markTransferable(port), node);
+    return this.#dialer?.dial(node) ?? createLinkSource(undefined, attach)();
+  }
+
   #createMapHandlers(): { connectNode(node: number): Link; onMap(): void } {
     return {
-      connectNode: (node) =>
-        createLinkSource(undefined, (port) =>
-          this.#main.connectStore(markTransferable(port), node),
-        )(),
+      connectNode: (node) => this.#connectStore(node),
       // The main thread receives the map over its own Links.
       onMap: () => undefined,
     };

@@ -19,6 +19,8 @@ interface GatewayThreadsOptions {
   readonly common: CommonGatewayOptions;
   /** The objects that serve the threads' calls to the main thread. */
   readonly services: readonly object[];
+  /** Resolves to undefined on a standalone server. */
+  readonly createDialPort: () => Promise<MessagePort | undefined>;
   readonly spawn: (options: GatewayThreadOptions, transfer: MessagePort[]) => Worker;
 }
 
@@ -28,9 +30,18 @@ export class GatewayThreads {
   readonly calls: NodeGateway;
   readonly #config: Config;
 
-  constructor({ config, log, common, services, spawn }: GatewayThreadsOptions) {
+  static async create(options: GatewayThreadsOptions): Promise<GatewayThreads> {
+    const length = countGatewayThreads(options.config, readMachineResources());
+    const dialPorts = await Promise.all(Array.from({ length }, options.createDialPort));
+    return new GatewayThreads(options, dialPorts);
+  }
+
+  private constructor(
+    { config, log, common, services, spawn }: GatewayThreadsOptions,
+    dialPorts: readonly (MessagePort | undefined)[],
+  ) {
     this.#config = config;
-    const count = countGatewayThreads(config, readMachineResources());
+    const count = dialPorts.length;
     if (count < config.gatewayThreads)
       log.warn('PARLEY_GATEWAY_THREADS is ignored: several gateway threads require Linux');
     if (count > 1) log.info('serving clients on several gateway threads', { threads: count });
@@ -40,7 +51,7 @@ export class GatewayThreads {
     const siblings: Pick<NodeGateway, 'onUserWrite'> = {
       onUserWrite: (write) => this.calls.onUserWrite(write),
     };
-    this.threads = Array.from({ length: count }, (_, gateway) => {
+    this.threads = dialPorts.map((dialPort, gateway) => {
       const [control, main] = [new MessageChannel(), new MessageChannel()];
       serveCalls(main.port1, log, ...targets, siblings);
       const options: GatewayThreadOptions = {
@@ -48,10 +59,15 @@ export class GatewayThreads {
         name: gateway === 0 ? 'gateway' : `gateway-${gateway}`,
         place: { node: config.nodeId, gateway },
         nodeLimits,
+        dialPort,
         control: control.port2,
         main: main.port2,
       };
-      const worker = spawn(options, [options.control, options.main]);
+      const worker = spawn(options, [
+        options.control,
+        options.main,
+        ...(dialPort ? [dialPort] : []),
+      ]);
       return { worker, calls: createRpcClient<GatewayCalls>(control.port1) };
     });
     const all = combineGateways(this.threads.map(({ calls }) => calls));

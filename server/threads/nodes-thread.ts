@@ -1,10 +1,11 @@
 /**
  * The thread that communicates with the other nodes in the cluster. On a broker it also runs the store, which reads and
- * writes its Links without waking another thread (docs/decisions/0059). Links that belong to the gateway or the main
- * thread are piped to a port.
+ * writes its Links without waking another thread (docs/decisions/0059). Gateway threads dial other stores themselves
+ * (store-dialer.ts). Links between gateways, and the main thread's Links on a node without a store, are piped to a port.
  */
 import { flushCompileCache } from 'node:module';
 import { MessageChannel, parentPort, workerData, type MessagePort } from 'node:worker_threads';
+import type { Timer } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { counter, gauge, type Logger, type MetricSample } from '../../core/observe.ts';
 import { TlsCertificate, type PemBundle } from '../../gateways/http/tls-certificate.ts';
@@ -18,7 +19,7 @@ import { NodeLinks, type Introduction, type NodeLane } from '../links/node-links
 import { checkOwnCertificate } from '../links/node-trust.ts';
 import { pipe } from '../links/pipe.ts';
 import { createLogger, type LogLevel } from '../monitoring/log.ts';
-import { REAL_CLOCK } from '../../services/system/real-time.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { createRpcClient, serveCalls, markTransferable } from '../links/rpc.ts';
 import { sampleThreadTime } from '../monitoring/thread-time.ts';
 import type { RelayLink } from '../links/credit-window.ts';
@@ -51,6 +52,9 @@ export interface NodesCalls {
   /** Enables Links between the nodes of this cluster. */
   setCluster(clusterId: string): Promise<void>;
   setMembers(addresses: ReadonlyMap<number, string>): Promise<void>;
+  setDistantPeers(nodes: ReadonlySet<number>): Promise<void>;
+  /** Posts the settings for a StoreDialer on the port, now and after every change. */
+  shareDialSettings(port: MessagePort): Promise<void>;
   /** Connects the port to a new Link to the given node. */
   dial(node: number, lane: NodeLane, port: MessagePort): Promise<void>;
   /** Calls another node on behalf of an operator. `method` is one of NODE_METHODS. */
@@ -58,8 +62,8 @@ export interface NodesCalls {
   /** Asks the node to refresh its record of this node's gateway. Resolves when it has, or after a short timeout. */
   notifyGatewayChange(node: number): Promise<void>;
   sendHint(node: number, hint: UserHint): Promise<void>;
-  /** Writes and announces a checkpoint if the store's sync count has changed (run-checkpoints.ts). */
-  advanceCheckpoint(syncCount: number): Promise<void>;
+  /** Writes a checkpoint now, and then in every second in which the store has synced (run-checkpoints.ts). */
+  startCheckpoints(): Promise<void>;
   stopCheckpoints(): Promise<void>;
   /** Returns the fingerprint of the CA that nodes use to authenticate each other. */
   getCaFingerprint(): Promise<Uint8Array>;
@@ -81,6 +85,10 @@ export interface InboundHandlers {
   redeem(proof: string): Promise<Uint8Array>;
 }
 
+const CHECKPOINT_MS = 1000;
+/** The store sends its `clock` records on the full second. A checkpoint that is written shortly before is not delayed. */
+const CHECKPOINT_OFFSET_MS = 800;
+
 class NodesThread implements NodesCalls {
   readonly #options: NodesThreadOptions;
   readonly #main: InboundHandlers;
@@ -88,6 +96,8 @@ class NodesThread implements NodesCalls {
   #links: NodeLinks | undefined;
   #store: StoreHost | undefined;
   #certificate: TlsCertificate | undefined;
+  #checkpointTimer: Timer | undefined;
+  #pipedSlabs = 0;
   #introduction: Introduction = { clusterFile: '', isFounding: false };
 
   constructor(options: NodesThreadOptions) {
@@ -115,7 +125,10 @@ class NodesThread implements NodesCalls {
   /** Only brokers load the store's modules. */
   async hostStore(store: StoreThreadOptions): Promise<void> {
     const { StoreHost } = await import('./store-host.ts');
-    this.#store = new StoreHost(store, (node, lane) => this.#dial(node, lane));
+    this.#store = new StoreHost(store, (node, lane) => this.#dial(node, lane), {
+      getOwn: () => this.#links?.checkpoints.durable ?? 0,
+      onPeer: (node, checkpoint) => this.#links?.recordCheckpoint(node, checkpoint),
+    });
     flushCompileCache();
   }
 
@@ -126,8 +139,12 @@ class NodesThread implements NodesCalls {
       return;
     }
     const { port1, port2 } = new MessageChannel();
-    pipe(link, new MessagePortLink(port1, { isRelay: true }));
+    this.#pipe(link, port1);
     this.#main.onLink(lane, markTransferable(port2)).catch(() => port1.close());
+  }
+
+  #pipe(link: RelayLink, port: MessagePort): void {
+    pipe(link, new MessagePortLink(port, { isRelay: true }), () => this.#pipedSlabs++);
   }
 
   #dial(node: number, lane: NodeLane): RelayLink {
@@ -172,8 +189,16 @@ class NodesThread implements NodesCalls {
     return Promise.resolve();
   }
 
+  async setDistantPeers(nodes: ReadonlySet<number>): Promise<void> {
+    if (this.#links !== undefined) this.#links.distantPeers = nodes;
+  }
+
+  async shareDialSettings(port: MessagePort): Promise<void> {
+    this.#links?.shareDialSettings(port);
+  }
+
   async dial(node: number, lane: NodeLane, port: MessagePort): Promise<void> {
-    pipe(this.#dial(node, lane), new MessagePortLink(port, { isRelay: true }));
+    this.#pipe(this.#dial(node, lane), port);
   }
 
   callNode(node: number, name: string, request: Uint8Array): Promise<Uint8Array> {
@@ -191,11 +216,19 @@ class NodesThread implements NodesCalls {
     await this.#links?.notify(node, { kind: 'hint', from: this.#options.node, ...hint });
   }
 
-  async advanceCheckpoint(syncCount: number): Promise<void> {
-    await this.#links?.checkpoints.advance(syncCount);
+  async startCheckpoints(): Promise<void> {
+    await this.#links?.checkpoints.advance(0);
+    const advance = (): void => {
+      const syncCount = this.#store?.syncCount;
+      if (syncCount !== undefined) void this.#links?.checkpoints.advance(syncCount);
+    };
+    this.#checkpointTimer = REAL_TIMERS.every(CHECKPOINT_MS, () =>
+      REAL_TIMERS.after(CHECKPOINT_OFFSET_MS, advance),
+    );
   }
 
   async stopCheckpoints(): Promise<void> {
+    this.#checkpointTimer?.cancel();
     await this.#links?.checkpoints.stop();
   }
 
@@ -221,6 +254,11 @@ class NodesThread implements NodesCalls {
         'parley_node_certificates_refused_total',
         'Peer connections rejected because the certificate does not identify a node of this cluster',
         distrusted,
+      ),
+      counter(
+        'parley_node_slabs_piped_total',
+        'Batches of records that crossed an extra thread on their way to or from another node',
+        this.#pipedSlabs,
       ),
       gauge(
         'parley_node_peers_relayed',

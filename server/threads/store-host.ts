@@ -26,7 +26,11 @@ import type { EngineOptions, EngineReport } from '../../broker/runtime/log/engin
 import type { PeerLane } from '../../broker/runtime/peers/peer-links.ts';
 import type { StoreReport } from '../../broker/runtime/peers/store-report.ts';
 import { Store } from '../../broker/runtime/store.ts';
-import type { StoreLimits, StoreStorage } from '../../broker/runtime/store-options.ts';
+import type {
+  DiskCheckpoints,
+  StoreLimits,
+  StoreStorage,
+} from '../../broker/runtime/store-options.ts';
 import { createQueryHandler } from '../../broker/service/query-service.ts';
 import { renderConversation } from '../../broker/service/render.ts';
 import { writeFileAtomic } from '../../services/system/atomic-write.ts';
@@ -118,8 +122,6 @@ export interface StoreCalls {
   getHistoryMetrics(): Promise<readonly MetricSample[]>;
   /** Returns the number of rows that the store has appended to conversations since it started. */
   getRowCount(): Promise<number>;
-  /** Returns the number of log frames that the store has made durable since it started. */
-  getSyncCount(): Promise<number>;
   /** Applies settings that an operator changed. */
   configure(changed: StoreSettings): Promise<void>;
   report(): Promise<StoreReport>;
@@ -176,6 +178,7 @@ type DialPeer = (node: number, lane: PeerLane) => Link;
 
 export class StoreHost implements StoreCalls {
   readonly #dialPeer: DialPeer;
+  readonly #checkpoints: DiskCheckpoints | undefined;
   readonly #options: StoreThreadOptions;
   readonly #log: Logger;
   #opened: Store | undefined;
@@ -189,7 +192,8 @@ export class StoreHost implements StoreCalls {
   #replacedAtHold = 0;
 
   /** Starts serving the main thread's calls. */
-  constructor(options: StoreThreadOptions, dialPeer: DialPeer) {
+  constructor(options: StoreThreadOptions, dialPeer: DialPeer, checkpoints?: DiskCheckpoints) {
+    this.#checkpoints = checkpoints;
     this.#dialPeer = dialPeer;
     this.#options = options;
     this.#log = createLogger(options.logLevel, options.name);
@@ -226,6 +230,7 @@ export class StoreHost implements StoreCalls {
       engines: this.#buildEngineOptions(),
       history: await this.#openHistory(),
       connectPeer: this.#dialPeer,
+      checkpoints: this.#checkpoints,
       createMachine: () => new PackedConversationMachine(),
       createAccounts: () => new DirectoryMachine(),
       render: renderConversation,
@@ -276,8 +281,10 @@ export class StoreHost implements StoreCalls {
     return this.#requireStore().units.reduce((sum, { effects }) => sum + effects.rows, 0);
   }
 
-  async getSyncCount(): Promise<number> {
-    const { frames, isInFlight } = this.#requireStore().loop;
+  /** The number of log frames that the store has made durable since it started. Undefined unless it is running. */
+  get syncCount(): number | undefined {
+    if (this.#store === undefined) return undefined;
+    const { frames, isInFlight } = this.#store.loop;
     return frames - Number(isInFlight);
   }
 

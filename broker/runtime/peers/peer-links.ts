@@ -3,6 +3,7 @@
  * each peer, so that a state transfer to a lagging replica never delays a heartbeat. Messages may be lost, and Raft
  * retransmits as needed.
  */
+import { toDataView } from '../../../core/bytes.ts';
 import type { Timers } from '../../../core/clock.ts';
 import type { ReplicaId } from '../../../core/ids.ts';
 import { ReconnectingLink } from '../../../core/reconnecting-link.ts';
@@ -31,6 +32,12 @@ export interface PeerLinksOptions {
 }
 
 const NOTHING = new Uint8Array(0);
+const CHECKPOINT_BYTES = 8;
+
+/** Reads the payload of a `clock` record. Returns undefined for an older peer, which sends none. */
+export function readCheckpoint(payload: Uint8Array): number | undefined {
+  return payload.length < CHECKPOINT_BYTES ? undefined : toDataView(payload).getFloat64(0, true);
+}
 
 export class PeerLinks {
   readonly #options: PeerLinksOptions;
@@ -78,11 +85,12 @@ export class PeerLinks {
     this.#getLink(peer, 'raft').write(header, payload);
   }
 
-  /** Sends the local time and the highest feature level that this store supports. */
-  sendTime(peer: ReplicaId, wallMs: number, level: number): void {
+  /** Sends the local time, the highest feature level that this store supports, and its disk checkpoint. */
+  sendTime(peer: ReplicaId, wallMs: number, level: number, checkpoint = 0): void {
     const { replica: handle } = this.#options;
     const header = { kind: RECORD.clock, handle, position: wallMs, extra: level };
-    this.#getLink(peer, 'raft').write(header, NOTHING);
+    const payload = this.#getLink(peer, 'raft').reserve(header, CHECKPOINT_BYTES);
+    if (payload !== undefined) toDataView(payload).setFloat64(0, checkpoint, true);
   }
 
   sendPlacement({ peer, flags, shard, position, extra }: PlacementRecord): void {

@@ -45,7 +45,7 @@ import { MapReplica } from './map-replica.ts';
 import { Members } from './members.ts';
 import { PeerClocks } from './peer-clocks.ts';
 import { countTransfers, type PeerCounts } from './peer-counts.ts';
-import { PeerLinks } from './peer-links.ts';
+import { PeerLinks, readCheckpoint } from './peer-links.ts';
 import { decodePeerMessage } from './peer-message.ts';
 import { PeerResponder } from './peer-requests.ts';
 import { StateComparison } from './state-comparison.ts';
@@ -256,10 +256,11 @@ export class Peers {
   }
 
   #compareClocks(): void {
-    const { clock, settings } = this.#options;
+    const { clock, settings, checkpoints } = this.#options;
     const { peers } = this.maps;
     if (peers.length === 0) return;
-    for (const peer of peers) this.#links.sendTime(peer, clock.nowMs(), settings.featureLevel);
+    for (const peer of peers)
+      this.#links.sendTime(peer, clock.nowMs(), settings.featureLevel, checkpoints?.getOwn());
     this.#clocks.check();
     this.#preferences.isClockOff = this.#clocks.isOff;
     this.#stamps?.setAgreement(this.#clocks.isRight);
@@ -468,11 +469,8 @@ export class Peers {
         extra: extraAt(slab, at),
       });
     else if (kind === RECORD.clusterMap) this.maps.adopt(decodeClusterMap(payload));
-    else if (kind === RECORD.clock) {
-      const peer = handleAt(slab, at) as ReplicaId;
-      this.#clocks.addSample(peer, positionAt(slab, at));
-      this.#levels.set(peer, extraAt(slab, at));
-    } else if (kind === RECORD.spans)
+    else if (kind === RECORD.clock) this.#handleClock(at, slab);
+    else if (kind === RECORD.spans)
       this.#comparison?.onSpans({
         shard,
         peer: handleAt(slab, at) as ReplicaId,
@@ -504,6 +502,14 @@ export class Peers {
         answers.respond(request, isDone && shards >= this.#units.length),
       );
     }
+  }
+
+  #handleClock(at: number, slab: Slab): void {
+    const peer = handleAt(slab, at) as ReplicaId;
+    this.#clocks.addSample(peer, positionAt(slab, at));
+    this.#levels.set(peer, extraAt(slab, at));
+    const checkpoint = readCheckpoint(payloadAt(slab, at));
+    if (checkpoint !== undefined) this.#options.checkpoints?.onPeer(peer, checkpoint);
   }
 
   #handlePlacement(record: PlacementRecord): void {

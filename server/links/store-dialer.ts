@@ -1,0 +1,64 @@
+/**
+ * Dials the stores of other nodes from a gateway thread or the main thread, so that their slabs do not pass through the
+ * local store's thread. The nodes thread chooses the routes by watching its own Links, and publishes them on a port.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
+import { invariant } from '../../core/invariant.ts';
+import type { Link } from '../../core/link.ts';
+import type { PemBundle } from '../../gateways/http/tls-certificate.ts';
+import { LinkDialer } from './link-dialer.ts';
+import { DIRECT, routeChangedError, type Route } from './link-router.ts';
+import { dialTlsLink, type Greeting } from './tls-link.ts';
+
+/** Everything that a thread needs to dial as this node. Each message on the port replaces the previous one. */
+export interface DialSettings {
+  readonly node: number;
+  readonly addresses: ReadonlyMap<number, string>;
+  readonly certificates: PemBundle;
+  /** Lacks only the lane. */
+  readonly greeting: Greeting;
+  /** The relay of each node that is not reached directly. */
+  readonly relays: ReadonlyMap<number, number>;
+}
+
+export class StoreDialer {
+  readonly #dialer: LinkDialer;
+  readonly #open = new Map<Link, Route>();
+  #settings: DialSettings;
+
+  /** The other end of `port` must already have been passed to `NodeLinks.shareDialSettings`. */
+  constructor(port: MessagePort) {
+    const first: { message: DialSettings } | undefined = receiveMessageOnPort(port);
+    invariant(first !== undefined, 'store-dialer.settings-shared');
+    this.#settings = first.message;
+    this.#dialer = new LinkDialer(this.#settings.certificates, (node) =>
+      this.#settings.addresses.get(node),
+    );
+    port.on('message', (settings: DialSettings) => this.#update(settings)).unref();
+  }
+
+  /** Returns undefined for this node's own store. Throws if the node's address is not known yet. */
+  dial(to: number): Link | undefined {
+    if (to === this.#settings.node) return undefined;
+    this.#dialer.assertKnown(to);
+    const route = { to, via: this.#getVia(to) };
+    const socket = this.#dialer.connect(route);
+    const link = dialTlsLink(socket, { ...this.#settings.greeting, lane: 'gateway' });
+    this.#open.set(link, route);
+    socket.once('close', () => this.#open.delete(link));
+    return link;
+  }
+
+  #getVia(to: number): number {
+    return this.#settings.relays.get(to) ?? DIRECT;
+  }
+
+  #update(settings: DialSettings): void {
+    if (!isDeepStrictEqual(settings.certificates, this.#settings.certificates))
+      this.#dialer.renew(settings.certificates, [...this.#open.keys()]);
+    this.#settings = settings;
+    for (const [link, { to, via }] of this.#open)
+      if (via !== this.#getVia(to)) link.close(routeChangedError());
+  }
+}

@@ -1,0 +1,121 @@
+import assert from 'node:assert/strict';
+import { duplexPair, type Duplex } from 'node:stream';
+import { setImmediate as turn } from 'node:timers/promises';
+import type { TLSSocket } from 'node:tls';
+import { describe, it } from 'mocha';
+import type { Link } from '../../core/link.ts';
+import { RECORD, SlabWriter, forEachRecord, holdPayload, type Slab } from '../../core/record.ts';
+import { VirtualTime } from '../../core/testing/virtual-time.ts';
+import { acceptTlsLink, dialTlsLink } from './tls-link.ts';
+
+const STEP_MS = 40;
+const ignore = (): void => undefined;
+
+function send(link: Link, byte = 0): void {
+  const writer = new SlabWriter((slab) => link.send(slab), ignore);
+  writer.write({ kind: RECORD.raft }, Uint8Array.of(byte));
+  writer.flush();
+}
+
+/** Both ends of a Link over a stream pair, on a virtual clock. */
+async function connect(needsHeartbeats?: () => boolean) {
+  const clock = new VirtualTime();
+  const time = { clock, timers: clock };
+  const state = { controlFrames: 0, isClosed: false, received: [] as Slab[] };
+  const node = { heardMs: -Infinity };
+  const toSocket = (stream: Duplex): TLSSocket => {
+    // Each chunk is one frame, and the first word of a control frame has its highest bit set.
+    stream.on('data', (frame: Buffer) => (state.controlFrames += frame.readUInt32LE(0) >>> 31));
+    return Object.assign(stream, { setNoDelay: ignore }) as unknown as TLSSocket;
+  };
+  const [near, far] = duplexPair({ objectMode: true });
+  const events = {
+    onSlab: (slab: Slab) => void (slab.isEmpty || state.received.push(slab)),
+    onWritable: ignore,
+    closed: () => (state.isClosed = true),
+  };
+  const dialed = dialTlsLink(
+    toSocket(near),
+    {},
+    { time, ...(needsHeartbeats && { needsHeartbeats }) },
+  );
+  dialed.listen(events);
+  const accepted = await new Promise<Link>((done) =>
+    acceptTlsLink(
+      toSocket(far),
+      (link, _, keepalive) => {
+        keepalive.shareActivity(node, { toleratesStalls: true });
+        link.listen(events);
+        done(link);
+      },
+      time,
+    ),
+  );
+  /** Returns the control frames per second, in both directions together. */
+  const run = async (seconds: number, onStep: () => void = ignore): Promise<number> => {
+    await turn();
+    state.controlFrames = 0;
+    for (let ms = 0; ms < seconds * 1000; ms += STEP_MS) {
+      onStep();
+      clock.advanceSync(STEP_MS);
+      await turn();
+    }
+    return state.controlFrames / seconds;
+  };
+  const hearNode = (): void => void (node.heardMs = clock.monotonicMs());
+  return { dialed, accepted, state, run, hearNode, silenceDialer: () => near.cork() };
+}
+
+describe('a TLS Link', () => {
+  it('carries two control frames per second when it is idle and belongs to a gateway', async () => {
+    const { run, state } = await connect();
+    assert.deepEqual([await run(20), state.isClosed], [2, false]);
+  });
+
+  it('carries six while the nodes share a shard, and otherwise two', async () => {
+    let isShared = true;
+    const { run, dialed, state } = await connect(() => isShared);
+    for (isShared of [true, false, true]) {
+      // The change must be announced although data replaces the pings.
+      await run(1, () => send(dialed));
+      assert.deepEqual([await run(10), state.isClosed], [isShared ? 6 : 2, false]);
+    }
+  });
+
+  it('carries none while both ends send data', async () => {
+    const { run, dialed, accepted } = await connect(() => true);
+    assert.equal(await run(3, () => [send(dialed), send(accepted)]), 0);
+  });
+
+  it('closes within three seconds if the dialing node is silent', async () => {
+    const { run, state, silenceDialer } = await connect();
+    await run(1);
+    silenceDialer();
+    await run(3);
+    assert.ok(state.isClosed);
+  });
+
+  it('outlasts a stall of the dialing thread for 15 seconds if its node sends on other Links', async () => {
+    const { run, state, silenceDialer, hearNode } = await connect();
+    await run(1);
+    silenceDialer();
+    await run(15, hearNode);
+    assert.ok(!state.isClosed);
+    await run(1, hearNode);
+    assert.ok(state.isClosed);
+  });
+
+  it('never shows a later frame through the view of a released payload', async () => {
+    const { dialed, accepted, state } = await connect();
+    send(accepted, 1);
+    await turn();
+    const [slab = assert.fail()] = state.received;
+    const views: Uint8Array[] = [];
+    forEachRecord(slab, (at) => views.push(holdPayload(slab, at)));
+    assert.equal(views[0]?.[0], 1);
+    dialed.recycle(slab);
+    send(accepted, 2);
+    await turn();
+    assert.deepEqual([state.received.length, views[0]?.[0]], [2, undefined]);
+  });
+});
