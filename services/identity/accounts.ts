@@ -2,6 +2,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
+import { CallBatcher } from './call-batcher.ts';
 import type { UserId } from '../../core/ids.ts';
 import type { AccountAudit } from './account-audit.ts';
 import { rejectAppUser } from './app-users/app-user-rules.ts';
@@ -58,6 +59,12 @@ const USERNAME_MAX = 50;
 const PASSWORD_UNITS_MAX = 1_024;
 
 export class Accounts {
+  /** Sessions that were rotated together also read their accounts together. */
+  readonly #reads = new CallBatcher({
+    sizeMax: 100,
+    intervalMs: 0,
+    run: (userIds: readonly Caller['userId'][]) => this.#options.store.findAccounts(userIds),
+  });
   readonly #options: AccountsOptions;
   /** Accounts are never removed, so we can stop querying the database once the first account exists. */
   #hasAccounts = false;
@@ -295,7 +302,9 @@ export class Accounts {
 
   async refresh(refreshToken: string): Promise<SignInResult> {
     const tokens = await this.#options.sessions.refresh(refreshToken);
-    const row = await this.#requireAccount(tokens);
+    const rows = await this.#reads.add(tokens.userId);
+    const row =
+      rows.find(({ userId }) => userId === tokens.userId) ?? (await this.#requireAccount(tokens));
     assertNotSuspended(row);
     // Guest tokens have fewer permissions, so the access token is reissued.
     const isGuest = row.kind === 'guest';

@@ -21,6 +21,10 @@ import {
 } from '../../database/rows.ts';
 import type { TimePosition } from '../../../core/time-pages.ts';
 import { ACCOUNT_PAGE_SIZE } from '../account-lists.ts';
+import { CallBatcher } from '../call-batcher.ts';
+
+const ROTATIONS_MAX = 25;
+const ROTATION_WAIT_MS = 50;
 
 export const SESSION_COLUMNS = `session_id, user_id, device_id, refresh_count, rotated_at, refresh_expires_at,
   expires_at, created_at, last_seen_at, revoked_at`;
@@ -37,6 +41,21 @@ const ROTATE: Statement = {
     refresh_expires_at = least($4, expires_at)
     where session_id = $1 and refresh_count = $2 and revoked_at is null
       and refresh_expires_at > $3 and expires_at > $3
+    returning ${SESSION_COLUMNS}`,
+};
+/**
+ * Skips locked rows. If it waited, one session could delay the others, or cause a deadlock with a revocation, which locks
+ * a user's sessions in no particular order.
+ */
+const ROTATE_MANY: Statement = {
+  name: 'sessions_rotate_many',
+  text: `update sessions set refresh_count = refresh_count + 1, rotated_at = r.at, last_seen_at = r.at,
+    refresh_expires_at = least(r.until, expires_at)
+    from unnest($1::uuid[], $2::bigint[], $3::timestamptz[], $4::timestamptz[]) as r (id, presented, at, until)
+    where session_id = any(array(select session_id from sessions where session_id = any($1::uuid[])
+        order by session_id for no key update skip locked))
+      and session_id = r.id and refresh_count = r.presented and revoked_at is null
+      and refresh_expires_at > r.at and expires_at > r.at
     returning ${SESSION_COLUMNS}`,
 };
 const SKIP: Statement = {
@@ -107,6 +126,11 @@ const PRUNE: Statement = {
 export class PgSessions implements SessionStore {
   readonly #database: Database;
   readonly #sealer: FieldCipher;
+  readonly #rotations = new CallBatcher({
+    sizeMax: ROTATIONS_MAX,
+    intervalMs: ROTATION_WAIT_MS,
+    run: (rotations: readonly Rotation[]) => this.#rotateMany(rotations),
+  });
 
   constructor(database: Database, sealer: FieldCipher) {
     this.#database = database;
@@ -128,6 +152,30 @@ export class PgSessions implements SessionStore {
   }
 
   async rotate(rotation: Rotation): Promise<SessionRow | undefined> {
+    return (await this.#rotations.add(rotation)).get(rotation) ?? this.#rotateOne(rotation);
+  }
+
+  /** Returns the rotations that succeeded. A single rotation, a repeated session and a locked row are left to `#rotateOne`. */
+  async #rotateMany(rotations: readonly Rotation[]): Promise<ReadonlyMap<Rotation, SessionRow>> {
+    const distinct = rotations.filter(
+      ({ sessionId }, i) => rotations.findIndex((other) => other.sessionId === sessionId) === i,
+    );
+    const rotated = new Map<Rotation, SessionRow>();
+    if (distinct.length === 1) return rotated;
+    const rows = await this.#database.query(ROTATE_MANY, [
+      distinct.map(({ sessionId }) => toUuid('ses', sessionId)),
+      distinct.map(({ refreshCount }) => refreshCount),
+      distinct.map(({ timeMs }) => new Date(timeMs)),
+      distinct.map(({ timeMs, refreshTtlMs }) => new Date(timeMs + refreshTtlMs)),
+    ]);
+    for (const session of rows.map(toSession)) {
+      const rotation = distinct.find(({ sessionId }) => sessionId === session.sessionId);
+      if (rotation !== undefined) rotated.set(rotation, session);
+    }
+    return rotated;
+  }
+
+  async #rotateOne(rotation: Rotation): Promise<SessionRow | undefined> {
     const { sessionId, refreshCount, timeMs, refreshTtlMs } = rotation;
     const [row] = await this.#database.query(ROTATE, [
       toUuid('ses', sessionId),
