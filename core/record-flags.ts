@@ -2,7 +2,7 @@
 export const ROUTES_FLAG = {
   /** The record contains all of the gateway's routes and replaces any earlier ones. */
   all: 1,
-  /** The gateway does not send every route to every store, so it needs `membership` records. Never combined with `all`. */
+  /** Requests `membership` records. Any routes in the record are not sent to every store. Never combined with `all`. */
   scoped: 2,
   /**
    * The record has no routes. `count` is 1 if the store should defer records on this Link (record.ts), and 0 if it should

@@ -48,6 +48,24 @@ export interface GatewayContext {
   /** Returns the time of the conversation's latest push seen by this gateway, or 0 if none. */
   lastSeenMs(conversation: Uint8Array): number;
   readonly quality: QualityObserver;
+  readonly checks: SyncChecks;
+  countConnections(): number;
+}
+
+/** Decides when a connection must query the stores instead of relying on the feeds. */
+export interface SyncChecks {
+  /** Increases whenever every connection must run one check. */
+  readonly generation: number;
+  /** Whether a resume may skip the wait for couriers, because the user's home shard reports late joins. */
+  deliversLateJoins(user: Uint8Array): boolean;
+  /** Whether the user's route requires a check in this period. */
+  isRequired(user: Uint8Array): boolean;
+  /** Call this once per connection and period. Returns true if the connection is selected for an audit. */
+  drawAudit(): boolean;
+  /** Whether the gateway may have forgotten a push with this time. */
+  mayHaveForgotten(conversation: Uint8Array, timeMs: number): boolean;
+  /** Makes every connection run a check at the end of its current period. */
+  checkAll(): void;
 }
 
 /** Callbacks through which connections report quality-of-service events. */

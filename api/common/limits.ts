@@ -99,9 +99,12 @@ export const TYPING_EXPIRY_MS = 6000;
 export const MARKER_INTERVAL_MS = 200;
 export const MARKER_INTERVAL_LARGE_MS = 2000;
 export const TOKEN_INTERVAL_MS = 10_000;
+/** How often a connection renews its sync position, which usually needs no query. */
 export const CHECK_INTERVAL_MS: number = 5 * 60_000;
 /** Gateways stagger marker resends for different users over this period. */
 export const MARKER_RESEND_SPREAD_MS = 60_000;
+/** The share of connections that are audited for missed pushes in each check interval. */
+export const AUDIT_SHARE = 0.01;
 export const AUTH_WARNING_MS = 60_000;
 /** How often a connection with an expired token checks whether its grace period still lasts. */
 export const GRACE_CHECK_MS = 10_000;

@@ -24,8 +24,10 @@ import type { DecodeMode, RoutineRequest, Routine } from '../common/routine.ts';
 import type { Stores } from '../store-client/stores.ts';
 import type { WorkBudget } from '../admission/work-budget.ts';
 import { runSearchSlice } from './search-pacer.ts';
+import { SyncQueue } from './sync-queue.ts';
 
 interface RoutineRunnerOptions {
+  readonly limits: { readonly roundTripMs: number };
   readonly work: WorkBudget;
   readonly stores: Stores;
   readonly users: KnownUsers;
@@ -85,6 +87,8 @@ const WAITING_MAX = 131_072;
 const ACQUAINTANCES_AT_ONCE = 200;
 
 export class RoutineRunner {
+  /** Resumes and checks wait here before they call `run`. */
+  readonly syncs: SyncQueue;
   readonly #options: RoutineRunnerOptions;
   readonly #waiting = new BoundedQueue<RoutineTask>(WAITING_MAX);
   readonly #lanes = new TransientMap<string, CallerLane>();
@@ -92,6 +96,7 @@ export class RoutineRunner {
 
   constructor(options: RoutineRunnerOptions) {
     this.#options = options;
+    this.syncs = new SyncQueue(options);
   }
 
   /** Calls `done` exactly once, with the routine's result or a ParleyError. */
@@ -369,6 +374,7 @@ export class RoutineRunner {
 
   #sendCommand(bytes: Uint8Array, done: OutcomeCallback): void {
     const { stores, readsPrivacy } = this.#options;
+    this.syncs.onSend();
     if (commandKind(bytes) !== COMMAND_KIND.mark) return stores.command(bytes, done);
     readsPrivacy.mark(bytes, (mark) => stores.command(mark, done));
   }

@@ -1,7 +1,7 @@
 /**
  * This gateway's view of the shards' feeds. It tracks the position of each feed and, for each conversation, the time of
  * its latest push and whether it is a large group. A conversation that has been evicted is treated as never seen, so
- * the check that runs every five minutes reports it again.
+ * a check reports it again.
  */
 
 import { u32At } from '../../core/bytes.ts';
@@ -64,6 +64,13 @@ export class Feed {
 
   lastSeenMs(conversation: Uint8Array): number {
     return this.#timesMs[this.#find(conversation)] ?? 0;
+  }
+
+  /** Whether a push with this time could have been recorded and then evicted. */
+  mayHaveEvicted(conversation: Uint8Array, timeMs: number): boolean {
+    const first = getSetStart(conversation);
+    const timesMs = this.#timesMs.subarray(first, first + WAYS);
+    return this.#find(conversation) < 0 && timesMs.every((other) => other >= timeMs);
   }
 
   isLargeGroup(conversation: Uint8Array): boolean {

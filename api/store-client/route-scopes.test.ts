@@ -82,6 +82,28 @@ describe('RouteScopes', () => {
     scopes.remove(2);
     stores.getShardLeader = () => 9;
     scopes.onLeader(0, LEADS_FEATURE.scopes);
-    assert.deepEqual(sent, [2]);
+    // The empty record requests membership reports.
+    assert.deepEqual(sent, [0, 2]);
+  });
+
+  it('needs one directory read to narrow a route after its home shard returns', () => {
+    const { scopes, stores, check } = createCluster(1);
+    assert.equal(scopes.needsDirectory(ROUTE), false);
+    stores.downCount = 1;
+    check();
+    stores.downCount = 0;
+    assert.equal(scopes.needsDirectory(ROUTE), true);
+    scopes.observeDirectory(ROUTE)?.(EMPTY);
+    assert.deepEqual([scopes.needsDirectory(ROUTE), scopes.scopedCount], [false, 1]);
+  });
+
+  it('keeps periodic checks and the courier wait while an older store leads the home shard', () => {
+    const { scopes, stores } = createCluster(0);
+    stores.brokerCount = 3;
+    const read = (): boolean[] => [scopes.needsDirectory(ROUTE), scopes.deliversLateJoins(ROUTE)];
+    assert.deepEqual(read(), [false, true]);
+    stores.getShardLeader = () => 2;
+    scopes.onLeader(0, LEADS_FEATURE.resume);
+    assert.deepEqual(read(), [true, false]);
   });
 });

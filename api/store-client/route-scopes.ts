@@ -1,7 +1,8 @@
 /**
  * Decides which stores hold each user's route. In a small cluster, all of them do. In a large one, a route is scoped to
  * the leaders of the user's home shard and conversations, and the home shard reports each conversation that the user
- * joins. A route is global whenever the gateway cannot rely on those reports.
+ * joins. A route is global whenever the gateway cannot rely on those reports. The gateway requests them at every
+ * cluster size, because they also replace periodic checks and the wait for couriers.
  *
  * Invariants:
  * - A store receives a route before any query or `resume` whose response assumes that later changes are pushed.
@@ -25,6 +26,8 @@ interface RouteScopesOptions {
   readonly timers: Timers;
   /** Routes are scoped if the cluster has at least this many brokers. */
   readonly nodesMin: number;
+  /** Called when a shard reports joins again after a leader that did not. */
+  readonly onReportsResumed?: () => void;
 }
 
 interface Scope {
@@ -50,6 +53,8 @@ export class RouteScopes {
   readonly #bySlot = new Map<number, Set<Scope>>();
   /** The stores that have announced LEADS_FEATURE.scopes. */
   readonly #supporting = new Set<number>();
+  /** The shards whose latest leader has not announced it. */
+  readonly #silentShards = new Set<number>();
   #timer: Timer | undefined;
 
   constructor(options: RouteScopesOptions) {
@@ -72,6 +77,17 @@ export class RouteScopes {
     return stores.brokerCount >= nodesMin && this.#supporting.has(store);
   }
 
+  /** Whether a connection may read the directory without waiting for couriers. On one node, that wait costs no request. */
+  deliversLateJoins(route: Route): boolean {
+    return this.#options.stores.links.length > 1 && this.#reportsJoins(route);
+  }
+
+  /** Whether only a directory read would reveal the user's joins, or would narrow or widen the route. */
+  needsDirectory(route: Route): boolean {
+    const isScoped = this.#scopes.get(route.handle)?.holders !== undefined;
+    return !this.#reportsJoins(route) || isScoped !== this.#canScope(route);
+  }
+
   /** A connection that resumes is about to read the directory. Any other connection expects pushes immediately. */
   add(route: Route, connection: { readonly isFirst: boolean; readonly isResuming: boolean }): void {
     const { isFirst, isResuming } = connection;
@@ -91,7 +107,7 @@ export class RouteScopes {
     this.#scopes.delete(handle);
   }
 
-  /** Call this before reading the user's directory. Returns undefined if the home shard does not report joins. */
+  /** Call this before reading the user's directory. Returns undefined if the route stays global. */
   observeDirectory(route: Route): DirectoryObserver | undefined {
     const scope =
       this.#scopes.get(route.handle) ??
@@ -136,8 +152,14 @@ export class RouteScopes {
   onLeader(shard: number, features: number): void {
     const { stores } = this.#options;
     const store = stores.getShardLeader(shard);
-    if ((features & LEADS_FEATURE.scopes) !== 0) this.#supporting.add(store);
-    else this.#widen(this.#listByHome(shard));
+    if ((features & LEADS_FEATURE.scopes) === 0) {
+      this.#silentShards.add(shard);
+      this.#widen(this.#listByHome(shard));
+    } else {
+      if (!this.#supporting.has(store)) stores.links[store]?.addRoutes([], ROUTES_FLAG.scoped);
+      this.#supporting.add(store);
+      if (this.#silentShards.delete(shard)) this.#options.onReportsResumed?.();
+    }
     if (this.#scopes.size === 0) return;
     const added: Route[] = [];
     for (const { route, holders } of this.#listByShard(shard)) {
@@ -236,6 +258,10 @@ export class RouteScopes {
     const { stores } = this.#options;
     const home = this.#getHome(route);
     return this.isEnabled(stores.getShardLeader(home)) && !stores.isUnavailable(home);
+  }
+
+  #reportsJoins(route: Route): boolean {
+    return this.#supporting.has(this.#options.stores.getShardLeader(this.#getHome(route)));
   }
 
   #getHome({ user }: Route): number {

@@ -1,9 +1,9 @@
 /**
- * Computes what has changed for a user since a given position. Hello, ListConversations(since), resyncs and the
- * five-minute check all use this routine. For a live connection, the gateway registers its routes first, so any
+ * Computes what has changed for a user since a given position. Hello, ListConversations(since), resyncs and
+ * audits all use this routine. For a live connection, the gateway registers its routes first, so any
  * concurrent change is either included in the result or pushed.
  */
-import { compareBytes } from '../../core/bytes.ts';
+import { compareBytes, EMPTY } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, getSlot } from '../../core/ids.ts';
 import type { Shallow } from '../../proto/codec.ts';
@@ -37,6 +37,8 @@ interface Changes {
   readonly changed: readonly ChangedConversation[];
   /** The raw IDs of conversations removed from the directory. Call `filterStillLeft` before reporting them to a client. */
   readonly left: readonly Uint8Array[];
+  /** The concatenated raw IDs of all conversations in the directory. */
+  readonly open: Uint8Array;
   /** The lists above include every change at or below this position. */
   readonly position: SyncPosition;
   /** The part that could not be read. `position` does not advance for that part. */
@@ -85,7 +87,13 @@ export function* getAvailableChangesSince(
       skipShards = [...known];
     }
   }
-  return { changed: [], left: [], position: since, unavailable: allUnavailable(caller, context) };
+  return {
+    changed: [],
+    left: [],
+    open: EMPTY,
+    position: since,
+    unavailable: allUnavailable(caller, context),
+  };
 }
 
 function* findChanges(
@@ -133,6 +141,7 @@ function* findChanges(
   changed.sort(newestFirst);
   return {
     changed,
+    open: directory.open,
     left: left.filter((raw) => !isSkipped(raw)),
     position: {
       ...since,

@@ -38,7 +38,8 @@ export function* readRoutedDirectory(
   { isLive = false, ...options }: DirectoryOptions & { readonly isLive?: boolean } = {},
 ): Routine<Directory> {
   const observer = context.observeDirectory?.(caller.user);
-  const skipsWait = isLive && observer !== undefined;
+  const skipsWait =
+    isLive && (observer !== undefined || context.checks.deliversLateJoins(caller.user));
   let directory: Directory | undefined;
   try {
     directory = yield* readDirectory(

@@ -38,10 +38,15 @@ import type { Reply } from '../common/handler.ts';
 
 export type ListRequest = Plain<ListConversationsRequest>;
 
+export interface ListedPosition extends SyncPosition {
+  /** True if the position comes from a page token, and so may be older than the connection. */
+  readonly isFromEarlierPage?: boolean;
+}
+
 export interface ListResult {
   readonly response: Reply<'Sync.ListConversations'>['response'];
   /** The sync position of a device that has stored all pages. Set only on the last page of a complete list. */
-  readonly position: SyncPosition | undefined;
+  readonly position: ListedPosition | undefined;
 }
 
 const PAGE_TOKEN_VERSION = 1;
@@ -100,7 +105,8 @@ export function* listConversations(
         : encodePageToken({ position, last, isPartial }, request, caller, context.wallMs()),
     ...(isPartial ? { unavailable: renderUnavailable(changes.unavailable) } : {}),
   };
-  return { response, position: isComplete ? position : undefined };
+  const listed = page === undefined ? position : { ...position, isFromEarlierPage: true };
+  return { response, position: isComplete ? listed : undefined };
 }
 
 function clampPageSize(pageSize: number): number {

@@ -192,7 +192,6 @@ async function readChanged(
   const { reads, caller } = context;
   const shards: Sparse<ShardAnswer>[] = await Promise.all(
     request.shards.map(async ({ shard, sinceIndex, conversations }) => {
-      await reads.readIndex(shard);
       const answer = await reads.findChangedConversations({
         shard,
         sinceIndex,

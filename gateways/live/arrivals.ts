@@ -29,6 +29,8 @@ interface ArrivalsOptions {
   readonly nowMs: () => number;
   /** True if all gateways are threads of one process, whose clock orders their connections exactly. */
   readonly isStandalone?: boolean;
+  /** Schedules the next requests. In a reconnect storm, they wait to share the quorum rounds of resumes. */
+  readonly schedule: (flush: () => void) => void;
 }
 
 const { number, input, output } = getQuery('Link.Arrivals');
@@ -45,7 +47,7 @@ const NO_USER = new Uint8Array(16);
 
 export class Arrivals {
   readonly #options: ArrivalsOptions;
-  /** Connections that must request or announce their position at the end of this event loop iteration. */
+  /** Connections that must request or announce their position in the next flush. */
   #waiting = new Set<Connection>();
   /** Connections whose first position request is in flight. */
   readonly #inFlight = new WeakSet<Connection>();
@@ -65,7 +67,7 @@ export class Arrivals {
     this.#waiting.add(connection);
     if (this.#isArmed) return;
     this.#isArmed = true;
-    this.#options.timers.soon(() => this.#flush());
+    this.#options.schedule(() => this.#flush());
   }
 
   /** Called after a feed was interrupted, when notifications from the shard's leader may have been lost. */
@@ -119,24 +121,27 @@ export class Arrivals {
       const { user = NO_USER, device = NO_USER } = protocol.caller ?? {};
       return { user, device, ...arrival };
     });
+    const sentMs = this.#options.nowMs();
     const key = connections[0]?.user ?? NO_USER;
     const question = { number, key, user: NO_USER, device: NO_USER };
     this.#options.stores.query(question, input.encode({ connections }), (outcome) => {
       if (outcome instanceof ParleyError) this.#onError(batch, outcome);
-      else this.#onResponse(batch, outcome.bytes);
+      else this.#onResponse(batch, outcome.bytes, sentMs);
     });
   }
 
-  #onResponse(batch: readonly Connection[], bytes: Uint8Array): void {
+  #onResponse(batch: readonly Connection[], bytes: Uint8Array, sentMs: number): void {
     const { places } = output.decodeResponse(bytes) as unknown as Plain<ArrivalsAnswer>;
     for (const [i, connection] of batch.entries()) {
       const { index = 0, count = 0, shared = false } = places[i] ?? {};
       if (!this.#inFlight.delete(connection)) continue;
-      const waitedMs = Math.floor(this.#options.nowMs() - connection.admittedMs) - ANSWER_MS;
+      const waitedMs = Math.floor(
+        Math.max(sentMs, this.#options.nowMs() - ANSWER_MS) - connection.admittedMs,
+      );
       const cameAt =
         this.#options.isStandalone === true
           ? Math.floor(connection.admittedMs * ARRIVALS_PER_MS)
-          : count - Math.max(0, waitedMs) * ARRIVALS_PER_MS;
+          : count - waitedMs * ARRIVALS_PER_MS;
       connection.arrival = { index, count: Math.max(1, cameAt) };
       if (this.#contested.delete(connection) || shared) this.onAdmitted(connection);
     }

@@ -13,7 +13,7 @@ import {
 import { METHOD_RULES } from '../../api/methods/method-table.ts';
 import { countDecodedElements } from '../../api/codecs/decode-request.ts';
 import { HeldInput } from './held-input.ts';
-import { errorFrame } from './protocol/server-frames.ts';
+import { errorFrame, PING_FRAME } from './protocol/server-frames.ts';
 import { isUserActivity } from './protocol/frame-kind.ts';
 import {
   FRAME_BYTES_MAX,
@@ -74,6 +74,7 @@ export interface ConnectionHost {
 
 /** A batch that reaches this size is sent without waiting for the end of the event loop iteration. */
 const BATCH_BYTES_MAX = 128 * 1024;
+const PINGS = { json: encodeFrame('json', PING_FRAME), proto: encodeFrame('proto', PING_FRAME) };
 
 export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipient {
   readonly protocol: ClientProtocol;
@@ -360,13 +361,9 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
       case 'admit':
         return host.admit(this, effect.caller);
       case 'run':
-        return host.runner.run(effect.routine, this.#wrapCallback(effect.done), {
-          address: this.socket.address,
-          caller: this.protocol.caller?.userId ?? '',
-          onStep: () => this.perform(),
-          waitForSpace: (go) => this.waitForSpace(go),
-        });
+        return this.#runRoutine(effect);
       case 'send':
+        host.runner.syncs.onSend();
         return host.stores.command(effect.command, this.#wrapCallback(effect.done));
       case 'unknown-users':
         return host.surroundings.features.includes('regions')
@@ -381,6 +378,25 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
       case 'typing':
         return host.stores.typing(effect.conversation, effect.user, effect.isTyping);
     }
+  }
+
+  #runRoutine({ routine, done, isSync }: Extract<Effect, { is: 'run' }>): void {
+    const { runner } = this.#host;
+    const finish = this.#wrapCallback(done);
+    const start = (endTurn?: () => void): void => {
+      const onDone = (outcome: unknown): void => {
+        endTurn?.();
+        finish(outcome);
+      };
+      runner.run(routine, onDone, {
+        address: this.socket.address,
+        caller: this.protocol.caller?.userId ?? '',
+        onStep: () => this.perform(),
+        waitForSpace: (go) => this.waitForSpace(go),
+      });
+    };
+    if (isSync !== true) return start();
+    runner.syncs.add((endTurn) => (this.#isEnded ? endTurn() : start(endTurn)), finish);
   }
 
   /** For a JSON client, this is where the store's response is first decoded. If decoding fails, the call is rejected. */
@@ -414,6 +430,7 @@ export class Connection implements SocketEvents, Wakeable, ActiveSender, Recipie
   }
 
   #writeFrame(frame: ServerFrame): void {
+    if (frame === PING_FRAME) return this.write(PINGS[this.socket.format]);
     const { id = 0, error } = frame;
     if (error !== undefined && !(error instanceof Uint8Array))
       this.#host.quality.recordRejection(error.reason ?? '');

@@ -148,12 +148,12 @@ export class FanOut {
   #handleMembership(at: number, slab: Slab): void {
     const { routes, scopes } = this.#options;
     const handle = handleAt(slab, at);
-    if (!scopes.has(handle)) return;
+    const isScoped = scopes.has(handle);
     const conversation = idAt(slab, at).slice();
     const joinSequence = positionAt(slab, at);
     const sendsRows = joinSequence > 0 && scopes.include(handle, conversation);
     for (const connection of routes.getByHandle(handle)) {
-      connection.protocol.onMembership({ conversation, joinSequence, sendsRows });
+      connection.protocol.onMembership({ conversation, joinSequence, sendsRows, isScoped });
       connection.perform();
     }
   }

@@ -27,6 +27,7 @@ import { admitFrame } from '../../api/admission/admit-frame.ts';
 import type { NodeLimits } from '../../api/admission/node-limits.ts';
 import { WorkBudget } from '../../api/admission/work-budget.ts';
 import { Arrivals } from './arrivals.ts';
+import { CheckPolicy } from './check-policy.ts';
 import { Connection, type ConnectionHost } from './connection.ts';
 import { ConnectionSet } from './connection-set.ts';
 import { FanOut } from './fan-out.ts';
@@ -109,6 +110,8 @@ interface GatewayOptions {
   readonly sharedPresence?: SharedPresence | undefined;
   /** If absent, event loop iterations are not throttled. */
   readonly loop?: EventLoop;
+  /** Replaces AUDIT_SHARE. The simulator turns audits off, so that they cannot hide a lost push. */
+  readonly auditShare?: number | undefined;
 }
 
 const VERIFICATIONS_MAX = 10_000;
@@ -181,10 +184,14 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       onSplit: (shardCount) => this.#feed.grow(shardCount),
       onLeader: (shard, features) => this.#scopes.onLeader(shard, features),
     });
-    const nodesMin = options.limits.scopedRoutesNodesMin;
-    this.#scopes = new RouteScopes({ ...options, stores: this.stores, nodesMin });
+    this.#scopes = this.#createScopes();
     this.#fanOut = this.#createFanOut();
-    this.#arrivals = new Arrivals({ ...options, stores: this.stores, nowMs: () => this.nowMs() });
+    this.#arrivals = new Arrivals({
+      ...options,
+      stores: this.stores,
+      nowMs: () => this.nowMs(),
+      schedule: (flush) => this.runner.syncs.runWithBatch(flush),
+    });
     this.readsPrivacy = new ReadsPrivacy(options);
     const { node, gateway } = options.place ?? ALONE;
     const server = `${node}.${gateway}`;
@@ -438,6 +445,15 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     ];
   }
 
+  #createScopes(): RouteScopes {
+    return new RouteScopes({
+      stores: this.stores,
+      timers: this.#options.timers,
+      nodesMin: this.#options.limits.scopedRoutesNodesMin,
+      onReportsResumed: () => this.surroundings.checks.checkAll(),
+    });
+  }
+
   #createFanOut(): FanOut {
     const options = this.#options;
     return new FanOut({
@@ -495,6 +511,13 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       isLargeGroup: (conversation) => this.#feed.isLargeGroup(conversation),
       onStatusChange: (user) => this.presence.onStatusChange(user),
       lastSeenMs: (conversation) => this.#feed.lastSeenMs(conversation),
+      checks: new CheckPolicy({
+        ...this.#options,
+        routes: this.#routes,
+        scopes: this.#scopes,
+        feed: this.#feed,
+      }),
+      countConnections: () => this.#connections.size,
       quality: this.quality,
     };
   }

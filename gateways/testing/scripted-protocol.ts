@@ -16,7 +16,12 @@ import { RateLimiter } from '../../api/admission/request-rate.ts';
 import { DEFAULT_LIMITS } from './default-limits.ts';
 import type { RoutineRequest, Routine } from '../../api/common/routine.ts';
 import { ClientProtocol } from '../live/protocol/client-protocol.ts';
-import type { ClientFrame, ServerFrame, GatewayContext } from '../../api/common/contract.ts';
+import type {
+  ClientFrame,
+  ServerFrame,
+  GatewayContext,
+  SyncChecks,
+} from '../../api/common/contract.ts';
 import type { Effect, RowEvent } from '../live/protocol/contract.ts';
 import { encodeSyncToken } from '../../api/sync/sync-token.ts';
 
@@ -62,6 +67,16 @@ export class ScriptedProtocol {
   readonly seen: Map<string, number> = new Map();
   /** Running totals of the service quality events that the connection observed. */
   readonly noticed = { syncs: 0, syncMs: 0, missedPushes: 0, lostMessages: 0, outageMs: 0 };
+  /** By default, every period ends with an audit. */
+  readonly checks: { -readonly [K in keyof SyncChecks]: SyncChecks[K] } = {
+    generation: 0,
+    deliversLateJoins: () => false,
+    isRequired: () => false,
+    drawAudit: () => true,
+    mayHaveForgotten: () => false,
+    checkAll: () => void this.checks.generation++,
+  };
+  connectionCount: number = 1;
   nowMs: number = 1000;
   wallMs: number = WALL_MS;
   getGraceMs: (caller: Caller) => number = () => 0;
@@ -105,6 +120,8 @@ export class ScriptedProtocol {
       onStatusChange: () => undefined,
       isLargeGroup: (raw) => this.large.has(encodeId('cnv', raw)),
       lastSeenMs: (raw) => this.seen.get(encodeId('cnv', raw)) ?? 0,
+      checks: this.checks,
+      countConnections: () => this.connectionCount,
       quality: {
         onSynced: (tookMs) => {
           this.noticed.syncs++;

@@ -5,12 +5,14 @@
 import { Worker } from 'node:worker_threads';
 import { formatCounters, formatProbes } from './counters.ts';
 import type { Outcome } from './simulation.ts';
+import { formatVariants, type Variant } from './swarm.ts';
 
 export interface LongScenario {
   readonly seed: number;
   readonly nodes: number;
   readonly minutes: number;
   readonly hasEngine?: boolean;
+  readonly variants?: readonly Variant[];
 }
 
 interface LongRunOptions extends Omit<LongScenario, 'seed' | 'nodes'> {
@@ -68,9 +70,9 @@ export class LongRun {
   async #work(): Promise<void> {
     let worker: Worker | undefined;
     while (this.#mayBegin) {
-      const { nodes, minutes, hasEngine = false } = this.#options;
+      const { nodes, minutes, hasEngine = false, variants = [] } = this.#options;
       const seed = this.#next++;
-      const life = { seed, nodes: pickNodeCount(seed, nodes), minutes, hasEngine };
+      const life = { seed, nodes: pickNodeCount(seed, nodes), minutes, hasEngine, variants };
       this.#running++;
       worker ??= new Worker(new URL('./long-run-thread.ts', import.meta.url));
       const outcome = await waitForOutcome(worker, life);
@@ -86,7 +88,8 @@ export class LongRun {
   }
 
   get #flag(): string {
-    return this.#options.hasEngine === true ? ' --engine' : '';
+    const { hasEngine, variants } = this.#options;
+    return (hasEngine === true ? ' --engine' : '') + formatVariants(variants);
   }
 
   get #hours(): number {

@@ -1,6 +1,7 @@
 /**
- * npm run sim -- --seed 42 [--acts N] [--nodes N|5..9] [--engine|--splits] [--scoped] [--regions] [--trace] | --seeds 1..200
+ * npm run sim -- --seed 42 [--acts N] [--nodes N|5..9] [--engine|--splits] [--regions] [--trace] | --seeds 1..200
  * npm run sim -- --hours 200 [--nodes 5..9] [--seed 1] [--minutes 20] [--workers 2]
+ *   Both also take [--scoped] [--deferred] [--no-audit].
  * npm run sim -- --case all|NAME [--seed 1] [--trace]
  * npm run sim -- --scale 8,32,128 [--json]
  */
@@ -14,7 +15,14 @@ import { createLongSwarm } from './long-scenarios.ts';
 import { LongRun, pickNodeCount } from './long-run.ts';
 import { withRegions } from './regions.ts';
 import { withSplits } from './split-faults.ts';
-import { withEngine, withScopedRoutes, createSwarm, type Swarm } from './swarm.ts';
+import {
+  withEngine,
+  withVariants,
+  formatVariants,
+  VARIANT_NAMES,
+  createSwarm,
+  type Swarm,
+} from './swarm.ts';
 import { Simulation } from './simulation.ts';
 
 const ACTS = 150;
@@ -34,6 +42,8 @@ const { values } = parseArgs({
     workers: { type: 'string' },
     scale: { type: 'string' },
     scoped: { type: 'boolean' },
+    deferred: { type: 'boolean' },
+    'no-audit': { type: 'boolean' },
     regions: { type: 'boolean' },
     json: { type: 'boolean' },
     case: { type: 'string' },
@@ -47,6 +57,7 @@ const [first, last] = parseRange(values.seed ?? values.seeds ?? '1..100');
 const acts = Number(values.acts ?? ACTS);
 const nodeRange = parseRange(values.nodes ?? LONG_NODES);
 const hasEngine = values.engine === true;
+const variants = VARIANT_NAMES.filter((name) => values[name] === true);
 const totals = new Map<string, number>();
 const started = performance.now();
 let runCount = 0;
@@ -65,6 +76,7 @@ if (values.hours !== undefined) {
     nodes: nodeRange,
     minutes: Number(values.minutes ?? MINUTES),
     hasEngine,
+    variants,
     hours: Number(values.hours),
     workers: Number(values.workers ?? availableParallelism()),
     print,
@@ -82,10 +94,7 @@ for (let seed = first; seed <= last; seed++) {
   const placed = values.regions === true ? withRegions(plain) : plain;
   const swarm = values.splits === true ? withSplits(placed) : placed;
   const trace = values.trace === true ? print : undefined;
-  const outcome = await new Simulation(
-    values.scoped === true ? withScopedRoutes(swarm) : swarm,
-    trace,
-  ).run();
+  const outcome = await new Simulation(withVariants(swarm, variants), trace).run();
   events += outcome.counts['events'] ?? 0;
   virtualMs += outcome.counts['virtualMs'] ?? 0;
   for (const [name, count] of Object.entries({ ...outcome.counts, ...outcome.faults }))
@@ -98,7 +107,7 @@ for (let seed = first; seed <= last; seed++) {
   failed++;
   process.exitCode = 1;
   print(
-    `seed ${seed} FAILED: npm run sim -- --seed ${seed}${acts === ACTS ? '' : ` --acts ${acts}`}${values.minutes === undefined ? '' : ` --minutes ${values.minutes}`}${nodes === undefined ? '' : ` --nodes ${nodes}`}${hasEngine ? ' --engine' : ''}${values.splits === true ? ' --splits' : ''}${values.scoped === true ? ' --scoped' : ''}${values.regions === true ? ' --regions' : ''}`,
+    `seed ${seed} FAILED: npm run sim -- --seed ${seed}${acts === ACTS ? '' : ` --acts ${acts}`}${values.minutes === undefined ? '' : ` --minutes ${values.minutes}`}${nodes === undefined ? '' : ` --nodes ${nodes}`}${hasEngine ? ' --engine' : ''}${values.splits === true ? ' --splits' : ''}${formatVariants(variants)}${values.regions === true ? ' --regions' : ''}`,
   );
   for (const violation of outcome.violations.slice(0, 8)) print(`    ${violation}`);
 }

@@ -191,7 +191,7 @@ export class Simulation {
       );
     for (const who of this.#laggards()) this.reportViolation(`did not converge: ${who}`);
     // A device cannot detect some gaps by itself, such as a join whose push was lost or a rejected marker. These are
-    // found by the check that runs every five minutes.
+    // repaired within five minutes, by a check or a resend.
     for (let waitMs = QUIET_MS; mayWait(); waitMs = Math.min(waitMs * 2, QUIET_MAX_MS)) {
       await this.time.runUntil(this.time.nowMs + waitMs);
       const logs = await this.readAll();

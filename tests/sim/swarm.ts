@@ -126,6 +126,26 @@ export function withScopedRoutes(swarm: Swarm): Swarm {
   return { ...swarm, node: { ...swarm.node, connection } };
 }
 
+/** The command-line switches that apply to both short and long runs. */
+const VARIANTS = {
+  scoped: withScopedRoutes,
+  deferred: (swarm: Swarm): Swarm => {
+    const connection = { ...swarm.node.connection, deferredRecordsNodesMin: 1 };
+    return { ...swarm, node: { ...swarm.node, connection } };
+  },
+  'no-audit': (swarm: Swarm): Swarm => ({ ...swarm, node: { ...swarm.node, auditShare: 0 } }),
+} satisfies Record<Variant, (swarm: Swarm) => Swarm>;
+export const VARIANT_NAMES = ['scoped', 'deferred', 'no-audit'] as const;
+export type Variant = (typeof VARIANT_NAMES)[number];
+
+export function withVariants(swarm: Swarm, variants: readonly Variant[] = []): Swarm {
+  return variants.reduce((changed, name) => VARIANTS[name](changed), swarm);
+}
+
+export function formatVariants(variants: readonly Variant[] = []): string {
+  return variants.map((name) => ` --${name}`).join('');
+}
+
 /** Returns a configuration with the same users and phones, but with several nodes. */
 function toClusterSwarm(swarm: Swarm, nodes: number, random: SimRandom): Swarm {
   const { chaosMs, node } = swarm;

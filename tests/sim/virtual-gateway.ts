@@ -111,6 +111,7 @@ export class VirtualGateway {
       shardCount: settings.limits.shards,
       hashKey,
       limits: settings.connection,
+      auditShare: settings.auditShare,
       featureLevel: 1,
       features: FEATURES,
       origins: new Origins({ allowed: [], httpPort: () => 8080, log: NOOP_LOGGER }),

@@ -50,6 +50,8 @@ export interface NodeSettings {
   readonly wal: WalOptions;
   readonly settings: ShardSettings;
   readonly connection: ConnectionLimits;
+  /** The share of connections that gateways audit for missed pushes. The default is that of a real gateway. */
+  readonly auditShare?: number;
   /** If false, each node's list defines the cluster, as it does until an upgrade has finished. */
   readonly usesMap: boolean;
   readonly diskBytes: number;

@@ -3,12 +3,14 @@
  * drops, they stay online for 60 s after their last frame, so that presence does not flap on a bad network. A user who
  * sends `bye` goes offline immediately.
  */
+import { alignDeadline } from '../../../core/align-deadline.ts';
 import { hex } from '../../../core/bytes.ts';
 import type { Clock } from '../../../core/clock.ts';
 import type { Fields } from '../../../proto/codec.ts';
 import type { PresenceReport } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 
 const HEARTBEAT_MS = 30_000;
+const HEARTBEATS_AT_ONCE = 1000;
 const GONE_MS = 60_000;
 
 interface LocalUser {
@@ -29,6 +31,8 @@ export class LocalUsers {
   readonly #clock: Clock;
   readonly #getShard: (user: Uint8Array) => number;
   readonly #users = new Map<string, LocalUser>();
+  /** No report is due before this time, so polls do not scan the users. */
+  #nextDueMs = 0;
 
   constructor(clock: Clock, shardOf: (user: Uint8Array) => number) {
     this.#clock = clock;
@@ -38,7 +42,7 @@ export class LocalUsers {
   /** Returns whether the user's status has to be looked up. */
   onConnect(user: Uint8Array): boolean {
     const here = this.#getOrCreate(user);
-    if (here.connections++ === 0) here.dueMs = 0;
+    if (here.connections++ === 0) here.dueMs = this.#nextDueMs = 0;
     here.endsMs = Infinity;
     here.lastHeardMs = 0;
     return here.status === undefined;
@@ -52,6 +56,7 @@ export class LocalUsers {
     here.connections = 0;
     here.lastHeardMs = this.#clock.nowMs() - Math.round(silentMs);
     here.endsMs = this.#clock.monotonicMs() + (isForGood ? 0 : GONE_MS - silentMs);
+    this.#nextDueMs = Math.min(this.#nextDueMs, here.endsMs);
   }
 
   /** Records a status read from the account, or reported by a session of the same account on another gateway. */
@@ -60,33 +65,46 @@ export class LocalUsers {
     if (here === undefined || (here.status !== undefined && version <= here.version)) return;
     here.status = status;
     here.version = version;
-    here.dueMs = 0;
+    here.dueMs = this.#nextDueMs = 0;
   }
 
   /** Called when the status is changed through this gateway. The user may not have a connection to this gateway. */
   expectStatus(user: Uint8Array): void {
     const here = this.#getOrCreate(user);
-    if (here.connections === 0 && here.endsMs === Infinity) here.endsMs = 0;
+    if (here.connections === 0 && here.endsMs === Infinity) here.endsMs = this.#nextDueMs = 0;
   }
 
   /** Called when these shards have new leaders. */
   onLeaderChange(isMoved: (shard: number) => boolean): void {
-    for (const here of this.#users.values()) if (isMoved(this.#getShard(here.user))) here.dueMs = 0;
+    for (const here of this.#users.values())
+      if (isMoved(this.#getShard(here.user))) here.dueMs = this.#nextDueMs = 0;
   }
 
   /** Calls `tell` for each user whose report to the leader is due. */
   forEachDue(visit: (user: Uint8Array, shard: number) => void): void {
     const nowMs = this.#clock.monotonicMs();
-    for (const here of this.#users.values())
-      if (here.status !== undefined && (here.dueMs <= nowMs || here.endsMs <= nowMs))
-        visit(here.user, this.#getShard(here.user));
+    if (nowMs < this.#nextDueMs) return;
+    let nextDueMs = Infinity;
+    for (const here of this.#users.values()) {
+      if (here.status === undefined) continue;
+      const dueMs = Math.min(here.dueMs, here.endsMs);
+      // This includes due users, because the caller may not report all of them.
+      nextDueMs = Math.min(nextDueMs, dueMs);
+      if (dueMs <= nowMs) visit(here.user, this.#getShard(here.user));
+    }
+    this.#nextDueMs = nextDueMs;
   }
 
   buildReport(user: Uint8Array): Fields<PresenceReport> {
     const here = this.#getOrCreate(user);
     const nowMs = this.#clock.monotonicMs();
     const isHere = here.endsMs > nowMs;
-    here.dueMs = nowMs + HEARTBEAT_MS;
+    here.dueMs = alignDeadline(
+      nowMs + HEARTBEAT_MS,
+      HEARTBEAT_MS,
+      this.#users.size,
+      HEARTBEATS_AT_ONCE,
+    );
     return {
       user,
       status: here.status ?? 'hidden',
@@ -102,7 +120,7 @@ export class LocalUsers {
       const key = user instanceof Uint8Array ? hex(user) : '';
       const here = this.#users.get(key);
       if (here === undefined) continue;
-      if (!isReceived) here.dueMs = 0;
+      if (!isReceived) here.dueMs = this.#nextDueMs = 0;
       else if (wasHere !== true && here.connections === 0 && here.version === version)
         this.#users.delete(key);
     }

@@ -83,6 +83,7 @@ export class GatewayLink implements Outlet, Responder {
   takesArrivals = false;
   takesMemberships = false;
   takesRelays = false;
+  hasScopedRoutes = false;
   readonly feed: Feed;
   readonly #options: GatewayLinkOptions;
   #isClosed = false;
@@ -207,8 +208,11 @@ export class GatewayLink implements Outlet, Responder {
       case RECORD.routes:
         if (flagsAt(slab, at) === ROUTES_FLAG.deferral)
           this.out.setDeferral(countAt(slab, at) === 1 ? this.#options.timers : undefined);
-        if (flagsAt(slab, at) === ROUTES_FLAG.scoped) this.takesMemberships = true;
         if ((extraAt(slab, at) & ROUTES_FEATURE.relays) !== 0) this.takesRelays = true;
+        if (flagsAt(slab, at) === ROUTES_FLAG.scoped) {
+          this.takesMemberships = true;
+          this.hasScopedRoutes ||= payloadAt(slab, at).length > 0;
+        }
         this.#addRoutes(payloadAt(slab, at), flagsAt(slab, at) === ROUTES_FLAG.all);
         return;
       case RECORD.deviceReport:

@@ -143,7 +143,7 @@ export class Gateways {
   reportProgress(): void {
     const { size } = this.links;
     const isThrottled =
-      size > PROGRESS_LINKS_MAX && [...this.links].some((link) => link.takesMemberships);
+      size > PROGRESS_LINKS_MAX && [...this.links].some((link) => link.hasScopedRoutes);
     const turns = isThrottled ? Math.ceil(size / PROGRESS_LINKS_MAX) : 1;
     let turn = this.#progressRounds++;
     const units = this.#store?.units.filter(

@@ -16,7 +16,7 @@ import { PUSH_MODES, TYPING_STATES } from '../../../api/common/limits.ts';
 import { CLOSE_NORMAL, getCloseCode } from './close-codes.ts';
 import { Focus } from './focus.ts';
 import { getFrameKind, type FrameKind } from './frame-kind.ts';
-import { errorFrame, readyFrame } from './server-frames.ts';
+import { errorFrame, PING_FRAME, readyFrame } from './server-frames.ts';
 import { ConnectionDeadlines } from './connection-deadlines.ts';
 import * as bounds from '../../../api/common/limits.ts';
 import { checkTypingEnabled } from '../../../api/methods/features.ts';
@@ -85,7 +85,7 @@ export class ClientProtocol {
     this.#context = options.surroundings;
     this.connectionId = options.connectionId;
     this.#frames = new bounds.TokenBucket(limits.frameRate, limits.frameBurst, options.nowMs);
-    this.#deadlines = new ConnectionDeadlines(limits, options.nowMs);
+    this.#deadlines = new ConnectionDeadlines(options.surroundings, options.nowMs);
   }
 
   /** Undefined until a hello is accepted. */
@@ -194,7 +194,7 @@ export class ClientProtocol {
   /** Pushes the user's current view of a conversation. If `bytes` is undefined, the user can no longer see the conversation. */
   conversation(conversationId: string, bytes: Uint8Array | undefined): void {
     if (this.#phase !== 'live') return;
-    this.#parts().progress.onWrite();
+    this.#parts().progress.onConversation(conversationId);
     const conversations = bytes === undefined ? { removed: [conversationId] } : { items: [bytes] };
     this.push({ conversations });
     this.#focus?.check();
@@ -209,8 +209,8 @@ export class ClientProtocol {
   onMembership(report: MembershipReport): void {
     if (this.#phase !== 'live') return;
     const takesRows = !this.#pushesHeads && !this.#isCongested && !this.isSyncing;
-    this.#parts().progress.onMembership({ ...report, sendsRows: report.sendsRows && takesRows });
-    this.#focus?.check();
+    const sendsRows = report.sendsRows && takesRows;
+    if (this.#parts().progress.onMembership({ ...report, sendsRows })) this.#focus?.check();
   }
 
   /** Called when users in the client's focus come online, go offline or change their status. */
@@ -303,9 +303,7 @@ export class ClientProtocol {
       if (event.is === 'close') return this.close(event.reason);
       if (event.is === 'move') this.#sendDrain(nowMs);
       else
-        this.push(
-          event.is === 'ping' ? { ping: {} } : { auth: { expiresInMs: event.expiresInMs } },
-        );
+        this.push(event.is === 'ping' ? PING_FRAME : { auth: { expiresInMs: event.expiresInMs } });
     }
     this.#admitted?.requests.flushMarkers(nowMs);
     this.#admitted?.requests.resendMarkersIfDue(nowMs);
@@ -480,7 +478,7 @@ export class ClientProtocol {
         return this.#handleTyping(frame, nowMs);
       case 'focus':
         this.#setFocus(frame);
-        return this.#admitted?.progress.reportOutage(nowMs);
+        return this.#admitted?.progress.reportOutage();
       case 'auth':
         return this.#renew(frame.id, frame.auth?.token ?? '');
       case 'outage':

@@ -2,13 +2,10 @@
  * The timers that keep a connection alive or close it: the hello timeout, pings, token expiry and the drain deadline.
  * Times are based on the monotonic clock, and Infinity means that a timer is not set.
  */
+import { alignDeadline } from '../../../core/align-deadline.ts';
+import type { GatewayContext } from '../../../api/common/contract.ts';
 import type { Reason } from '../../../core/errors.ts';
-import {
-  AUTH_WARNING_MS,
-  DRAIN_CLOSE_MS,
-  GRACE_CHECK_MS,
-  type ConnectionLimits,
-} from '../../../api/common/limits.ts';
+import { AUTH_WARNING_MS, DRAIN_CLOSE_MS, GRACE_CHECK_MS } from '../../../api/common/limits.ts';
 
 type DeadlineEvent =
   | { readonly is: 'close'; readonly reason: Reason }
@@ -16,8 +13,24 @@ type DeadlineEvent =
   | { readonly is: 'ping' }
   | { readonly is: 'move' };
 
+/** Larger batches would delay messages by more than a few milliseconds. */
+const PINGS_AT_ONCE = 160;
+/** Clients that are warned together refresh together, so their sessions are updated in few statements. */
+const WARNINGS_AT_ONCE = 64;
+const USUAL_TOKEN_LIFE_MS = 600_000;
+
+/** Moves a deadline back to a time at which the gateway sends pings. */
+export function alignWithPings(dueMs: number, context: GatewayContext): number {
+  return alignDeadline(
+    dueMs,
+    context.limits.pingIntervalMs,
+    context.countConnections(),
+    PINGS_AT_ONCE,
+  );
+}
+
 export class ConnectionDeadlines {
-  readonly #limits: ConnectionLimits;
+  readonly #context: GatewayContext;
   #helloDueMs: number;
   #pingDueMs = Infinity;
   #pongDueMs = Infinity;
@@ -29,9 +42,9 @@ export class ConnectionDeadlines {
   #moveDueMs = Infinity;
   #drainDueMs = Infinity;
 
-  constructor(limits: ConnectionLimits, nowMs: number) {
-    this.#limits = limits;
-    this.#helloDueMs = nowMs + limits.helloTimeoutMs;
+  constructor(context: GatewayContext, nowMs: number) {
+    this.#context = context;
+    this.#helloDueMs = nowMs + context.limits.helloTimeoutMs;
   }
 
   get nextMs(): number {
@@ -48,14 +61,19 @@ export class ConnectionDeadlines {
 
   onAdmitted(lifeMs: number, nowMs: number): void {
     this.#helloDueMs = Infinity;
-    this.#pingDueMs = nowMs + this.#limits.pingIntervalMs;
+    this.#schedulePing(nowMs);
     this.onRenewed(lifeMs, nowMs);
   }
 
-  /** The client is warned 60 s before its token expires, but never during the first half of the token's lifetime. */
+  /** The client is warned 60 to 70 s before its token expires, but never during the first half of the token's lifetime. */
   onRenewed(lifeMs: number, nowMs: number): void {
     this.#expiryMs = nowMs + Math.max(0, lifeMs);
-    this.#warnDueMs = this.#expiryMs - Math.min(AUTH_WARNING_MS, Math.max(0, lifeMs) / 2);
+    const periodMs = Math.min(lifeMs, USUAL_TOKEN_LIFE_MS);
+    const connections = this.#context.countConnections();
+    this.#warnDueMs = Math.max(
+      nowMs + Math.max(0, lifeMs) / 2,
+      alignDeadline(this.#expiryMs - AUTH_WARNING_MS, periodMs, connections, WARNINGS_AT_ONCE),
+    );
     this.#endMs = this.#expiryMs;
     this.#isGraceEnding = false;
   }
@@ -101,12 +119,16 @@ export class ConnectionDeadlines {
       events.push({ is: 'warn', expiresInMs: Math.max(1, Math.round(this.#endMs - nowMs)) });
     }
     if (nowMs >= this.#pingDueMs) {
-      this.#pingDueMs = nowMs + this.#limits.pingIntervalMs;
+      this.#schedulePing(nowMs);
       // The timeout runs from the first unanswered ping, even if the ping interval is shorter than the timeout.
-      this.#pongDueMs = Math.min(this.#pongDueMs, nowMs + this.#limits.pingTimeoutMs);
+      this.#pongDueMs = Math.min(this.#pongDueMs, nowMs + this.#context.limits.pingTimeoutMs);
       events.push({ is: 'ping' });
     }
     return events;
+  }
+
+  #schedulePing(nowMs: number): void {
+    this.#pingDueMs = alignWithPings(nowMs + this.#context.limits.pingIntervalMs, this.#context);
   }
 
   #getCloseReason(nowMs: number): Reason | undefined {

@@ -29,7 +29,13 @@ export type Effect =
   | { readonly is: 'verify'; readonly token: string; readonly done: Done<Caller> }
   /** Authenticates the connection as this caller and closes the device's older connection. */
   | { readonly is: 'admit'; readonly caller: Caller }
-  | { readonly is: 'run'; readonly routine: Routine<unknown>; readonly done: Done<unknown> }
+  | {
+      readonly is: 'run';
+      readonly routine: Routine<unknown>;
+      readonly done: Done<unknown>;
+      /** True for a resume or check, which waits for its turn in the sync queue. */
+      readonly isSync?: boolean;
+    }
   | { readonly is: 'send'; readonly command: Uint8Array; readonly done: Done<Commit> }
   /** Queries which of these users do not exist. */
   | {

@@ -1,6 +1,7 @@
 /**
- * Delivers the joins and departures that a user's home shard reports. With a scoped route (route-scopes.ts), the
- * conversation's leader may not have pushed them. Sync tokens do not wait for this delivery, because a resume sends
+ * Delivers the joins and departures that a user's home shard reports. The conversation's leader has not pushed them
+ * if it lacked the route, because the route is scoped (route-scopes.ts) or the user has only just connected.
+ * Sync tokens do not wait for this delivery, because a resume sends
  * every membership change after the token's account sequence.
  */
 import { ParleyError } from '../../../core/errors.ts';
@@ -19,6 +20,8 @@ export interface MembershipReport {
   readonly joinSequence: number;
   /** If false, the connection receives a gap instead, for example because it may already have later rows. */
   readonly sendsRows: boolean;
+  /** False if every store has held the user's route since the user connected. */
+  readonly isScoped: boolean;
 }
 
 interface MembershipSyncOptions {

@@ -22,8 +22,8 @@ describe('client protocol: resume', () => {
     ...over,
   });
   const shard = (CONVERSATION[15] ?? 0) % 4;
-  const changed = (index: number): object => ({
-    shards: [{ shard, askedAtIndex: index, changed: CONVERSATION, changeTimeMs: [9] }],
+  const changed = (index: number, timeMs = 9): object => ({
+    shards: [{ shard, askedAtIndex: index, changed: CONVERSATION, changeTimeMs: [timeMs] }],
   });
   /**
    * Returns a protocol instance that is in the middle of fetching the rows after its cursor in a conversation that has
@@ -288,7 +288,7 @@ describe('client protocol: resume', () => {
     });
     assert.equal(script.running[0]?.asks[0]?.ask, 'space');
   });
-  it('checks for lost pushes every five minutes, and reports only rows that it has not seen', () => {
+  it('checks for lost pushes in an audit, and reports only rows that it has not seen', () => {
     const script = new ScriptedProtocol({ pingIntervalMs: 1e9 }, createCaller(newRawId(1), 1e9));
     script.connect({ resume: { syncToken: script.createResumeToken() } });
     script.running[0]?.respond(directory([]));
@@ -304,12 +304,12 @@ describe('client protocol: resume', () => {
     script.seen.set(ID, 8);
     script.advance(301_000);
     script.running[0]?.respond(directory([CONVERSATION]));
-    script.running[0]?.respond(changed(70));
+    script.running[0]?.respond(changed(70, script.wallMs));
     script.running[0]?.respond({ conversations: [{ conversationId: ID }], recent: [] });
     assert.ok(script.kinds.includes('gap'));
-    assert.equal(script.noticed.missedPushes, 1);
+    assert.deepEqual([script.noticed.missedPushes, script.checks.generation], [1, 1]);
   });
-  it('does not advance past a hole that is announced during the five-minute check', () => {
+  it('does not advance past a hole that is announced during an audit', () => {
     const script = new ScriptedProtocol({ pingIntervalMs: 1e9 }, createCaller(newRawId(1), 1e9));
     script.connect({ resume: { syncToken: script.createResumeToken() } });
     script.running[0]?.respond(directory([CONVERSATION]));

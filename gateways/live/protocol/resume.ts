@@ -1,7 +1,8 @@
 /**
  * Brings a live connection up to date. It runs after a hello with a sync token, after a gap in a shard's feed, and
- * every five minutes to detect lost pushes. It skips unavailable shards and reports them in its result.
+ * in the checks of sync-progress.ts. It skips unavailable shards and reports them in its result.
  */
+import { sameBytes } from '../../../core/bytes.ts';
 import { encodeId } from '../../../core/ids.ts';
 import { parseAddress } from '../../../api/common/address.ts';
 import { affectsShard, getShard, type Unavailable } from '../../../api/sync/availability.ts';
@@ -9,6 +10,7 @@ import {
   getAvailableChangesSince,
   filterStillLeft,
   fetchViews,
+  splitIds,
   type ChangedConversation,
 } from '../../../api/sync/changes.ts';
 import {
@@ -75,6 +77,12 @@ export function* resume(
   yield* pushDepartures(sink, caller, changes.left);
   yield* pushViews(sink, caller, changes.changed);
   const changed = new Set(changes.changed.map((entry) => encodeId('cnv', entry.conversation)));
+  // The client may know of a conversation whose join has not reached the directory yet.
+  if (from.cursors.length > 0 && context.checks.deliversLateJoins(caller.user)) {
+    const open = splitIds(changes.open);
+    for (const { conversation, conversationId } of from.cursors)
+      if (!open.some((raw) => sameBytes(raw, conversation))) changed.add(conversationId);
+  }
   const budget = { rows: RESUME_ROWS_MAX, bytes: RESUME_BYTES_MAX };
   const { position, unavailable } = changes;
   // Without the account log, the changes are unknown, but the cursors still name conversations in other shards.
@@ -117,6 +125,9 @@ export function* verify(
     readonly since: SyncPosition;
     readonly isTrusted: boolean;
     readonly skipped: Unavailable | undefined;
+    /** The wall clock time at which `since` was current. */
+    readonly sinceMs: number;
+    readonly isAudit: boolean;
   },
 ): Routine<SyncResult> {
   const changes = yield* getAvailableChangesSince(caller, context, from.since, { isLive: true });
@@ -126,7 +137,17 @@ export function* verify(
     timeMs > context.lastSeenMs(conversation);
   const toPush = changes.changed.filter((entry) => entry.isJoined || isMissed(entry));
   const missed = toPush.filter(isMissed);
-  if (from.isTrusted && from.skipped === undefined) context.quality.onMissedPushes(missed.length);
+  if (from.isTrusted && from.skipped === undefined) {
+    // A join or a marker also changes a conversation whose last row was never addressed to this gateway.
+    const lost = missed.filter(
+      ({ conversation, timeMs, isJoined }) =>
+        !isJoined &&
+        timeMs > from.sinceMs &&
+        !context.checks.mayHaveForgotten(conversation, timeMs),
+    );
+    context.quality.onMissedPushes(lost.length);
+    if (from.isAudit && lost.length > 0) context.checks.checkAll();
+  }
   // Resend joins and leaves, because a lagging dispatcher may have delivered a join after the device listed its
   // conversations.
   yield* pushDepartures(sink, caller, changes.left);

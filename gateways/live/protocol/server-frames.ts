@@ -71,3 +71,6 @@ export function errorFrame(id: number, error: ParleyError): ServerFrame {
     },
   };
 }
+
+/** All connections send this same object, so that it is encoded only once. */
+export const PING_FRAME: ServerFrame = { ping: {} };

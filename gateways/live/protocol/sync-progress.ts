@@ -3,10 +3,16 @@
  * position from there, unless there is a gap in the feed, which must be filled first. Invariant: a sync token only
  * covers frames that were sent before it, and tokens are not sent while the feed has a gap.
  *
+ * Every five minutes, the base advances to the feeds' positions without a query. A check runs instead if the user's
+ * directory has changed, or if the gateway requests one (check-policy.ts).
+ *
  * An unavailable shard does not close the connection. Tokens keep the base position for that shard, and a check runs
  * again once the shard is back.
  */
+import { BoundedMap } from '../../../core/bounded-map.ts';
 import { ParleyError } from '../../../core/errors.ts';
+import { encodeId } from '../../../core/ids.ts';
+import type { ListedPosition } from '../../../api/sync/listing.ts';
 import {
   affectsShard,
   allUnavailable,
@@ -17,6 +23,7 @@ import {
 } from '../../../api/sync/availability.ts';
 import { CHECK_INTERVAL_MS, TOKEN_INTERVAL_MS } from '../../../api/common/limits.ts';
 import type { ResumeCursor } from './catch-up-prefetch.ts';
+import { alignWithPings } from './connection-deadlines.ts';
 import { MembershipSync, type MembershipReport } from './membership-sync.ts';
 import { resume, verify, type ResumeSink, type SyncResult } from './resume.ts';
 import type { Caller } from '../../../api/common/caller.ts';
@@ -49,6 +56,8 @@ const RETRY_MS = 2000;
 const RETRY_MS_MAX = 30_000;
 /** A split resyncs each new shard separately, and every gap makes the client list its conversations again. */
 const SPLIT_GAP_INTERVAL_MS = 2000;
+/** Beyond this limit, a join may be delivered twice. */
+const PUSHED_MAX = 128;
 
 export class SyncProgress implements ResumeSink {
   readonly #context: GatewayContext;
@@ -60,6 +69,16 @@ export class SyncProgress implements ResumeSink {
   readonly #isPartialSync: boolean;
   /** Undefined until this device has either resumed or completed a full listing. */
   #base: SyncPosition | undefined;
+  /** The wall clock time at which the base was set. */
+  #baseMs = 0;
+  /** True if the base may lack a join or departure, which the feeds' positions cannot add. */
+  #needsCheck = false;
+  /** The gateway's check generation when the latest check began. */
+  #generation: number;
+  /** True after a resume or a gap, because their directory reads do not wait for couriers. */
+  #mayLackJoins = false;
+  /** The conversations whose state their leader has pushed in this period, and since the last gap. */
+  #pushed: BoundedMap<string, true> | undefined;
   /**
    * The conversations that are catching up, each mapped to the highest sequence number that was held back. Live rows
    * for these conversations are delayed.
@@ -90,7 +109,8 @@ export class SyncProgress implements ResumeSink {
     this.#isCongested = options.isCongested;
     this.#isPartialSync = options.isPartialSync;
     this.#startedMs = options.nowMs;
-    this.#checkDueMs = options.nowMs + CHECK_INTERVAL_MS;
+    this.#checkDueMs = alignWithPings(options.nowMs + CHECK_INTERVAL_MS, this.#context);
+    this.#generation = this.#context.checks.generation;
   }
 
   get isRunning(): boolean {
@@ -108,11 +128,13 @@ export class SyncProgress implements ResumeSink {
   /** Brings a device up to date from its sync token. */
   resume(since: SyncPosition, cursors: readonly ResumeCursor[]): void {
     this.#base = since;
+    this.#mayLackJoins = true;
     if (cursors.length > 0)
       this.#held = new Map(cursors.map((cursor) => [cursor.conversationId, 0]));
     this.#isRunning = true;
     this.#emit({
       is: 'run',
+      isSync: true,
       routine: resume(this, this.#caller, this.#context, { since, cursors }),
       done: (outcome, nowMs) => {
         this.#isRunning = false;
@@ -132,7 +154,7 @@ export class SyncProgress implements ResumeSink {
               },
             });
         this.#onResult(outcome, since, nowMs);
-        if (this.#hasHole) this.#check(nowMs);
+        if (this.#hasHole) this.#check();
       },
     });
   }
@@ -150,13 +172,23 @@ export class SyncProgress implements ResumeSink {
   }
 
   /** Called when the device has completed a full listing over this connection. Its sync tokens are valid from then on. */
-  onListed(position: SyncPosition): void {
+  onListed({ isFromEarlierPage = false, ...position }: ListedPosition): void {
     if (this.#base !== undefined || this.#hasHole || this.#gapDueMs !== Infinity) return;
-    this.#base = position;
+    this.#setBase(position);
+    this.#needsCheck ||= isFromEarlierPage;
     this.#scheduleToken();
   }
 
-  onMembership(report: MembershipReport): void {
+  /** Called when a conversation's leader pushes its state or the user's removal. */
+  onConversation(conversationId: string): void {
+    this.onWrite();
+    if (this.#mayLackJoins) (this.#pushed ??= new BoundedMap(PUSHED_MAX)).set(conversationId, true);
+  }
+
+  /** Returns false if the client already knows of the change. */
+  onMembership(report: MembershipReport): boolean {
+    this.#needsCheck = true;
+    if (!report.isScoped && !this.#isLate(report)) return false;
     this.#memberships ??= new MembershipSync({
       context: this.#context,
       caller: this.#caller,
@@ -164,6 +196,7 @@ export class SyncProgress implements ResumeSink {
       onFailure: (nowMs) => this.resync(nowMs),
     });
     this.#memberships.deliver(report);
+    return true;
   }
 
   /** Returns true if the row must wait because its conversation is catching up. */
@@ -183,27 +216,30 @@ export class SyncProgress implements ResumeSink {
 
   /** Called when there is a gap in the feed, which means that this connection may have missed data. */
   resync(nowMs: number): void {
+    this.#needsCheck = true;
     if (this.#base === undefined) return this.#reportGap(nowMs);
+    this.#mayLackJoins = true;
+    this.#pushed = undefined;
     if (this.#isRunning) this.#hasNewHole = true;
     this.#hasHole = true;
-    this.#check(nowMs);
+    this.#check();
   }
 
   tick(nowMs: number): void {
     if (nowMs >= this.#gapDueMs) this.#reportGap(nowMs);
     if (nowMs >= this.#tokenDueMs) this.writeToken(nowMs);
-    if (nowMs >= this.#checkDueMs) this.#check(nowMs);
+    if (nowMs >= this.#checkDueMs) this.#endPeriod(nowMs);
     if (nowMs >= this.#retryDueMs) this.#retry(nowMs);
-    this.reportOutage(nowMs);
+    this.reportOutage();
   }
 
   /**
-   * Runs a check early if an outage has begun since the last one, so that the client learns which part is unavailable.
+   * Runs a check if an outage has begun since the last one, so that the client learns which part is unavailable.
    * Each connection calls this on its own timer, which spreads the checks out.
    */
-  reportOutage(nowMs: number): void {
+  reportOutage(): void {
     if (!this.#isPartialSync || this.#unavailable !== undefined) return;
-    if (listUnavailableShards(this.#context).length > 0) this.#check(nowMs);
+    if (listUnavailableShards(this.#context).length > 0) this.#check();
   }
 
   writeToken(nowMs: number): void {
@@ -240,25 +276,59 @@ export class SyncProgress implements ResumeSink {
     this.push({ gap: { scope: 'all', reason: 'RESYNC', epoch: this.#context.epoch() } });
   }
 
-  #check(nowMs: number): void {
-    this.#checkDueMs = nowMs + CHECK_INTERVAL_MS;
+  /** With a global route, a leader that has pushed a conversation once also pushes all later changes. */
+  #isLate({ conversation }: MembershipReport): boolean {
+    return (
+      this.#mayLackJoins &&
+      this.#pushed?.has(encodeId('cnv', conversation)) !== true &&
+      this.#context.checks.deliversLateJoins(this.#caller.user)
+    );
+  }
+
+  #endPeriod(nowMs: number): void {
+    this.#checkDueMs = alignWithPings(nowMs + CHECK_INTERVAL_MS, this.#context);
+    this.#pushed = undefined;
+    if (this.#base === undefined || this.#isRunning) return;
+    const { checks } = this.#context;
+    const isAudit = checks.drawAudit();
+    const isCurrent = this.#isCaughtUp && !this.#hasHole && this.#unavailable === undefined;
+    const isRequested = this.#needsCheck || this.#generation !== checks.generation;
+    if (isAudit || !isCurrent || isRequested || checks.isRequired(this.#caller.user))
+      return this.#check(isAudit);
+    if (!this.#isCongested()) this.#setBase(this.#getFeedPosition());
+    this.#hasWritten = true;
+    this.writeToken(nowMs);
+  }
+
+  #setBase(position: SyncPosition): void {
+    this.#base = position;
+    this.#baseMs = this.#context.wallMs();
+  }
+
+  #check(isAudit = false): void {
     const since = this.#base;
     if (since === undefined || this.#isRunning) return;
     this.#isRunning = true;
     this.#hasNewHole = false;
+    this.#needsCheck = false;
+    this.#generation = this.#context.checks.generation;
     const isTrusted = !this.#hasHole;
     this.#emit({
       is: 'run',
+      isSync: true,
       routine: verify(this, this.#caller, this.#context, {
         since,
         isTrusted,
         skipped: this.#unavailable,
+        sinceMs: this.#baseMs,
+        isAudit,
       }),
       done: (outcome, endMs) => {
         this.#isRunning = false;
         // This check assumed that no pushes were lost, so its position may be past changes that it did not report.
-        if (isTrusted && this.#hasNewHole) return this.#check(endMs);
+        if (isTrusted && this.#hasNewHole) return this.#check();
         if (outcome instanceof ParleyError) {
+          this.#needsCheck = true;
           if (isTrusted) return;
           if (!isShardFailure(outcome)) return this.#fail(outcome);
         }
@@ -266,7 +336,7 @@ export class SyncProgress implements ResumeSink {
         this.#hasWritten = true;
         this.#scheduleToken();
         this.#onResult(outcome, since, endMs);
-        if (this.#hasHole) this.#check(endMs);
+        if (this.#hasHole) this.#check();
       },
     });
   }
@@ -279,7 +349,7 @@ export class SyncProgress implements ResumeSink {
         : (outcome as SyncResult);
     const before = renderUnavailable(this.#unavailable);
     const report = renderUnavailable(unavailable);
-    this.#base = position;
+    this.#setBase(position);
     this.#unavailable = unavailable;
     if (unavailable === undefined) this.#retryDelayMs = RETRY_MS;
     this.#retryDueMs = unavailable === undefined ? Infinity : nowMs + this.#retryDelayMs;
@@ -296,24 +366,24 @@ export class SyncProgress implements ResumeSink {
     const shards = this.#unavailable?.shards ?? [];
     if (this.#isRunning || shards.every((shard) => this.#context.isShardUnavailable(shard))) return;
     this.#retryDelayMs = Math.min(2 * this.#retryDelayMs, RETRY_MS_MAX);
-    this.#check(nowMs);
+    this.#check();
   }
 
   #scheduleToken(): void {
     this.#tokenDueMs = this.#lastTokenMs + TOKEN_INTERVAL_MS;
   }
 
-  /** Without a base position, the token does not cover anything, so a device that uses it will receive everything again. */
-  #buildToken(coversFeed: boolean): string {
+  #getFeedPosition(): SyncPosition {
     // The feed of a skipped shard may be past changes that this connection has not received.
     const indexes = this.#context
       .feedPositions()
       .map((index, shard) => (affectsShard(this.#unavailable, shard) ? 0 : index));
+    return advancePosition(resizePosition(this.#base ?? EMPTY_POSITION, this.#context), indexes);
+  }
 
-    const base = this.#base ?? EMPTY_POSITION;
-    const position = coversFeed
-      ? advancePosition(resizePosition(base, this.#context), indexes)
-      : base;
+  /** Without a base position, the token does not cover anything, so a device that uses it will receive everything again. */
+  #buildToken(coversFeed: boolean): string {
+    const position = coversFeed ? this.#getFeedPosition() : (this.#base ?? EMPTY_POSITION);
     const token = {
       epoch: this.#context.epoch(),
       timeMs: this.#context.wallMs(),
