@@ -10,6 +10,7 @@ import { runEdge } from './edge.ts';
 import { measureEmptyNode } from './empty-node.ts';
 import { measureEvents } from './events.ts';
 import { runFailover } from './failover.ts';
+import { runFindable } from './findable.ts';
 import { sumMetric, round, runLoads, type Measurements } from './fleet.ts';
 import { withThreadShares } from './gateway-threads.ts';
 import { runHeavyAccount } from './heavy-account.ts';
@@ -368,6 +369,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   file: runLargeFile,
   pictures: runImages,
   search: runSearch,
+  findable: (server, options) => runFindable(server, options, buildPairLoads),
   import: runImport,
   e2ee: runE2ee,
 };

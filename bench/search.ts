@@ -87,7 +87,7 @@ function sendAndWait(client: LoadClient, to: string, text: Buffer): Promise<stri
   return new Promise((done) => client.send(to, text, done));
 }
 
-/** Waits until everything written before `writtenMs` is searchable. */
+/** Waits until everything written before `writtenMs` is indexed. */
 export async function waitForIndex(server: ServerUnderLoad, writtenMs: number): Promise<void> {
   for (;;) {
     await sleep(POLL_MS);

@@ -25,7 +25,7 @@ function statusCommand(): Command {
 
 function rebuildCommand(): Command {
   const command = new Command('rebuild').description(
-    'rebuild the index; messages are not searchable until they are reindexed',
+    'rebuild the index; search results can be incomplete until it finishes',
   );
   return withJson(command).action(async (options: JsonOption) => {
     const answer = await callServer(command, (admin) => admin.rebuildSearch({}));

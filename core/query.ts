@@ -40,6 +40,7 @@ export const QUERY = {
   'Link.Unread': 33,
   'Link.Threads': 40,
   'Link.Activity': 41,
+  'Link.Tail': 45,
   'Link.Quarantine': 60,
 } as const;
 

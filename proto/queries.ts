@@ -3,6 +3,7 @@ import type { GenMessage } from '@bufbuild/protobuf/codegenv2';
 import * as broker_channel_link from './gen/parley/broker/v1/channel_link_pb.ts';
 import * as broker_link from './gen/parley/broker/v1/link_pb.ts';
 import * as broker_quarantine_link from './gen/parley/broker/v1/quarantine_link_pb.ts';
+import * as broker_search_link from './gen/parley/broker/v1/search_link_pb.ts';
 import * as client_channels from './gen/parley/client/v1/channels_pb.ts';
 import * as client_conversations from './gen/parley/client/v1/conversations_pb.ts';
 import * as client_messages from './gen/parley/client/v1/messages_pb.ts';
@@ -44,6 +45,7 @@ export interface Queries {
   'Link.Unread': { request: broker_link.UnreadQuery; response: broker_link.UnreadAnswer };
   'Link.Threads': { request: broker_link.ThreadsQuery; response: broker_link.ThreadsAnswer };
   'Link.Activity': { request: broker_link.ActivityQuery; response: client_notifications.ListActivityResponse };
+  'Link.Tail': { request: broker_search_link.TailQuery; response: broker_search_link.TailAnswer };
   'Link.Quarantine': { request: broker_quarantine_link.QuarantineQuery; response: broker_quarantine_link.QuarantineAnswer };
 }
 
@@ -85,5 +87,6 @@ export const QUERY_SCHEMAS: {
   'Link.Unread': { input: broker_link.UnreadQuerySchema, output: broker_link.UnreadAnswerSchema },
   'Link.Threads': { input: broker_link.ThreadsQuerySchema, output: broker_link.ThreadsAnswerSchema },
   'Link.Activity': { input: broker_link.ActivityQuerySchema, output: client_notifications.ListActivityResponseSchema },
+  'Link.Tail': { input: broker_search_link.TailQuerySchema, output: broker_search_link.TailAnswerSchema },
   'Link.Quarantine': { input: broker_quarantine_link.QuarantineQuerySchema, output: broker_quarantine_link.QuarantineAnswerSchema },
 };

@@ -5,7 +5,7 @@
  */
 import type { QueryMethod } from '../../core/query.ts';
 import type { Fields, Plain, Shallow } from '../../proto/codec.ts';
-import type { IndexQuery, SearchPart } from '../search/search-parts.ts';
+import type { Candidates, IndexQuery } from '../search/search-parts.ts';
 import type { Caller, Commit } from './caller.ts';
 import type { Queries } from '../../proto/queries.ts';
 import type { MediaOperations } from '../media/media-operations.ts';
@@ -133,7 +133,7 @@ interface Results {
   'is-app-user': boolean;
   presence: readonly VisiblePresence[];
   'set-status': Fields<ResponseOf<'Presence.Set'>>;
-  search: readonly SearchPart[];
+  search: Candidates;
   'mls-forms': readonly MlsForm[];
   judge: Verdict;
   report: Fields<ResponseOf<'Reports.Create'>>;

@@ -6,7 +6,7 @@ import type { Fields } from '../../proto/codec.ts';
 import type { PresenceReport } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { IdentityMethod } from '../methods/method-table.ts';
 import type { Caller } from '../common/caller.ts';
-import type { SearchPart, IndexQuery } from '../search/search-parts.ts';
+import type { Candidates, IndexQuery } from '../search/search-parts.ts';
 import type { ReportSubject, ModeratedMessage, Verdict } from '../common/routine.ts';
 import type { MediaOperations } from '../media/media-operations.ts';
 import type { SafetyHeaders } from '../codecs/server-headers.ts';
@@ -213,8 +213,7 @@ export interface MediaPort extends MediaOperations {
  * messages actually match and who can read them.
  */
 export interface SearchPort {
-  /** Returns the candidate ranges, sorted by the time of their last message, most recent first. */
-  findParts(wanted: IndexQuery): Promise<readonly SearchPart[]>;
+  findParts(wanted: IndexQuery): Promise<Candidates>;
 }
 
 export interface IdentityPort {

@@ -6,7 +6,7 @@ import type { SearchableMessage } from '../../core/search-normalization.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { TokenHashes } from '../../services/search/token-hashes.ts';
-import type { SearchPart } from './search-parts.ts';
+import type { SearchPart, Tail } from './search-parts.ts';
 import type { Caller } from '../common/caller.ts';
 import type { RoutineRequest, Routine } from '../common/routine.ts';
 import { searchMessages, type SearchRequest } from './search-calls.ts';
@@ -50,12 +50,14 @@ class SearchFixture {
   open: Uint8Array = new Uint8Array(0);
   encryption = 'none';
   turns = 0;
+  isIncomplete = false;
   #timeMs = 1_000_000;
 
   addMessage(n: number, text: string, senderUserId = ANN ?? ''): StoredMessage {
     const id = this.id(n);
     const messages = this.#messages.get(id) ?? [];
     this.#messages.set(id, messages);
+    if (messages.length === 0) this.open = Uint8Array.of(...this.open, ...createRawId(n, 8));
     const content = {
       message: { text: { body: text }, attachments: [], fallback: '' },
     };
@@ -70,10 +72,10 @@ class SearchFixture {
     return encodeId('cnv', createRawId(n, 8));
   }
 
+  /** Appends the messages that are not indexed yet. */
   index(rows = 4): void {
-    this.#parts.length = 0;
     for (const [id, messages] of this.#messages)
-      for (let at = 0; at < messages.length; at += rows) {
+      for (let at = this.#getThrough(id); at < messages.length; at += rows) {
         const some = messages.slice(at, at + rows);
         const hashes = new Set<number>();
         for (const one of some) HASHES.addMessage(one as SearchableMessage, hashes);
@@ -91,7 +93,7 @@ class SearchFixture {
   }
 
   /** Returns the results from all pages. */
-  found(request: Partial<SearchRequest>): string[] {
+  found(request: Partial<SearchRequest>, betweenPages?: () => void): string[] {
     const texts: string[] = [];
     let pageToken = '';
     do {
@@ -99,6 +101,7 @@ class SearchFixture {
       assert.ok(response.hits.length <= (request.pageSize ?? 20));
       texts.push(...response.hits.map(({ snippet }) => snippet));
       pageToken = response.nextPageToken;
+      betweenPages?.();
     } while (pageToken !== '');
     return texts;
   }
@@ -119,6 +122,29 @@ class SearchFixture {
     return step.value;
   }
 
+  #getThrough(id: string): number {
+    const own = this.#parts.filter(({ conversation }) => encodeId('cnv', conversation) === id);
+    return Math.max(0, ...own.map(({ last }) => last));
+  }
+
+  #findTail(): Tail {
+    const ranges = [...this.#messages].flatMap(([id, messages]) => {
+      const [first, last] = [messages[this.#getThrough(id)], messages.at(-1)];
+      if (first === undefined || last === undefined) return [];
+      return {
+        conversation: parseId('cnv', id, 'id'),
+        first: first.sequence,
+        last: last.sequence,
+        firstTimeMs: first.timeMs,
+        lastTimeMs: last.timeMs,
+      };
+    });
+    return {
+      ranges: ranges.sort((a, b) => b.lastTimeMs - a.lastTimeMs),
+      isIncomplete: this.isIncomplete,
+    };
+  }
+
   #answer(request: RoutineRequest): unknown {
     if (request.ask === 'search-turn') return void this.turns++;
     if (request.ask === 'search') {
@@ -127,12 +153,13 @@ class SearchFixture {
       const from = this.#parts.findIndex(
         (part) => part.first === after?.first && part.lastTimeMs === after.lastTimeMs,
       );
-      return this.#parts
+      const parts = this.#parts
         .slice(from + 1)
         .filter(({ hashes }) =>
           terms.every((forms) => forms.some((form) => form.every((hash) => hashes.has(hash)))),
         )
         .slice(0, limit);
+      return { parts, tail: request.wanted.tailFor && this.#findTail() };
     }
     assert.equal(request.ask, 'query');
     if (request.method === 'Link.Directory') return { open: this.open };
@@ -294,6 +321,71 @@ describe('Messages.Search', () => {
     const { nextPageToken: pageToken } = fixture.search({ query: 'word', pageSize: 2 }).response;
     refused({ query: 'other', pageToken }, 'BAD_PAGE_TOKEN');
     refused({ query: 'word', pageToken: 'AAAA' }, 'BAD_PAGE_TOKEN');
+  });
+});
+
+describe('a search of messages that are not indexed yet', () => {
+  it('returns every match exactly once if they are indexed between any two pages', () => {
+    const { unit } = seededRandom(deriveSeed(4));
+    const roll = (sides: number): number => 1 + Math.floor(unit() * sides);
+    for (let turn = 0; turn < 30; turn++) {
+      const fixture = new SearchFixture();
+      const texts = Array.from(
+        { length: 200 },
+        (_, n) => `${roll(6) === 1 ? 'needle' : 'hay'} ${n}`,
+      );
+      const [indexed, conversations] = [roll(200), roll(6)];
+      for (const [n, text] of texts.entries()) {
+        if (n === indexed) fixture.index(roll(20));
+        fixture.addMessage(roll(conversations), text);
+      }
+      const found = fixture.found({ query: 'needle', pageSize: roll(8) }, () => {
+        if (roll(3) === 1) fixture.index(roll(20));
+      });
+      assert.deepEqual(
+        found.toSorted(),
+        texts.filter((text) => text.startsWith('needle')).toSorted(),
+      );
+    }
+  });
+
+  it('pages through a long tail, and leaves part of a single page for the index', () => {
+    const fixture = new SearchFixture();
+    fixture.addMessage(1, 'old needle');
+    fixture.index();
+    fixture.addMessage(1, 'buried needle');
+    for (let n = 0; n < 40; n++) fixture.addMessage(1, 'x'.repeat(60_000));
+    fixture.addMessage(1, 'new needle');
+    assert.equal(fixture.search({ query: 'needle' }).response.hits.length, 1);
+    assert.ok(fixture.turns < 8, 'a long tail does not delay the first hit');
+    assert.deepEqual(fixture.found({ query: 'needle' }), [
+      'new needle',
+      'buried needle',
+      'old needle',
+    ]);
+    const { hits, incomplete } = fixture.search({ query: 'needle', order: 'best' }).response;
+    assert.deepEqual(
+      [hits.map(({ snippet }) => snippet), incomplete],
+      [['new needle', 'old needle'], true],
+    );
+  });
+
+  it('reports an incomplete tail on every page, also if the token cannot carry it', () => {
+    for (const conversations of [2, 150]) {
+      const fixture = new SearchFixture();
+      for (let n = 1; n <= conversations; n++) fixture.addMessage(n, 'needle');
+      assert.equal(fixture.search({ query: 'absent' }).response.incomplete, false);
+      fixture.isIncomplete = conversations === 2;
+      const { incomplete, nextPageToken: pageToken } = fixture.search({
+        query: 'needle',
+        pageSize: 1,
+      }).response;
+      assert.ok(incomplete && pageToken.length < 5000);
+      assert.ok(fixture.search({ query: 'needle', pageToken }).response.incomplete);
+      assert.throws(() => fixture.search({ query: 'needle', pageToken: pageToken.slice(0, -4) }), {
+        reason: 'BAD_PAGE_TOKEN',
+      });
+    }
   });
 });
 

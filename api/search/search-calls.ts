@@ -1,11 +1,11 @@
 /**
- * Implements Messages.Search. The index returns conversation parts that may contain the search terms. These parts are
- * read with the caller's permissions, newest first, and matched against the actual text. As a result, leaving a group
- * and deleting, editing or expiring a message all take effect immediately, no matter how stale the index is.
+ * Implements Messages.Search. The index returns conversation parts that may contain the search terms, and the rows that
+ * it does not cover yet. Both are read with the caller's permissions, newest first, and matched against the actual text.
+ * As a result, leaving a group and sending, deleting, editing or expiring a message all take effect immediately.
  */
-import { ByteReader, ByteWriter, sameBytes } from '../../core/bytes.ts';
+import { sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { encodeId, ID_BYTES } from '../../core/ids.ts';
+import { encodeId } from '../../core/ids.ts';
 import {
   findSnippet,
   parseQuery,
@@ -19,6 +19,7 @@ import {
   kindLabel,
   SEARCH_KINDS,
   senderLabel,
+  getSearchText,
   getSpellings,
   type SearchKind,
 } from '../../core/search-normalization.ts';
@@ -31,6 +32,8 @@ import type {
 import { checkFields } from '../common/field-rule.ts';
 import { SEARCH_ORDERS } from '../common/limits.ts';
 import { REQUEST_RULES } from '../methods/request-rules.ts';
+import { CandidateParts, type Candidate } from './candidate-parts.ts';
+import { decodeSearchToken, encodeSearchToken } from './search-cursor.ts';
 import type { SearchPart } from './search-parts.ts';
 import { parseAddress } from '../common/address.ts';
 import type { Caller } from '../common/caller.ts';
@@ -39,8 +42,7 @@ import { readDirectory } from '../sync/directory.ts';
 import { readConversation } from '../encryption/encryption-rules.ts';
 import { hashText } from '../sync/listing.ts';
 import { badField, oneOf } from '../common/field-errors.ts';
-import { perform, query, queryAll, type Routine, type Query } from '../common/routine.ts';
-import { toBase64Url, fromBase64Url } from '../sync/sync-token.ts';
+import { query, queryAll, type Routine, type Query } from '../common/routine.ts';
 import { isQuarantinedError } from '../../core/quarantine-error.ts';
 
 export type SearchRequest = Plain<SearchMessagesRequest>;
@@ -52,6 +54,7 @@ interface SearchResult {
     readonly hits: readonly Hit[];
     readonly nextPageToken: string;
     readonly truncated?: boolean;
+    readonly incomplete: boolean;
   };
   readonly replayed: false;
 }
@@ -68,15 +71,6 @@ interface SearchCriteria {
 
 type Page = Plain<ListMessagesResponse>;
 
-/**
- * Where the next page starts: at the messages in `part` that come before sequence number `before`. If `before` is 0,
- * the page starts with the next part.
- */
-interface SearchCursor {
-  readonly part: SearchPart;
-  readonly before: number;
-}
-
 const PAGE_DEFAULT = 20;
 const PAGE_MAX = 100;
 /**
@@ -85,10 +79,8 @@ const PAGE_MAX = 100;
  */
 const PARTS_FIRST = 1;
 const PARTS_AT_ONCE_MAX = 16;
-/** Request many parts at once, because the index scans all of the caller's parts no matter how few are requested. */
-const PARTS_NAMED = 256;
 const MESSAGES_MAX = 200;
-/** A part has at most 64 messages, so one call reads at most about 16,000. */
+/** A part has at most 64 messages, so one call reads at most about 16,000 indexed messages. */
 const PARTS_MAX = 256;
 /** A search lets other work run after matching about this much normalized text. */
 const SLICE_UNITS = 2 ** 13;
@@ -97,8 +89,10 @@ const TEXT_UNITS_MAX = 2 ** 20;
 /** In the worst case, matching compares the whole query at every offset, so longer queries scan proportionally less text. */
 const SHORT_QUERY_UNITS = 32;
 const UNREADABLE: ReadonlySet<string> = new Set(['NOT_A_MEMBER', 'CONVERSATION_UNKNOWN']);
-const TOKEN_VERSION = 1;
-const TOKEN_BYTES = 1 + 8 + 4 + ID_BYTES + 4 * 8;
+/** A page that has hits ends after this much unindexed text, so that a long tail does not delay them. */
+const TAIL_UNITS_MAX = TEXT_UNITS_MAX / 6;
+/** Reading a text costs about this share of matching it. */
+const READ_COST = 1 / 4;
 
 /** The unavailable shards in `skipShards` fail the search only if the index returns a part that is stored in them. */
 export function* searchMessages(
@@ -111,7 +105,6 @@ export function* searchMessages(
   const order = oneOf(request.order, SEARCH_ORDERS, 'order');
   const pageSize = request.pageSize <= 0 ? PAGE_DEFAULT : Math.min(request.pageSize, PAGE_MAX);
   const { conversationId, pageToken } = request;
-  let reached = pageToken === '' ? undefined : decodePageToken(request, caller);
   const directory = yield* readDirectory(caller, 0, {
     allowPartial: true,
     skipShards: [...skipShards],
@@ -121,48 +114,113 @@ export function* searchMessages(
     conversationId === ''
       ? undefined
       : parseAddress(conversationId, caller.user, 'conversationId').conversation;
+  const conversations = named ?? own;
+  const owner = { user: caller.user, argumentsHash: hashArguments(request) };
+  const reached = pageToken === '' ? undefined : decodeSearchToken(pageToken, owner, conversations);
   // Do not reveal a conversation that the caller is not a member of, even through a page token.
   if (named !== undefined && !splitIds(own).some((one) => sameBytes(one, named)))
-    return buildResult([], undefined, request, caller);
-  const index = new CandidateParts(named ?? own, wanted);
-  const hits: Hit[] = [];
-  const finish = (next: SearchCursor | undefined): SearchResult =>
-    order === 'newest'
-      ? buildResult(hits, next, request, caller)
-      : pickBestHits(hits, wanted, pageSize, next !== undefined);
-  let limit = PARTS_FIRST;
-  let unitsLeft = getTextBudget(wanted);
-  for (let read = 0; read < PARTS_MAX; ) {
-    const open = reached !== undefined && reached.before > 0 ? reached : undefined;
-    const parts: readonly SearchPart[] =
-      open === undefined ? yield* index.next(reached?.part, limit) : [open.part];
-    if (parts.length === 0) {
-      // The index does not contain encrypted content, so this check is only needed if nothing was found.
-      if (read === 0 && named !== undefined) yield* assertSearchable(named, caller);
-      reached = undefined;
-      break;
-    }
-    const pages = yield* readParts(parts, caller);
-    for (const [i, part] of parts.entries()) {
-      for (const message of (pages[i] ?? []).toReversed()) {
-        if (open !== undefined && message.sequence >= open.before) continue;
-        if (!matchesFilters(message, wanted)) continue;
-        const here = { part, before: message.sequence + 1 };
-        if (unitsLeft <= 0) return finish(here);
-        const texts = toSearchableTexts(message);
-        const hit = findHit(part, message, texts, wanted);
-        unitsLeft = yield* spendUnits(unitsLeft, countUnits(texts), caller);
-        // An edited message may appear in two parts.
-        if (hit === undefined || hits.some((one) => isSameHit(one, hit))) continue;
-        if (order === 'newest' && hits.length === pageSize) return finish(here);
-        hits.push(hit);
-      }
-      reached = { part, before: 0 };
-    }
-    read += parts.length;
-    limit = Math.min(2 * limit, PARTS_AT_ONCE_MAX);
+    return buildResult([], '', false);
+  const { text, labels, fromTimeMs, untilTimeMs } = wanted;
+  const tailFor = { user: caller.user, epoch: directory.epoch };
+  const candidates = new CandidateParts(
+    { conversations, query: text, labels, fromTimeMs, untilTimeMs, tailFor },
+    reached,
+  );
+  const scan = new PageScan(candidates, wanted, caller, order === 'best' ? undefined : pageSize);
+  const hasMore = yield* scan.run();
+  // Encrypted content is never a candidate, so this check is only needed if there was none.
+  if (scan.isEmpty && named !== undefined) yield* assertSearchable(named, caller);
+  if (order === 'best')
+    return pickBestHits(scan.hits, wanted, pageSize, {
+      hasMore,
+      incomplete: candidates.isIncomplete,
+    });
+  if (!hasMore) return buildResult(scan.hits, '', candidates.isIncomplete);
+  const { cursor } = candidates;
+  return buildResult(scan.hits, encodeSearchToken(cursor, owner), cursor.isIncomplete);
+}
+
+/** Reads and matches candidates until the page is full or the request's budget is spent. */
+class PageScan {
+  readonly hits: Hit[] = [];
+  /** True if there were no candidates. */
+  isEmpty = true;
+  readonly #candidates: CandidateParts;
+  readonly #wanted: SearchCriteria;
+  readonly #caller: Caller;
+  readonly #pageSize: number | undefined;
+  /** A search that has only one page keeps this much of its budget for the index. */
+  readonly #reservedUnits: number;
+  #unitsLeft: number;
+  #tailUnits = 0;
+
+  /** `pageSize` is undefined if the search has only one page. */
+  constructor(
+    candidates: CandidateParts,
+    wanted: SearchCriteria,
+    caller: Caller,
+    pageSize: number | undefined,
+  ) {
+    this.#candidates = candidates;
+    this.#wanted = wanted;
+    this.#caller = caller;
+    this.#pageSize = pageSize;
+    this.#unitsLeft = getTextBudget(wanted);
+    this.#reservedUnits = pageSize === undefined ? this.#unitsLeft / 2 : -Infinity;
   }
-  return finish(reached);
+
+  /** Returns true if candidates may remain. */
+  *run(): Routine<boolean> {
+    let limit = PARTS_FIRST;
+    for (let indexed = 0; indexed < PARTS_MAX; limit = Math.min(2 * limit, PARTS_AT_ONCE_MAX)) {
+      const parts = yield* this.#candidates.next(limit);
+      if (parts.length === 0) return false;
+      this.isEmpty = false;
+      const pages = yield* readParts(parts, this.#caller);
+      for (const [i, part] of parts.entries()) {
+        const before = yield* this.#matchPart(part, pages[i] ?? []);
+        this.#candidates.advance(part, before);
+        if (before > 0) return true;
+        if (part.range === undefined) indexed++;
+      }
+    }
+    return true;
+  }
+
+  /** Returns the sequence number before which the next page continues, or 0 if the part is finished. */
+  *#matchPart(part: Candidate, messages: readonly Message[]): Routine<number> {
+    const isTail = part.range !== undefined;
+    for (const message of this.#candidates.selectUnread(part, messages).toReversed()) {
+      const isWanted = matchesFilters(message, this.#wanted);
+      if (!isWanted && !isTail) continue;
+      if (isTail && this.#unitsLeft <= this.#reservedUnits) {
+        this.#candidates.abandonTail();
+        break;
+      }
+      if (this.#isSpent(isTail)) return message.sequence + 1;
+      const hit = yield* this.#matchMessage(part, message, isWanted);
+      // An edited message may appear in two parts.
+      if (hit === undefined || this.hits.some((one) => isSameHit(one, hit))) continue;
+      if (this.hits.length === this.#pageSize) return message.sequence + 1;
+      this.hits.push(hit);
+      this.#candidates.recordHit(part);
+    }
+    return 0;
+  }
+
+  #isSpent(isTail: boolean): boolean {
+    const canEndEarly = isTail && this.#pageSize !== undefined && this.hits.length > 0;
+    return this.#unitsLeft <= 0 || (canEndEarly && this.#tailUnits > TAIL_UNITS_MAX);
+  }
+
+  *#matchMessage(part: Candidate, message: Message, isWanted: boolean): Routine<Hit | undefined> {
+    const texts = isWanted ? toSearchableTexts(message) : undefined;
+    const hit = texts && findHit(part, message, texts, this.#wanted);
+    const units = texts ? countUnits(texts) : getSearchText(message).length * READ_COST;
+    if (part.range !== undefined) this.#tailUnits += units;
+    this.#unitsLeft = yield* spendUnits(this.#unitsLeft, units, this.#caller);
+    return hit;
+  }
 }
 
 /** Returns the units that remain. */
@@ -194,7 +252,7 @@ function pickBestHits(
   hits: readonly Hit[],
   wanted: SearchCriteria,
   pageSize: number,
-  hasUnscanned: boolean,
+  { hasMore, incomplete }: { readonly hasMore: boolean; readonly incomplete: boolean },
 ): SearchResult {
   const best = hits.toSorted(
     (a, b) => rankHit(b, wanted) - rankHit(a, wanted) || b.timeMs - a.timeMs,
@@ -202,7 +260,8 @@ function pickBestHits(
   const response = {
     hits: best.slice(0, pageSize),
     nextPageToken: '',
-    truncated: hasUnscanned || best.length > pageSize,
+    truncated: hasMore || incomplete || best.length > pageSize,
+    incomplete,
   };
   return { response, replayed: false };
 }
@@ -219,13 +278,11 @@ function* assertSearchable(conversation: Uint8Array, caller: Caller): Routine<vo
 
 function buildResult(
   hits: readonly Hit[],
-  next: SearchCursor | undefined,
-  request: SearchRequest,
-  caller: Caller,
+  nextPageToken: string,
+  incomplete: boolean,
 ): SearchResult {
   const newestFirst = hits.toSorted((a, b) => b.timeMs - a.timeMs || b.sequence - a.sequence);
-  const nextPageToken = next === undefined ? '' : encodePageToken(next, request, caller);
-  return { response: { hits: newestFirst, nextPageToken }, replayed: false };
+  return { response: { hits: newestFirst, nextPageToken, incomplete }, replayed: false };
 }
 
 function parseCriteria(request: SearchRequest): SearchCriteria {
@@ -241,40 +298,6 @@ function parseCriteria(request: SearchRequest): SearchCriteria {
   if (terms.length + labels.length === 0 && !isBrowsing)
     throw badField('query', 'must contain a word');
   return { text, terms, labels, senderUserId, kind, fromTimeMs, untilTimeMs };
-}
-
-/** The parts that the index returns for a search, newest first. */
-class CandidateParts {
-  readonly #conversations: Uint8Array;
-  readonly #criteria: SearchCriteria;
-  #buffered: SearchPart[] = [];
-  #isExhausted = false;
-
-  constructor(conversations: Uint8Array, wanted: SearchCriteria) {
-    this.#conversations = conversations;
-    this.#criteria = wanted;
-  }
-
-  /** `after` is the last part that was read. */
-  *next(after: SearchPart | undefined, count: number): Routine<readonly SearchPart[]> {
-    if (this.#buffered.length === 0 && !this.#isExhausted) {
-      const { text, labels, fromTimeMs, untilTimeMs } = this.#criteria;
-      const conversations = this.#conversations;
-      const wanted = {
-        conversations,
-        query: text,
-        labels,
-        fromTimeMs,
-        untilTimeMs,
-        after,
-        limit: PARTS_NAMED,
-      };
-      const found = yield* perform({ ask: 'search', wanted });
-      this.#buffered = [...found];
-      this.#isExhausted = this.#buffered.length < PARTS_NAMED;
-    }
-    return this.#buffered.splice(0, count);
-  }
 }
 
 /** Returns the messages of each part, oldest first. The list is empty for a part that the caller can no longer read. */
@@ -362,39 +385,6 @@ function rankHit({ snippet, highlights }: Hit, { text, terms }: SearchCriteria):
 
 function isSameHit(one: Hit, other: Hit): boolean {
   return one.sequence === other.sequence && one.conversationId === other.conversationId;
-}
-
-// Layout: version (u8), caller (8 bytes), arguments hash (u32), the part's conversation (16 bytes), its first, last and
-// time (u53 each), and `before` (u53).
-function encodePageToken(
-  { part, before }: SearchCursor,
-  request: SearchRequest,
-  caller: Caller,
-): string {
-  const out = new ByteWriter(TOKEN_BYTES);
-  out.u8(TOKEN_VERSION).raw(caller.user.subarray(8, 16)).u32(hashArguments(request));
-  out.raw(part.conversation).u53(part.first).u53(part.last).u53(part.lastTimeMs).u53(before);
-  return toBase64Url(out.finish());
-}
-
-function decodePageToken(request: SearchRequest, caller: Caller): SearchCursor {
-  const bytes = fromBase64Url(request.pageToken);
-  const refused = new ParleyError(
-    'BAD_PAGE_TOKEN',
-    'the page token does not belong to this search',
-    {
-      field: 'pageToken',
-    },
-  );
-  if (bytes?.length !== TOKEN_BYTES || bytes[0] !== TOKEN_VERSION) throw refused;
-  const input = new ByteReader(bytes, 1);
-  const isOwn = sameBytes(input.raw(8), caller.user.subarray(8, 16));
-  if (!isOwn || input.u32() !== hashArguments(request)) throw refused;
-  const conversation = input.raw(ID_BYTES).slice();
-  const [first, last, lastTimeMs, before] = [input.u53(), input.u53(), input.u53(), input.u53()];
-  const isPart = [first, last, lastTimeMs, before].every(Number.isSafeInteger) && first <= last;
-  if (!isPart) throw refused;
-  return { part: { conversation, first, last, lastTimeMs }, before };
 }
 
 function hashArguments(request: SearchRequest): number {

@@ -21,4 +21,33 @@ export interface IndexQuery {
   /** If set, only parts after this one are returned. */
   readonly after: SearchPart | undefined;
   readonly limit: number;
+  /** If set, the result includes the unindexed rows that this user can read. */
+  readonly tailFor?: TailReader | undefined;
 }
+
+export interface TailReader {
+  readonly user: Uint8Array;
+  /** The log's current epoch. */
+  readonly epoch: number;
+}
+
+/** Rows that were added or edited after the indexer last read their conversation. */
+export interface TailRange extends SearchPart {
+  readonly firstTimeMs: number;
+}
+
+export interface Tail {
+  /** Newest first. The ranges do not overlap. */
+  readonly ranges: readonly TailRange[];
+  /** True if some unindexed rows are not in `ranges`. */
+  readonly isIncomplete: boolean;
+}
+
+export interface Candidates {
+  /** Sorted by the time of their last message, most recent first. */
+  readonly parts: readonly SearchPart[];
+  readonly tail?: Tail | undefined;
+}
+
+/** The number of unindexed rows that one search reads, over all of its pages. */
+export const TAIL_ROWS_MAX = 8192;

@@ -26,6 +26,8 @@ export const FEATURE_LEVEL = {
   systemConditions: 9,
   /** More than 256 shards. */
   manyShards: 9,
+  /** Gateways search the rows that are not indexed yet, so indexing can be deferred. */
+  searchTail: 9,
 } as const;
 
 /** The highest level that this version supports. */

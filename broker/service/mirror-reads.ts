@@ -5,7 +5,7 @@
 import { isZero } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { ROLES } from '../../core/facts.ts';
-import { encodeId, ID_BYTES } from '../../core/ids.ts';
+import { encodeId, ID_BYTES, splitRawIds } from '../../core/ids.ts';
 import { BODY_KIND, isMessage, RowView, type BodyKind } from '../../core/row.ts';
 import type { Plain, Sparse } from '../../proto/codec.ts';
 import type {
@@ -27,12 +27,13 @@ import { PAGE_BYTES_MAX, PAGE_MAX, readRowsAfter } from './message-reads.ts';
 import { toConversationFields, renderMessage } from './render.ts';
 
 const CHANGED_MAX = 256;
+const HEADS_MAX = 4096;
 const NOTHING_CHANGED: ChangedRows = { rows: [], through: 0, isWhole: true };
 const OF_MEMBERS: ReadonlySet<BodyKind> = new Set([BODY_KIND.created, BODY_KIND.member]);
 
 export async function readJournal(
   context: ReadContext,
-  { shard, after, withRows }: Plain<JournalQuery>,
+  { shard, after, withRows, withHeads }: Plain<JournalQuery>,
 ): Promise<ReadResult<JournalAnswer>> {
   requireServerCaller(context);
   const found = await context.reads.readChanges(shard, after);
@@ -41,7 +42,14 @@ export async function readJournal(
   const conversations = concatIds(found.conversations.map(({ conversation }) => conversation));
   const firstRows = withRows ? found.conversations.map(({ firstRow }) => firstRow) : [];
   const response = { conversations, firstRows, through, trimmed: isTrimmed, hasMore, epoch };
-  return { response, index: through };
+  const heads: number[] = [];
+  const firstKept: number[] = [];
+  if (withHeads && found.conversations.length <= HEADS_MAX)
+    await context.reads.loadConversations(splitRawIds(conversations), (i, view) => {
+      heads[i] = view?.head ?? 0;
+      firstKept[i] = view?.firstKept ?? 0;
+    });
+  return { response: { ...response, heads, firstKept }, index: through };
 }
 
 export async function listStored(

@@ -69,7 +69,7 @@ tests:
           series: 'parley_certificate_end_timestamp_seconds{instance="a:8080",job="parley",setting="PARLEY_TLS_CERT_FILE"}',
           values: "5000000x180",
         }
-      - { series: 'parley_search_lag_seconds{instance="a:8080",job="parley"}', values: "2x180" }
+      - { series: 'parley_search_lag_seconds{instance="a:8080",job="parley"}', values: "310x180" }
     promql_expr_test:
       - expr: sum by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 180m

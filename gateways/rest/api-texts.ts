@@ -138,8 +138,8 @@ Server.ListRestrictions: Lists a group's current bans and mutes.
 POST /signup: Access and refresh tokens
 POST /login: Access and refresh tokens
 POST /refresh-token: Access and refresh tokens
-GET /search-messages: Matches with snippets, newest first
-POST /search-messages: Matches with snippets, newest first
+GET /search-messages: Matches with snippets, newest first, and whether they are incomplete
+POST /search-messages: Matches with snippets, newest first, and whether they are incomplete
 POST /messages: The message ID and status
 POST /send-message: The message ID and status
 POST /media: The media_id, and an upload_url if the request has no file
@@ -340,6 +340,7 @@ SearchMessagesRequest.order: One of: newest, best. If set to best, the response 
 SearchMessagesRequest.pageSize: From 1 to 100. Defaults to 20.
 SearchMessagesResponse.hits: Newest first within a page. A page may have fewer hits than requested, or none, even if more exist.
 SearchMessagesResponse.truncated: With the order \`best\`, which has one page, true if more messages may match. Use \`newest\` to page through them all.
+SearchMessagesResponse.incomplete: True if some messages that are not indexed yet could not be searched, even with further pages. Search again later, or in one conversation.
 SearchHit.snippet: The text around the first match.
 SearchHit.media: The message's photos and videos, without previews. Set only in a search for the kind \`media\`.
 Highlight: A match, as a range of the snippet in UTF-16 code units.

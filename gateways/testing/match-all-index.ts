@@ -6,14 +6,15 @@ const ROWS_MAX = 64;
 
 export const MATCH_ALL_INDEX: SearchPort = {
   findParts: ({ conversations, after }) =>
-    Promise.resolve(
-      after !== undefined
-        ? []
-        : Array.from({ length: conversations.length / ID_BYTES }, (_, i) => ({
-            conversation: conversations.slice(i * ID_BYTES, (i + 1) * ID_BYTES),
-            first: 1,
-            last: ROWS_MAX,
-            lastTimeMs: 0,
-          })),
-    ),
+    Promise.resolve({
+      parts:
+        after !== undefined
+          ? []
+          : Array.from({ length: conversations.length / ID_BYTES }, (_, i) => ({
+              conversation: conversations.slice(i * ID_BYTES, (i + 1) * ID_BYTES),
+              first: 1,
+              last: ROWS_MAX,
+              lastTimeMs: 0,
+            })),
+    }),
 };

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'mocha';
+import { DEFER_MS_MAX } from '../../services/search/backlog.ts';
 import { gauge } from '../../core/observe.ts';
 import { writeNodeCertificate } from '../links/certificate-files.ts';
 import { generateAuthority } from '../links/node-certificates.ts';
@@ -28,7 +29,10 @@ const describeProblems = (
 
 describe('node self-diagnosis', () => {
   it('reports nothing when healthy, and ignores a single slow sync', () => {
-    const well = { parley_push_places_away: 0, parley_search_lag_seconds: 30 };
+    const well = {
+      parley_push_places_away: 0,
+      parley_search_lag_seconds: DEFER_MS_MAX / 1000 + 60,
+    };
     assert.equal(describeProblems(well, [250]), '');
   });
 
@@ -37,7 +41,7 @@ describe('node self-diagnosis', () => {
     assert.match(describeProblems({ parley_webhooks_paused: 2 }), /^has paused a webhook/);
     assert.match(
       describeProblems({ parley_search_lag_seconds: 601 }),
-      /^cannot search new messages/,
+      /^may return incomplete search results/,
     );
     assert.match(describeProblems({}, [1900]), /^has a slow disk: 1 syncs .* the longest 1\.9 s$/);
     assert.match(describeProblems({}, [250, 300, 210]), /3 syncs .* the longest 0\.3 s$/);

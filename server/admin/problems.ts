@@ -69,7 +69,7 @@ const BOUNDS: readonly (Problem & { readonly metric: string; readonly above: num
   {
     metric: 'parley_search_lag_seconds',
     above: SEARCH_LAG_S_MAX,
-    what: 'cannot search new messages: the index is more than ten minutes behind',
+    what: 'may return incomplete search results: the index is more than ten minutes behind',
     advice:
       'unless the node is under heavy send load, check the accounts database (or the engine at PARLEY_SEARCH_URL) and its disk; the index catches up automatically',
   },

@@ -34,12 +34,17 @@ import type {
   BrokerQueries,
   ConversationPages,
   PageQuery,
+  SearchQueries,
 } from '../../services/consumers/broker-queries.ts';
 import {
   type QuarantineItem,
   QuarantineAnswerSchema,
   QuarantineQuerySchema,
 } from '../../proto/gen/parley/broker/v1/quarantine_link_pb.ts';
+import {
+  TailAnswerSchema,
+  TailQuerySchema,
+} from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
 import { ignoreQuarantined } from '../../core/quarantine-error.ts';
 
 export class BrokerReader implements BrokerQueries {
@@ -196,6 +201,21 @@ export class BrokerReader implements BrokerQueries {
     }
   }
 
+  get search(): SearchQueries {
+    const journal = this.#createJournal({ withHeads: true });
+    return {
+      readChanges: (shard, after) => journal.readChanges(shard, after),
+      readChanged: this.#createQuery(
+        'Link.Changed',
+        link.ChangedQuerySchema,
+        link.ChangedAnswerSchema,
+      ),
+      readTail: this.#createQuery('Link.Tail', TailQuerySchema, TailAnswerSchema),
+      getShardCount: () => this.#stores.shardCount,
+      isUnavailable: (conversation) => this.#stores.isKeyUnavailable(conversation),
+    };
+  }
+
   get standing(): BrokerJournal {
     const queryState = this.#createQuery(
       'Link.Standing',
@@ -314,7 +334,7 @@ export class BrokerReader implements BrokerQueries {
     };
   }
 
-  #createJournal(wanted: { readonly withRows?: boolean }): Journal {
+  #createJournal(wanted: { readonly withRows?: boolean; readonly withHeads?: boolean }): Journal {
     const journal = this.#createQuery(
       'Link.Journal',
       link.JournalQuerySchema,

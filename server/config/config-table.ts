@@ -170,6 +170,7 @@ export interface Config {
   readonly pushCanary: string;
   readonly searchUrl: Secret;
   readonly searchPreviousUrl: Secret;
+  readonly searchLazyRate: number;
   readonly assistantUrl: string;
   readonly assistantModel: string;
   readonly assistantReasoningEffort: string;
@@ -974,6 +975,12 @@ export const CONFIG_TABLE: ConfigTable = {
     reloadable: false,
     doc: 'The former value of `PARLEY_SEARCH_URL` while you switch to PostgreSQL or another cluster. That index serves searches until the new index is complete, and is then deleted.',
   },
+  searchLazyRate: integer(
+    10,
+    'messages/s',
+    { min: 0, max: 10_000_000 },
+    'Message rate, in the shards that a node indexes, above which the node [defers search indexing](../concepts/search.md#search-index) by up to five minutes to save CPU time. New messages remain searchable. If 0, indexing is always deferred.',
+  ),
   assistantUrl: text(
     '',
     /^$|^https?:\/\/[^\s/?#@]+([/?]\S*)?$/,

@@ -124,7 +124,14 @@ export class Workers {
     this.#optionalFactories = {
       search: () =>
         secret &&
-        new Search({ ...shared, ...getSearchUrls(config), secret, broker, shards, getRowCount }),
+        new Search({
+          ...shared,
+          ...getSearchSettings(config),
+          secret,
+          broker,
+          shards,
+          getRowCount,
+        }),
       push: () => new Push({ ...shared, config, keyWrap, identity, broker, shards, live }),
     };
     void this.follow();
@@ -226,8 +233,12 @@ function startingError(): ParleyError {
   return new ParleyError('BACKEND_UNAVAILABLE', 'the server is starting: try again in a moment');
 }
 
-function getSearchUrls(config: Config): { url: string; previousUrl: string } {
-  return { url: config.searchUrl.reveal(), previousUrl: config.searchPreviousUrl.reveal() };
+function getSearchSettings(config: Config): { url: string; previousUrl: string; lazyRate: number } {
+  return {
+    url: config.searchUrl.reveal(),
+    previousUrl: config.searchPreviousUrl.reveal(),
+    lazyRate: config.searchLazyRate,
+  };
 }
 
 function searchDisabledError(): ParleyError {

@@ -2,7 +2,12 @@
 import type { ShardCount } from '../../core/shard-count.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type { ChannelsQuery } from '../../proto/gen/parley/broker/v1/channel_link_pb.ts';
-import type { StandingAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import type {
+  ChangedAnswer,
+  ChangedQuery,
+  StandingAnswer,
+} from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { TailAnswer, TailQuery } from '../../proto/gen/parley/broker/v1/search_link_pb.ts';
 import type * as messages from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import type { Member, Row } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { Journal } from './contract.ts';
@@ -33,7 +38,19 @@ export interface ConversationPages {
   readonly reactions: PageQuery<messages.ListReactionsRequest, messages.ListReactionsResponse>;
 }
 
+/** These queries require FEATURE_LEVEL.searchTail. */
+export interface SearchQueries {
+  /** Includes each conversation's newest and oldest row. */
+  readonly readChanges: Journal['readChanges'];
+  readonly readChanged: PageQuery<ChangedQuery, ChangedAnswer>;
+  readonly readTail: PageQuery<TailQuery, TailAnswer>;
+  /** Changes before any response that depends on a split. */
+  getShardCount(): number;
+  isUnavailable(conversation: Uint8Array): boolean;
+}
+
 export interface BrokerQueries {
+  readonly search: SearchQueries;
   /** Reads pages of a conversation as seen by a given user, or the whole conversation if no user is given. */
   readonly pages: ConversationPages;
   /** The current state of conversations, for readers that keep their own copy. */

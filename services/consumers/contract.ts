@@ -60,6 +60,9 @@ export interface ShardChanges {
   readonly conversations: readonly Uint8Array[];
   /** For each conversation, in the same order, the first row that may have been added, or 0 if no rows were added. */
   readonly firstRows: readonly number[];
+  /** For each conversation, its newest and its oldest row, if the journal reports them. */
+  readonly heads?: readonly number[];
+  readonly firstKept?: readonly number[];
 }
 
 export interface Consumer {
@@ -81,6 +84,11 @@ export interface Consumer {
    * failed.
    */
   process(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>>;
+  /**
+   * Returns the lowest `since` of the shard's changes that the consumer has accepted but deferred, if there are any. The
+   * saved position does not pass it, and `process` receives the shard in every round.
+   */
+  getDeferredSince?(shard: number): number | undefined;
   /**
    * Called at the end of a round. `isComplete` means that everything committed before `beganMs` has been processed.
    * Returns how long to wait before polling again.

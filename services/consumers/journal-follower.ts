@@ -237,9 +237,15 @@ export class JournalFollower {
       this.#unsubscribe !== undefined &&
       isFresh &&
       isComplete &&
-      results.every(({ changes }) => changes.conversations.length === 0) &&
+      results.every(({ changes }) => !this.#hasWork(changes)) &&
       this.#lastPollMs - this.#lastHintMs >= CALM_AFTER_MS;
     return { isComplete, hasMore };
+  }
+
+  #hasWork({ shard, conversations }: ShardChanges): boolean {
+    return (
+      conversations.length > 0 || this.#options.consumer.getDeferredSince?.(shard) !== undefined
+    );
   }
 
   #trackShardFailures(results: readonly PollResult[], failed: ReadonlySet<number>): void {
@@ -336,7 +342,7 @@ export class JournalFollower {
       return consumer.replaysShortJournal === true ? this.#replay(shard) : this.#startAtEnd(shard);
     const found = await journal.readChanges(shard, position.position);
     if (found.epoch !== position.epoch) return this.#resetShard(shard);
-    const { through, trimmed, hasMore, firstRows } = found;
+    const { through, trimmed, hasMore, firstRows, heads, firstKept } = found;
     if (trimmed && !walks) return this.#startAtEnd(shard);
     if (trimmed) {
       const next = { ...position, walked: undefined, isWhole: false };
@@ -344,7 +350,15 @@ export class JournalFollower {
     }
     const { epoch } = position;
     const conversations = splitRawIds(found.conversations);
-    const changes = { shard, epoch, since: position.position, conversations, firstRows };
+    const changes = {
+      shard,
+      epoch,
+      since: position.position,
+      conversations,
+      firstRows,
+      heads,
+      firstKept,
+    };
     return { changes, next: { ...position, position: through }, hasMore };
   }
 
@@ -408,9 +422,7 @@ export class JournalFollower {
 
   async #deliver(results: readonly PollResult[]): Promise<ReadonlySet<number>> {
     const { consumer, positions } = this.#options;
-    const changed = results
-      .map(({ changes }) => changes)
-      .filter((one) => one.conversations.length > 0);
+    const changed = results.map(({ changes }) => changes).filter((one) => this.#hasWork(one));
     const keeping = this.#options.timers.every(RENEW_MS, () => {
       positions.renew?.().catch(() => undefined);
     });
@@ -424,7 +436,9 @@ export class JournalFollower {
     let mustSave = consumer.isIdempotent !== true;
     for (const { changes, next } of taken) {
       const isNewState = hasStateChanged(this.#held.get(next.shard), next);
-      if (isNewState || changes.conversations.length > 0) this.#unsaved.set(next.shard, next);
+      const position = Math.min(next.position, consumer.getDeferredSince?.(next.shard) ?? Infinity);
+      if (isNewState || changed.includes(changes))
+        this.#unsaved.set(next.shard, { ...next, position });
       mustSave ||= isNewState;
     }
     if (mustSave) await this.#savePositions();

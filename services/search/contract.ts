@@ -1,5 +1,6 @@
 /** The record types and interfaces used by the search index. */
 import type { IndexQuery } from '../../api/search/search-parts.ts';
+import type { ShardPosition } from '../consumers/contract.ts';
 import type { TokenQuery } from './tokens.ts';
 
 /** A run of consecutive messages from one conversation. */
@@ -81,6 +82,13 @@ export interface IndexStatus {
   readonly bytes: number;
 }
 
+/** Describes the rows that a search of an index is certain to cover. */
+export interface IndexCoverage {
+  /** Returns the saved positions of all workers. */
+  listPositions(): Promise<readonly ShardPosition[]>;
+  readonly readProgress: IndexStore['through'];
+}
+
 /** An index in one engine, together with this node's share of the indexing. */
 export interface SearchIndex {
   /** Names the engine for operators. Contains no credentials. */
@@ -91,6 +99,7 @@ export interface SearchIndex {
   maintain(): Promise<void>;
   stopIndexing(): Promise<void>;
   find(wanted: IndexQuery): Promise<readonly PartMatch[]>;
+  getCoverage(): Promise<IndexCoverage>;
   getStatus(): Promise<IndexStatus>;
   rebuild(): Promise<void>;
   /** False if the index was never built, or has been removed. */

@@ -1,16 +1,19 @@
 /** Runs the indexer for this node's share of the shards of one index. */
+import { toParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
 import { countShards, type ShardCount } from '../../core/shard-count.ts';
-import type { BrokerQueries } from '../consumers/broker-queries.ts';
+import type { BrokerJournal, BrokerQueries } from '../consumers/broker-queries.ts';
 import { LeaseLostError, RENEW_MS, type PositionStore } from '../consumers/contract.ts';
 import { JournalFollower } from '../consumers/journal-follower.ts';
 import type { SharedPositions } from '../consumers/shared-positions.ts';
 import type { Database } from '../database/database.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
 import type { BackgroundThrottle } from './background-throttle.ts';
+import { Backlog } from './backlog.ts';
 import type { IndexStore } from './contract.ts';
 import { SearchIndexer } from './indexer.ts';
 import type { PartBuilder } from './part-builder.ts';
+import type { TailSupport } from './tail-support.ts';
 import type { TokenHashes } from './token-hashes.ts';
 
 /** Shared by all indexes of a node. */
@@ -23,6 +26,8 @@ export interface IndexDependencies {
   readonly shards: ShardCount;
   readonly hashes: TokenHashes;
   readonly throttle: BackgroundThrottle;
+  readonly lazyRate: number;
+  readonly tailSupport: TailSupport;
   readonly log: Logger;
 }
 
@@ -47,14 +52,17 @@ export class IndexWorker {
 
   /** Starts indexing on construction. */
   constructor(options: IndexWorkerOptions) {
-    const { store, builder, broker, log } = options;
-    const journal = broker.standing;
+    const { store, builder, log } = options;
+    const journal = createJournal(options);
     this.#options = options;
     this.#positions = options.positions;
     this.#indexer = new SearchIndexer({
       tables: store,
       journal,
       builder,
+      backlog: new Backlog(options.lazyRate, REAL_CLOCK),
+      getShards: () => ({ owned: this.shards, count: countShards(options.shards) }),
+      sleep: (ms) => new Promise((done) => REAL_TIMERS.after(ms, done)),
       upgrade: () => this.#advanceUpgrade(),
       resetPosition: options.onEpochChange,
       throttle: (workedMs) => this.pause(workedMs),
@@ -153,4 +161,19 @@ export class IndexWorker {
     this.#isRebalancing = false;
     throw new LeaseLostError("this worker's shard assignment is changing");
   }
+}
+
+/** The indexer defers only the changes that come with heads. */
+function createJournal({ broker, tailSupport }: IndexDependencies): BrokerJournal {
+  const { standing, search } = broker;
+  return {
+    ...standing,
+    readChanges: (shard, after) =>
+      (tailSupport.isConfirmed() ? search : standing)
+        .readChanges(shard, after)
+        .catch((thrown: unknown) => {
+          if (toParleyError(thrown).reason !== 'UNKNOWN_FIELD') throw thrown;
+          return standing.readChanges(shard, after);
+        }),
+  };
 }

@@ -5,6 +5,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import { LeaseLostError } from '../consumers/contract.ts';
+import { Backlog } from './backlog.ts';
 import { buildFilterCondition } from './bloom-filter.ts';
 import type { IndexedPart, IndexProgress } from './contract.ts';
 import { SearchIndexer } from './indexer.ts';
@@ -68,6 +69,9 @@ function createFixture(messages: object[], page: number) {
     },
     journal,
     builder: new PartBuilder(journal, new TokenHashes(KEY)),
+    backlog: new Backlog(1e7, time),
+    getShards: () => ({ owned: [0], count: 1 }),
+    sleep: () => Promise.resolve(),
     upgrade: () => Promise.resolve(false),
     resetPosition: (shard) => {
       forgotten.push(shard);

@@ -1,7 +1,7 @@
 /**
  * Indexes messages as a journal consumer (services/consumers). It reads the current state of each conversation's
  * changed rows and adds their tokens to the index. If a message is edited or deleted, its whole block is reindexed, so
- * that the removed text does not leave any trace.
+ * that the removed text does not leave any trace. Under load, changes wait in the backlog.
  */
 import { setImmediate } from 'node:timers/promises';
 import { sameBytes } from '../../core/bytes.ts';
@@ -10,6 +10,7 @@ import { toParleyError } from '../../core/errors.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import { getSearchText } from '../../core/search-normalization.ts';
 import { LeaseLostError, type Consumer, type ShardChanges } from '../consumers/contract.ts';
+import type { Backlog, BacklogEntry } from './backlog.ts';
 import {
   BLOCK_ROWS,
   type IndexedBlock,
@@ -24,6 +25,10 @@ interface IndexerOptions {
   readonly tables: Omit<IndexStore, 'find'>;
   readonly journal: Pick<BrokerJournal, 'standing'>;
   readonly builder: PartBuilder;
+  readonly backlog: Backlog;
+  /** Returns this worker's shards, and the number of all shards. */
+  readonly getShards: () => { readonly owned: readonly number[]; readonly count: number };
+  readonly sleep: (ms: number) => Promise<void>;
   /** Runs after each round. Resolves to true if there is more work to do immediately. */
   readonly upgrade: () => Promise<boolean>;
   /** Discards the shard's position, so that indexing starts over. */
@@ -48,13 +53,19 @@ interface FetchedPage extends Required<PendingConversation> {
   readonly answer: ConversationState;
 }
 
+type DueConversation = Pick<BacklogEntry, 'conversation' | 'shard'>;
+
 const NOTHING = { through: 0, changesThrough: 0 };
 
-/** The pause between rounds. A new message becomes searchable within a second. */
+/** The pause between rounds. */
 const POLL_MS = 500;
 /** While this many conversations change per round, rounds start less often, so that each read covers more messages. */
 const BUSY_CONVERSATIONS = 16;
 const BUSY_ROUND_MS = 850;
+/** While indexing is deferred, a round takes this long, and its work is spread over several steps. */
+const LAZY_ROUND_MS = 2_000;
+const LAZY_STEPS = 8;
+const PROGRESS_AT_ONCE = 1024;
 /** A change ends this pause early. */
 const IDLE_MS = 1_000;
 /** The number of conversations read concurrently. Each may use half a megabyte. */
@@ -73,7 +84,7 @@ export class SearchIndexer implements Consumer {
   readonly begins = 'all';
   readonly isIdempotent = true;
   readonly #options: IndexerOptions;
-  /** Everything committed before this time is searchable. Until the first round ends, this is that round's start time. */
+  /** Everything committed before this time is indexed or in the backlog. Until the first round ends, this is that round's start time. */
   #completeTimeMs: number | undefined;
   #isBusy = false;
 
@@ -84,28 +95,52 @@ export class SearchIndexer implements Consumer {
   /** The index lag, or undefined if indexing has not started. */
   get lagMs(): number | undefined {
     const sinceMs = this.#completeTimeMs;
-    return sinceMs === undefined ? undefined : this.#options.clock.nowMs() - sinceMs;
+    const { clock, backlog } = this.#options;
+    return sinceMs === undefined
+      ? undefined
+      : clock.nowMs() - Math.min(sinceMs, backlog.completeTimeMs);
+  }
+
+  getDeferredSince(shard: number): number | undefined {
+    return this.#options.backlog.getSince(shard);
   }
 
   async process(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>> {
-    this.#completeTimeMs ??= this.#options.clock.nowMs();
+    const { backlog, clock } = this.#options;
+    this.#completeTimeMs ??= clock.nowMs();
+    this.#dropReassigned();
     this.#isBusy = changes.flatMap((one) => one.conversations).length >= BUSY_CONVERSATIONS;
     const failed = new Set<number>();
     for (const epoch of new Set(changes.map((one) => one.epoch))) {
       const shards = changes.filter((one) => one.epoch === epoch);
-      if (shards.length > 1 && (await this.#indexShards(epoch, shards))) continue;
-      // One unreadable shard must not hold back the others.
-      for (const one of shards) if (!(await this.#indexShards(epoch, [one]))) failed.add(one.shard);
+      await this.#enqueue(epoch, shards.filter(hasHeads));
+      backlog.measureLoad();
+      const urgent = shards
+        .filter((one) => !hasHeads(one))
+        .flatMap(({ shard, conversations }) =>
+          conversations.map((conversation) => ({ shard, conversation })),
+        );
+      await this.#indexInSteps(epoch, urgent, failed, false);
+      await this.#indexInSteps(
+        epoch,
+        backlog.listDue(shards),
+        failed,
+        backlog.isLazy && urgent.length === 0,
+      );
     }
     return failed;
   }
 
   async onRoundEnd(isComplete: boolean, beganMs: number): Promise<number> {
-    const { isIdle, upgrade, clock } = this.#options;
+    const { isIdle, upgrade, backlog, clock } = this.#options;
+    this.#dropReassigned();
     if (isComplete || isIdle()) this.#completeTimeMs = beganMs;
-    const restMs = this.#isBusy ? BUSY_ROUND_MS - Math.max(0, clock.nowMs() - beganMs) : 0;
+    const tookMs = Math.max(0, clock.nowMs() - beganMs);
+    const restMs = this.#isBusy ? BUSY_ROUND_MS - tookMs : 0;
     this.#isBusy = false;
     if (await upgrade()) return 0;
+    if (backlog.isLazy && backlog.size > 0)
+      return Math.max(LAZY_ROUND_MS / LAZY_STEPS, LAZY_ROUND_MS - tookMs);
     return isIdle() ? IDLE_MS : Math.max(POLL_MS, restMs);
   }
 
@@ -114,12 +149,91 @@ export class SearchIndexer implements Consumer {
     return this.#options.resetPosition(shard);
   }
 
-  /** The shards share their transactions. Returns false if any of them could not be read. */
-  async #indexShards(epoch: number, shards: readonly ShardChanges[]): Promise<boolean> {
-    const conversations = shards.flatMap((one) => one.conversations);
+  #dropReassigned(): void {
+    const { owned, count } = this.#options.getShards();
+    this.#options.backlog.retain(owned, count);
+  }
+
+  /** Adds the changed conversations to the backlog, except those in which only markers or settings have changed. */
+  async #enqueue(epoch: number, shards: readonly ShardChanges[]): Promise<void> {
+    const { backlog, tables } = this.#options;
+    const completeTimeMs = this.#completeTimeMs ?? 0;
+    const added = shards
+      .flatMap((source) =>
+        source.conversations.map((conversation, i) => ({
+          source,
+          conversation,
+          head: source.heads?.[i] ?? 0,
+          first: source.firstKept?.[i] ?? 0,
+        })),
+      )
+      .filter(({ source, conversation, head }) => !backlog.update(source, conversation, head));
+    for (let at = 0; at < added.length; at += PROGRESS_AT_ONCE) {
+      const batch = added.slice(at, at + PROGRESS_AT_ONCE);
+      const known = await tables.through(
+        batch.map(({ conversation }) => conversation),
+        epoch,
+      );
+      const checked = batch.map((one) => {
+        const stored = known.get(encodeUuid(one.conversation));
+        const {
+          through = 0,
+          changesThrough = 0,
+          firstKept,
+        } = stored?.epoch === epoch ? stored : {};
+        const isBehind =
+          Math.min(through, changesThrough) < one.head || one.first > (firstKept ?? Infinity);
+        return {
+          ...one,
+          through,
+          isBehind,
+          mayBeTrimmed: !isBehind && one.first > (firstKept ?? 1),
+        };
+      });
+      // Retention adds no row. It requires a read only if it ends inside a part.
+      const trimmed = checked.filter(({ mayBeTrimmed }) => mayBeTrimmed);
+      const cut = trimmed.length === 0 ? [] : await tables.trim(trimmed);
+      for (const { source, conversation, head, through, isBehind } of checked)
+        if (isBehind || cut.some((one) => sameBytes(one.conversation, conversation)))
+          backlog.add(source, conversation, { through, head, completeTimeMs });
+    }
+  }
+
+  /** Adds the shards that could not be read to `failed`. `isPaced` spreads the steps over the round. */
+  async #indexInSteps(
+    epoch: number,
+    due: readonly DueConversation[],
+    failed: Set<number>,
+    isPaced: boolean,
+  ): Promise<void> {
+    const { clock, sleep } = this.#options;
+    const beganMs = clock.monotonicMs();
+    const size = Math.min(
+      CONVERSATIONS_AT_ONCE,
+      Math.ceil(due.length / (isPaced ? LAZY_STEPS : 1)),
+    );
+    for (let at = 0; at < due.length; at += size) {
+      const waitMs = Math.round(beganMs + (at / due.length) * LAZY_ROUND_MS - clock.monotonicMs());
+      if (isPaced && waitMs > 0) await sleep(waitMs);
+      const step = due.slice(at, at + size).filter(({ shard }) => !failed.has(shard));
+      const shards = new Set(step.map(({ shard }) => shard));
+      if (shards.size > 1 && (await this.#tryIndex(epoch, step))) continue;
+      // One unreadable shard must not hold back the others.
+      for (const shard of shards) {
+        const own = step.filter((one) => one.shard === shard);
+        if (!(await this.#tryIndex(epoch, own))) failed.add(shard);
+      }
+    }
+  }
+
+  /** The conversations share their transactions. Returns false if any of them could not be read. */
+  async #tryIndex(epoch: number, due: readonly DueConversation[]): Promise<boolean> {
     try {
-      for (let at = 0; at < conversations.length; at += CONVERSATIONS_AT_ONCE)
-        await this.#index(epoch, conversations.slice(at, at + CONVERSATIONS_AT_ONCE));
+      await this.#index(
+        epoch,
+        due.map(({ conversation }) => conversation),
+      );
+      for (const one of due) this.#options.backlog.remove(one);
       return true;
     } catch (thrown) {
       if (thrown instanceof LeaseLostError || isDatabaseError(thrown)) throw thrown;
@@ -236,6 +350,11 @@ export class SearchIndexer implements Consumer {
       },
     };
   }
+}
+
+/** Heads are missing during a scan, in a very long journal page, and while a node runs an older version. */
+function hasHeads({ heads, conversations }: ShardChanges): boolean {
+  return heads?.length === conversations.length;
 }
 
 /**

@@ -6,7 +6,7 @@ import type { IndexQuery } from '../../api/search/search-parts.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
 import type { SharedPositions } from '../consumers/shared-positions.ts';
 import { REAL_CLOCK } from '../system/real-time.ts';
-import type { IndexStatus, PartMatch, SearchIndex } from './contract.ts';
+import type { IndexCoverage, IndexStatus, PartMatch, SearchIndex } from './contract.ts';
 import { IndexUpgrade } from './index-upgrade.ts';
 import { IndexWorker, type IndexDependencies } from './index-worker.ts';
 import { LegacyIndex } from './legacy-index.ts';
@@ -68,6 +68,13 @@ export class PostgresIndex implements SearchIndex {
 
   find(wanted: IndexQuery): Promise<readonly PartMatch[]> {
     return this.#upgrade.find(wanted.query, wanted.labels, wanted);
+  }
+
+  getCoverage(): Promise<IndexCoverage> {
+    return Promise.resolve({
+      listPositions: () => this.#positions.list(),
+      readProgress: (conversations) => this.#tables.through(conversations),
+    });
   }
 
   async getStatus(): Promise<IndexStatus> {

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError } from '../../core/errors.ts';
 import { counter, gauge, type Logger, type MetricSample } from '../../core/observe.ts';
 import type { ShardCount } from '../../core/shard-count.ts';
-import type { SearchPart, IndexQuery } from '../../api/search/search-parts.ts';
+import type { Candidates, IndexQuery } from '../../api/search/search-parts.ts';
 import type { SearchPort } from '../../api/runtime/ports.ts';
 import type { AdminHandlers } from '../admin/admin-calls.ts';
 import type { BrokerQueries } from '../consumers/broker-queries.ts';
@@ -21,6 +21,8 @@ import { OpenSearchIndex } from './opensearch/opensearch-index.ts';
 import { parseSearchUrl } from './opensearch/search-url.ts';
 import { PostgresIndex } from './postgres-index.ts';
 import { SearchTables } from './search-tables.ts';
+import { TailFinder } from './tail-finder.ts';
+import { TailSupport } from './tail-support.ts';
 import { TokenHashes } from './token-hashes.ts';
 
 export type SearchHandlers = Pick<AdminHandlers, 'getSearch' | 'rebuildSearch'>;
@@ -30,6 +32,8 @@ interface SearchOptions {
   /** PARLEY_SEARCH_URL and PARLEY_SEARCH_PREVIOUS_URL. Either may be empty. */
   readonly url: string;
   readonly previousUrl: string;
+  /** PARLEY_SEARCH_LAZY_RATE. */
+  readonly lazyRate: number;
   /** The secret from the key file, which is the same on all nodes. */
   readonly secret: Uint8Array;
   readonly broker: BrokerQueries;
@@ -48,11 +52,14 @@ const STOP_MS = 1_000;
 export class Search implements SearchPort, SearchHandlers {
   readonly #tables: SearchTables;
   readonly #throttle: BackgroundThrottle;
+  readonly #broker: BrokerQueries['search'];
+  readonly #tailSupport: TailSupport;
   /** The configured index. */
   readonly #index: SearchIndex;
   readonly #external: OpenSearchIndex | undefined;
   /** Undefined if only PostgreSQL is configured. */
   readonly #switch: IndexSwitch | undefined;
+  #incompleteSearches = 0;
   #prepared: Promise<void> | undefined;
 
   /** Starts indexing on construction. */
@@ -61,6 +68,8 @@ export class Search implements SearchPort, SearchHandlers {
     // One connection writes to the index. The others serve user queries.
     const database = new Database({ target, poolMax: 4 });
     this.#tables = new SearchTables(database);
+    this.#broker = broker.search;
+    this.#tailSupport = new TailSupport(broker);
     const cores = availableParallelism();
     this.#throttle = new BackgroundThrottle({
       getRowCount,
@@ -77,6 +86,8 @@ export class Search implements SearchPort, SearchHandlers {
         new SharedPositions({ database, consumer, worker, isHelper, shards }),
       hashes: new TokenHashes(new Uint8Array(key)),
       throttle: this.#throttle,
+      lazyRate: options.lazyRate,
+      tailSupport: this.#tailSupport,
     };
     const [external, previous] = [options.url, options.previousUrl].map((url) =>
       url === '' ? undefined : new OpenSearchIndex(parseSearchUrl(url), dependencies),
@@ -105,10 +116,19 @@ export class Search implements SearchPort, SearchHandlers {
     await Promise.race([this.#tables.stop(), sleep(STOP_MS, undefined, { ref: false })]);
   }
 
-  async findParts(wanted: IndexQuery): Promise<readonly SearchPart[]> {
+  async findParts(wanted: IndexQuery): Promise<Candidates> {
     await this.#prepare();
     const index = (await this.#switch?.getServingIndex()) ?? this.#index;
-    return index.find(wanted);
+    if (wanted.tailFor === undefined || (await this.#tailSupport.isMissing()))
+      return { parts: await index.find(wanted) };
+    const sources = {
+      broker: this.#broker,
+      coverage: await index.getCoverage(),
+      timers: REAL_TIMERS,
+    };
+    const tail = await new TailFinder(sources, wanted.tailFor).find(wanted);
+    if (tail.isIncomplete) this.#incompleteSearches++;
+    return { parts: await index.find(wanted), tail };
   }
 
   readonly getSearch: SearchHandlers['getSearch'] = async () => {
@@ -131,9 +151,12 @@ export class Search implements SearchPort, SearchHandlers {
 
   metrics(): readonly MetricSample[] {
     const engine = [this.#switch, this.#external].flatMap((part) => part?.metrics() ?? []);
+    const incomplete = 'Searches whose unindexed messages were too many or unavailable';
+    engine.push(counter('parley_search_incomplete_total', incomplete, this.#incompleteSearches));
     const { lagMs } = this.#switch ?? this.#index;
     if (lagMs === undefined) return engine;
-    const lag = 'Search indexing lag for the shards of this node';
+    const lag =
+      'Search indexing lag for the shards of this node. Up to five minutes is normal under load';
     const rested = 'Time that search indexing was throttled in favor of sends';
     return [
       ...engine,

@@ -6,8 +6,9 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
 import { waitFor } from '../../core/testing/wait-for.ts';
+import { waitForIndexing, withIndexingPaused } from '../system/search-indexing.ts';
 import { checkAccessibility } from './accessibility-check.ts';
-import { logIn, sendTexts } from './api.ts';
+import { call, logIn, sendTexts } from './api.ts';
 import { BrowserFixture, type TestUser } from './browser-fixture.ts';
 import { createPhoto } from './test-files.ts';
 import { find, openFromList, pageErrors } from './user-actions.ts';
@@ -90,6 +91,22 @@ describe('search in a browser', () => {
       await page.getByRole('searchbox').fill(query);
       await page.locator('.list-box').getByText(expected).waitFor();
     }
+    await click('Exit search');
+  });
+
+  it('warns when a search cannot cover everything that is not indexed yet', async () => {
+    const { url, dataDir } = fixture.server;
+    const { token } = await logIn(url, ana.username);
+    const messages = `${url}/v1/conversations/${/cnv_\w+/.exec(chatUrl)?.[0]}/messages`;
+    await waitForIndexing(url);
+    await withIndexingPaused(dataDir, async () => {
+      const message = { text: { body: '😀'.repeat(7_500) } };
+      for (let sequence = 180; sequence < 200; sequence++)
+        await call(`PATCH ${messages}/${sequence}`, { message }, token);
+      await find(page, 'pricing');
+      await page.getByText('Search is catching up').waitFor();
+      await page.locator('[data-found]', { hasText: 'pricing 290.' }).waitFor();
+    });
     await click('Exit search');
   });
 

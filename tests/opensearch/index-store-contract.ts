@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { it } from 'mocha';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
+import { Backlog } from '../../services/search/backlog.ts';
 import type { buildFilter } from '../../services/search/bloom-filter.ts';
 import type { IndexStore, PartMatch, SearchScope } from '../../services/search/contract.ts';
 import { SearchIndexer } from '../../services/search/indexer.ts';
@@ -56,6 +57,9 @@ export class IndexedConversation {
       },
       journal,
       builder: new PartBuilder(journal, HASHES, encode),
+      backlog: new Backlog(1e7, new VirtualTime()),
+      getShards: () => ({ owned: [0], count: 1 }),
+      sleep: () => Promise.resolve(),
       upgrade: () => Promise.resolve(false),
       resetPosition: () => Promise.resolve(),
       throttle: () => Promise.resolve(),
@@ -63,7 +67,15 @@ export class IndexedConversation {
       clock: new VirtualTime(),
     });
     const failed = await indexer.process([
-      { shard: 0, epoch, since: 0, conversations: [this.id], firstRows: [] },
+      {
+        shard: 0,
+        epoch,
+        since: 0,
+        conversations: [this.id],
+        firstRows: [],
+        heads: [this.#rows.length],
+        firstKept: [this.firstKept],
+      },
     ]);
     assert.equal(failed.size, 0);
     return this;
@@ -71,6 +83,13 @@ export class IndexedConversation {
 
   async find(query: string, scope: Partial<SearchScope> = {}): Promise<readonly PartMatch[]> {
     await this.#subject.refresh();
+    return this.findWithoutRefresh(query, scope);
+  }
+
+  findWithoutRefresh(
+    query: string,
+    scope: Partial<SearchScope> = {},
+  ): Promise<readonly PartMatch[]> {
     const all = {
       conversations: this.id,
       fromTimeMs: 0,
@@ -126,6 +145,11 @@ function testQueries(create: () => IndexedConversation): void {
     assert.equal(await chat.findRanges('maschinen haystack'), '1-63');
     assert.equal(await chat.findRanges('会議 cities'), '256-302');
     assert.equal(await chat.findRanges('spülmaschine 明日の会議'), '');
+  });
+
+  it('returns a part as soon as the progress covers it', async () => {
+    const chat = await create().send('needle').index();
+    assert.equal((await chat.findWithoutRefresh('needle')).length, 1);
   });
 
   it('searches only the given conversations and times', async () => {

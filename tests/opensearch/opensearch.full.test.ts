@@ -10,6 +10,7 @@ import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { MediaClient } from '../system/media-client.ts';
+import { waitForIndexing } from '../system/search-indexing.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { EngineUnderTest, type Product } from './engine-under-test.ts';
 import { testConnectionCheck, testStore, testZoneBalance } from './store-tests.ts';
@@ -53,7 +54,10 @@ function testServer(engine: EngineUnderTest): void {
       SLOW,
     );
   const waitForHits = (query: string, count: number) =>
-    waitForSuccess(async () => assert.equal(await countHits(query), count), SLOW);
+    waitForSuccess(async () => {
+      await waitForIndexing(server.url);
+      assert.equal(await countHits(query), count);
+    }, SLOW);
 
   async function countHits(query: string): Promise<number> {
     const { results } = await bob.requestOk(`GET /search-messages?limit=100&q=${query}`);
@@ -138,6 +142,15 @@ function testServer(engine: EngineUnderTest): void {
     await send('a third lighthouse');
     await waitForHits('lighthouse', 3);
     assert.equal((await listIndexes()).length, 1);
+  });
+
+  it('finds a message whose indexing is deferred', async () => {
+    await restart({ PARLEY_SEARCH_URL: getUrl(), PARLEY_SEARCH_LAZY_RATE: '0' });
+    const parts = await countParts();
+    await send('a zeppelin');
+    assert.deepEqual([await countHits('zeppelin'), await countParts()], [1, parts]);
+    await restart({ PARLEY_SEARCH_URL: getUrl() });
+    await waitForHits('zeppelin', 1);
   });
 
   if (!IS_SOAK) return;

@@ -17,6 +17,7 @@ import { SearchTables } from '../../services/search/search-tables.ts';
 import { TokenHashes } from '../../services/search/token-hashes.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import { IdentityFixture } from './identity-fixture.ts';
+import { waitForIndexing } from './search-indexing.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
@@ -113,7 +114,7 @@ describe('searching messages', () => {
     ];
     for (const content of texts)
       await call('POST /messages', ann, { receiver_id: bob?.user_id, content });
-    await isFound('"red car"', 1);
+    await waitForIndexing(server.url);
     for (const [query, text] of cases) assert.deepEqual(await found(query), [text]);
   });
 
@@ -150,8 +151,8 @@ describe('searching messages', () => {
     await isFound('kill', 1);
     assert.match(parley('search', 'status'), /^Search index: up to date, \d+ MiB/);
     parley('search', 'rebuild');
-    await isFound('strassenfest', 89);
     await waitFor(() => parley('search', 'status').includes('up to date'), 'the rebuild');
+    await isFound('strassenfest', 89);
   });
 });
 

@@ -136,6 +136,8 @@ export interface Found {
    */
   readonly state: 'searching' | 'found' | 'failed';
   readonly hasMore: boolean;
+  /** True if the server could not search some messages that it has not indexed yet. Search again later. */
+  readonly incomplete?: boolean;
 }
 
 /** The search starts when the store gets its first subscriber. */

@@ -30,7 +30,11 @@ export async function handlePlainSearch(
   const next = asString(json['nextPageToken']) || null;
   return {
     status: 200,
-    json: { results: asList(json['hits']).map(toHitRow), next_page_token: next },
+    json: {
+      results: asList(json['hits']).map(toHitRow),
+      next_page_token: next,
+      incomplete: json['incomplete'] === true,
+    },
   };
 }
 

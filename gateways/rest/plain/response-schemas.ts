@@ -59,7 +59,7 @@ export const PLAIN_ROW_SCHEMAS: JsonObject = Object.fromEntries(
 );
 
 const HISTORY = toListSchema('messages', 'PlainMessage', 'unread_count', 'next_page_token');
-const FOUND = toListSchema('results', 'PlainFound', 'next_page_token');
+const FOUND = toListSchema('results', 'PlainFound', 'next_page_token', 'incomplete');
 const ANSWERS: Readonly<Record<string, JsonObject>> = {
   'POST /messages': toRowSchema(SENT),
   'POST /send-message': toRowSchema(SENT),
@@ -117,6 +117,6 @@ function toRowSchema(columns: readonly string[], nullable = NULLABLE): JsonObjec
 
 function toColumnSchema(name: string, nullable: ReadonlySet<string>): JsonObject {
   if (INTEGERS.has(name)) return { type: 'integer' };
-  if (name === 'read' || name === 'truncated') return { type: 'boolean' };
+  if (['read', 'truncated', 'incomplete'].includes(name)) return { type: 'boolean' };
   return { type: nullable.has(name) ? ['string', 'null'] : 'string' };
 }

@@ -9,7 +9,7 @@ import { countShards } from '../../../core/shard-count.ts';
 import type { IndexQuery } from '../../../api/search/search-parts.ts';
 import type { SharedPositions } from '../../consumers/shared-positions.ts';
 import { REAL_CLOCK } from '../../system/real-time.ts';
-import type { IndexStatus, PartMatch, SearchIndex } from '../contract.ts';
+import type { IndexCoverage, IndexStatus, PartMatch, SearchIndex } from '../contract.ts';
 import { IndexWorker, type IndexDependencies } from '../index-worker.ts';
 import { PartBuilder } from '../part-builder.ts';
 import { packHashes } from './documents.ts';
@@ -67,6 +67,22 @@ export class OpenSearchIndex implements SearchIndex {
       .catch((cause: unknown) => {
         throw unavailableError(cause);
       });
+  }
+
+  async getCoverage(): Promise<IndexCoverage> {
+    const id = this.#active?.id ?? (await this.#findCreatedId());
+    if (id === undefined) throw unavailableError();
+    // Only the indexer may replace the index.
+    const store = new OpenSearchStore(this.#client, this.#getIndexName(id), () =>
+      Promise.resolve(),
+    );
+    return {
+      listPositions: () => this.#createPositions(id).list(),
+      readProgress: (conversations, epoch) =>
+        store.through(conversations, epoch).catch((cause: unknown) => {
+          throw unavailableError(cause);
+        }),
+    };
   }
 
   async getStatus(): Promise<IndexStatus> {

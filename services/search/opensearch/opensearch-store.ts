@@ -169,8 +169,10 @@ export class OpenSearchStore implements IndexStore {
       part,
       key: toKey(encodeUuid(part.conversation), part.first),
     }));
+    // Searches stop reading these rows from the log when the progress advances, so the parts must be visible by then.
     await this.#bulk(
       added.map(({ part, key }) => toLines({ index: withVersion(key) }, toPartDocument(part))),
+      true,
     );
     const addedIds = new Set(added.map(({ key: { _id: id } }) => id));
     for (const blocks of splitBatches(stale, BATCH_DOCUMENTS / BLOCK_ROWS)) {
@@ -225,8 +227,8 @@ export class OpenSearchStore implements IndexStore {
   }
 
   /** Writes through the alias. Otherwise the engine would silently recreate a deleted index, without its data. */
-  async #bulk(actions: readonly string[]): Promise<void> {
-    const path = `/${this.#name}-write/_bulk?require_alias=true&timeout=20s`;
+  async #bulk(actions: readonly string[], refresh = false): Promise<void> {
+    const path = `/${this.#name}-write/_bulk?require_alias=true&timeout=20s${refresh ? '&refresh=true' : ''}`;
     let body = '';
     for (const [i, action] of actions.entries()) {
       body += action;

@@ -321,7 +321,12 @@ describe('encrypted conversations', () => {
     };
     fixture.server.onRequest = (frame) =>
       frame.call?.method === 'Messages.Search'
-        ? { result: { hits: [{ ...hit, timeMs: 1, highlights: [{ length: 9 }] }] } }
+        ? {
+            result: {
+              hits: [{ ...hit, timeMs: 1, highlights: [{ length: 9 }] }],
+              incomplete: true,
+            },
+          }
         : undefined;
     const found = startSearch(ana, 'schluessel');
     await fixture.advance(500);
@@ -329,6 +334,7 @@ describe('encrypted conversations', () => {
       found().hits.map(({ conversationId }) => conversationId),
       [fixture.conversation.id, 'cnv_other'],
     );
+    assert.equal(found().incomplete, true);
     const [first] = found().hits;
     const [place] = first?.highlights ?? [];
     const start = place?.offset ?? 0;

@@ -81,7 +81,7 @@ export class LocalSearch {
     const isLast = nextPageToken === '';
     const due = local.filter(({ timeMs }) => isLast || timeMs > oldestMs);
     const all = [...hits, ...due].sort((a, b) => b.timeMs - a.timeMs || b.sequence - a.sequence);
-    return { hits: all, nextPageToken: isLast ? '' : `${oldestMs} ${nextPageToken}` };
+    return { ...page, hits: all, nextPageToken: isLast ? '' : `${oldestMs} ${nextPageToken}` };
   }
 
   /** Preloads the message text of all encrypted conversations, so that it is already in memory when a search runs. */

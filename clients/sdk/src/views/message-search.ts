@@ -6,6 +6,7 @@ import { Cell } from '../store.ts';
 interface Page {
   readonly hits?: readonly (Omit<FoundMessage, 'highlights'> & Partial<FoundMessage>)[];
   readonly nextPageToken?: string;
+  readonly incomplete?: boolean;
 }
 
 const NOTHING: Found = { hits: [], state: 'searching', hasMore: false };
@@ -52,17 +53,19 @@ export class MessageSearch implements FoundStore {
     const before = this.get().hits;
     try {
       let hits = before;
+      let incomplete = false;
       do {
         const request = { ...this.#request, pageToken: this.#pageToken };
         const page = await this.#context.callWhenReady<Page>('Messages.Search', request);
         this.#pageToken = page.nextPageToken ?? '';
+        incomplete ||= page.incomplete === true;
         const found = (page.hits ?? []).map((hit) => ({
           ...hit,
           highlights: hit.highlights ?? [],
         }));
         hits = [...hits, ...found];
       } while (hits.length === before.length && this.#pageToken !== '');
-      this.#cell.set({ hits, state: 'found', hasMore: this.#pageToken !== '' });
+      this.#cell.set({ hits, state: 'found', hasMore: this.#pageToken !== '', incomplete });
     } catch {
       this.#cell.set({ ...this.get(), state: 'failed' });
     }

@@ -11,6 +11,8 @@ export const deSearch = {
   notesKeywords: 'notizen an mich',
   searchUnavailable: 'Die Nachrichtensuche ist nicht verfügbar.',
   searchFailed: 'Die Suche ist fehlgeschlagen. Ändere sie oder versuche es später erneut.',
+  searchIncomplete:
+    'Die Suche wird noch aktualisiert, daher können Nachrichten fehlen. Versuche es später erneut.',
   searchErrors: {
     from: 'Gib nach from: einen Namen an, etwa from:tom oder from:me.',
     in: 'Gib nach in: einen Chat an, etwa in:"Team Design".',

@@ -11,6 +11,7 @@ export const enSearch = {
   notesKeywords: 'notes to self',
   searchUnavailable: 'Message search isn’t available.',
   searchFailed: 'Couldn’t search messages. Change your search or try again later.',
+  searchIncomplete: 'Search is catching up, so some messages may be missing. Try again later.',
   searchErrors: {
     from: 'Add a name after from:, like from:tom or from:me.',
     in: 'Add a chat name after in:, like in:"Design team".',

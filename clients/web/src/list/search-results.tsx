@@ -112,7 +112,8 @@ function getStatusText(
   messageStatus: string | undefined,
 ): string {
   if (state === 'failed') return strings.cannotLookUp;
-  if (messageStatus === strings.searchFailed) return messageStatus;
+  if (messageStatus === strings.searchFailed || messageStatus === strings.searchIncomplete)
+    return messageStatus;
   if (count > 0) return '';
   if (state === 'asking') return strings.looking;
   return messageStatus ?? strings.noResults;

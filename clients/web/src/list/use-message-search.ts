@@ -47,7 +47,8 @@ export function useMessageSearch(input: string, conversationId?: string): Messag
   const found = useStore(search);
   if (settled !== input.trim() || found?.state === 'searching')
     return { search, found, status: strings.looking };
-  return { search, found, status: found?.state === 'failed' ? strings.searchFailed : problem };
+  if (found?.state === 'failed') return { search, found, status: strings.searchFailed };
+  return { search, found, status: found?.incomplete ? strings.searchIncomplete : problem };
 }
 
 function useSender(name = ''): ResolvedName {
