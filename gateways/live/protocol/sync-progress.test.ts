@@ -44,7 +44,7 @@ describe('the sync position of an idle connection', () => {
     script.positions[SHARD] = 90;
     script.advance(CHECK_INTERVAL_MS);
     assert.deepEqual([script.kinds, script.running], [['token'], []]);
-    const { syncToken = '' } = script.frames[0]?.token as { syncToken?: string };
+    const { syncToken = '' } = (script.frames[0]?.token ?? {}) as { syncToken?: string };
     assert.equal(decodeSyncToken(syncToken, script.caller.user)?.position.indexes[SHARD], 90);
     script.run((protocol) => protocol.resync(script.nowMs));
     assert.equal(finishCheck(script), 90);
