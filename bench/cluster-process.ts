@@ -219,6 +219,7 @@ export async function startCluster(
     webSocketUrls: cluster.nodes.map(({ webSocketUrl }) => webSocketUrl),
     nodeUrls: cluster.nodes.map(({ url }) => url),
     pid: cluster.pid,
+    dataDir: cluster.dataDir,
     readyMs: Math.round(performance.now() - began),
     bytesOnDisk: () => {
       const each = cluster.nodes.map(({ id }) =>

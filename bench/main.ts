@@ -31,6 +31,9 @@ const SECONDS = 15;
 const RATE_SECONDS = 120;
 const HEAVY_SECONDS = 60;
 const TEAM_RATE = 50;
+const PUSH_RATE = 500;
+/** Long enough to include the merge of unread counts, which happens once a minute. */
+const PUSH_SECONDS = 70;
 
 function print(line: string): void {
   process.stdout.write(`${line}\n`);
@@ -211,7 +214,7 @@ const program: Command = new Command('bench')
     createNumberOption(
       'seconds',
       SECONDS,
-      `measurement duration in seconds (rate: ${RATE_SECONDS}; heavy-account: ${HEAVY_SECONDS})`,
+      `measurement duration in seconds (rate: ${RATE_SECONDS}; push: ${PUSH_SECONDS}; heavy-account: ${HEAVY_SECONDS})`,
     ),
   )
   .addOption(createNumberOption('warm', 4, 'warm-up duration in seconds'))
@@ -222,7 +225,7 @@ const program: Command = new Command('bench')
     createNumberOption(
       'rate',
       1000,
-      `sends per second (rate, versus, failover, rejoin, resize, push; team: ${TEAM_RATE})`,
+      `sends per second (rate, versus, failover, rejoin, resize; push: ${PUSH_RATE}; team: ${TEAM_RATE})`,
     ),
   )
   .addOption(createNumberOption('kills', 20, 'number of times to kill a leader (failover)'))
@@ -254,7 +257,11 @@ const program: Command = new Command('bench')
   .addOption(createNumberOption('accounts', 100_000, 'accounts to create (console, upsert-users)'))
   .addOption(createNumberOption('connections', 10_000, 'idle connections (idle, online)'))
   .addOption(
-    createNumberOption('devices', 0, 'devices that reconnect at once; 0 = 2,000 (reconnect)'),
+    createNumberOption(
+      'devices',
+      0,
+      'devices that reconnect at once; 0 = 2,000 (reconnect); offline users, 0 = `rate` (push)',
+    ),
   )
   .option('--tls', 'use TLS; requires openssl', false)
   .addOption(createNumberOption('readers', 16, 'concurrent readers (history)'))
@@ -334,6 +341,12 @@ const program: Command = new Command('bench')
       await run(name, { ...options, seconds: RATE_SECONDS });
     else if (name === 'heavy-account' && !isGiven('seconds'))
       await run(name, { ...options, seconds: HEAVY_SECONDS });
+    else if (name === 'push')
+      await run(name, {
+        ...options,
+        rate: isGiven('rate') ? options.rate : PUSH_RATE,
+        seconds: isGiven('seconds') ? options.seconds : PUSH_SECONDS,
+      });
     else if (name === 'team' && !isGiven('rate')) await run(name, { ...options, rate: TEAM_RATE });
     else if (['failover', 'rejoin', 'resize', 'regions', 'capacity'].includes(name))
       await run(name, { ...options, nodes: 3 });

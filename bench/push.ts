@@ -1,6 +1,6 @@
 /**
  * `push`: sends messages to offline users at a given rate and measures the time from commit until the push service
- * receives the notification. The push service is a mock that accepts everything immediately.
+ * receives the notification, and the rows that PostgreSQL writes. The push service is a mock that accepts everything.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { call, createUsers, type Account } from './accounts.ts';
@@ -10,6 +10,7 @@ import { createTextGenerator } from './search-text.ts';
 import { startPushService } from './push-service.ts';
 import { toDirectTarget } from './send-load.ts';
 import type { ServerUnderLoad } from './server-process.ts';
+import { countWrittenRows } from './written-rows.ts';
 
 const TEXT = createTextGenerator(100);
 /** An offline device, and the commit time of the message whose notification is still pending. */
@@ -19,6 +20,11 @@ interface OfflineDevice {
   isWaiting: boolean;
 }
 
+interface Sample {
+  readonly rows: ReadonlyMap<string, number> | undefined;
+  readonly notified: number;
+}
+
 const SENDERS = 16;
 /** Notifications that arrive later than this count as lost. */
 const LATE_MS = 10_000;
@@ -26,26 +32,34 @@ const LATE_MS = 10_000;
 export async function runPush(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const { rate, warm, seconds } = options;
   const senders = await createUsers(server.url, 'sender', SENDERS);
-  const devices = (await createUsers(server.url, 'away', rate)).map(
+  const devices = (await createUsers(server.url, 'away', options.devices || rate)).map(
     (account): OfflineDevice => ({ account, committedMs: 0, isWaiting: false }),
   );
   const delays = new Histogram();
   const fromMs = (): number => beganMs + warm * 1000;
   let beganMs = Infinity;
+  let notified = 0;
   const accounts = devices.map(({ account }) => account);
   const stopService = await startPushService(server.url, accounts, (index) => {
     const device = devices[index];
     if (device === undefined) return;
+    notified++;
     if (device.committedMs >= fromMs())
       delays.add(Math.max(0, performance.now() - device.committedMs) * 1000);
     device.isWaiting = false;
   });
   beganMs = performance.now();
   const untilMs = fromMs() + seconds * 1000;
+  const takeSample = async (): Promise<Sample> => ({
+    rows: await countWrittenRows(server.dataDir),
+    notified,
+  });
+  let first: Sample | undefined;
   let sent = 0;
   let skipped = 0;
   let refused = 0;
   for (let i = 0; performance.now() < untilMs; i++) {
+    if (performance.now() >= fromMs()) first ??= await takeSample();
     const dueMs = beganMs + (i * 1000) / rate;
     if (dueMs > performance.now()) await sleep(dueMs - performance.now());
     const device = devices[i % devices.length];
@@ -59,18 +73,36 @@ export async function runPush(server: ServerUnderLoad, options: BenchOptions): P
       if (!isTaken) refused++;
     });
   }
+  const last = await takeSample();
   const endMs = performance.now() + LATE_MS;
   while (devices.some(({ isWaiting }) => isWaiting) && performance.now() < endMs) await sleep(50);
   stopService();
   const { p50, p99, p999 } = delays.summary();
   return {
     messagesPerSecond: Math.round(sent / (warm + seconds)),
+    notificationsPerSecond: Math.round((last.notified - (first ?? last).notified) / seconds),
+    ...describeRows(first ?? last, last),
     commitToPushMsP50: p50,
     commitToPushMsP99: p99,
     commitToPushMsP999: p999,
     notTold: devices.filter(({ isWaiting }) => isWaiting).length,
     skipped,
     refused,
+  };
+}
+
+/** PostgreSQL publishes a busy connection's statistics about once a second, which delays both samples alike. */
+function describeRows(first: Sample, last: Sample): Report {
+  const notified = last.notified - first.notified;
+  if (last.rows === undefined || notified === 0) return { postgresRowsPerNotification: null };
+  const written = [...last.rows]
+    .map(([table, count]) => [table, count - (first.rows?.get(table) ?? 0)] as const)
+    .filter(([, count]) => count > 0)
+    .sort(([, a], [, b]) => b - a);
+  const total = written.reduce((sum, [, count]) => sum + count, 0);
+  return {
+    postgresRowsPerNotification: Number((total / notified).toFixed(3)),
+    postgresRowsByTable: Object.fromEntries(written),
   };
 }
 

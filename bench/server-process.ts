@@ -66,6 +66,8 @@ export interface ServerUnderLoad {
   /** Undefined if the server was started externally, in which case its resource usage is unknown. */
   readonly pid: number | undefined;
   readonly readyMs: number;
+  /** Undefined if the server was started externally. */
+  readonly dataDir?: string;
   /** Undefined if the server is a single node or was started externally. */
   readonly cluster?: Cluster;
   /** Returns the size on disk, in bytes, of the message state and of the size-limited WAL. */
@@ -144,6 +146,7 @@ export async function startServer(
     webSocketUrls: [await fetchWebSocketUrl(url)],
     nodeUrls: [url],
     pid: child.pid,
+    dataDir: directory,
     readyMs,
     bytesOnDisk: () => measureStoreBytes(directory),
     restart: async (signal) => {

@@ -158,6 +158,8 @@ const SERVICE_MAY_IMPORT_MODULES: Readonly<Record<string, readonly Module[]>> = 
   history: ['broker/conversation', ...API],
   // Proposes erasure and hold commands to the shards.
   privacy: ['broker/conversation', 'broker/placement', 'api', 'api/store-client'],
+  // Checks the cluster's feature level.
+  push: ['broker/conversation'],
   // Implements the API's search interface, and checks the cluster's feature level.
   search: ['broker/conversation', 'api', 'api/runtime'],
   // Validates messages and proposes commands the same way as a gateway.

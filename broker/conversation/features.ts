@@ -22,6 +22,8 @@ export const FEATURE_LEVEL = {
   hardening: 8,
   /** Quarantine of a conversation or account whose command throws in `apply`. */
   quarantine: 9,
+  /** Push outcomes recorded per round, which older workers cannot read. */
+  pushRounds: 9,
   /** An etag on the system user's commands. Older replicas ignore it, so the proposer checks the level. */
   systemConditions: 9,
   /** More than 256 shards. */

@@ -100,7 +100,9 @@ export const SCHEMAS: readonly SchemaDeclaration[] = [
     migrations: push.MIGRATIONS,
     tables: {
       unread: 'derived',
+      changes: 'derived',
       counted: 'derived',
+      rounds: 'temporary',
       deliveries: 'temporary',
       notices: 'temporary',
     },

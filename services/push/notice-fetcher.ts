@@ -15,6 +15,8 @@ export interface FetchedNotice {
   /** The shard's position when this notice was read. */
   readonly epoch: number;
   readonly index: number;
+  /** True if the query requested no rows. The head may then include a message that the journal has yet to report. */
+  readonly skipsRows?: boolean;
 }
 
 const QUESTIONS_AT_ONCE = 256;
@@ -43,14 +45,21 @@ export class NoticeFetcher {
       const after = known ?? (firstRow === 0 ? NO_ROWS : firstRow - 1);
       return { conversation, after, sinceIndex: since };
     });
-    return this.query(shard, questions);
+    const skipped = new Set(
+      questions.flatMap((one) => (one.after === NO_ROWS ? encodeUuid(one.conversation) : [])),
+    );
+    const found = await this.query(shard, questions);
+    return found.map((one) => (skipped.has(one.conversation) ? { ...one, skipsRows: true } : one));
   }
 
   /** Marks these notices as processed, so that their contents are not reported again. */
   markProcessed(found: readonly FetchedNotice[]): void {
-    for (const { conversation, notice } of found) {
-      this.#through.set(conversation, notice.head);
-    }
+    for (const { conversation, notice, skipsRows } of found)
+      if (skipsRows !== true) this.#through.set(conversation, notice.head);
+  }
+
+  clear(): void {
+    this.#through.clear();
   }
 
   async query(

@@ -1,4 +1,4 @@
-/** The schema for push-tables.ts. */
+/** The schema of the push ledger. */
 import type { Migration } from '../database/migrate.ts';
 
 export const SCHEMA = 'parley_push';
@@ -46,5 +46,45 @@ export const MIGRATIONS: readonly Migration[] = [
         sealed bytea not null,
         created_at timestamptz not null
       );`,
+  },
+  {
+    number: 2,
+    name: 'rounds',
+    // A round has one element per delivery in each array from `users` on. It is open while `due_at` is set. Main storage
+    // keeps a row of up to one page out of the TOAST table. Older versions write nulls to the new columns of `unread`.
+    sql: `
+      create table ${SCHEMA}.rounds (
+        round_id uuid primary key,
+        created_at timestamptz not null,
+        due_at timestamptz,
+        message_keys integer[] not null,
+        users uuid[] not null,
+        devices uuid[] not null,
+        conversations uuid[] not null,
+        sequences bigint[] not null,
+        kinds text[] not null,
+        message_times bigint[] not null,
+        states text[] not null,
+        notes text[] not null,
+        delays integer[] not null
+      );
+      alter table ${SCHEMA}.rounds alter message_keys set storage main, alter users set storage main,
+        alter devices set storage main, alter conversations set storage main,
+        alter sequences set storage main, alter kinds set storage main,
+        alter message_times set storage main, alter states set storage main,
+        alter notes set storage main, alter delays set storage main;
+      create index rounds_due on ${SCHEMA}.rounds (due_at) where due_at is not null;
+      create index rounds_message on ${SCHEMA}.rounds using gin (message_keys) where due_at is null;
+      create index rounds_age on ${SCHEMA}.rounds (created_at);
+
+      create table ${SCHEMA}.changes (
+        batch uuid not null,
+        number integer not null,
+        created_at timestamptz not null default now(),
+        states json not null,
+        primary key (batch, number)
+      );
+      alter table ${SCHEMA}.changes alter states set storage main;
+      alter table ${SCHEMA}.unread add column notified jsonb, add column revision bigint;`,
   },
 ];

@@ -1,8 +1,6 @@
 /**
- * The push notification ledger, which also serves as the queue. For each message and device, it records the decisions
- * made, the delivery attempts and when the next attempt is due. The tables also hold unread counts for users with
- * push-enabled devices, so that a badge count can be computed with a single sum. All of this is stored in the
- * PostgreSQL accounts database. Message content is not stored there.
+ * Reads recipients, and keeps the `deliveries` table, which is the queue of the push ledger (push-ledger.ts). For a
+ * message and device, a row records the decisions made, the delivery attempts and when the next attempt is due.
  */
 import type { Database, DatabaseSession, Row, Value } from '../database/database.ts';
 import { migrate } from '../database/migrate.ts';
@@ -21,7 +19,6 @@ import { readAccountSettings, type AccountSettings } from './account-settings.ts
 import type { PushKind, PushTarget } from './contract.ts';
 import { RETRACT_DELETED, type Deletion } from './deletions.ts';
 import { MIGRATIONS, SCHEMA } from './push-schema.ts';
-import { MARK_READ_QUERY } from './mark-read-query.ts';
 
 /** `joined` means that the delivery was superseded by a later message in the same conversation. */
 export type DeliveryState = 'waiting' | 'sending' | 'taken' | 'dropped' | 'joined';
@@ -50,6 +47,11 @@ export interface DeliveryWrite extends Delivery {
   readonly said: LedgerLine;
 }
 
+export interface Settlement extends DeliveryWrite {
+  /** True if a provider was called. */
+  readonly tried: boolean;
+}
+
 export interface ReadDelivery extends Delivery {
   /** True if the device also received a notification for another conversation that is still unread. */
   readonly hasOthers: boolean;
@@ -58,6 +60,8 @@ export interface ReadDelivery extends Delivery {
 export interface ClaimedDelivery extends Delivery {
   readonly tries: number;
   readonly sealed: Uint8Array | undefined;
+  /** True if the device has since been sent a later message of the conversation. */
+  readonly isSuperseded?: boolean;
 }
 
 /** A user with push-enabled devices. */
@@ -96,14 +100,19 @@ export interface TracedDelivery extends Delivery {
   readonly log: readonly LedgerLine[];
 }
 
-/** The table operations that the worker needs. */
-export type Ledger = Omit<PushTables, 'prepare' | 'stop' | 'trace' | 'outcome' | 'addNotice'>;
+export interface MessageRef {
+  readonly sequence: number;
+  /** The conversation's full UUID, or its last eight digits. */
+  readonly conversation: string;
+  readonly timeMs: number | undefined;
+}
 
+export const QUEUED = 'queued for push';
 const LOCK_MS = 120_000;
 const LOG_LINES_MAX = 20;
 const KEPT = "interval '7 days'";
 const PRUNED_AT_ONCE = 5_000;
-const KEYS = 'device_id, conversation_id, sequence, kind';
+export const KEYS = 'device_id, conversation_id, sequence, kind';
 const SAME = KEYS.split(', ')
   .map((column) => `d.${column} = r.${column}`)
   .join(' and ');
@@ -114,14 +123,6 @@ const REACHED = `d.push_provider <> '' and u.suspended_at is null and exists (
   select 1 from sessions s where s.user_id = d.user_id and s.device_id = d.device_id
     and s.session_id = coalesce(${PUSH_SESSION}, s.session_id)
     and s.revoked_at is null and s.expires_at > now() and s.refresh_expires_at > now())`;
-/** The same rule as `resolveNotifyLevel`. */
-const COUNTED = `case
-  when mute_until > now() or (mute_until is null and notify in ('mentions', 'none'))
-    then case notify when 'mentions' then mentions else 0 end
-  when mute_until is null and notify = 'always' then unread
-  when notify_level = 'none' then 0
-  when notify_level = 'mentions' and notify <> 'direct' then mentions
-  else unread end`;
 
 export class PushTables {
   readonly #database: Database;
@@ -177,20 +178,6 @@ export class PushTables {
     return found;
   }
 
-  /** Returns each user's unread count across conversations that are not muted. */
-  async badges(users: readonly string[]): Promise<ReadonlyMap<string, number>> {
-    if (users.length === 0) return new Map();
-    const rows = await this.#read(
-      'badges',
-      `select c.user_id, coalesce(sum(${COUNTED}), 0)::integer as badge
-       from ${SCHEMA}.counted c left join ${SCHEMA}.unread using (user_id)
-         left join notification_settings using (user_id)
-       where c.user_id = any($1::uuid[]) group by c.user_id`,
-      [users],
-    );
-    return new Map(rows.map((row) => [readText(row, 'user_id'), readNumber(row, 'badge')]));
-  }
-
   /** Records that all conversations of these users have been counted. */
   async counted(users: readonly string[]): Promise<void> {
     await this.#write(
@@ -211,39 +198,10 @@ export class PushTables {
   }
 
   /**
-   * Inserts the new deliveries and returns their keys. If another worker has already inserted a delivery, that worker
-   * is responsible for it. Stores the unread counts in the same transaction.
+   * Records the outcomes of existing deliveries. If the provider accepted a message, earlier messages that are still
+   * waiting are marked as joined, because a device shows one notification per conversation.
    */
-  async add(
-    writes: readonly DeliveryWrite[],
-    counts: readonly UnreadCount[] = [],
-  ): Promise<ReadonlySet<string>> {
-    if (writes.length + counts.length === 0) return new Set();
-    // Write in a consistent order so that two workers cannot deadlock.
-    const rows = await this.#write(
-      'add',
-      `with counts as (insert into ${SCHEMA}.unread as t
-         select * from json_populate_recordset(null::${SCHEMA}.unread, $2::json)
-         order by user_id, conversation_id
-         on conflict (user_id, conversation_id) do update
-         set (unread, mentions, notify, mute_until, epoch, position) = row(excluded.unread,
-           excluded.mentions, excluded.notify, excluded.mute_until, excluded.epoch, excluded.position)
-         where (t.epoch, t.position) <= (excluded.epoch, excluded.position))
-       insert into ${SCHEMA}.deliveries (${KEYS}, user_id, message_at, state, due_at, log)
-       select ${KEYS}, user_id, message_at, state, due_at, log
-       from json_to_recordset($1::json) as ${RECORD} order by ${KEYS}
-       on conflict do nothing returning ${KEYS}`,
-      [JSON.stringify(writes.map(toRecord)), JSON.stringify(counts.map(toCountRecord))],
-    );
-    return new Set(rows.map((row) => getDeliveryKey(readDeliveryKey(row))));
-  }
-
-  /**
-   * Records the outcomes of existing deliveries. `tried` means that a provider was called. If the provider accepted a
-   * message, earlier messages that are still waiting are marked as joined, because a device shows one notification per
-   * conversation.
-   */
-  async settle(writes: readonly (DeliveryWrite & { readonly tried: boolean })[]): Promise<void> {
+  async settle(writes: readonly Settlement[]): Promise<void> {
     if (writes.length === 0) return;
     const tried = writes.map((one) => ({ ...toRecord(one), tried: one.tried }));
     await this.#write(
@@ -288,17 +246,23 @@ export class PushTables {
     }));
   }
 
-  /**
-   * Returns the devices that are showing a notification for messages that the user has since read elsewhere. Each is
-   * only returned once.
-   */
-  async findAlreadyRead(read: readonly ReadPosition[]): Promise<readonly ReadDelivery[]> {
+  /** Marks the accepted messages that the user has since read. Returns the newest for each device and conversation. */
+  protected async markRowsRead(read: readonly ReadPosition[]): Promise<readonly Delivery[]> {
     if (read.length === 0) return [];
-    const rows = await this.#write('read_elsewhere', MARK_READ_QUERY, [JSON.stringify(read)]);
-    return rows.map((row) => ({ ...readDelivery(row), hasOthers: row['has_others'] === true }));
+    const rows = await this.#write(
+      'read_elsewhere',
+      `with gone as (update ${SCHEMA}.deliveries d set state = 'read'
+         from json_to_recordset($1::json) as r ("user" uuid, conversation uuid, through bigint)
+         where d.user_id = r."user" and d.conversation_id = r.conversation
+           and d.kind = 'message' and d.state = 'taken' and d.sequence <= r.through returning d.*)
+       select distinct on (device_id, conversation_id) * from gone
+       order by device_id, conversation_id, sequence desc`,
+      [JSON.stringify(read)],
+    );
+    return rows.map(readDelivery);
   }
 
-  async retractDeleted(deleted: readonly Deletion[]): Promise<readonly Delivery[]> {
+  protected async markRowsDeleted(deleted: readonly Deletion[]): Promise<readonly Delivery[]> {
     if (deleted.length === 0) return [];
     const rows = await this.#write('retract', RETRACT_DELETED, [JSON.stringify(deleted)]);
     return rows.map(readDelivery);
@@ -313,12 +277,7 @@ export class PushTables {
     );
   }
 
-  async trace(message: {
-    readonly sequence: number;
-    /** The conversation's full UUID, or a suffix of it. */
-    readonly conversation: string;
-    readonly timeMs: number | undefined;
-  }): Promise<readonly TracedDelivery[]> {
+  async trace(message: MessageRef): Promise<readonly TracedDelivery[]> {
     const { sequence, conversation, timeMs } = message;
     const rows = await this.#read(
       'trace',
@@ -405,7 +364,8 @@ export class PushTables {
   async clearMessages(): Promise<void> {
     await this.#write(
       'forget_messages',
-      `delete from ${SCHEMA}.deliveries where kind in ('message', 'read')`,
+      `with rounds as (delete from ${SCHEMA}.rounds)
+       delete from ${SCHEMA}.deliveries where kind in ('message', 'read')`,
       [],
     );
   }
@@ -421,16 +381,20 @@ export class PushTables {
 
   /** Call this about once an hour. */
   async prune(): Promise<void> {
-    for (let pruned = PRUNED_AT_ONCE; pruned === PRUNED_AT_ONCE; ) {
-      const rows = await this.#write(
-        'prune',
-        `delete from ${SCHEMA}.deliveries where (${KEYS}) in (
-           select ${KEYS} from ${SCHEMA}.deliveries where message_at < now() - ${KEPT} limit $1)
-         returning 1`,
-        [PRUNED_AT_ONCE],
-      );
-      pruned = rows.length;
-    }
+    for (const [table, key, time] of [
+      ['deliveries', KEYS, 'message_at'],
+      ['rounds', 'round_id', 'created_at'],
+    ])
+      for (let pruned = PRUNED_AT_ONCE; pruned === PRUNED_AT_ONCE; ) {
+        const rows = await this.#write(
+          `prune_${table}`,
+          `delete from ${SCHEMA}.${table} where (${key}) in (
+             select ${key} from ${SCHEMA}.${table} where ${time} < now() - ${KEPT} limit $1)
+           returning 1`,
+          [PRUNED_AT_ONCE],
+        );
+        pruned = rows.length;
+      }
     await this.#write(
       'prune_notices',
       `delete from ${SCHEMA}.notices where created_at < now() - ${KEPT}`,
@@ -454,20 +418,7 @@ export function getDeliveryKey(
   return `${device} ${conversation} ${sequence} ${kind}`;
 }
 
-function toCountRecord(one: UnreadCount): object {
-  return {
-    user_id: one.user,
-    conversation_id: one.conversation,
-    unread: one.unread,
-    mentions: one.mentions,
-    notify: one.notify,
-    mute_until: one.muteUntilMs === 0 ? null : new Date(one.muteUntilMs),
-    epoch: one.epoch,
-    position: one.position,
-  };
-}
-
-function toRecord(write: DeliveryWrite): object {
+export function toRecord(write: DeliveryWrite): object {
   return {
     device_id: write.device,
     conversation_id: write.conversation,
@@ -481,7 +432,7 @@ function toRecord(write: DeliveryWrite): object {
   };
 }
 
-function readDeliveryKey(
+export function readDeliveryKey(
   row: Row,
 ): Pick<Delivery, 'device' | 'conversation' | 'sequence' | 'kind'> {
   return {
@@ -492,7 +443,7 @@ function readDeliveryKey(
   };
 }
 
-function readDelivery(row: Row): Delivery {
+export function readDelivery(row: Row): Delivery {
   return {
     ...readDeliveryKey(row),
     user: readText(row, 'user_id'),

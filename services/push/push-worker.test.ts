@@ -56,9 +56,9 @@ class Fixture {
   }
 
   /** Notifies the workers of these conversations, lets them poll for due work, and advances time. */
-  async pass(ms: number, changed: readonly Reader[] = []): Promise<void> {
+  async pass(ms: number, changed: readonly Reader[] = [], firstRow?: number): Promise<void> {
     const conversations = changed.map(({ conversation }) => conversation);
-    const firstRows = changed.map(({ writtenMs }) => writtenMs.length);
+    const firstRows = changed.map(({ writtenMs }) => firstRow ?? writtenMs.length);
     for (const worker of this.#workers) {
       if (changed.length > 0)
         await worker.process([{ shard: 0, epoch: 1, since: 0, conversations, firstRows }]);
@@ -223,6 +223,14 @@ describe('the push notification worker', () => {
     }
     await fixture.pass(1_000, fixture.readers);
     assert.deepEqual([...fixture.got.keys()], [fixture.readers[0]?.device]);
+  });
+
+  it('sends a message that was committed just after the journal reported only a marker', async () => {
+    const fixture = new Fixture(1, { workers: 1, hasCanary: false });
+    fixture.write(fixture.readers[0] ?? assert.fail());
+    await fixture.pass(1_000, fixture.readers, 0);
+    await fixture.pass(1_000, fixture.readers);
+    assert.equal(fixture.got.size, 1);
   });
 
   it('sends the canary one notification per minute, regardless of the number of workers', async () => {

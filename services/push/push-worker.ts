@@ -37,12 +37,13 @@ import { NoticeFetcher, type FetchedNotice } from './notice-fetcher.ts';
 import { buildPushMessage, buildReadPush } from './push-content.ts';
 import { toNoticeMessage, TEST_MESSAGE } from './notice-text.ts';
 import { PushDelays } from './push-delays.ts';
+import type { Ledger } from './push-ledger.ts';
 import {
   getDeliveryKey,
+  QUEUED,
   type ClaimedDelivery,
   type Delivery,
   type DeliveryWrite,
-  type Ledger,
   type Recipient,
 } from './push-tables.ts';
 import { QuietHoursChecker } from './quiet-hours.ts';
@@ -109,6 +110,7 @@ export class PushWorker implements Consumer, Metered {
   #dueTimer: Timer | undefined;
   #dueUntilMs = -Infinity;
   #polledMs = -Infinity;
+  #checkedTargetsMs = -Infinity;
   #prunedMs = -Infinity;
   #canaryMs = -Infinity;
 
@@ -155,6 +157,7 @@ export class PushWorker implements Consumer, Metered {
     this.#retractions.clear();
     await this.#options.sender.stop();
     await this.#settlements.stop();
+    await this.#options.tables.flush();
   }
 
   metrics(): readonly MetricSample[] {
@@ -196,7 +199,10 @@ export class PushWorker implements Consumer, Metered {
       nowMs < this.#dueUntilMs || (canary !== '' && nowMs - this.#canaryMs >= CANARY_MS);
     if (nowMs - this.#polledMs >= (isDue ? DUE_MS : TARGETS_MS)) {
       this.#polledMs = nowMs;
-      this.#hasTargets = await tables.hasTargets();
+      if (!this.#hasTargets || nowMs - this.#checkedTargetsMs >= TARGETS_MS) {
+        this.#checkedTargetsMs = nowMs;
+        this.#hasTargets = await tables.hasTargets();
+      }
       if (this.#hasTargets) await this.#processDue(nowMs);
     }
     if (nowMs - this.#prunedMs >= PRUNE_MS) {
@@ -210,6 +216,7 @@ export class PushWorker implements Consumer, Metered {
 
   onEpochChange(): Promise<void> {
     this.#retractions.clear();
+    this.#notices.clear();
     return this.#options.tables.clearMessages();
   }
 
@@ -257,6 +264,8 @@ export class PushWorker implements Consumer, Metered {
           'dropped',
           'the device is signed out or has notifications turned off',
         );
+      else if (one.isSuperseded === true)
+        this.#finishDelivery(one, 'joined', 'superseded by a later message');
       else if (one.kind === 'message') messages.push({ ...one, person: user, target });
       else {
         const message = this.#buildOtherMessage(one, user);
@@ -460,7 +469,7 @@ export class PushWorker implements Consumer, Metered {
     return {
       state: 'sending',
       dueMs: nowMs + CLAIM_MS,
-      said: { atMs: nowMs, what: 'queued for push' },
+      said: { atMs: nowMs, what: QUEUED },
     };
   }
 

@@ -1,6 +1,7 @@
 /** A node's push notification service: the worker that sends notifications, and the related API calls for users and services. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import {
   decodeId,
@@ -14,6 +15,7 @@ import {
 import type { Logger, MetricSample } from '../../core/observe.ts';
 import { NO_ID } from '../../core/command.ts';
 import type { ShardCount } from '../../core/shard-count.ts';
+import type { BrokerQueries } from '../consumers/broker-queries.ts';
 import { SharedPositions } from '../consumers/shared-positions.ts';
 import type { PositionStore, Journal } from '../consumers/contract.ts';
 import { Database } from '../database/database.ts';
@@ -32,7 +34,8 @@ import type {
 } from './contract.ts';
 import { PushRequestHandler } from './push-request-handler.ts';
 import { openPushKeys } from './push-keys.ts';
-import { PushTables } from './push-tables.ts';
+import { PushLedger } from './push-ledger.ts';
+import type { MessageRef } from './push-tables.ts';
 import { PushWorker } from './push-worker.ts';
 import { REAL_NETWORK } from '../outbound/public-address.ts';
 import { defaultContact, WebPush, type VapidKeys } from './providers/web-push.ts';
@@ -73,7 +76,9 @@ export interface PushOptions {
   readonly target: DatabaseTarget;
   readonly keyWrap: KeyWrap;
   readonly identity: IdentityService;
-  readonly broker: { createEventSource(shards: ShardCount): Journal & Conversations };
+  readonly broker: Pick<BrokerQueries, 'requireLevel'> & {
+    createEventSource(shards: ShardCount): Journal & Conversations;
+  };
   readonly shards: ShardCount;
   /** Identifies this node within the cluster. */
   readonly worker: string;
@@ -85,7 +90,8 @@ export interface PushOptions {
 }
 
 /** Looks ahead to the next probe, so that a deferred notification is not delayed. */
-const NEXT_DUE = `select min(due_at) from ${SCHEMA}.deliveries where due_at <= now() + interval '1 second'`;
+const NEXT_DUE = `select min(due_at) from (select due_at from ${SCHEMA}.deliveries
+  union all select due_at from ${SCHEMA}.rounds) as due where due_at <= now() + interval '1 second'`;
 const AGAIN_MS = 3_000;
 /** Short, because a late retraction would remove a newer message's notification. */
 const CALL_RETRACTION_MS = 60_000;
@@ -97,11 +103,12 @@ export class Push implements PushCalls, PushHandlers {
   readonly #options: PushOptions;
   readonly #database: Database;
   readonly #sealing: NameEncryption;
-  readonly #tables: PushTables;
+  readonly #tables: PushLedger;
   readonly #service: PushRequestHandler;
   #opened: Promise<VapidKeys> | undefined;
   #worker: PushWorker | undefined;
   #sender: Sender | undefined;
+  #isUpgradeFinished = false;
   #isStopped = false;
 
   constructor(options: PushOptions) {
@@ -109,12 +116,19 @@ export class Push implements PushCalls, PushHandlers {
     this.#options = options;
     this.#database = new Database({ target, poolMax: 3 });
     this.#sealing = new NameEncryption(this.#database);
-    this.#tables = new PushTables(this.#database, this.#sealing.sealer);
+    this.#tables = new PushLedger({
+      ...REAL,
+      database: this.#database,
+      sealer: this.#sealing.sealer,
+      usesRounds: () => this.#isUpgradeFinished,
+      log: options.log,
+    });
     this.#service = new PushRequestHandler({ tables: this.#tables, keyWrap, clock: REAL_CLOCK });
   }
 
   /** Starts sending as soon as the database is available. */
   start(): void {
+    void this.#waitForUpgrade();
     void this.#startWithRetry();
   }
 
@@ -207,6 +221,17 @@ export class Push implements PushCalls, PushHandlers {
         throw toParleyError(thrown);
       });
     return this.#opened;
+  }
+
+  /** Workers are upgraded before brokers, so at this feature level no older worker is left, and none can return. */
+  async #waitForUpgrade(): Promise<void> {
+    while (!this.#isStopped && !this.#isUpgradeFinished)
+      try {
+        await this.#options.broker.requireLevel(NO_ID, FEATURE_LEVEL.pushRounds);
+        this.#isUpgradeFinished = true;
+      } catch {
+        await sleep(AGAIN_MS, undefined, { ref: false });
+      }
   }
 
   async #startWithRetry(): Promise<void> {
@@ -325,11 +350,7 @@ function readKeyFile(file: string): string {
 }
 
 /** Parses `msg_…`, or a conversation and sequence number such as `cnv_…/12`. */
-function parseMessageRef(message: string): {
-  readonly sequence: number;
-  readonly conversation: string;
-  readonly timeMs: number | undefined;
-} {
+function parseMessageRef(message: string): MessageRef {
   const [, conversationId = '', number = ''] = /^(cnv_\w+)\/(\d+)$/.exec(message) ?? [];
   if (conversationId !== '')
     return {

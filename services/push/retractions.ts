@@ -1,15 +1,17 @@
 /** Removes notifications from devices when their messages are read elsewhere, are deleted, or expire. */
 import type { Clock } from '../../core/clock.ts';
+import { encodeUuid } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
 import { supportsSilentPush, getReadPositions } from './candidates.ts';
 import type { LiveUsers, PushMessage, PushTarget } from './contract.ts';
 import { RecentDeletions, type Deletion } from './deletions.ts';
 import type { FetchedNotice } from './notice-fetcher.ts';
+import type { Member } from './member-state.ts';
+import type { Ledger } from './push-ledger.ts';
 import {
   getDeliveryKey,
   type Delivery,
   type DeliveryWrite,
-  type Ledger,
   type Recipient,
   type ReadPosition,
 } from './push-tables.ts';
@@ -43,7 +45,13 @@ export class Retractions {
     // Record the read markers before querying the ledger, so that a push response that arrives afterwards will see
     // them.
     this.#reads.add(reads);
-    await this.#retract(reads, this.#deletions.add(found), users);
+    const affected = found
+      .filter(({ notice }) => notice.deleted.length > 0)
+      .flatMap(({ conversation, notice }) =>
+        notice.members.map(({ user }) => ({ user: encodeUuid(user), conversation })),
+      )
+      .filter(({ user }) => users.has(user));
+    await this.#retract(reads, this.#deletions.add(found), affected, users);
   }
 
   /** Handles messages that were read or deleted before the push service accepted them. Never rejects. */
@@ -54,7 +62,7 @@ export class Retractions {
     if (reads.length + deleted.length === 0) return;
     try {
       const users = await tables.people([...reads, ...deleted].map(({ user }) => user));
-      await this.#retract(reads, deleted, users);
+      await this.#retract(reads, deleted, deleted, users);
     } catch (cause) {
       log.debug('notifications could not be retracted', { cause: String(cause) });
     }
@@ -68,11 +76,12 @@ export class Retractions {
   async #retract(
     reads: readonly ReadPosition[],
     deletions: readonly Deletion[],
+    affected: readonly Member[],
     people: ReadonlyMap<string, Recipient>,
   ): Promise<void> {
     const { tables, live, clock, sending, deliver } = this.#dependencies;
     const read = await tables.findAlreadyRead(reads);
-    const deleted = await tables.retractDeleted(deletions);
+    const deleted = await tables.retractDeleted(deletions, affected);
     const users = [...new Set([...read, ...deleted].map(({ user }) => user))];
     if (users.length === 0) return;
     const nowMs = clock.nowMs();

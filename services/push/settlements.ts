@@ -4,11 +4,9 @@
  */
 import type { Timer, Timers } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';
-import type { PushTables } from './push-tables.ts';
+import type { PushTables, Settlement } from './push-tables.ts';
 
-type Settlement = Parameters<PushTables['settle']>[0][number];
-
-/** Called with the deliveries that push services accepted, once the ledger has recorded them. Never rejects. */
+/** Called with the deliveries that push services accepted, once the ledger has their results. Never rejects. */
 type AcceptedListener = (deliveries: readonly Settlement[]) => Promise<void>;
 
 const GATHERED_MS = 20;

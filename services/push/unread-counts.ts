@@ -6,7 +6,8 @@
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
 import type { Conversations } from './contract.ts';
 import type { FetchedNotice, NoticeFetcher } from './notice-fetcher.ts';
-import type { Ledger, Recipient, UnreadCount } from './push-tables.ts';
+import type { Ledger } from './push-ledger.ts';
+import type { Recipient, UnreadCount } from './push-tables.ts';
 
 const COUNTED_AT_ONCE = 64;
 const WAITING_MAX = 10_000;
@@ -89,7 +90,7 @@ export class UnreadCounts {
         }),
       );
       await this.#tables
-        .add([], [...counts.values()].flat())
+        .storeCounts([...counts.values()].flat())
         .then(() => this.#tables.counted([...counts.keys()]))
         .catch(() => undefined);
       for (const user of users) this.#pending.delete(user);

@@ -144,4 +144,36 @@ describe('notifications from a server that is killed under load', () => {
     }
     assert.deepEqual(service.refused, []);
   });
+
+  it('are sent after a kill that comes between recording a round and sending it', async () => {
+    // A push service that has not responded yet receives only a few requests at once.
+    const slow = new FakeWebPush();
+    let answer = (): void => undefined;
+    slow.answersAfter = new Promise<void>((done) => (answer = done));
+    await slow.start();
+    try {
+      const users = pairs.flatMap(({ writer, reader }) => [writer, reader]);
+      for (const user of users) await user.registerPush(slow.subscribe());
+      const sender = await new RestUser(server.url, 'announcer').signUp();
+      const members = users.map(({ userId }) => userId);
+      const group = { requestId: randomUUID(), name: 'All', members };
+      const { conversationId } = await sender.request('POST', '/v1/conversations', group);
+      await sender.sendText(String(conversationId), 'news');
+      const countNotified = (): number => {
+        const pushes = slow.taken.filter(
+          ({ payload }) => payload['conversationId'] === conversationId,
+        );
+        return new Set(pushes.map(({ endpoint }) => endpoint)).size;
+      };
+      await waitFor(() => countNotified() > 0, 'the first notification');
+      await server.kill();
+      assert.ok(countNotified() < users.length);
+      answer();
+      await server.start();
+      await waitFor(() => countNotified() === users.length, 'the rest', { timeoutMs: SETTLED_MS });
+    } finally {
+      answer();
+      await slow.stop();
+    }
+  });
 });

@@ -102,6 +102,17 @@ const ELSEWHERE = [
   ['parley_events.recorded', 'subject'],
   ['parley_tables.names', 'user_id'],
 ] as const;
+/** Tables whose rows hold the data of several users, each with the update that removes one user. */
+const SHARED_ROWS = {
+  'parley_push.rounds': `set (users, devices, conversations) = (
+      select array_agg(nullif(u, $1) order by i), array_agg(case when u <> $1 then d end order by i),
+        array_agg(case when u <> $1 then c end order by i)
+      from unnest(users, devices, conversations) with ordinality as e (u, d, c, i))
+    where $1::uuid = any(users)`,
+  'parley_push.changes': `set states = (
+      select coalesce(json_agg(s), '[]') from json_array_elements(states) s where s ->> 'user_id' <> $1)
+    where strpos(states::text, $1::text) > 0`,
+};
 const BLANK = { username: '', displayName: '', pictureUrl: '', statusText: '' };
 
 /**
@@ -216,13 +227,15 @@ export class PgErasures implements ErasureStore {
         parts.push({ what: 'files', count: readNumber(files, 'count') });
         for (const { name, owner } of await session.run(BELONGINGS))
           parts.push(await deleteUserRows(session, { name, owner }, user));
-        for (const [name, owner] of ELSEWHERE) {
-          const [there] = await session.run('select to_regclass($1) is not null as is_there', [
-            name,
-          ]);
-          if (there?.['is_there'] === true)
+        // These come first, because push workers move data from them to the other tables.
+        for (const [name, update] of Object.entries(SHARED_ROWS))
+          if (await hasTable(session, name)) {
+            const rows = await session.run(`update ${name} ${update} returning 1`, [user]);
+            parts.push({ what: name.replace('parley_', '').replace('.', ' '), count: rows.length });
+          }
+        for (const [name, owner] of ELSEWHERE)
+          if (await hasTable(session, name))
             parts.push(await deleteUserRows(session, { name, owner }, user));
-        }
         return parts.filter(({ count }) => count > 0);
       }),
     );
@@ -284,6 +297,11 @@ export class PgErasures implements ErasureStore {
     );
     return 1;
   }
+}
+
+async function hasTable(session: DatabaseSession, name: string): Promise<boolean> {
+  const [row] = await session.run('select to_regclass($1) is not null as is_there', [name]);
+  return row?.['is_there'] === true;
 }
 
 async function deleteUserRows(

@@ -1,13 +1,13 @@
-/** An in-memory ledger for tests that use their own clock. It mirrors the statements in push-tables.ts. */
+/** An in-memory ledger for tests that use their own clock. It keeps a row for every delivery. */
 import { DEFAULT_SETTINGS } from '../account-settings.ts';
 import type { Clock } from '../../../core/clock.ts';
 import type { PushTarget } from '../contract.ts';
+import type { Ledger } from '../push-ledger.ts';
 import {
   getDeliveryKey,
   type ClaimedDelivery,
   type Delivery,
   type DeliveryWrite,
-  type Ledger,
   type Recipient,
   type ReadDelivery,
 } from '../push-tables.ts';
@@ -93,6 +93,8 @@ export class MemoryLedger implements Ledger {
   readonly badges = (): Promise<ReadonlyMap<string, number>> => Promise.resolve(new Map());
   readonly findAlreadyRead = (): Promise<readonly ReadDelivery[]> => Promise.resolve([]);
   readonly retractDeleted = (): Promise<readonly Delivery[]> => Promise.resolve([]);
+  readonly flush = (): Promise<void> => Promise.resolve();
+  readonly storeCounts = (): Promise<void> => Promise.resolve();
   readonly counted = (): Promise<void> => Promise.resolve();
   readonly uncount = (): Promise<void> => Promise.resolve();
   readonly left = (): Promise<void> => Promise.resolve();

@@ -1,0 +1,28 @@
+/** Reads how many rows a server's embedded PostgreSQL has written, from its cumulative statistics. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import pg from 'pg';
+
+/** A TOAST table's rows count toward the table that owns it. */
+export const WRITTEN_ROWS = `select coalesce(owner.oid, s.relid)::regclass::text as name,
+    sum(n_tup_ins + n_tup_upd + n_tup_del)::float8 as count
+  from pg_stat_all_tables s left join pg_class owner on owner.reltoastrelid = s.relid group by 1`;
+
+/** Returns the rows inserted, updated and deleted in each table, or undefined if the server has no embedded PostgreSQL. */
+export async function countWrittenRows(
+  dataDir: string | undefined,
+): Promise<ReadonlyMap<string, number> | undefined> {
+  if (dataDir === undefined || !existsSync(join(dataDir, 'postgres'))) return undefined;
+  const read = (name: string): string => readFileSync(join(dataDir, name), 'utf8');
+  const [port, socketDir, address] = read('postgres/postmaster.pid').split('\n').slice(3);
+  const { password } = JSON.parse(read('postgres.json')) as { readonly password: string };
+  const account = { user: 'parley', database: 'parley', password };
+  const client = new pg.Client({ ...account, host: address || socketDir, port: Number(port) });
+  await client.connect();
+  try {
+    const { rows } = await client.query<{ name: string; count: number }>(WRITTEN_ROWS);
+    return new Map(rows.map(({ name, count }) => [name, count]));
+  } finally {
+    await client.end();
+  }
+}

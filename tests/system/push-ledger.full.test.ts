@@ -1,0 +1,223 @@
+// @no-rerun
+// @covers services/push services/identity/adapters/pg-erasures
+/** Tests the push ledger of several workers against PostgreSQL. */
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { afterEach, beforeEach, describe, it } from 'mocha';
+import { WRITTEN_ROWS } from '../../bench/written-rows.ts';
+import { NOOP_LOGGER } from '../../core/observe.ts';
+import { VirtualTime } from '../../core/testing/virtual-time.ts';
+import { SharedPositions } from '../../services/consumers/shared-positions.ts';
+import { Database, type Row } from '../../services/database/database.ts';
+import { toUuid } from '../../services/database/rows.ts';
+import { NameEncryption } from '../../services/identity/adapters/name-encryption.ts';
+import { PushLedger } from '../../services/push/push-ledger.ts';
+import { QUEUED, type DeliveryWrite, type UnreadCount } from '../../services/push/push-tables.ts';
+import { toCaller } from './identity-fixture.ts';
+import { useFreshIdentity } from './identity-setup.ts';
+
+function createWrite(fields: Partial<DeliveryWrite> = {}): DeliveryWrite {
+  const timeMs = Date.now();
+  return {
+    ...{ user: randomUUID(), device: randomUUID(), conversation: randomUUID(), sequence: 1 },
+    ...{ kind: 'message', timeMs, state: 'sending', dueMs: timeMs + 3_600_000 },
+    said: { atMs: timeMs, what: QUEUED },
+    ...fields,
+  };
+}
+
+function toCount({ user, conversation, sequence }: DeliveryWrite): UnreadCount {
+  const counts = { unread: sequence, mentions: 0, notify: 'all', muteUntilMs: 0 };
+  return { user, conversation, ...counts, epoch: 1, position: 10 * sequence };
+}
+
+const add = async (ledger: PushLedger, ...writes: DeliveryWrite[]): Promise<number> =>
+  (await ledger.add(writes, writes.map(toCount))).size;
+
+function respond(ledger: PushLedger, writes: DeliveryWrite[], status = 201): Promise<void> {
+  const said = { atMs: Date.now(), what: `webpush: ${status}` };
+  const [state, dueMs] = status === 201 ? (['taken'] as const) : (['waiting', 0] as const);
+  return ledger.settle(writes.map((one) => ({ ...one, state, dueMs, said, tried: true })));
+}
+
+/** Records accepted deliveries and closes their round. */
+async function deliver(ledger: PushLedger, ...writes: DeliveryWrite[]): Promise<void> {
+  assert.equal(await add(ledger, ...writes), writes.length);
+  await respond(ledger, writes);
+  await ledger.add([]);
+}
+
+async function read(ledger: PushLedger, write: DeliveryWrite): Promise<unknown[]> {
+  const found = await ledger.findAlreadyRead([{ ...write, through: write.sequence }]);
+  await ledger.add([]);
+  return found.map(({ sequence, hasOthers }) => [sequence, hasOthers]);
+}
+
+async function trace(ledger: PushLedger, write: DeliveryWrite): Promise<string> {
+  const found = await ledger.trace({ ...write, conversation: write.conversation.slice(-8) });
+  return found.map(({ state, log }) => [state, ...log.map(({ what }) => what)].join('; ')).join();
+}
+
+describe('the push ledger', () => {
+  const fresh = useFreshIdentity();
+  let database: Database;
+  let time: VirtualTime;
+  let a: PushLedger;
+  let b: PushLedger;
+
+  const sql = (text: string): Promise<readonly Row[]> => database.session((one) => one.run(text));
+  const count = async (from: string): Promise<number> =>
+    (await sql(`select from parley_push.${from}`)).length;
+  const createLedger = (usesRounds = true): PushLedger =>
+    new PushLedger({
+      ...{ database, sealer: new NameEncryption(database).sealer, usesRounds: () => usesRounds },
+      ...{ clock: time, timers: time, log: NOOP_LOGGER },
+    });
+
+  beforeEach(async () => {
+    database = new Database({ target: fresh.target, poolMax: 1 });
+    time = new VirtualTime(Date.now());
+    await sql('drop schema if exists parley_push, parley_consumers cascade');
+    [a, b] = [createLedger(), createLedger()];
+    await a.prepare();
+    const worker = { consumer: 'push', worker: 'a', isHelper: false, shards: 16 };
+    await new SharedPositions({ database, ...worker }).prepare();
+  });
+  afterEach(() => database.stop());
+
+  it('writes at most 0.15 rows per notification in a minute of 500 per second, including TOAST and pruning', async () => {
+    const recipients = Array.from({ length: 500 }, () => createWrite());
+    const [total, perRound] = [29_750, 175];
+    for (let sent = 0; sent < total; time.skip(350)) {
+      const writes = Array.from({ length: perRound }, () => ({
+        ...(recipients[sent % 500] ?? assert.fail()),
+        timeMs: time.nowMs() + 2 * sent,
+        sequence: Math.floor(sent++ / 500) + 1,
+      }));
+      assert.equal(await add(a, ...writes), perRound);
+      await respond(a, writes);
+    }
+    await a.flush();
+    assert.deepEqual([await count('changes'), await count('unread')], [0, 500]);
+    await sql('delete from parley_push.rounds; select pg_stat_force_next_flush()');
+    const [row] = await sql(
+      `select sum(count) from (${WRITTEN_ROWS}) t where name ~ '^parley_push'`,
+    );
+    const perNotification = Number(row?.['sum']) / total;
+    process.stdout.write(`NOTE ${perNotification.toFixed(3)} ledger rows per notification\n`);
+    assert.ok(perNotification > 0.02 && perNotification <= 0.15, `${perNotification} rows`);
+  });
+
+  it('explains every delivery, and has rows only for those that wait, fail or get no response', async () => {
+    const [taken, failed, slow] = [createWrite(), createWrite(), createWrite()];
+    const said = { atMs: 0, what: 'why' };
+    const dropped = createWrite({ state: 'dropped', dueMs: undefined, said });
+    const writes = [taken, failed, slow, dropped, createWrite({ state: 'waiting', said })];
+    await add(a, ...writes);
+    assert.equal(await trace(b, taken), `sending; ${QUEUED}`);
+    await respond(a, [taken]);
+    await respond(a, [failed], 503);
+    time.skip(5_000);
+    await respond(a, [slow]);
+    assert.deepEqual(await Promise.all(writes.map((one) => trace(b, one))), [
+      `taken; ${QUEUED}; webpush: 201`,
+      `waiting; ${QUEUED}; webpush: 503`,
+      `taken; ${QUEUED}; webpush: 201`,
+      'dropped; why',
+      'waiting; why',
+    ]);
+    assert.equal(await count('deliveries'), 3);
+    assert.deepEqual([await read(a, failed), await read(a, slow)], [[], [[1, false]]]);
+  });
+
+  it('hands the open rounds of a dead worker to another, which skips superseded messages', async () => {
+    const first = createWrite({ dueMs: 0 });
+    await deliver(a, createWrite({ dueMs: 0 }));
+    await add(a, first);
+    await add(a, { ...first, sequence: 2 });
+    const claimed = await b.claim(10, 60_000);
+    const found = claimed.map((one) => `${one.sequence} ${one.isSuperseded}`);
+    assert.deepEqual(found.sort(), ['1 true', '2 false']);
+    assert.match(await trace(b, first), /did not record a response/);
+  });
+
+  it('loses nothing if a write fails, whether or not it was committed', async () => {
+    const query = database.query.bind(database);
+    for (const isCommitted of [false, true]) {
+      const write = createWrite({ dueMs: isCommitted ? 0 : Date.now() + 3_600_000 });
+      database.query = async (statement, values) => {
+        if (statement.name !== 'push_round') return query(statement, values);
+        if (isCommitted) await query(statement, values);
+        throw new Error('connection lost');
+      };
+      await assert.rejects(add(a, write), /connection lost/);
+      database.query = query;
+      const retried = [await add(a, write), (await createLedger().claim(10, 60_000)).length];
+      assert.deepEqual(retried, isCommitted ? [0, 1] : [1, 0]);
+    }
+  });
+
+  for (const stage of ['unmerged', 'merged', 'from many workers', 'from a held upgrade'])
+    it(`lets another worker deduplicate, count and retract with state that is ${stage}`, async () => {
+      if (stage === 'from a held upgrade') a = createLedger(false);
+      if (stage === 'from many workers')
+        await sql("update parley_consumers.positions set holder = shard, held_until = 'infinity'");
+      const one = createWrite();
+      const other = { ...one, conversation: randomUUID() };
+      const getBadge = async (): Promise<unknown> => (await b.badges([one.user])).get(one.user);
+      await deliver(a, one, other);
+      for (const sequence of [2, 3, 4]) await deliver(a, { ...one, sequence });
+      if (stage === 'merged') await a.flush();
+      assert.equal((await count('changes')) > 0, stage === 'unmerged');
+      assert.equal((await count('rounds')) === 0, stage === 'from a held upgrade');
+      assert.equal(await add(b, one, other), 0);
+      assert.equal(await getBadge(), undefined);
+      await b.counted([one.user]);
+      assert.equal(await getBadge(), 5);
+      for (const [sequence, expected] of [
+        [3, 0],
+        [4, 1],
+        [4, 0],
+      ] as const)
+        assert.equal((await b.retractDeleted([{ ...one, sequence }], [one])).length, expected);
+      assert.deepEqual(await read(b, { ...one, sequence: 4 }), [[2, true]]);
+      assert.deepEqual(await read(b, other), [[1, false]]);
+      assert.deepEqual(await read(createLedger(), other), []);
+      assert.match(await trace(a, one), /^read/);
+      await b.left(one.conversation, []);
+      assert.equal(await getBadge(), 1);
+      await b.flush();
+      await a.flush();
+      assert.deepEqual(await read(createLedger(), other), []);
+      assert.equal(await count('unread where unread > 0'), 1);
+    });
+
+  it('notifies about a sequence number that a new epoch reuses', async () => {
+    const write = createWrite();
+    await deliver(a, write);
+    assert.equal((await b.add([write], [{ ...toCount(write), epoch: 2, position: 1 }])).size, 1);
+  });
+
+  it('erases one user from shared rows, and deletes rounds after seven days', async () => {
+    const { userId } = toCaller((await fresh.signUp('ann')).tokens);
+    const [erased, kept] = [createWrite({ user: toUuid('usr', userId) }), createWrite()];
+    await add(a, erased, kept);
+    await sql("update users set kind = 'deleted'");
+    await fresh.stores.erasures.eraseAccount(userId, { keepsName: false });
+    const assertErased = async (): Promise<void> => {
+      const ids = [erased.user, erased.device, erased.conversation].join('|');
+      for (const table of ['rounds', 'changes', 'unread', 'deliveries'])
+        assert.equal(await count(`${table} t where t::text ~ '${ids}'`), 0, table);
+    };
+    await assertErased();
+    await respond(a, [kept]);
+    await a.flush();
+    await assertErased();
+    await a.prune();
+    assert.match(await trace(b, kept), /^taken/);
+    assert.equal(await add(b, kept), 0);
+    await sql("update parley_push.rounds set created_at = now() - interval '8 days'");
+    await a.prune();
+    assert.equal(await count('rounds'), 0);
+  });
+});
