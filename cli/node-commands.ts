@@ -69,6 +69,7 @@ interface AddOptions extends JsonOption {
   readonly gateway?: boolean;
   readonly region?: string;
   readonly zone?: string;
+  readonly host?: string;
 }
 
 function addCommand(): Command {
@@ -80,10 +81,11 @@ function addCommand(): Command {
       'add a gateway-only node, which serves clients and stores no conversations',
     )
     .option('--region <name>', 'region label of the new node (PARLEY_REGION)')
-    .option('--zone <name>', 'zone label of the new node (PARLEY_ZONE)');
+    .option('--zone <name>', 'zone label of the new node (PARLEY_ZONE)')
+    .option('--host <name>', 'label of the new node’s machine (PARLEY_NODE_HOST)');
   return withJson(command).action(async (address: string, options: AddOptions) => {
-    const { gateway, region, zone } = options;
-    const request = { address, gateway, region, zone };
+    const { gateway, region, zone, host } = options;
+    const request = { address, gateway, region, zone, host };
     const answer = await callServer(command, (admin) => admin.addNode(request));
     const { node, code, expireTimeMs, secrets } = answer;
     printResult(options, answer, () => {
@@ -171,6 +173,7 @@ async function waitForRemoval(
 
 export function formatNodeTable(nodes: readonly Plain<ClusterNode>[]): string {
   const hasLabels = nodes.some(({ region, zone }) => region !== '' || zone !== '');
+  const hasHosts = nodes.some(({ host }) => host !== '');
   const labels = hasLabels ? ['REGION', 'ZONE'] : [];
   return formatTable(
     [
@@ -183,6 +186,7 @@ export function formatNodeTable(nodes: readonly Plain<ClusterNode>[]): string {
       'VERSION',
       'ADDRESS',
       ...labels,
+      ...(hasHosts ? ['HOST'] : []),
       'STATE',
     ],
     nodes.map((node) => {
@@ -197,6 +201,7 @@ export function formatNodeTable(nodes: readonly Plain<ClusterNode>[]): string {
         state?.version ?? '?',
         node.address === '' ? '-' : node.address,
         ...(hasLabels ? [node.region || '-', node.zone || '-'] : []),
+        ...(hasHosts ? [node.host || '-'] : []),
         [formatState(node), ...formatRebalancing(node)].join('; '),
       ];
     }),

@@ -31,6 +31,7 @@ const PLACES = {
   'parley.cjs': 'usr/lib/parley/bin/parley.cjs',
   'parley.env': SETTINGS,
   'parley.service': 'lib/systemd/system/parley.service',
+  'parley@.service': 'lib/systemd/system/parley@.service',
   postinst: 'DEBIAN/postinst',
   prerm: 'DEBIAN/prerm',
   postrm: 'DEBIAN/postrm',

@@ -23,9 +23,11 @@ export interface NodeList {
 }
 
 export interface ClusterMember extends ListedNode {
-  /** Empty if not set. Replicas are spread across regions and zones (topology.ts). */
+  /** Empty if not set. Replicas are spread across regions, zones and hosts (topology.ts). */
   readonly region: string;
   readonly zone: string;
+  /** Absent if not set, which means that the node has a machine to itself. */
+  readonly host?: string;
   /** True if the broker's PARLEY_LEADER_REGION is its own region. */
   readonly isInLeaderRegion?: boolean;
   /** A leaving broker hands its replicas to the other brokers and is then dropped from the map. */
@@ -56,7 +58,7 @@ export interface ClusterMap {
   readonly settings: ConfiguredSettings;
 }
 
-type Labels = Partial<Pick<ClusterMember, 'region' | 'zone' | 'isInLeaderRegion'>>;
+type Labels = Partial<Pick<ClusterMember, 'region' | 'zone' | 'host' | 'isInLeaderRegion'>>;
 
 /** Every change is idempotent, so a change with an unknown outcome can be repeated. */
 export type MapChange =
@@ -105,8 +107,8 @@ function addMember(map: ClusterMap, change: ListedNode & Labels): ClusterMap {
     );
   assertAddressFree(map, id, address);
   const { region = known?.region ?? '', zone = known?.zone ?? '' } = change;
-  assertShort({ address, region, zone });
-  const added = putMember(map, { ...known, id, address, role, region, zone, state: 'active' });
+  const member: ClusterMember = { ...known, id, address, role, region, zone, state: 'active' };
+  const added = putMember(map, requireShort(withHost(member, change.host)));
   if (known?.state === 'active') return added;
   const removed = (map.removed ?? []).filter((node) => node.id !== id || node.role !== role);
   // A node list that lacks this node must not count as an edit that removes it.
@@ -122,12 +124,17 @@ function updateMember(map: ClusterMap, change: MapChange & { kind: 'update' }): 
     );
   const { address = known.address, region = known.region, zone = known.zone } = change;
   assertAddressFree(map, known.id, address);
-  assertShort({ address, region, zone });
   const { isInLeaderRegion: wasInLeaderRegion, ...rest } = known;
   const preference = (change.isInLeaderRegion ?? wasInLeaderRegion) === true && {
     isInLeaderRegion: true,
   };
-  return putMember(map, { ...rest, address, region, zone, ...preference });
+  const member = { ...rest, address, region, zone, ...preference };
+  return putMember(map, requireShort(withHost(member, change.host)));
+}
+
+/** An undefined host keeps the label, and an empty one removes it. */
+function withHost({ host: known, ...member }: ClusterMember, host = known): ClusterMember {
+  return host ? { ...member, host } : member;
 }
 
 function removeMember(map: ClusterMap, id: number): ClusterMap {
@@ -163,7 +170,9 @@ export function putMember(map: ClusterMap, member: ClusterMember): ClusterMap {
 
 function describeBrokers({ members }: ClusterMap): string {
   const active = members.filter(({ role, state }) => role === 'broker' && state === 'active');
-  return JSON.stringify(active.map((one) => [one.id, one.region, one.zone, one.isInLeaderRegion]));
+  return JSON.stringify(
+    active.map((one) => [one.id, one.region, one.zone, one.host, one.isInLeaderRegion]),
+  );
 }
 
 function assertAddressFree(map: ClusterMap, id: number, address: string): void {
@@ -175,13 +184,15 @@ function assertAddressFree(map: ClusterMap, id: number, address: string): void {
     );
 }
 
-function assertShort(texts: Pick<ClusterMember, 'address' | 'region' | 'zone'>): void {
-  const bytes = new TextEncoder().encode(JSON.stringify(Object.values(texts))).length;
+function requireShort(member: ClusterMember): ClusterMember {
+  const { address, region, zone, host = '' } = member;
+  const bytes = new TextEncoder().encode(JSON.stringify([address, region, zone]) + host).length;
   if (bytes > MEMBER_TEXT_BYTES_MAX)
     throw new ParleyError(
       'BAD_FIELD',
-      `the address, region and zone of a node exceed ${MEMBER_TEXT_BYTES_MAX} bytes together: use shorter labels`,
+      `the address, region, zone and host of a node exceed ${MEMBER_TEXT_BYTES_MAX} bytes together: use shorter labels`,
     );
+  return member;
 }
 
 function withNode<T extends ListedNode>(nodes: readonly T[], node: T): readonly T[] {

@@ -1,11 +1,13 @@
 /**
  * Plans the next change to the placement in a cluster map. Each move adds, removes or replaces one replica of one
- * shard, and a shard moves again only after its members match its placement.
+ * shard, and a shard moves again only after its members match its placement. Among moves that are equally safe and that
+ * keep the brokers balanced, it prefers those that add the fewest Raft peers.
  */
 import type { ReplicaId } from '../../core/ids.ts';
 import { getActiveBrokers, type ClusterMap } from './cluster-map.ts';
 import { dropBroker } from './node-list.ts';
-import type { Placement } from './replica-placement.ts';
+import { PeerCounts } from './peer-counts.ts';
+import { listShardsByNode, type Placement } from './replica-placement.ts';
 import { Topology } from './topology.ts';
 
 /** `settled` means that the shard's committed members match its placement, and `unknown` that it has no known leader. */
@@ -17,6 +19,12 @@ export interface ClusterHealth {
   readonly isUp: (node: ReplicaId) => boolean;
   /** False if the node is down or declines shards, for example because its disk is nearly full. */
   readonly canReceive: (node: ReplicaId) => boolean;
+}
+
+interface Move {
+  readonly shard: number;
+  readonly from: ReplicaId;
+  readonly to: ReplicaId;
 }
 
 const MOVING_SHARDS_MAX = 2;
@@ -33,7 +41,9 @@ export function rebalance(map: ClusterMap, health: ClusterHealth): ClusterMap {
   // Until a shard has settled, a broker that has left its placement may still be one of its voters.
   if (health.shards.some((progress) => progress !== 'settled')) return map;
   const leaving = map.members.filter(({ state }) => state === 'leaving');
-  const empty = leaving.filter(({ id }) => !map.placement.flat().includes(id as ReplicaId));
+  const empty = leaving.filter(
+    ({ id }) => !map.placement.some((place) => place.includes(id as ReplicaId)),
+  );
   if (empty.length > 0) return empty.reduce(dropBroker, map);
   if (!map.isRebalancing || leaving.length > 0) return map;
   while (plan.balanceLeaders()) hasMoved = true;
@@ -47,8 +57,11 @@ class Plan {
   readonly #progress: ShardProgress[];
   readonly #isUp: ClusterHealth['isUp'];
   readonly #canReceive: ClusterHealth['canReceive'];
-  readonly #active: readonly ReplicaId[];
+  readonly #active: ReadonlySet<ReplicaId>;
   readonly #topology: Topology;
+  /** These are computed on demand, and discarded after each move. */
+  #peers: PeerCounts | undefined;
+  #shardsByNode: ReadonlyMap<ReplicaId, readonly number[]> | undefined;
 
   constructor(map: ClusterMap, { shards, isUp, canReceive }: ClusterHealth) {
     this.placement = [...map.placement];
@@ -56,7 +69,7 @@ class Plan {
     this.#progress = [...shards];
     this.#isUp = isUp;
     this.#canReceive = canReceive;
-    this.#active = getActiveBrokers(map);
+    this.#active = new Set(getActiveBrokers(map));
     this.#topology = new Topology(map);
   }
 
@@ -75,7 +88,7 @@ class Plan {
     let hasMoved = false;
     for (const [shard, place] of this.#map.placement.entries()) {
       const isLeavingTarget = (node: ReplicaId): boolean =>
-        node === place.at(-1) && !this.#active.includes(node);
+        node === place.at(-1) && !this.#active.has(node);
       // Dead brokers come first, and `repair` handles those.
       if (this.#progress[shard] === 'moving' && place.every(this.#isUp))
         hasMoved = this.#evict(shard, isLeavingTarget) || hasMoved;
@@ -85,7 +98,7 @@ class Plan {
 
   /** Takes one replica off a leaving broker, or corrects one shard's replica count. Dead brokers come first. */
   repair(): boolean {
-    const isLeaving = (node: ReplicaId): boolean => !this.#active.includes(node);
+    const isLeaving = (node: ReplicaId): boolean => !this.#active.has(node);
     const shards = [...this.placement.keys()];
     return (
       shards.some((shard) => this.#evict(shard, (node) => isLeaving(node) && !this.#isUp(node))) ||
@@ -94,28 +107,34 @@ class Plan {
     );
   }
 
-  /** Moves one replica out of a region or zone that it shares with another replica, or into the leader region. */
+  /** Moves one replica out of a region, zone or host that it shares with another replica, or into the leader region. */
   spread(): boolean {
     const { gainMin } = this.#topology;
     if (!this.#map.isRebalancing || gainMin === Infinity) return false;
-    const loads = this.#countReplicas();
     const targets = this.#findTargets([]);
     for (const [shard, place] of this.placement.entries()) {
-      if (!this.#isSettled(shard) || !place.every(this.#isUp)) continue;
-      if (this.#topology.getCost(place) < gainMin) continue;
-      const [best] = targets
-        .filter((to) => !place.includes(to))
-        .flatMap((to) => place.map((from) => ({ from, to, gain: this.#getGain(place, from, to) })))
-        .sort((a, b) => b.gain - a.gain || loads(b.from) - loads(a.from));
-      if (best !== undefined && best.gain >= gainMin) return this.#move(shard, best.from, best.to);
+      if (!this.#isMovable(shard)) continue;
+      const moves: Move[] = [];
+      for (const from of place) {
+        if (this.#topology.getGainMax(place, from) < gainMin) continue;
+        for (const to of targets)
+          if (!place.includes(to) && this.#topology.getGain(place, from, to) >= gainMin)
+            moves.push({ shard, from, to });
+      }
+      const best = findBest(moves, ({ from, to }) => [
+        -this.#topology.getGain(place, from, to),
+        -this.#getLoad(from),
+        ...this.#rankTarget(place, from, to),
+      ]);
+      if (best !== undefined) return this.#move(shard, best.from, best.to);
     }
     return false;
   }
 
-  /** Moves one replica from the fullest broker to the emptiest, if their counts differ by more than one. */
+  /** Moves one replica from a full broker to the emptiest, if their counts differ by more than one. */
   balanceReplicas(): boolean {
-    const hasLeaving = this.placement.flat().some((node) => !this.#active.includes(node));
-    if (!this.#map.isRebalancing || hasLeaving) return false;
+    if (!this.#map.isRebalancing) return false;
+    if (this.placement.some((place) => place.some((node) => !this.#active.has(node)))) return false;
     const brokers = this.#findTargets([]);
     // The emptiest broker may be in a region that already has a replica of every shard.
     const targets = this.#topology.hasLabels ? brokers : brokers.slice(0, 1);
@@ -123,35 +142,38 @@ class Plan {
   }
 
   #fillBroker(to: ReplicaId, fullestFirst: readonly ReplicaId[]): boolean {
-    const loads = this.#countReplicas();
+    const moves: Move[] = [];
     for (const from of fullestFirst) {
-      if (loads(from) - loads(to) < 2) return false;
-      const movable = [...this.placement.entries()].filter(
-        ([shard, place]) =>
-          shard > 0 &&
-          this.#isSettled(shard) &&
-          place.includes(from) &&
-          !place.includes(to) &&
-          place.every(this.#isUp) &&
-          this.#getGain(place, from, to) >= 0,
-      );
-      // Moving a follower does not interrupt the shard.
-      const [shard] = movable.find(([, place]) => place[0] !== from) ?? movable[0] ?? [];
-      if (shard !== undefined) return this.#move(shard, from, to);
+      if (this.#getLoad(from) - this.#getLoad(to) < 2) break;
+      for (const shard of this.#listShards(from)) {
+        const place = this.#getPlace(shard);
+        if (place.includes(to) || this.#topology.getGain(place, from, to) < 0) continue;
+        if (this.#isMovable(shard)) moves.push({ shard, from, to });
+      }
     }
-    return false;
+    const best = findBest(moves, ({ shard, from }) => [
+      // A broker that drops below its share would need a replica back.
+      Math.max(0, this.#share + 1 - this.#getLoad(from)),
+      this.#countAddedPeers(this.#getPlace(shard), from, to),
+      -this.#getLoad(from),
+      // Moving a follower does not interrupt the shard.
+      Number(this.#getPlace(shard)[0] === from),
+    ]);
+    return best !== undefined && this.#move(best.shard, best.from, to);
   }
 
   /** Changes one shard's preferred leader, to move it into the leader region or to even out the brokers' shares. */
   balanceLeaders(): boolean {
-    const leads = count(this.placement.flatMap((place) => place.slice(0, 1)));
-    const weigh = (node: ReplicaId): number =>
-      leads(node) + (this.#topology.isInLeaderRegion(node) ? 0 : this.placement.length + 2);
+    const weights: number[] = [];
+    for (const { id } of this.#map.members)
+      weights[id] = this.#topology.isInLeaderRegion(id) ? 0 : this.placement.length + 2;
+    const weigh = (node = 0): number => weights[node] ?? 0;
+    for (const place of this.placement) weights[place[0] ?? 0] = weigh(place[0]) + 1;
     let best: { readonly shard: number; readonly node: ReplicaId } | undefined;
     let gainMax = 1;
     for (const [shard, place] of this.placement.entries())
       for (const node of place) {
-        const gain = weigh(place[0] as ReplicaId) - weigh(node);
+        const gain = weigh(place[0]) - weigh(node);
         if (gain <= gainMax || !this.#isUp(node)) continue;
         gainMax = gain;
         best = { shard, node };
@@ -168,12 +190,15 @@ class Plan {
     const isPlanned = place !== this.#map.placement[shard];
     if (from === undefined || isPlanned || this.#progress[shard] === 'unknown') return false;
     if (place.length > this.#getSize(shard)) return this.#move(shard, from, undefined);
-    const gain = (node: ReplicaId): number => this.#getGain(place, from, node);
-    const gainMax = Math.max(...this.#active.filter((node) => !place.includes(node)).map(gain));
+    const gain = (node: ReplicaId): number => this.#topology.getGain(place, from, node);
+    const gainMax = Math.max(
+      ...[...this.#active].filter((node) => !place.includes(node)).map(gain),
+    );
     // Only a dead replica is worth replacing in a worse location while the best broker is unavailable.
-    const [to] = this.#findTargets(place)
-      .filter((node) => !this.#isUp(from) || gain(node) >= Math.min(0, gainMax))
-      .sort((a, b) => gain(b) - gain(a));
+    const targets = this.#findTargets(place).filter(
+      (node) => !this.#isUp(from) || gain(node) >= Math.min(0, gainMax),
+    );
+    const to = findBest(targets, (node) => [-gain(node), ...this.#rankTarget(place, from, node)]);
     // A working replica stays until another broker can replace it.
     if (to === undefined && (this.#isUp(from) || place.length === 1)) return false;
     return this.#move(shard, from, to);
@@ -182,48 +207,67 @@ class Plan {
   #resize(shard: number): boolean {
     const place = this.#getPlace(shard);
     if (place.length > this.#getSize(shard)) {
-      const loads = this.#countReplicas();
-      const cost = (node: ReplicaId): number =>
-        this.#topology.getCost(place.filter((other) => other !== node));
-      const [fullest] = place
-        .slice(1)
-        .toSorted((a, b) => cost(a) - cost(b) || loads(b) - loads(a) || b - a);
+      const fullest = findBest(place.slice(1), (node) => [
+        -this.#topology.getCost(place, node),
+        -this.#getLoad(node),
+        -node,
+      ]);
       return this.#move(shard, place.find((node) => !this.#isUp(node)) ?? fullest, undefined);
     }
     if (place.length === this.#getSize(shard)) return false;
-    const cost = (node: ReplicaId): number => this.#topology.getCost([...place, node]);
-    const [to] = this.#findTargets(place).toSorted((a, b) => cost(a) - cost(b));
+    const to = findBest(this.#findTargets(place), (node) => [
+      this.#topology.getCost(place, node),
+      ...this.#rankTarget(place, undefined, node),
+    ]);
     return to !== undefined && this.#move(shard, undefined, to);
   }
 
-  #getGain(place: Placement, from: ReplicaId, to: ReplicaId): number {
-    const moved = place.map((node) => (node === from ? to : node));
-    return this.#topology.getCost(place) - this.#topology.getCost(moved);
+  /** Prefers existing peers, as long as the target stays within its share of the replicas. */
+  #rankTarget(place: Placement, from: ReplicaId | undefined, to: ReplicaId): readonly number[] {
+    return [
+      Math.max(0, this.#getLoad(to) + 1 - this.#share),
+      this.#countAddedPeers(place, from, to),
+    ];
+  }
+
+  #countAddedPeers(place: Placement, from: ReplicaId | undefined, to: ReplicaId): number {
+    this.#peers ??= new PeerCounts(this.placement);
+    return this.#peers.countAdded(place, from, to);
   }
 
   #move(shard: number, from: ReplicaId | undefined, to: ReplicaId | undefined): true {
     const kept = this.#getPlace(shard).filter((node) => node !== from);
     this.placement[shard] = to === undefined ? kept : [...kept, to];
     this.#progress[shard] = 'moving';
+    this.#peers = this.#shardsByNode = undefined;
     return true;
   }
 
   /** Returns the brokers that can receive a replica, emptiest first. */
   #findTargets(place: Placement): readonly ReplicaId[] {
-    const loads = this.#countReplicas();
-    return this.#active
+    return [...this.#active]
       .filter((node) => this.#canReceive(node) && !place.includes(node))
-      .sort((a, b) => loads(a) - loads(b) || a - b);
+      .sort((a, b) => this.#getLoad(a) - this.#getLoad(b) || a - b);
   }
 
-  #countReplicas(): (node: ReplicaId) => number {
-    return count(this.placement.slice(1).flat());
+  /** The average load of a broker, which can be a fraction. */
+  get #share(): number {
+    return ((this.placement.length - 1) * this.#getSize(1)) / this.#active.size;
+  }
+
+  #getLoad(node: ReplicaId): number {
+    return this.#listShards(node).length;
+  }
+
+  #listShards(node: ReplicaId): readonly number[] {
+    this.#shardsByNode ??= listShardsByNode(this.placement);
+    return this.#shardsByNode.get(node) ?? [];
   }
 
   #getSize(shard: number): number {
     const size = Math.min(
       shard === 0 ? FIRST_SHARD_REPLICAS : this.#map.replicas,
-      this.#active.length,
+      this.#active.size,
     );
     if (shard !== 0 || this.#map.replicas > 3) return size;
     return this.#topology.areThreeSafer(size, this.#getPlace(shard)) ? 3 : size;
@@ -233,13 +277,24 @@ class Plan {
     return this.placement[shard] ?? [];
   }
 
+  #isMovable(shard: number): boolean {
+    return this.#isSettled(shard) && this.#getPlace(shard).every(this.#isUp);
+  }
+
   #isSettled(shard: number): boolean {
     return this.#progress[shard] === 'settled';
   }
 }
 
-function count(nodes: readonly ReplicaId[]): (node: ReplicaId) => number {
-  const counts = new Map<ReplicaId, number>();
-  for (const node of nodes) counts.set(node, (counts.get(node) ?? 0) + 1);
-  return (node) => counts.get(node) ?? 0;
+/** Returns the first item with the lowest rank. Ranks are compared element by element. */
+function findBest<T>(items: readonly T[], getRank: (item: T) => readonly number[]): T | undefined {
+  let best: T | undefined;
+  let lowest: readonly number[] = [Infinity];
+  for (const item of items) {
+    const rank = getRank(item);
+    let at = 0;
+    while (at < rank.length && rank[at] === lowest[at]) at++;
+    if ((rank[at] ?? 0) < (lowest[at] ?? 0)) [best, lowest] = [item, rank];
+  }
+  return best;
 }

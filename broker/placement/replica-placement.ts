@@ -25,13 +25,15 @@ export function placeShards({ shards, nodes, replicas }: PlacementOptions): read
   const places = Array.from({ length: shards }, (_, shard) =>
     first.map((_node, i) => first[(shard + i) % first.length] as ReplicaId),
   );
+  const held = new NodeLoads(places);
   for (let count = replicas + 1; count <= sorted.length; count++) {
     const others = sorted.slice(0, count - 1);
     const newest = sorted[count - 1] as ReplicaId;
-    const held = new NodeLoads(places, others, newest);
-    while (held.countLeaders(newest) < Math.floor(shards / count)) if (!held.moveReplica(0)) break;
+    while (held.countLeaders(newest) < Math.floor(shards / count))
+      if (!held.moveReplica(others, newest, true)) break;
     const replicasEach = Math.floor(((shards - 1) * replicas) / count);
-    while (held.countReplicas(newest) < replicasEach) if (!held.moveReplica(1)) break;
+    while (held.countReplicas(newest) < replicasEach)
+      if (!held.moveReplica(others, newest, false)) break;
   }
   const [everywhere] = places;
   for (const node of sorted) if (everywhere?.includes(node) === false) everywhere.push(node);
@@ -49,49 +51,63 @@ export function findSurvivors(
   return places.map((place) => place.find((node) => survivors.includes(node)));
 }
 
+/** Returns each node's shards in ascending order, without the first shard. */
+export function listShardsByNode(places: readonly Placement[]): Map<ReplicaId, number[]> {
+  const shards = new Map<ReplicaId, number[]>();
+  for (let shard = 1; shard < places.length; shard++)
+    for (const node of places[shard] ?? []) {
+      const own = shards.get(node);
+      if (own === undefined) shards.set(node, [shard]);
+      else own.push(shard);
+    }
+  return shards;
+}
+
 /** Tracks how many shards each node hosts and leads while replicas are being moved to a new node. The first shard is never moved. */
 class NodeLoads {
   readonly #placements: ReplicaId[][];
-  readonly #others: readonly ReplicaId[];
-  readonly #newest: ReplicaId;
+  readonly #shards: Map<ReplicaId, number[]>;
+  /** Indexed by node. */
+  readonly #leads: number[] = [];
 
-  constructor(places: ReplicaId[][], others: readonly ReplicaId[], newest: ReplicaId) {
+  constructor(places: ReplicaId[][]) {
     this.#placements = places;
-    this.#others = others;
-    this.#newest = newest;
+    this.#shards = listShardsByNode(places);
+    for (const [leader = 0] of places) this.#leads[leader] = this.countLeaders(leader) + 1;
   }
 
-  countLeaders(node: ReplicaId): number {
-    return this.#placements.filter(([leader]) => leader === node).length;
+  countLeaders(node: number): number {
+    return this.#leads[node] ?? 0;
   }
 
   countReplicas(node: ReplicaId): number {
-    return this.#placements.filter((one, shard) => shard > 0 && one.includes(node)).length;
+    return this.#shards.get(node)?.length ?? 0;
   }
 
-  /**
-   * Moves one replica from the most loaded node to the newest node. `from` selects a leader replica (0) or a non-leader
-   * replica (1).
-   */
-  moveReplica(from: 0 | 1): boolean {
-    // Compute the weights in a single pass. Recomputing them for each comparison would take seconds with hundreds of
-    // nodes.
-    const weights = new Map<ReplicaId, number>();
-    for (const [shard, one] of this.#placements.entries())
-      for (const [at, node] of one.entries()) {
-        const forLeading = from === 0 && at === 0 ? this.#placements.length : 0;
-        weights.set(node, (weights.get(node) ?? 0) + forLeading + (shard > 0 ? 1 : 0));
-      }
-    const weight = (node: ReplicaId): number => weights.get(node) ?? 0;
-    for (const node of this.#others.toSorted((a, b) => weight(b) - weight(a) || a - b)) {
-      const found = this.#placements.find((one, shard) => {
-        const at = one.indexOf(node);
-        return shard > 0 && !one.includes(this.#newest) && (from === 0 ? at === 0 : at > 0);
+  /** Moves a leader or follower replica from the most loaded node that has one. `others` is in ascending order. */
+  moveReplica(others: readonly ReplicaId[], to: ReplicaId, isLeader: boolean): boolean {
+    let best: { readonly from: ReplicaId; readonly shard: number } | undefined;
+    let weightMax = -1;
+    for (const from of others) {
+      const forLeading = isLeader ? this.countLeaders(from) * this.#placements.length : 0;
+      const weight = forLeading + this.countReplicas(from);
+      if (weight <= weightMax) continue;
+      const shard = this.#shards.get(from)?.find((one) => {
+        const place = this.#placements[one] ?? [];
+        return (place[0] === from) === isLeader && !place.includes(to);
       });
-      if (found === undefined) continue;
-      found[found.indexOf(node)] = this.#newest;
-      return true;
+      if (shard !== undefined) [best, weightMax] = [{ from, shard }, weight];
     }
-    return false;
+    if (best === undefined) return false;
+    const { from, shard } = best;
+    const place = this.#placements[shard] ?? [];
+    place[place.indexOf(from)] = to;
+    const [left, own] = [this.#shards.get(from) ?? [], this.#shards.get(to) ?? []];
+    left.splice(left.indexOf(shard), 1);
+    own.splice(own.findLastIndex((one) => one < shard) + 1, 0, shard);
+    this.#shards.set(to, own);
+    this.#leads[from] = this.countLeaders(from) - Number(isLeader);
+    this.#leads[to] = this.countLeaders(to) + Number(isLeader);
+    return true;
   }
 }

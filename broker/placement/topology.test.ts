@@ -5,19 +5,23 @@ import { seedClusterMap } from './node-list.ts';
 import { rebalance } from './rebalance.ts';
 import { countShardsAtRisk } from './topology.ts';
 
-/** Each word describes a broker by its region letter and an optional zone digit. `-` means no region. */
-function createMap(layout: string, { replicas = 3, leaderRegion = 'none' } = {}): ClusterMap {
+/** Each word describes a broker by its region letter and an optional zone digit and `@host`. `-` means no region. */
+function createMap(
+  layout: string,
+  { replicas = 3, leaderRegion = 'none', shards = 16 } = {},
+): ClusterMap {
   const words = layout.split(' ');
   const nodes = words.map((_, i) => ({ id: i + 1, address: `n:${i}`, role: 'broker' as const }));
   const settings = { membersMax: 500, editWindowMs: 1000, editsMax: 100 };
-  let map = seedClusterMap({ epoch: 1, list: { nodes, replicas }, settings, shards: 16 });
+  let map = seedClusterMap({ epoch: 1, list: { nodes, replicas }, settings, shards });
   for (const [i, word] of words.entries()) {
     const region = word.charAt(0).replace('-', '');
     map = applyChange(map, {
       kind: 'update',
       id: i + 1,
       region,
-      zone: word.slice(1),
+      zone: word.slice(1).split('@')[0] ?? '',
+      host: word.split('@')[1] ?? '',
       isInLeaderRegion: region === leaderRegion,
     });
   }
@@ -40,6 +44,20 @@ function getRegions({ placement, members }: ClusterMap): string[] {
     place.map((node) => members.find(({ id }) => id === node)?.region).join(''),
   );
 }
+
+describe('rebalancing', () => {
+  it('leaves each broker at most eight Raft peers when three brokers grow to 32', () => {
+    let map = createMap('- - -', { shards: 128 });
+    for (let id = 4; id <= 32; id++)
+      map = applyChange(map, { kind: 'add', id, address: `m:${id}`, role: 'broker' });
+    const places: readonly (readonly number[])[] = settle(map).placement.slice(1);
+    for (const { id } of map.members) {
+      const own = places.filter((place) => place.includes(id));
+      assert.ok(own.length === 11 || own.length === 12, `${own.length} replicas`);
+      assert.ok(new Set(own.flat()).size - 1 <= 8, own.join(' '));
+    }
+  });
+});
 
 describe('placement across regions and zones', () => {
   it('survives the loss of any region, for every assignment of three to six brokers to three regions (R208)', () => {
@@ -67,6 +85,27 @@ describe('placement across regions and zones', () => {
         assert.ok(countShardsAtRisk(map) > 0);
         assert.equal(countShardsAtRisk(settle(map)), 0, layout);
       }
+  });
+
+  it('spreads replicas across hosts, and counts a broker without a host as its own', () => {
+    for (const hosts of ['xxxyyyzzz', 'xyzxyzxyz', 'xxxxyz', 'xxx  ']) {
+      const map = createMap(Array.from(hosts, (host) => `-@${host.trim()}`).join(' '));
+      assert.ok(countShardsAtRisk(map) > 0, hosts);
+      for (const place of settle(map).placement)
+        for (const lost of 'xyz')
+          assert.ok(2 * place.filter((id) => hosts[id - 1] === lost).length < place.length, hosts);
+    }
+  });
+
+  it('spreads across zones before hosts', () => {
+    for (const place of settle(createMap('a1@x a1@x a1@y a1@z a2@w')).placement.slice(1))
+      assert.ok(place.some((id) => id === 5) && place.filter((id) => id <= 2).length < 2);
+  });
+
+  it('keeps a host label until a change clears it', () => {
+    const map = applyChange(createMap('a@x'), { kind: 'update', id: 1, zone: '1' });
+    assert.equal(map.members[0]?.host, 'x');
+    assert.equal(applyChange(map, { kind: 'update', id: 1, host: '' }).members[0]?.host, undefined);
   });
 
   it('balances the brokers within each region', () => {

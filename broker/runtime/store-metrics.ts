@@ -117,7 +117,8 @@ function rejectionMetrics({ refused }: StoreBudget): MetricSample[] {
 }
 
 function riskMetric(map: ClusterMap | undefined): MetricSample {
-  const help = 'Shards whose planned placement does not survive the loss of a region or zone.';
+  const help =
+    'Shards whose planned placement does not survive the loss of a region, zone or host.';
   return gauge('shards_at_risk', help, map === undefined ? 0 : countShardsAtRisk(map));
 }
 

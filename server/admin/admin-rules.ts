@@ -93,7 +93,7 @@ const RULES: Rules = {
   moveLogs: { ...machineRule(sensitiveRule('', ['url'])), redact: redactLogUrl },
   stepLogMove: { ...machineRule(sensitiveRule('', ['url', 'check'])), redact: redactLogUrl },
   // The returned code gives access to the key file.
-  addNode: sensitiveRule('address', ['gateway', 'region', 'zone']),
+  addNode: sensitiveRule('address', ['gateway', 'region', 'zone', 'host']),
   syncClusterMap: machineRule(sensitiveRule('', ['change'])),
   decommissionNode: machineRule(sensitiveRule('node', ['cancel'])),
   removeNode: machineRule(readRule('node')),

@@ -9,7 +9,7 @@ import { ParleyError } from '../../core/errors.ts';
 import type { Fields } from '../../proto/codec.ts';
 import type { ClusterNode } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { Membership } from '../cluster/membership.ts';
-import { CLUSTER_NODE, NODE_LABEL } from '../config/config-table.ts';
+import { CLUSTER_NODE, HOST_LABEL, NODE_LABEL } from '../config/config-table.ts';
 
 /** Adds the node's labels and its rebalancing progress. */
 export function describeMember(
@@ -21,7 +21,7 @@ export function describeMember(
   if (member === undefined && map?.removed?.some(({ id }) => id === view.node) === true)
     return { ...view, membership: 'leaving' };
   if (map === undefined || member === undefined) return view;
-  const { id, role, region, zone, state } = member;
+  const { id, role, region, zone, host = '', state } = member;
   const placed = map.placement.filter((nodes) => nodes.some((node) => node === id)).length;
   // The map names a move's destination as soon as the move begins. Only the node knows which replicas it has.
   const held = view.state === undefined ? placed : (view.shardsHeld ?? 0);
@@ -30,6 +30,7 @@ export function describeMember(
       ...view,
       region,
       zone,
+      host,
       membership: 'leaving',
       shardsDeparting: Math.max(placed, held),
     };
@@ -40,6 +41,7 @@ export function describeMember(
     ...view,
     region,
     zone,
+    host,
     membership: isJoining ? 'joining' : '',
     shardsArriving: Math.max(0, placed - held),
     shardsDeparting: Math.max(0, held - placed),
@@ -64,6 +66,7 @@ function parseChange(text: string): MapChange {
       role,
       region = '',
       zone = '',
+      host = '',
     } = JSON.parse(text) as Record<string, unknown>;
     if (typeof id === 'number' && kind === 'remove') return { kind, id };
     if (
@@ -73,11 +76,13 @@ function parseChange(text: string): MapChange {
       typeof zone === 'string' &&
       CLUSTER_NODE.test(`${id}=${address}`) &&
       NODE_LABEL.test(region) &&
-      NODE_LABEL.test(zone)
+      NODE_LABEL.test(zone) &&
+      typeof host === 'string' &&
+      HOST_LABEL.test(host)
     ) {
-      if (kind === 'update') return { kind, id, address, region, zone };
+      if (kind === 'update') return { kind, id, address, region, zone, host };
       if (kind === 'add' && (role === 'broker' || role === 'gateway'))
-        return { kind, id, address, role, region, zone };
+        return { kind, id, address, role, region, zone, host };
     }
   } catch {
     // Reported below.

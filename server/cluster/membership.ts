@@ -108,7 +108,7 @@ export class Membership {
   /** Settings take precedence over the map, because each node owns its entry. */
   get #own(): ClusterMember {
     const { config } = this.#options;
-    const { nodeId: id, nodeAddress, region, zone } = config;
+    const { nodeId: id, nodeAddress, region, zone, nodeHost: host } = config;
     const address = nodeAddress || (this.#list.nodes.find((node) => node.id === id)?.address ?? '');
     const state = (this.#map && findMember(this.#map, id))?.state ?? 'active';
     return {
@@ -117,6 +117,7 @@ export class Membership {
       role: hasRole(config, 'broker') ? 'broker' : 'gateway',
       region,
       zone,
+      ...(host === '' ? {} : { host }),
       state,
     };
   }
@@ -269,14 +270,18 @@ export class Membership {
   }
 
   async #publishOwnEntry(): Promise<void> {
-    const { id, address, role, region, zone } = this.#own;
+    const { id, address, role, region, zone, host = '' } = this.#own;
     const known = this.#map && findMember(this.#map, id);
     if (known === undefined) return;
     const { leaderRegion } = this.#options.config;
     const isInLeaderRegion = role === 'broker' && region !== '' && region === leaderRegion;
-    const hasMoved = known.address !== address || known.region !== region || known.zone !== zone;
+    const hasMoved =
+      known.address !== address ||
+      known.region !== region ||
+      known.zone !== zone ||
+      (known.host ?? '') !== host;
     if (hasMoved || isInLeaderRegion !== (known.isInLeaderRegion ?? false))
-      await this.change({ kind: 'update', id, address, region, zone, isInLeaderRegion });
+      await this.change({ kind: 'update', id, address, region, zone, host, isInLeaderRegion });
   }
 
   /** A full disk must not keep the node from following the map. */

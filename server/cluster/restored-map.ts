@@ -7,6 +7,7 @@ import {
 } from '../../broker/placement/cluster-map.ts';
 import { resolveMembers } from '../../broker/placement/node-list.ts';
 import { placeShards } from '../../broker/placement/replica-placement.ts';
+import { hasLabel } from '../../broker/placement/topology.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { hasRole, parseNodeAddresses, type Config } from '../config/config.ts';
 import { formatNodeList, getConfiguredList } from '../config/node-lists.ts';
@@ -78,8 +79,8 @@ export function buildRestoredMap(
     ...old,
     ...{ epoch, members, version: 1 },
     placement: placeShards({ shards, nodes: getBrokers(members), replicas: old.replicas }),
-    // That placement ignores regions and zones.
-    isRebalancing: members.some(({ region, zone }) => region !== '' || zone !== ''),
+    // That placement ignores regions, zones and hosts.
+    isRebalancing: members.some(hasLabel),
     // An outdated list must count neither as an edit that removes members, nor as one that brings back former ones.
     list: { ...old.list, nodes: old.list.nodes.filter((node) => isAmong(listed, node)) },
     removed: former

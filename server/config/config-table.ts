@@ -61,6 +61,7 @@ export interface Config {
   readonly gatewayUrl: string;
   readonly region: string;
   readonly zone: string;
+  readonly nodeHost: string;
   readonly leaderRegion: string;
   readonly roundTripMs: number;
   readonly nodeDialAddresses: readonly string[];
@@ -206,6 +207,8 @@ type ConfigTable = { readonly [N in keyof Config]: EntryForType<Config[N]> };
 /** Matches a node number followed by the address that other nodes use to reach that node. */
 export const CLUSTER_NODE: RegExp = /^(\d{1,3})=([A-Za-z0-9.:_-]+:\d{1,5})$/;
 export const NODE_LABEL: RegExp = /^[A-Za-z0-9._-]{0,64}$/;
+/** Long enough for any DNS name, such as that of a Kubernetes node. */
+export const HOST_LABEL: RegExp = /^[A-Za-z0-9._-]{0,253}$/;
 
 function nodeLabel(doc: string): TextEntry {
   const hint = 'up to 64 letters, digits, dots, hyphens and underscores';
@@ -380,6 +383,15 @@ export const CONFIG_TABLE: ConfigTable = {
   zone: nodeLabel(
     'Label for this node’s availability zone or rack, such as `eu-west-1a`. Replicas in the same region are spread across zones.',
   ),
+  nodeHost: {
+    ...text(
+      '',
+      HOST_LABEL,
+      'name',
+      'Label for this node’s machine, such as its hostname. Set it if you run [several nodes per machine](../operate/nodes-per-machine.md), so that replicas are spread across machines. If empty, the node counts as a machine of its own. It does not affect networking.',
+    ),
+    hint: 'up to 253 letters, digits, dots, hyphens and underscores',
+  },
   leaderRegion: nodeLabel(
     'Region whose brokers lead the shards while they are healthy. If empty, all brokers share leadership. Use the same value on every node.',
   ),

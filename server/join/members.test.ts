@@ -103,7 +103,7 @@ const addNode = async (
   members: Members,
   address: string,
 ): Promise<{ node: number; code: string; value: string; secrets: readonly string[] }> => {
-  const answer = await members.addNode({ address, gateway: false, region: '', zone: '' });
+  const answer = await members.addNode({ address, gateway: false, region: '', zone: '', host: '' });
   const { node = 0, code = '', list, secrets = [] } = answer;
   return {
     node,
@@ -142,6 +142,7 @@ describe('adding and removing nodes', () => {
       gateway: true,
       region: '',
       zone: '',
+      host: '',
     });
     assert.deepEqual(list, { name: 'PARLEY_CLUSTER_GATEWAYS', value: '4=10.0.0.4:8082' });
     const { settings } = await redeemCode(members, code);
@@ -157,6 +158,7 @@ describe('adding and removing nodes', () => {
       gateway: true,
       region: '',
       zone: '',
+      host: '',
     });
     assert.equal(node, 5);
     await members.decommissionNode({ node: 5 });
@@ -174,7 +176,7 @@ describe('adding and removing nodes', () => {
   it('gives the number of a removed node only to a node at the same address', async () => {
     const { requests: members } = createMembers();
     const add = async (address: string): Promise<number | undefined> =>
-      (await members.addNode({ address, gateway: true, region: '', zone: '' })).node;
+      (await members.addNode({ address, gateway: true, region: '', zone: '', host: '' })).node;
     await add('10.0.0.4:8082');
     await members.decommissionNode({ node: 4 });
     assert.deepEqual([await add('10.0.0.5:8082'), await add('10.0.0.4:8082')], [5, 4]);
@@ -217,13 +219,20 @@ describe('adding and removing nodes', () => {
       gateway: false,
       region: '',
       zone: '',
+      host: '',
     });
     assert.deepEqual([node, list], [2, undefined]);
     const { settings } = await redeemCode(members, code);
     assert.equal(settings['PARLEY_CLUSTER_NODES'], NODES.join(','));
     await assert.rejects(
       async () =>
-        members.addNode({ address: '10.0.0.2:8082', gateway: true, region: '', zone: '' }),
+        members.addNode({
+          address: '10.0.0.2:8082',
+          gateway: true,
+          region: '',
+          zone: '',
+          host: '',
+        }),
       /node 2 stores conversations/,
     );
   });

@@ -19,7 +19,7 @@ import { formatKey } from '../../storage-engine/key-file.ts';
 import type { AdminCalls } from '../../services/admin/admin-calls.ts';
 import type { MemberHandlers } from '../admin/admin-service.ts';
 import { toEnvName } from '../config/config.ts';
-import { CLUSTER_NODE, NODE_LABEL, type Config } from '../config/config-table.ts';
+import { CLUSTER_NODE, HOST_LABEL, NODE_LABEL, type Config } from '../config/config-table.ts';
 import { SECRET_BYTES, formatCode, deriveProof, deriveCipher } from '../links/join-code.ts';
 import { ActiveCode } from './active-code.ts';
 import { findSecretSettings, buildNodeSettings } from './shared-settings.ts';
@@ -83,12 +83,17 @@ export class Members implements MemberHandlers {
       throw badFieldError(
         'a region or zone has at most 64 letters, digits, dots, hyphens and underscores',
       );
+    const host = request.host || (before?.host ?? '');
+    if (!HOST_LABEL.test(host))
+      throw badFieldError(
+        'a host label has at most 253 letters, digits, dots, hyphens and underscores',
+      );
     const added: ListedNode = { id: node, address, role };
     const members = before === undefined ? [...membership.members, added] : membership.members;
     const roles = role === 'gateway' ? ['gateway'] : getBrokerRoles(nodes);
-    const settings = buildNodeSettings(config, { node, roles, region, zone, members });
+    const settings = buildNodeSettings(config, { node, roles, region, zone, host, members });
     if (before?.state !== 'active')
-      await membership.change({ kind: 'add', ...added, region, zone });
+      await membership.change({ kind: 'add', ...added, region, zone, host });
     const secret = random.bytes(SECRET_BYTES);
     const welcome: JoinPayload = { settings, keyFile: formatKey(key) };
     const sealed = deriveCipher(secret).wrap(Buffer.from(JSON.stringify(welcome)));

@@ -11,6 +11,7 @@ export interface NewNode {
   readonly roles: readonly string[];
   readonly region: string;
   readonly zone: string;
+  readonly host: string;
   /** All members, including the new node. */
   readonly members: readonly ListedNode[];
 }
@@ -28,6 +29,7 @@ const OWN: ReadonlySet<Name> = new Set<Name>([
   'gatewayUrl',
   'region',
   'zone',
+  'nodeHost',
   'nodeAddress',
   'nodeDialAddresses',
 ]);
@@ -36,7 +38,7 @@ const ALL_ADDRESSES = ['0.0.0.0', '::'];
 /** Returns the settings keyed by environment variable name. */
 export function buildNodeSettings(
   config: Config,
-  { node, roles, region, zone, members }: NewNode,
+  { node, roles, region, zone, host, members }: NewNode,
 ): Readonly<Record<string, string>> {
   const isGateway = roles.includes('gateway');
   const servesUsers = isGateway || roles.length === 0;
@@ -58,6 +60,7 @@ export function buildNodeSettings(
     ['clusterGateways', formatNodeList(members, 'gateway').join()],
     ['region', region],
     ['zone', zone],
+    ['nodeHost', host],
     ...shared,
   ];
   return Object.fromEntries(

@@ -22,12 +22,13 @@ const SERVER = 'http://127.0.0.1:8090';
 const SETTINGS = '/etc/parley/parley.env';
 const KEY = '/var/lib/parley/data.key';
 /**
- * A fake systemctl that reports the service as running. For each call, it records whether the old or the new server
- * files were installed at the time.
+ * A fake systemctl that reports the service and one node as running. For each call, it records whether the old or the
+ * new server files were installed at the time.
  */
 const SYSTEMCTL = `#!/bin/sh
 [ "$1" = is-active ] && exec echo active
-echo "$1 $([ -s /usr/lib/parley/README.md ] && echo new || echo old)" >>/run/asked
+[ "$1" = list-units ] && exec echo parley@4.service loaded active running Parley
+echo "$1 $2 $([ -s /usr/lib/parley/README.md ] && echo new || echo old)" >>/run/asked
 `;
 
 describe('the Debian package', () => {
@@ -110,7 +111,12 @@ END`);
       : >/usr/lib/parley/README.md; mkdir -p /run/systemd/system`);
     writeFileSync(machine.toHostPath('/usr/local/bin/systemctl'), SYSTEMCTL, { mode: 0o755 });
     assert.match(await machine.sh(`dpkg -i ${deb}`), /over \(0\.0\.1\)/);
-    assert.deepEqual(takeSystemctlCalls(), ['stop old', 'start new']);
+    assert.deepEqual(takeSystemctlCalls(), [
+      'stop parley.service old',
+      'stop parley@4.service old',
+      'start parley@4.service new',
+      'start parley.service new',
+    ]);
     await serving(() => chat.assertComplete(SERVER));
   });
 
@@ -118,7 +124,10 @@ END`);
     const files = 'find /var/lib/parley -type f | sort | xargs cksum | cksum';
     const kept = await machine.sh(files);
     assert.match(await machine.sh('dpkg --remove parley'), /in \/var\/lib\/parley .* were kept/);
-    assert.deepEqual(takeSystemctlCalls(), ['stop new']);
+    assert.deepEqual(takeSystemctlCalls(), [
+      'stop parley.service new',
+      'stop parley@4.service new',
+    ]);
     assert.ok(existsSync(machine.toHostPath(SETTINGS)));
     assert.match(await machine.sh('dpkg --purge parley'), /in \/var\/lib\/parley .* were kept/);
     for (const gone of ['/etc/parley', '/usr/lib/parley', '/usr/bin/parley'])

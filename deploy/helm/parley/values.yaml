@@ -73,7 +73,8 @@ stop:
 # A drained node keeps replicating for at least this long before it stops, so that the node restarted before it can catch up.
 settleSeconds: 30
 
-# `required` never schedules two nodes on one machine. `preferred` separates them if there are enough machines.
+# `required` never schedules two nodes on one machine. `preferred` separates them if there are enough machines, and
+# labels each node with its machine, so that replicas are still spread across machines.
 spread: required
 
 # If you raise the memory limit, set PARLEY_MEMORY_BYTES in `settings` to at most half of it.

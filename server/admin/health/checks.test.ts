@@ -54,6 +54,7 @@ function createNode(number: number, more: Partial<Plain<ClusterNode>> = {}): Pla
     state: STATE,
     region: '',
     zone: '',
+    host: '',
     membership: '',
     shardsArriving: 0,
     shardsDeparting: 0,
@@ -306,6 +307,17 @@ describe('fault tolerance', () => {
     assert.equal(assess('---'), '');
     assert.equal(assess('aaa'), 'Messaging does not survive the loss of region a.');
     assert.match(assess('abc'), /^(Messaging survives the loss of region [abc]\.\n?){3}$/);
+  });
+
+  it('reports a host that holds a majority, and brokers on one machine without a host label', () => {
+    const check = (...fields: Partial<Plain<ClusterNode>>[]): string => {
+      const nodes = fields.map((more, i) => createNode(i + 1, more));
+      return JSON.stringify(assessFaultTolerance({ nodes, shards: [SHARD] }).findings);
+    };
+    assert.equal(check({ host: 'x' }, { host: 'y' }, {}, { host: 'x' }), '[]');
+    assert.match(check({ host: 'x' }, { host: 'x' }, {}), /host x would stop 1 .* on a third host/);
+    assert.match(check({}, {}, { address: 'host-1:2' }), /host-1 with node 3 .*PARLEY_NODE_HOST/);
+    assert.equal(check({ address: '127.0.0.1:1' }, { address: '127.0.0.1:2' }, {}), '[]');
   });
 
   it('reports two regions, unfinished moves, a lagging replica and a missing label', () => {

@@ -1,8 +1,9 @@
-/** Reports which losses of a region or zone the cluster survives, from the replicas that are healthy now. */
+/** Reports which losses of a region, zone or host the cluster survives, from the replicas that are healthy now. */
 import {
   DOMAIN_KINDS,
   groupByDomain,
   keepsMajority,
+  listDomains,
   type DomainKind,
 } from '../../../broker/placement/topology.ts';
 import type { Plain } from '../../../proto/codec.ts';
@@ -10,29 +11,32 @@ import type { Cluster, ClusterNode } from '../../../proto/gen/parley/admin/v1/ad
 import type { Finding } from './contract.ts';
 
 interface FaultTolerance {
-  /** One sentence for each region and zone. Empty if no broker has a label. */
+  /** One sentence for each region, zone and host. Empty if no broker has a label. */
   readonly summary: readonly string[];
   readonly findings: readonly Finding[];
 }
+
+const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])?$/;
 
 export function assessFaultTolerance(cluster: Plain<Cluster>): FaultTolerance {
   const nodes = cluster.nodes.map((node) => ({ ...node, id: node.node }));
   const replicas = new Set(cluster.shards.flatMap(listReplicas));
   const brokers = nodes.filter((node) => replicas.has(node.id) || hasRole(node, 'broker'));
   const summary: string[] = [];
-  const findings: Finding[] = [];
+  const findings: Finding[] = findUnlabeledHosts(brokers);
   for (const kind of DOMAIN_KINDS) {
-    const count = groupByDomain(brokers, kind).size;
+    const count = listDomains(brokers, kind).length;
     if (count === 0) continue;
     for (const [name, lost] of groupByDomain(nodes, kind)) {
       const effect = describeLoss(cluster, lost);
       const loss = `the loss of ${kind} ${name}`;
       if (effect === undefined) summary.push(`Messaging survives ${loss}.`);
-      // A cluster in a single region or zone is not meant to survive its loss.
+      // A cluster in a single region, zone or host is not meant to survive its loss.
       else if (count === 1) summary.push(`Messaging does not survive ${loss}.`);
       else
         findings.push({ node: 0, what: `${loss} would ${effect}`, advice: getAdvice(kind, count) });
     }
+    if (kind === 'host') continue;
     for (const { node } of brokers.filter((broker) => count > 1 && broker[kind] === ''))
       findings.push({
         node,
@@ -41,6 +45,21 @@ export function assessFaultTolerance(cluster: Plain<Cluster>): FaultTolerance {
       });
   }
   return { summary, findings };
+}
+
+/** Finds the brokers whose address shows that they share a machine. A local cluster is only for trying Parley out. */
+function findUnlabeledHosts(brokers: readonly Plain<ClusterNode>[]): Finding[] {
+  const machines = brokers.map(({ address }) => address.replace(/:\d+$/, '').toLowerCase());
+  return brokers.flatMap(({ node, host }, i) => {
+    const machine = machines[i] ?? '';
+    const other = brokers.find((_, j) => j !== i && machines[j] === machine);
+    if (host !== '' || other === undefined || LOOPBACK.test(machine)) return [];
+    return {
+      node,
+      what: `shares ${machine} with node ${other.node} but has no host label, so one machine may hold most replicas of a shard`,
+      advice: 'set PARLEY_NODE_HOST to the name of the node’s machine and restart the node',
+    };
+  });
 }
 
 function describeLoss(
@@ -69,7 +88,8 @@ function hasRole({ state }: Plain<ClusterNode>, role: string): boolean {
 }
 
 function getAdvice(kind: DomainKind, count: number): string {
+  const where = kind === 'host' ? 'on' : 'in';
   return count === 2
-    ? `add a broker in a third ${kind}, because one of two ${kind}s always holds at least half of the replicas`
-    : `start any stopped nodes and wait for replicas to move (parley node list); if the problem remains, add nodes in the other ${kind}s and use an odd PARLEY_CLUSTER_REPLICAS`;
+    ? `add a broker ${where} a third ${kind}, because one of two ${kind}s always holds at least half of the replicas`
+    : `start any stopped nodes and wait for replicas to move (parley node list); if the problem remains, add nodes ${where} the other ${kind}s and use an odd PARLEY_CLUSTER_REPLICAS`;
 }

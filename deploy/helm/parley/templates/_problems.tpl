@@ -38,7 +38,7 @@
   "PARLEY_DRAIN_DEADLINE_MS" "use stop.deadlineSeconds" "PARLEY_GRPC_HOST" "use grpc.enabled"
   "PARLEY_CLUSTER_NODES" "use nodes" "PARLEY_NODE_ID" "use nodes" "PARLEY_HTTP_PORT" "use service.port"
   "PARLEY_HOST" "remove it" "PARLEY_WS_PORT" "remove it" "PARLEY_GRPC_PORT" "remove it"
-  "PARLEY_DATA_DIR" "remove it" "PARLEY_NODE_ADDRESS" "remove it" -}}
+  "PARLEY_DATA_DIR" "remove it" "PARLEY_NODE_ADDRESS" "remove it" "PARLEY_NODE_HOST" "use spread" -}}
 {{- range $name, $_ := .Values.settings -}}
 {{- if hasKey $own $name -}}
 {{- $problems = append $problems (printf "settings.%s is set by the chart: %s" $name (get $own $name)) -}}

@@ -134,6 +134,12 @@ spec:
                 fieldRef:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
             - { name: PARLEY_NODE_ADDRESS, value: '{{ $name }}-$(PARLEY_NODE_ID).{{ $name }}-nodes:8082' }
+            {{- if eq .Values.spread "preferred" }}
+            - name: PARLEY_NODE_HOST
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
+            {{- end }}
             {{- end }}
             {{- if .Values.postgres.secret }}
             - name: PARLEY_POSTGRES_URL
