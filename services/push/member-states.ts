@@ -24,7 +24,7 @@ interface LoadedMember {
 /** A compressed row of this size fits in a page, so PostgreSQL does not split it into TOAST rows. */
 const STATES_PER_ROW = 48;
 /** Each worker reads every batch. With more workers than this, writing to `unread` directly is cheaper. */
-const BATCHING_WORKERS_MAX = 8;
+export const BATCHING_WORKERS_MAX = 8;
 /** These bound the duration of a merge and the memory of the copies. */
 const BATCH_ROWS_MAX = 1_000;
 const BATCH_MEMBERS_MAX = 5_000;
