@@ -163,6 +163,8 @@ export class NodeLinks {
   readonly #caller = new NodeCaller(GRPC_OPTIONS);
   readonly #notices = new NoticeSender(GRPC_OPTIONS);
   readonly checkpoints: RunCheckpoints;
+  /** The number of gRPC calls to other nodes, by method or kind of notice. */
+  readonly calls: Map<string, number> = new Map();
   /**
    * Removed nodes that have already been logged. They are tracked separately from `refusals`, because entries there are
    * only cleared when a Link is accepted.
@@ -374,13 +376,19 @@ export class NodeLinks {
   /** Forwards an operator request to another node. Rejects with the error that the node returned, or with a connection error. */
   call(node: number, method: DescMethod, request: Uint8Array): Promise<Uint8Array> {
     const address = this.#options.addresses.get(node) ?? '';
+    this.#countCall(method.name);
     return this.#caller.call({ address, credentials: this.#credentials, method, request });
   }
 
   /** Resolves to true if the node accepted the notice. Never rejects. */
   async notify(to: number, notice: Notice): Promise<boolean> {
+    this.#countCall(notice.kind);
     const address = this.#options.addresses.get(to);
     return address !== undefined && this.#notices.send(address, this.#credentials, notice);
+  }
+
+  #countCall(method: string): void {
+    this.calls.set(method, (this.calls.get(method) ?? 0) + 1);
   }
 
   async #handleNotice(notice: Notice): Promise<boolean> {

@@ -260,6 +260,10 @@ class NodesThread implements NodesCalls {
         'Batches of records that crossed an extra thread on their way to or from another node',
         this.#pipedSlabs,
       ),
+      ...[...(this.#links?.calls ?? [])].map(([method, count]) => ({
+        ...counter('parley_node_calls_total', 'gRPC calls to other nodes', count),
+        labels: { method },
+      })),
       gauge(
         'parley_node_peers_relayed',
         'Nodes that this node can only reach through another node',
