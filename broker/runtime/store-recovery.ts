@@ -199,7 +199,9 @@ export async function readStoredShard(
   { shard, shards }: ShardPartition,
 ): Promise<StoredShard> {
   const places = Array.from({ length: shard + 1 }, () => NO_SOURCES);
-  const found = decodeStoredShards(await state.range(shardRange()), places, shards)[shard];
+  // A split reads each new shard, and every shard has a cursor for every other, so read only this shard's keys.
+  const metadata = await state.range({ gte: shardKey(shard, 0), lt: shardKey(shard + 1, 0) });
+  const found = decodeStoredShards(metadata, places, shards)[shard];
   invariant(found !== undefined, 'store.shard-is-known', { shard });
   return { ...found, quarantines: await readStoredQuarantines(state, shard) };
 }

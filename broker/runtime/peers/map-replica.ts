@@ -49,6 +49,8 @@ export class MapReplica {
   #brokers: readonly ReplicaId[];
   #stored: { readonly bytes: Uint8Array; readonly map?: ClusterMap } = { bytes: EMPTY };
   #isProposing = false;
+  /** The list's placement after splits. It is cached because loops over all shards read it for each shard. */
+  #inherited: readonly Placement[] | undefined;
 
   constructor(options: StoreOptions, deps: MapReplicaDependencies) {
     this.#options = options;
@@ -65,7 +67,9 @@ export class MapReplica {
   }
 
   get placement(): readonly Placement[] {
-    return inherit(this.#map?.placement ?? this.listPlacement, this.#deps.countShards());
+    const shards = this.#deps.countShards();
+    if (this.#map !== undefined) return inherit(this.#map.placement, shards);
+    return (this.#inherited = inherit(this.#inherited ?? this.listPlacement, shards));
   }
 
   /** All stores that this store communicates with. This includes itself, unless it has been removed. */
