@@ -14,10 +14,11 @@ export async function countWrittenRows(
 ): Promise<ReadonlyMap<string, number> | undefined> {
   if (dataDir === undefined || !existsSync(join(dataDir, 'postgres'))) return undefined;
   const read = (name: string): string => readFileSync(join(dataDir, name), 'utf8');
-  const [port, socketDir, address] = read('postgres/postmaster.pid').split('\n').slice(3);
+  const [port, , address] = read('postgres/postmaster.pid').split('\n').slice(3);
   const { password } = JSON.parse(read('postgres.json')) as { readonly password: string };
   const account = { user: 'parley', database: 'parley', password };
-  const client = new pg.Client({ ...account, host: address || socketDir, port: Number(port) });
+  const host = address || join(dataDir, 'postgres');
+  const client = new pg.Client({ ...account, host, port: Number(port) });
   await client.connect();
   try {
     const { rows } = await client.query<{ name: string; count: number }>(WRITTEN_ROWS);

@@ -210,7 +210,7 @@ class Plan {
       const fullest = findBest(place.slice(1), (node) => [
         -this.#topology.getCost(place, node),
         -this.#getLoad(node),
-        -node,
+        -Number(node),
       ]);
       return this.#move(shard, place.find((node) => !this.#isUp(node)) ?? fullest, undefined);
     }
