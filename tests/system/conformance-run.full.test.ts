@@ -19,13 +19,14 @@ const TRANSPORTS = 7;
 /** Cases that a client cannot trigger on its own. */
 const OUTSIDE = [5, 19, 25, 30, 31, 62];
 
-/** A server with low token, group and rate limits. */
+/** A server with low group and rate limits. */
 const NARROW = {
-  PARLEY_ACCESS_TOKEN_TTL_MS: '9000',
   PARLEY_GROUP_MEMBERS_MAX: '5',
   PARLEY_REQUEST_RATE: '300',
 };
-const NARROW_CASES = [22, 48, 57];
+const NARROW_CASES = [48, 57];
+/** This case needs tokens so short-lived that they would expire during other cases on a busy machine. */
+const EXPIRY_CASE = 22;
 /** A server on which the operator has disabled optional features. */
 const BARE = { ...GENEROUS, PARLEY_FEATURES_OFF: 'edit,media,profiles' };
 /** Cases that cover editing. */
@@ -63,7 +64,7 @@ describe('npm run conformance', function () {
     );
     assert.deepEqual(
       needy.map(({ number }) => number),
-      [...OUTSIDE, ...NARROW_CASES, SWITCHED_CASE].toSorted((a, b) => a - b),
+      [...OUTSIDE, ...NARROW_CASES, EXPIRY_CASE, SWITCHED_CASE].toSorted((a, b) => a - b),
     );
   });
 
@@ -81,15 +82,18 @@ describe('npm run conformance', function () {
   });
 
   it('checks tokens, groups and rates on a server with low limits', async () => {
-    const { code, report } = await runConformance([
-      '--url',
-      narrow?.url ?? '',
-      '--cases',
-      ...NARROW_CASES.map(String),
-    ]);
-    assert.deepEqual(listFailures(report), []);
-    assert.equal(code, 0);
-    assert.equal(report.counts.needs, 0);
+    assert.ok(narrow !== undefined);
+    const check = async (cases: readonly number[]): Promise<void> => {
+      const flags = ['--url', narrow.url, '--cases', ...cases.map(String)];
+      const { code, report } = await runConformance(flags);
+      assert.deepEqual(listFailures(report), []);
+      assert.equal(code, 0);
+      assert.equal(report.counts.needs, 0);
+    };
+    await check(NARROW_CASES);
+    await narrow.stop();
+    await narrow.start({ PARLEY_ACCESS_TOKEN_TTL_MS: '9000' });
+    await check([EXPIRY_CASE]);
   });
 
   if (IS_SOAK)
