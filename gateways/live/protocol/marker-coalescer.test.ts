@@ -114,6 +114,16 @@ describe('client protocol: read and delivery markers', () => {
     script.advance(301_000);
     assert.equal(script.count('mark'), 3);
   });
+  it('keep their last resend while the shard is unavailable', () => {
+    const script = connect();
+    for (const shard of [0, 1, 2, 3]) script.unavailableShards.add(shard);
+    script.frame(report(5));
+    script.advance(700_000);
+    const lost = script.count('mark');
+    script.unavailableShards.clear();
+    resumeFeed(script);
+    assert.equal(script.count('mark'), lost + 1);
+  });
   it('carry a lost read along with the next delivery', () => {
     const script = connect();
     script.frame({ receipt: { read: [{ conversationId: ID, sequence: 4 }] } });

@@ -142,11 +142,15 @@ export class MarkerCoalescer {
     return commands;
   }
 
-  /** Returns the commands for the last resend of the markers whose confirmation is overdue. */
-  takeOverdue(nowMs: number, caller: Uint8Array): Uint8Array[] {
+  /** Returns the commands for the last resend of overdue markers. Markers for unavailable shards keep waiting. */
+  takeOverdue(
+    nowMs: number,
+    caller: Uint8Array,
+    isUnavailable: (conversation: Uint8Array) => boolean,
+  ): Uint8Array[] {
     const commands: Uint8Array[] = [];
     for (const mark of this.#markers.values()) {
-      if (mark.sentMs > nowMs - CONFIRM_WITHIN_MS) continue;
+      if (mark.sentMs > nowMs - CONFIRM_WITHIN_MS || isUnavailable(mark.conversation)) continue;
       mark.sentMs = Infinity;
       commands.push(encodeMarkerCommand(caller, mark.conversation, mark.delivered, mark.read));
     }

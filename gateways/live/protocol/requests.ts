@@ -9,6 +9,7 @@ import type { MethodName } from '../../../api/methods/method-names.ts';
 import { dispatch, type CallOutcome } from '../../../api/methods/dispatcher.ts';
 import type { Address } from '../../../api/common/address.ts';
 import { METHOD_RULES, parseMethod } from '../../../api/methods/method-table.ts';
+import { getShard } from '../../../api/sync/availability.ts';
 import { errorFrame } from './server-frames.ts';
 import * as bounds from '../../../api/common/limits.ts';
 import { MarkerCoalescer, type MarkerPositions } from './marker-coalescer.ts';
@@ -173,7 +174,9 @@ export class Requests {
   resendMarkersIfDue(nowMs: number): void {
     if (nowMs < this.#resendDueMs || this.#markers === undefined) return;
     const { user } = this.#caller();
-    for (const command of this.#markers.takeOverdue(nowMs, user))
+    const isUnavailable = (conversation: Uint8Array): boolean =>
+      this.#context.isShardUnavailable(getShard(conversation, this.#context));
+    for (const command of this.#markers.takeOverdue(nowMs, user, isUnavailable))
       this.#emit({ is: 'mark', command });
     this.#resendDueMs = this.#markers.hasUnconfirmed ? nowMs + getResendDelayMs(user) : Infinity;
   }
