@@ -14,6 +14,8 @@ class Fixture {
   nowMs = 0;
   readonly hiding = new Set<string>();
   readonly requests: number[] = [];
+  /** Whether each correction hides the receipts. */
+  readonly corrections: boolean[] = [];
   isAway = false;
   readonly #privacy: ReadsPrivacy;
 
@@ -22,6 +24,11 @@ class Fixture {
       features,
       clock: { nowMs: () => this.nowMs, monotonicMs: () => this.nowMs },
       timers: REAL_TIMERS,
+      post: (mark) => {
+        const command = decodeCommand(mark);
+        assert.ok(command.kind === COMMAND_KIND.mark);
+        this.corrections.push(command.hidesReads === true);
+      },
       identity: {
         findHidingReads: async (users) => {
           this.requests.push(users.length);
@@ -68,6 +75,26 @@ describe('markers of a user who hides read receipts', () => {
     assert.equal(await fixture.reads(ann), false, 'nobody waits for what is known');
     await new Promise<void>((done) => REAL_TIMERS.soon(done));
     assert.equal(await fixture.reads(ann), true);
+  });
+
+  it('are corrected if the cached setting was out of date', async () => {
+    const fixture = new Fixture();
+    await Promise.all([fixture.reads(ann), fixture.reads(bob)]);
+    fixture.hiding.add(encodeId('usr', ann));
+    fixture.nowMs = 10_000;
+    await Promise.all([fixture.reads(ann), fixture.reads(ann), fixture.reads(bob)]);
+    await waitFor(() => fixture.requests.length >= 3);
+    assert.deepEqual(fixture.corrections, [true, true]);
+  });
+
+  it('are corrected without another marker when the account service returns', async () => {
+    const fixture = new Fixture();
+    fixture.hiding.add(encodeId('usr', ann));
+    fixture.isAway = true;
+    assert.deepEqual(await Promise.all([fixture.reads(ann), fixture.reads(bob)]), [true, true]);
+    fixture.isAway = false;
+    await waitFor(() => fixture.corrections.length > 0);
+    assert.deepEqual(fixture.corrections, [false]);
   });
 
   it('are refreshed with one query for many users', async () => {

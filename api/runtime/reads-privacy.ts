@@ -2,18 +2,21 @@
  * Tracks whether users hide their read receipts (`privacy.reads`). The setting is included in each marker update, so
  * that the log knows whether to show the receipt. Results are only cached for a few seconds, because the setting can be
  * changed through another gateway. Changes made through this gateway apply immediately. While the identity service is
- * unreachable, users who are not in the cache are assumed to hide their receipts, and their next marker update corrects
- * this.
+ * unreachable, users who are not in the cache are assumed to hide their receipts. If a marker carried a stale or
+ * assumed setting that turns out to be wrong, a second marker corrects it.
  */
 import { hex } from '../../core/bytes.ts';
 import type { Clock, Timers } from '../../core/clock.ts';
-import { commandCaller, hideReads } from '../../core/command.ts';
+import { commandCaller, commandKey, hideReads } from '../../core/command.ts';
 import { IdMap } from '../../core/id-map.ts';
+import { encodeMarkerCommand } from '../messages/mark-command.ts';
 import type { IdentityPort } from './ports.ts';
 
 interface CacheEntry {
   hides: boolean;
   sinceMs: number;
+  /** True from the time the entry expires until a lookup replaces it. */
+  isStale: boolean;
 }
 
 interface PendingMarker {
@@ -25,6 +28,8 @@ interface ReadsPrivacyOptions {
   readonly identity: Pick<IdentityPort, 'findHidingReads'>;
   readonly clock: Clock;
   readonly timers: Timers;
+  /** Sends a correction to the store. */
+  readonly post: (mark: Uint8Array) => void;
   /** If `receipts` is not included, read receipts are hidden for all users. */
   readonly features: readonly string[];
 }
@@ -32,15 +37,22 @@ interface ReadsPrivacyOptions {
 const FRESH_MS = 9_000;
 /** Stale entries are refreshed together, at most this often, instead of with one query per user. */
 const REFRESH_MS = 1_000;
+/** Longer than a refresh takes, so that a healthy gateway repeats no lookup. */
+const RETRY_MS = 2_000;
 const REMEMBERED_MAX = 200_000;
 const LOOKUP_BATCH_MAX = 500;
 const WAITING_MAX = 10_000;
+/** Beyond this limit, only the user's next marker in the conversation corrects a wrong setting. */
+const UNVERIFIED_MAX = 10_000;
 
 export class ReadsPrivacy {
   readonly #options: ReadsPrivacyOptions;
   #cache = new IdMap<CacheEntry>();
   readonly #pendingLookups = new Map<string, Uint8Array>();
   #waiting: PendingMarker[] = [];
+  /** Markers that were sent with a stale or assumed setting. */
+  readonly #unverified: { readonly mark: Uint8Array; readonly hides: boolean }[] = [];
+  #isRetryScheduled = false;
   readonly #stale: Uint8Array[] = [];
   #refreshedMs = -Infinity;
   #isLookingUp = false;
@@ -61,22 +73,57 @@ export class ReadsPrivacy {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - known.sinceMs >= FRESH_MS) {
       known.sinceMs = nowMs;
+      known.isStale = true;
       this.#scheduleRefresh(user);
     }
-    if (known.hides) hideReads(mark);
+    this.#applySetting(mark, known);
     forward(mark);
   }
 
   /** Called when the user has just changed the setting. */
   update(user: Uint8Array, hides: boolean): void {
     if (this.#cache.size >= REMEMBERED_MAX) this.#cache = new IdMap();
-    this.#cache.set(user, { hides, sinceMs: this.#options.clock.monotonicMs() });
+    this.#cache.set(user, { hides, sinceMs: this.#options.clock.monotonicMs(), isStale: false });
     this.#pendingLookups.delete(hex(user));
+  }
+
+  #applySetting(mark: Uint8Array, known: CacheEntry | undefined): void {
+    const hides = known?.hides ?? true;
+    if (hides) hideReads(mark);
+    if (known?.isStale !== false && this.#unverified.length < UNVERIFIED_MAX)
+      this.#unverified.push({ mark, hides });
+  }
+
+  #correctMarkers(): void {
+    for (const sent of this.#unverified.splice(0)) {
+      const user = commandCaller(sent.mark);
+      const known = this.#cache.get(user);
+      if (known?.isStale !== false) this.#unverified.push(sent);
+      else if (known.hides !== sent.hides) {
+        // Markers never move back, so this command changes only the setting.
+        const correction = encodeMarkerCommand(user, commandKey(sent.mark), 0, 0);
+        if (known.hides) hideReads(correction);
+        this.#options.post(correction);
+      }
+    }
+  }
+
+  #scheduleRetry(): void {
+    const [oldest] = this.#unverified;
+    if (oldest === undefined || this.#isRetryScheduled) return;
+    this.#isRetryScheduled = true;
+    this.#options.timers.after(RETRY_MS, () => {
+      this.#isRetryScheduled = false;
+      if (this.#unverified[0] !== oldest) return this.#scheduleRetry();
+      // New markers wait behind these lookups, so each retry adds only one batch.
+      for (const { mark } of this.#unverified.slice(0, LOOKUP_BATCH_MAX))
+        this.#scheduleLookup(commandCaller(mark));
+    });
   }
 
   #enqueue(user: Uint8Array, waiting: PendingMarker): void {
     if (this.#waiting.length >= WAITING_MAX) {
-      hideReads(waiting.mark);
+      this.#applySetting(waiting.mark, undefined);
       return waiting.forward(waiting.mark);
     }
     this.#waiting.push(waiting);
@@ -115,6 +162,8 @@ export class ReadsPrivacy {
         this.update(user, hiding.has(hex(user)));
       else this.#pendingLookups.delete(hex(user));
     this.#release();
+    this.#correctMarkers();
+    this.#scheduleRetry();
     this.#isLookingUp = this.#pendingLookups.size > 0;
     if (this.#isLookingUp) this.#options.timers.soon(() => void this.#lookUp());
   }
@@ -127,7 +176,7 @@ export class ReadsPrivacy {
       const user = commandCaller(each.mark);
       if (this.#pendingLookups.has(hex(user))) this.#waiting.push(each);
       else {
-        if (this.#cache.get(user)?.hides !== false) hideReads(each.mark);
+        this.#applySetting(each.mark, this.#cache.get(user));
         each.forward(each.mark);
       }
     }

@@ -192,7 +192,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
       nowMs: () => this.nowMs(),
       schedule: (flush) => this.runner.syncs.runWithBatch(flush),
     });
-    this.readsPrivacy = new ReadsPrivacy(options);
+    this.readsPrivacy = new ReadsPrivacy({ ...options, post: (mark) => this.stores.post(mark) });
     const { node, gateway } = options.place ?? ALONE;
     const server = `${node}.${gateway}`;
     const isOn = options.features.includes('presence');
