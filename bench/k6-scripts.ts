@@ -23,6 +23,7 @@ export const K6_SCRIPTS: readonly string[] = [
   'grpc',
   'group',
   'publish',
+  'sizing',
 ];
 
 /** Maps each script setting to its command-line option. */

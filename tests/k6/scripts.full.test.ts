@@ -18,6 +18,7 @@ const SMALL = {
   PAIRS: 1,
   STREAMS: 1,
   MEMBERS: 3,
+  USERS: 2,
   ACK_P99_MS: 30_000,
   DELIVERY_P99_MS: 30_000,
   RESUME_P99_MS: 30_000,
@@ -110,6 +111,15 @@ describe('k6 scripts', () => {
         assert.equal(/Delivery/.test(result.log + html), isLive);
       }),
     );
+  });
+
+  it('runs the workloads of the sizing guide', async () => {
+    // Seven DMs and three groups of ten get two messages each.
+    const chat = await run('sizing', { USERS: 44, HOLDERS: 3, RECONNECTS: 3600 });
+    await assertResult(chat, 0, { sends: 20, deliveries: 2 * (7 + 3 * 9), lost: 0, closed: 0 });
+    assert.ok(Number(chat.json['resumes']) > 0, chat.log);
+    const backend = await run('sizing', { WORKLOAD: 'backend', USERS: 8 });
+    await assertResult(backend, 0, { sends: 20, deliveries: 20, lost: 0 });
   });
 
   it('connects to WS_URL or the host of URL, and not to another advertised host', async () => {

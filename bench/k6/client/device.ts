@@ -2,11 +2,16 @@
 import { TIMEOUT_MS } from '../run/environment.ts';
 import { throwIfStalled, abortRun, describeError, type ApiError } from '../run/failures.ts';
 import { increment } from '../run/metrics.ts';
+import { sleep } from '../run/sleep.ts';
 import type { Client, ClientOptions, Driver } from './driver.ts';
 import type { OnReply } from './outbox.ts';
 import { HELLO_ID, type Connection, type Connector, type ServerFrame } from './transport.ts';
 
 const RECONNECT_MS = 500;
+const READ_AFTER_MS = 700;
+/** Longer than the default interval of the server's pings. */
+const QUIET_MS = 30_000;
+const HOUR_MS = 3_600_000;
 /** Clients must not reconnect after a close code of this value or higher. */
 const FINAL_CLOSE_CODE = 4500;
 const LIMIT_REASONS = new Set(['RATE_LIMITED', 'TOO_MANY_CONNECTIONS']);
@@ -35,9 +40,15 @@ class Device implements Client {
   #presentedToken = '';
   #reportedSequence = 0;
   #storms = 0;
+  #reconnectMs = Infinity;
 
   constructor(options: DeviceOptions) {
     this.#options = options;
+    if (options.plan.workload === undefined) return;
+    // Thousands of devices connect during the first half of the time before the start.
+    this.#connectingSinceMs +=
+      (Math.random() * Math.max(0, options.fixture.startMs - Date.now())) / 2;
+    this.#nextAttemptMs = this.#connectingSinceMs;
   }
 
   get isConnecting(): boolean {
@@ -50,6 +61,7 @@ class Device implements Client {
       this.#presentToken();
       this.#reportDelivery();
       this.#joinStormIfDue();
+      if (Date.now() >= this.#reconnectMs) this.#disconnect(0);
       return;
     }
     throwIfStalled(this.#connectingSinceMs, `A device could not connect (${this.#lastCause})`);
@@ -128,6 +140,7 @@ class Device implements Client {
     this.#syncToken = syncToken;
     if (this.#isLive) return;
     this.#isLive = true;
+    this.#scheduleReconnect();
     if (!isFirst) recorder.recordLatency('resume_ms', this.#connectingSinceMs);
     outbox?.setConnection((send, onReply) => this.#request({ send }, onReply));
     if (inbox === undefined) return;
@@ -140,6 +153,13 @@ class Device implements Client {
     else if (isFirst) fetchIfLate();
   }
 
+  #scheduleReconnect(): void {
+    const { plan, fixture } = this.#options;
+    const waitMs = (-Math.log(Math.random()) * HOUR_MS) / (plan.workload?.reconnectsPerHour ?? 0);
+    const dueMs = Math.max(Date.now(), fixture.startMs) + waitMs;
+    this.#reconnectMs = dueMs < fixture.startMs + plan.seconds * 1000 ? dueMs : Infinity;
+  }
+
   #request(frame: object, onReply: OnReply): void {
     const id = this.#nextId++;
     this.#requests.set(id, onReply);
@@ -147,8 +167,9 @@ class Device implements Client {
   }
 
   #checkLiveness(): void {
-    throwIfStalled(this.#lastFrameMs, 'A connection received nothing');
-    if (Date.now() - Math.max(this.#lastFrameMs, this.#lastPingMs) < TIMEOUT_MS / 4) return;
+    const expectedMs = this.#lastFrameMs + (this.#options.plan.workload ? QUIET_MS : 0);
+    throwIfStalled(expectedMs, 'A connection received nothing');
+    if (Date.now() - Math.max(expectedMs, this.#lastPingMs) < TIMEOUT_MS / 4) return;
     this.#lastPingMs = Date.now();
     this.#request({ ping: {} }, () => undefined);
   }
@@ -163,7 +184,12 @@ class Device implements Client {
     const cursor = this.#options.inbox?.cursor;
     if (cursor === undefined || cursor.sequence === this.#reportedSequence) return;
     this.#reportedSequence = cursor.sequence;
-    this.#connection?.send({ receipt: { delivered: [cursor] } });
+    const marks = this.#options.plan.workload?.marks ?? 1;
+    if (marks >= 1) this.#connection?.send({ receipt: { delivered: [cursor] } });
+    if (marks >= 2)
+      void sleep(READ_AFTER_MS).then(() => {
+        if (this.#isLive) this.#connection?.send({ receipt: { read: [cursor] } });
+      });
   }
 
   /** Senders return immediately and receivers stay offline, so that the receivers have messages to catch up on. */

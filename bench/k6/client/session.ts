@@ -1,6 +1,7 @@
 /** Keeps a user's access token valid for the length of the run. */
 import { abortRun, describeError } from '../run/failures.ts';
 import { increment } from '../run/metrics.ts';
+import type { Plan } from '../run/plan.ts';
 import { callAsync } from './http.ts';
 
 export interface Tokens {
@@ -15,14 +16,19 @@ export interface Account extends Tokens {
 }
 
 const RETRY_MS = 1000;
+/** The share of a token's lifetime after which the SDK refreshes it, with the default settings. */
+const SDK_LIFETIME_SHARE = 0.9;
 
 export class Session {
   #account: Account;
   /** Refreshes are spread over time, because the server limits them per address. */
-  readonly #lifetimeShare = 0.2 + Math.random() * 0.3;
+  #lifetimeShare: number;
+  readonly #laterShare: number;
   #notBeforeMs = 0;
 
-  constructor(account: Account) {
+  constructor(account: Account, { workload }: Plan) {
+    this.#laterShare = workload ? SDK_LIFETIME_SHARE : 0.2 + Math.random() * 0.3;
+    this.#lifetimeShare = this.#laterShare * (workload ? Math.random() : 1);
     this.#account = account;
   }
 
@@ -50,6 +56,7 @@ export class Session {
     this.#notBeforeMs = issuedMs + RETRY_MS;
     if (error === undefined) {
       this.#account = { ...value.tokens, issuedMs };
+      this.#lifetimeShare = this.#laterShare;
       increment('token_refreshes');
     } else if (error.code !== 'unavailable')
       abortRun(`Cannot refresh an access token: ${describeError(error)}`);

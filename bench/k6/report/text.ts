@@ -47,7 +47,7 @@ export function formatJson(result: Result): string {
     disorder: getCount('disorder'),
     closed: getCount('closed'),
     refusals: getCount('refusals'),
-    resumes: plan.storms && getCount('resumes'),
+    resumes: (plan.storms ?? plan.workload) && getCount('resumes'),
     sustainedPerSecond: saturation?.sustained?.sendsPerSecond,
     saturatedPerSecond: saturation?.saturated?.offeredPerSecond,
   };

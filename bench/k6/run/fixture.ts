@@ -40,9 +40,10 @@ export function createFixture(plan: Plan): Fixture {
     // oxlint-disable-next-line no-console
     console.info(`Creating test users. If any remain after the run, ${describeCleanup(users)}`);
     const accounts = createUsers(users);
-    const size = plan.members ?? 2;
-    const conversations = accounts.flatMap((sender, i) =>
-      i % size === 0 ? [createConversation(plan, sender, accounts.slice(i + 1, i + size))] : [],
+    const conversations = Array.from({ length: plan.conversations }, (_, i) =>
+      accounts.slice(countUsers(plan, i), countUsers(plan, i + 1)),
+    ).flatMap(([sender, ...receivers]) =>
+      sender ? [createConversation(plan, sender, receivers)] : [],
     );
     return {
       users,
@@ -92,7 +93,7 @@ function createConversation(plan: Plan, sender: Account, receivers: Account[]): 
   const token = sender.accessToken;
   const members = receivers.map(({ userId }) => userId);
   const request =
-    plan.members === undefined
+    plan.members === undefined && members.length === 1
       ? {
           route: `POST /v1/conversations/direct:${members[0]}/messages`,
           body: { body: { message: { text: { body: 'Hello' } } } },

@@ -1,6 +1,6 @@
 /** The custom k6 metrics. Each metric is named `parley_` followed by its key. */
 import { Counter, Gauge, Trend } from 'k6/metrics';
-import { countMessages, type Plan } from './plan.ts';
+import { countMessages, countUsers, type Plan } from './plan.ts';
 
 const COUNTERS = [
   'sends',
@@ -41,7 +41,8 @@ export class Recorder {
   constructor(plan: Plan, startMs: number) {
     this.#startMs = startMs;
     this.#stepMs = (plan.seconds * 1000) / plan.steps;
-    this.#sampleShare = SAMPLES_MAX / (countMessages(plan) * ((plan.members ?? 2) - 1));
+    this.#sampleShare =
+      SAMPLES_MAX / (countMessages(plan) * (countUsers(plan) / plan.conversations - 1));
   }
 
   recordAck(dueMs: number): void {

@@ -1,4 +1,5 @@
 /** Describes the load of a script, and calculates when each message is due. */
+import type { Workload } from '../../sizing-workloads.ts';
 import { readInteger } from './environment.ts';
 
 export interface Plan {
@@ -8,6 +9,8 @@ export interface Plan {
   readonly conversations: number;
   /** The size of the group. If absent, the conversations are DMs. */
   readonly members?: number;
+  /** Mixes DMs and groups, and makes devices ping, refresh and reconnect as rarely as real ones. */
+  readonly workload?: Workload;
   readonly seconds: number;
   /** The run consists of this many steps of equal length, and the report has one point for each step. */
   readonly steps: number;
@@ -53,8 +56,11 @@ export function readPlan({ name, transport, conversations, ...defaults }: PlanDe
   };
 }
 
-export function countUsers(plan: Plan): number {
-  return plan.conversations * (plan.members ?? 2);
+/** Returns the number of users in the first `conversations` conversations. Each user is in one conversation. */
+export function countUsers(plan: Plan, conversations: number = plan.conversations): number {
+  const { groupShare = 0, groupMembers = 2 } = plan.workload ?? {};
+  const groups = Math.floor(conversations * groupShare);
+  return groups * groupMembers + (conversations - groups) * (plan.members ?? 2);
 }
 
 export function countVirtualUsers(plan: Plan): number {

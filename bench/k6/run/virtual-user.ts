@@ -72,17 +72,19 @@ function startParticipants(context: RunContext, driver: Driver): Participants {
   fixture.conversations.forEach(({ start, sender: author, receivers }, index) => {
     const sender = isLocal(index) ? startSender(context, start.conversationId, index) : undefined;
     if (sender !== undefined) {
-      const session = new Session(author);
+      const session = new Session(author, plan);
       const client = driver({ ...context, session, outbox: sender.outbox });
       participants.senders.push(sender);
       participants.clients.push({ session, client });
     }
     for (const account of receivers.filter((_, i) => isLocal(index + i))) {
-      const session = new Session(account);
+      const session = new Session(account, plan);
       const inbox = new Inbox({ start, session, onDelivery });
       // A group's sender may run in another virtual user, but it either sends the whole schedule or fails the run.
       const countMissing = (): number =>
-        inbox.countMissing(sender?.outbox.acked ?? countMessages(plan));
+        inbox.countMissing(
+          sender?.outbox.acked ?? Math.ceil((countMessages(plan) - index) / plan.conversations),
+        );
       participants.receivers.push({ inbox, countMissing });
       participants.clients.push({ session, client: driver({ ...context, session, inbox }) });
     }
