@@ -34,6 +34,8 @@ interface Options extends JsonOption, Omit<UsageProfile, 'onlineShare' | 'hasSea
   readonly online: number;
   readonly search: boolean;
   readonly nodes?: number;
+  readonly nodesPerMachine: number;
+  readonly gatewayThreads: number;
   readonly shards?: number;
   readonly replicas: number;
   readonly cores: number;
@@ -167,13 +169,19 @@ function clusterOptions(): readonly Option[] {
     new Option('--replicas <count>', 'replicas per conversation')
       .argParser(countParser(CONFIG_TABLE.clusterReplicas))
       .default(CONFIG_TABLE.clusterReplicas.default),
-    new Option('--cores <n>', 'CPU cores per node')
+    new Option('--nodes-per-machine <count>', 'nodes that share each machine of a cluster')
+      .argParser(countParser({ min: 1, max: 32 }))
+      .default(DEFAULT_CLUSTER.nodesPerMachine),
+    new Option('--gateway-threads <count>', 'gateway threads per node (PARLEY_GATEWAY_THREADS)')
+      .argParser(countParser(CONFIG_TABLE.gatewayThreads))
+      .default(DEFAULT_CLUSTER.gatewayThreads, 'automatic'),
+    new Option('--cores <n>', 'CPU cores per machine')
       .argParser(quantityParser({ min: 0.1, max: 1024 }))
       .default(DEFAULT_CLUSTER.machine.cores),
-    new Option('--memory <size>', 'memory per node')
+    new Option('--memory <size>', 'memory per machine')
       .argParser(bytesParser({ min: 2e9, max: 1e14 }))
       .default(DEFAULT_CLUSTER.machine.memoryBytes, '16 GB'),
-    new Option('--disk <size>', 'disk size per node (default: as large as required)').argParser(
+    new Option('--disk <size>', 'disk size per machine (default: as large as required)').argParser(
       bytesParser({ min: 2e9, max: 1e18 }),
     ),
     new Option('--connections <count>', 'maximum connections per node (PARLEY_CONNECTIONS_MAX)')
@@ -236,6 +244,8 @@ function planCluster(command: Command, options: Options): void {
       connectionsMax: options.connections,
       roundTripMs: options.roundTrip,
     },
+    nodesPerMachine: options.nodesPerMachine,
+    gatewayThreads: options.gatewayThreads,
     replicas,
     reconnectsPerHour: options.reconnects,
     databaseCoresMax: options.databaseCores,

@@ -9,7 +9,7 @@ import { formatApproximate, formatExact, formatPercent, formatSize } from './amo
 import { pluralize, formatTable } from './output.ts';
 
 const LIMITS: Readonly<Record<MachineLimit, string>> = {
-  gateway: 'the gateway thread (one per node)',
+  gateway: 'the gateway threads (PARLEY_GATEWAY_THREADS)',
   store: 'the store thread (one per node)',
   nodes: 'the thread that handles Links to other nodes',
   main: 'the main thread, which refreshes tokens, sends push notifications and builds the search index',
@@ -61,9 +61,12 @@ export function formatPlan(plan: Plan, request: PlanRequest): string {
     .filter(([, share]) => share > 0)
     .toSorted((a, b) => b[1] - a[1]);
   const given =
-    machine.diskBytes === undefined ? '' : `; --disk specifies ${formatSize(machine.diskBytes)}`;
+    machine.diskBytes === undefined
+      ? ''
+      : `; --disk specifies ${formatSize(machine.diskBytes)} per machine`;
   const rows = [
     ['nodes', `${formatExact(plan.nodes)}, with ${pluralize(plan.shards, 'shard')} and ${pluralize(plan.replicas, 'replica')} of each`],
+    ['machines', `${formatExact(plan.machines)}, with ${pluralize(Math.min(plan.nodes, request.nodesPerMachine), 'node')} each and ${pluralize(plan.gatewayThreads, 'gateway thread')} per node`],
     ['disks', `${formatSize(plan.diskBytes)} required per node${given}`],
     ['memory', `${formatSize(plan.memoryBytes)} required per node`],
     ['P99', plan.p99Ms === null ? 'unbounded: messages arrive faster than they are processed' : `${formatApproximate(plan.p99Ms)} ms from sender to receiver`],
@@ -82,7 +85,7 @@ export function formatPlan(plan: Plan, request: PlanRequest): string {
       Infinity,
     ),
     '',
-    `Nodes: ${formatExact(machine.cores)} cores, ${formatSize(machine.memoryBytes)} of memory, up to ${formatExact(machine.connectionsMax)} connections, ${formatExact(machine.roundTripMs)} ms round trip between nodes; every node has all roles.`,
+    `Machines: ${formatExact(machine.cores)} cores, ${formatSize(machine.memoryBytes)} of memory, up to ${formatExact(machine.connectionsMax)} connections per node, ${formatExact(machine.roundTripMs)} ms round trip between nodes; every node has all roles.`,
     `Push: ${pluralize(pushDevices, 'device')} per user; ${formatPercent(notifiedShare)} of recipients get a notification.`,
     ...formatAssumptions(habits),
   ].join('\n');
@@ -102,15 +105,21 @@ function formatVerdict(plan: Plan, users: number, isFound: boolean): readonly st
       `${formatExact(users)} users do not fit into one cluster of up to ${SIMULATED_NODES_MAX} nodes, the largest simulated size. Of the sizes tested, ${nodes} support the most users: ${formatApproximate(plan.usersMax)}.`,
       'Separate clusters cannot communicate with each other. The figures below assume that all users are on that cluster.',
     );
-  if (plan.fits && plan.nodes === 1)
-    lines.push('To survive the loss of a machine, use three nodes.');
+  if (plan.fits && plan.machines < 3)
+    lines.push('To survive the loss of a machine, use three machines.');
+  if (
+    plan.nodes > 1 &&
+    ['store', 'gateway', 'main'].includes(plan.limit) &&
+    plan.used.cores < plan.used[plan.limit] / 2
+  )
+    lines.push('Most cores stay idle. To use them, raise --nodes-per-machine.');
   if (plan.leadingNothing > 0)
     lines.push(
       `${formatExact(plan.leadingNothing)} of the nodes lead no shard, because there are too few shards.`,
     );
   if (!plan.isSimulated)
     lines.push(
-      `This size was not simulated. The figures reuse the counts of ${SIMULATED_NODES_MAX} nodes and are too optimistic.`,
+      `This size was not simulated. The figures are extrapolated from ${SIMULATED_NODES_MAX} nodes.`,
     );
   if (plan.nodes > 3)
     lines.push(
@@ -127,7 +136,7 @@ function formatAssumptions(habits: UsageProfile): readonly string[] {
     `- ${formatPercent(groupShare)} of messages go to groups of ${formatExact(groupMembers)}. Every recipient receives each message immediately and sends ${formatExact(marks)} receipts for it.`,
     `- Each message is ${formatExact(habits.messageBytes)} bytes plus ${SIZES.rowBytes} bytes of storage overhead, and is kept for ${pluralize(habits.days, 'day')}. Search is ${habits.hasSearch ? 'on' : 'off'}.`,
     `- Memory use is ${formatSize(SIZES.nodeBytes)} per node, ${formatSize(SIZES.connectionBytes)} per connection, and ${formatSize(SIZES.routeBytes)} per route to an online user.`,
-    `- Threads, CPU, memory and disk may be used up to ${formatPercent(UTILIZATION_MAX)}. A cluster reserves capacity for the connections of one failed node.`,
+    `- Threads, CPU, memory and disk may be used up to ${formatPercent(UTILIZATION_MAX)}. A cluster reserves capacity for the connections of one failed machine.`,
     NOT_COUNTED,
   ];
 }
@@ -168,7 +177,7 @@ export function formatCosts(costs: Costs): string {
     'SECONDS: one idle second. TURNS: one wakeup. SLABS: one batch of records between threads or nodes.',
     'DELIVERIES: one message to one connection. MARKS: one delivery or read receipt. COPIES: one message or receipt sent to another replica.',
     'CALLS: one gRPC call between nodes. SEARCH: indexing cost per shard per second, and per message.',
-    `PUSH: one message for one device. PostgreSQL writes ${costs.push.skipped.rows} rows if the notification is skipped, and ${costs.push.sent.rows} if it is sent.`,
+    `PUSH: one message for one device. PostgreSQL writes ${costs.push.skipped.rows} rows if the notification is skipped, and ${costs.push.sent.rows} if it is sent, plus the unread count.`,
     `The batching window is ${gatherMs} ms. On a saturated node it is ${fullGatherMs} ms, plus ${furtherNodeMs} ms per additional node, up to ${HEARTBEAT_MS} ms.`,
     `P99 on one node: ${formatApproximate(p99Ms.calm)} ms under light load, ${formatApproximate(p99Ms.busy)} ms with no headroom, ${formatApproximate(p99Ms.full)} ms when saturated. Double these values for a cluster.`,
   ].join('\n');

@@ -77,6 +77,8 @@ const MAY_IMPORT: Readonly<Record<Module, readonly Module[]>> = {
     'storage-engine',
     ...PURE_BROKER,
     'broker/runtime',
+    'api',
+    'api/runtime',
     'gateways',
     'services',
     'server',

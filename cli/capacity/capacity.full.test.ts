@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
+import { RECORD, SlabWriter } from '../../core/record.ts';
+import { seededRandom } from '../../core/testing/seeded-random.ts';
+import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import {
   computeCores,
   parseCosts,
@@ -9,6 +12,7 @@ import {
   type Costs,
 } from './costs.ts';
 import { computeUtilization, fitCosts, type Run, type Runs } from './fit.ts';
+import { countCalls, countSlabs } from './link-work.ts';
 import { DEFAULT_USAGE, type MessageMix } from './usage-profile.ts';
 import { planCapacity, type Plan, type PlanRequest } from './plan.ts';
 import {
@@ -20,7 +24,13 @@ import {
 } from './measure-machine.ts';
 import { readSimulatedCounts } from './simulated-counts.ts';
 import { computeTraffic } from './traffic.ts';
-import { mapParts, computeSearchWork, sumBy, computeWork } from './work.ts';
+import {
+  computeDeferredSearchWork,
+  mapParts,
+  computeSearchWork,
+  sumBy,
+  computeWork,
+} from './work.ts';
 
 const DIRECTS: MessageMix = { groupShare: 0, groupMembers: 10, marks: 0 };
 /** Synthetic costs, so that these tests do not depend on a measurement. */
@@ -53,6 +63,8 @@ const QUESTION: PlanRequest = {
     connectionsMax: 100_000,
     roundTripMs: 0,
   },
+  nodesPerMachine: 1,
+  gatewayThreads: 0,
   replicas: 3,
   reconnectsPerHour: 0,
   databaseCoresMax: 32,
@@ -84,11 +96,56 @@ describe('cluster traffic', () => {
     );
   });
 
-  it('interpolates between simulated sizes, but never beyond them', () => {
+  it('interpolates between simulated sizes, and extrapolates only the records between all stores', () => {
     const getRows = (nodes: number): number => readSimulatedCounts(nodes).rowRecords;
     assert.ok(getRows(3) > getRows(1));
     assertNear(getRows(2), (getRows(1) + getRows(3)) / 2);
     assert.equal(getRows(1000), getRows(128));
+    assertNear(
+      readSimulatedCounts(255).idlePeerRecords,
+      2 * readSimulatedCounts(128).idlePeerRecords,
+    );
+    assert.equal(countCalls(255), countCalls(9));
+  });
+
+  it('predicts the slabs that a real writer sends with deferral', () => {
+    const [seconds, deferrable] = [1000, 15];
+    for (const urgent of [0, 2, 20]) {
+      const [time, random] = [new VirtualTime(), seededRandom(1)];
+      let slabs = 0;
+      const writer: SlabWriter = new SlabWriter(
+        (slab) => {
+          slabs++;
+          slab.clear();
+          writer.recycle(slab);
+        },
+        (flush) => time.soon(flush),
+      );
+      writer.setDeferral(time);
+      const all = urgent + deferrable;
+      for (let i = 0; i < seconds * all; i++) {
+        const kind = random.unit() * all < urgent ? RECORD.row : RECORD.receipts;
+        writer.write({ kind }, new Uint8Array(0));
+        writer.flush();
+        time.advanceSync((-Math.log(1 - random.unit()) * 1000) / all);
+      }
+      assertNear(countSlabs({ urgent, deferrable }, 17, 0), slabs / seconds, 0.05);
+      assert.equal(countSlabs({ urgent, deferrable }, 16, 0), all);
+    }
+  });
+
+  it('saves search reads only while indexing is deferred and the backlog has room', () => {
+    const getReadShare = (messagesPerSecond: number): number => {
+      const demand = { messagesPerSecond, connections: 0 };
+      const { messages = 0 } = computeDeferredSearchWork(
+        { nodes: 1, shards: 16, replicas: 1 },
+        demand,
+      );
+      return messages / messagesPerSecond;
+    };
+    assert.equal(getReadShare(5), 1);
+    assertNear(getReadShare(100), 1 / 1.75);
+    assertNear(getReadShare(10_000), 1, 0.01);
   });
 });
 
@@ -151,6 +208,16 @@ describe('fitting costs to benchmark runs', () => {
     assert.deepEqual(costs, { ...COSTS, sessionUs: readBundledCosts().sessionUs });
   });
 
+  it('reads a file from version 0.3.0, whose slabs include their wakeups', () => {
+    const unitUs = { ...COSTS.unitUs, store: { seconds: 0, turns: 0, slabs: 277 } };
+    const old = { ...COSTS, unitUs, linkUs: undefined, push: undefined };
+    const costs = parseCosts(JSON.stringify(old), 'a.json');
+    const { linkUs, push } = readBundledCosts();
+    const { storeSlab: slabs, call: calls } = linkUs;
+    assert.deepEqual(costs.unitUs.store, { seconds: 0, turns: 277 - slabs, slabs, calls });
+    assert.deepEqual(costs.push, push);
+  });
+
   it('rejects an unrelated file and reports what is missing', () => {
     assert.throws(
       () => parseCosts('{', 'a.json'),
@@ -194,13 +261,34 @@ describe('a capacity plan', () => {
     assert.deepEqual([busy.fits, busy.limit], [false, 'database']);
   });
 
+  it('gives a standalone server several gateway threads, and a broker in a cluster one', () => {
+    const query = { ...QUESTION, users: 3e6, nodes: 1 };
+    const [one, several] = [planCapacity({ ...query, gatewayThreads: 1 }), planCapacity(query)];
+    assert.deepEqual(
+      [several.gatewayThreads, planCapacity({ ...query, nodes: 3 }).gatewayThreads],
+      [3, 1],
+    );
+    assert.ok(several.used.gateway < one.used.gateway / 2 && several.used.store > one.used.store);
+  });
+
+  it('divides a machine among its nodes, and reserves connections for all of them', () => {
+    const query = { ...QUESTION, users: 12e6, nodesPerMachine: 3 };
+    const shared = planCapacity(query);
+    assert.deepEqual([shared.machines, shared.nodes], [3, 9]);
+    const alone = planCapacity({ ...query, nodes: 9, nodesPerMachine: 1 });
+    assert.equal(shared.used.store, alone.used.store);
+    assertNear(shared.used.cores, 3 * alone.used.cores, 0.01);
+    assertNear(shared.used.memory, 3 * alone.used.memory, 0.01);
+    assertNear(shared.used.connections, 120_000 / 6 / 100_000);
+  });
+
   it('counts the rows that push writes, and reports them as a limit', () => {
     const habits = { ...QUESTION.habits, onlineShare: 0 };
-    // 1,000 messages per second reach two devices each, and write two rows per device on average.
-    const query = { ...QUESTION, habits, users: 720_000, nodes: 3, databaseRowsMax: 4000 };
+    // 1,000 messages per second reach two devices each, and write two rows per device and one per recipient.
+    const query = { ...QUESTION, habits, users: 720_000, nodes: 3, databaseRowsMax: 5000 };
     const [without, plan] = [planCapacity(query), planCapacity({ ...query, pushDevices: 2 })];
     assertNear(plan.used.rows, 1 / 0.7, 0.01);
-    assertNear(plan.databaseCores - without.databaseCores, 2000 * 30e-6, 0.01);
+    assertNear(plan.databaseCores - without.databaseCores, 2000 * 30e-6 + 1000 * 55e-6, 0.01);
     assert.deepEqual([without.fits, plan.fits, plan.limit], [true, false, 'rows']);
   });
 

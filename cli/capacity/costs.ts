@@ -101,27 +101,22 @@ export function parseCosts(text: string, file: string): Costs {
     us: mapParts((part) => amount('push', name, 'us', part)),
     rows: amount('push', name, 'rows'),
   });
+  // Files from version 0.3.0 and older have no Link or push costs.
+  const bundled = at('linkUs') === undefined ? readBundledCosts() : undefined;
   const machine = at('machine');
   return {
     machine: typeof machine === 'string' ? machine : refuse('machine is not a string'),
     gatherMs,
     fullGatherMs,
     furtherNodeMs: amount('furtherNodeMs'),
-    unitUs,
+    unitUs: bundled === undefined ? unitUs : separateWakeups(unitUs, bundled.linkUs),
     searchUs: unitsAt('searchUs'),
-    // Files from version 0.3.0 and older have no Link or push costs.
-    linkUs:
-      at('linkUs') === undefined
-        ? readBundledCosts().linkUs
-        : {
-            storeSlab: amount('linkUs', 'storeSlab'),
-            gatewaySlab: amount('linkUs', 'gatewaySlab'),
-            call: amount('linkUs', 'call'),
-          },
-    push:
-      at('push') === undefined
-        ? readBundledCosts().push
-        : { skipped: pushAt('skipped'), sent: pushAt('sent') },
+    linkUs: bundled?.linkUs ?? {
+      storeSlab: amount('linkUs', 'storeSlab'),
+      gatewaySlab: amount('linkUs', 'gatewaySlab'),
+      call: amount('linkUs', 'call'),
+    },
+    push: bundled?.push ?? { skipped: pushAt('skipped'), sent: pushAt('sent') },
     // Files from version 0.2.0 have no session costs.
     sessionUs:
       at('sessionUs') === undefined
@@ -135,5 +130,20 @@ export function parseCosts(text: string, file: string): Costs {
       busy: amount('p99Ms', 'busy'),
       full: amount('p99Ms', 'full'),
     },
+  };
+}
+
+/** In older files, the cost of a slab includes that of waking its thread. */
+function separateWakeups(unitUs: Costs['unitUs'], linkUs: Costs['linkUs']): Costs['unitUs'] {
+  const separate = ({ turns = 0, slabs = 0, ...others }: Units, slabUs: number): Units => ({
+    ...others,
+    turns: turns + Math.max(0, slabs - slabUs),
+    slabs: Math.min(slabs, slabUs),
+  });
+  return {
+    ...unitUs,
+    gateway: separate(unitUs.gateway, linkUs.gatewaySlab),
+    store: { ...separate(unitUs.store, linkUs.storeSlab), calls: linkUs.call },
+    nodes: separate(unitUs.nodes, linkUs.storeSlab),
   };
 }

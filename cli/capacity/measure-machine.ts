@@ -88,7 +88,7 @@ export async function measureMachine(
   };
   const { groupShare, marks } = habits;
   // The rate increases with each step, so each step must include the cost of its own flushes.
-  const wanted = { ...habits, nodes: 1, flushIntervalMs: STEP_SECONDS * 1000 };
+  const wanted = { ...habits, nodes: 1, gatewayThreads: 0, flushIntervalMs: STEP_SECONDS * 1000 };
   const tried = await withTrial(context, wanted, async (trial) => {
     await trial.run({ groupShare, marks, messagesPerSecond: FIRST_RATE, seconds: WARM_SECONDS });
     return rampUp(stepsMax, async (messagesPerSecond) => {

@@ -4,7 +4,8 @@
  */
 import { SHARDS_MAX } from '../../broker/placement/shard-map.ts';
 import { CONFIG_TABLE } from '../../server/config/config-table.ts';
-import { computeCores, maxIterationMs, countWaits, type Costs, type PushCost } from './costs.ts';
+import { countGatewayThreads } from '../../server/config/gateway-thread-count.ts';
+import { computeCores, maxIterationMs, countWaits, type Costs } from './costs.ts';
 import { roundSignificant } from './fit.ts';
 import {
   LOG_BYTES,
@@ -14,11 +15,11 @@ import {
   storedBytesPerUser,
   type UsageProfile,
 } from './usage-profile.ts';
+import { computePushCost, type PushUsage } from './push-work.ts';
 import { computeSessionCores, countRefreshes } from './session-work.ts';
 import { SIMULATED_NODES_MAX } from './simulated-counts.ts';
 import {
   MEASURED_NODES,
-  addMarkerResends,
   computeTraffic,
   countRecipients,
   type Topology,
@@ -28,6 +29,7 @@ import {
   PARTS,
   THREADS,
   mapParts,
+  computeDeferredSearchWork,
   computeSearchWork,
   sumBy,
   computeWork,
@@ -35,21 +37,25 @@ import {
   type Part,
 } from './work.ts';
 
-/** The resources of each node. */
+/** The resources of each machine. */
 export interface Machine {
   readonly cores: number;
   readonly memoryBytes: number;
   /** If undefined, the disk is assumed to be as large as needed. */
   readonly diskBytes: number | undefined;
+  /** Per node. */
   readonly connectionsMax: number;
   /** The round-trip time between two nodes. */
   readonly roundTripMs: number;
 }
 
-export interface PlanRequest {
+export interface PlanRequest extends PushUsage {
   readonly users: number;
   readonly habits: UsageProfile;
   readonly machine: Machine;
+  readonly nodesPerMachine: number;
+  /** Per node. 0 selects the server's default. */
+  readonly gatewayThreads: number;
   readonly replicas: number;
   /** Per online user. */
   readonly reconnectsPerHour: number;
@@ -57,10 +63,6 @@ export interface PlanRequest {
   readonly databaseCoresMax: number;
   /** The rows per second that the PostgreSQL server can write. */
   readonly databaseRowsMax: number;
-  /** Devices with push notifications, per user. */
-  readonly pushDevices: number;
-  /** The share of recipients who get a notification, because they do not read the message in time. */
-  readonly notifiedShare: number;
   /** If undefined, the planner chooses the value. */
   readonly nodes: number | undefined;
   readonly shards: number | undefined;
@@ -81,6 +83,8 @@ export interface Plan extends Topology, Required<Demand> {
   /** True if a cluster of this size can be built and no limit is exceeded. */
   readonly fits: boolean;
   readonly canBeBuilt: boolean;
+  readonly machines: number;
+  readonly gatewayThreads: number;
   /** False if the cluster is larger than any simulated one. */
   readonly isSimulated: boolean;
   /** The utilization of each resource on its most heavily loaded node. A value above 1 means the limit is exceeded. */
@@ -104,68 +108,88 @@ export interface Plan extends Topology, Required<Demand> {
 
 /** Node numbers must fit in one byte in settings and connection IDs. */
 export const NODES_MAX: number = CONFIG_TABLE.nodeId.max;
-export const DEFAULT_CLUSTER: Pick<
-  PlanRequest,
-  | 'machine'
-  | 'replicas'
-  | 'reconnectsPerHour'
-  | 'databaseCoresMax'
-  | 'databaseRowsMax'
-  | 'pushDevices'
-  | 'notifiedShare'
-> = {
-  machine: {
-    cores: 8,
-    memoryBytes: 16e9,
-    diskBytes: undefined,
-    connectionsMax: CONFIG_TABLE.connectionsMax.default,
-    roundTripMs: 0.5,
-  },
-  replicas: CONFIG_TABLE.clusterReplicas.default,
-  reconnectsPerHour: 2,
-  databaseCoresMax: 32,
-  databaseRowsMax: 100_000,
-  pushDevices: 1,
-  notifiedShare: 0.2,
-};
+export const DEFAULT_CLUSTER: Omit<PlanRequest, 'users' | 'habits' | 'nodes' | 'shards' | 'costs'> =
+  {
+    machine: {
+      cores: 8,
+      memoryBytes: 16e9,
+      diskBytes: undefined,
+      connectionsMax: CONFIG_TABLE.connectionsMax.default,
+      roundTripMs: 0.5,
+    },
+    nodesPerMachine: 1,
+    gatewayThreads: CONFIG_TABLE.gatewayThreads.default,
+    replicas: CONFIG_TABLE.clusterReplicas.default,
+    reconnectsPerHour: 2,
+    databaseCoresMax: 32,
+    databaseRowsMax: 100_000,
+    pushDevices: 1,
+    notifiedShare: 0.2,
+  };
 /** A message waits for about eight batches on its way, so a longer window cannot deliver it within 100 ms. */
 const PLANNED_GATHER_MS_MAX = 12.5;
-/** Two is skipped, because a two-node cluster is no more fault-tolerant than a single node. */
-const SIZES_TRIED = [1, 3, 4, 5, 6, 8, 12, 16, 24, 32, 48, 64, 96, SIMULATED_NODES_MAX];
+/** In machines. Two is skipped, because two machines are no more fault-tolerant than one. */
+const SIZES_TRIED = [1, 3, 4, 5, 6, 8, 12, 16, 24, 32, 48, 64, 96];
 /** With fewer shards per node than this, some nodes would lead far more shards than others. */
 const SHARDS_EACH = 4;
 /** Gateway to leader, leader to follower and back, leader to gateway. */
 const ROUND_TRIPS = 2;
-const HALVINGS = 40;
+const GROWTH = 100;
 const SEARCHED_MAX = 1e12;
 
 /** If no simulated cluster size can support all users, returns the size that supports the most. */
 export function planCapacity(question: PlanRequest): Plan {
   if (question.nodes !== undefined) return computePlan(question, question.nodes);
   const tooSmall: Plan[] = [];
-  for (const nodes of SIZES_TRIED) {
-    const plan = computePlan(question, nodes);
-    if (plan.fits) return findSmallestFit(question, Math.max(2, tooSmall.at(-1)?.nodes ?? 0), plan);
+  const machinesMax = Math.floor(SIMULATED_NODES_MAX / question.nodesPerMachine);
+  for (const machines of [...SIZES_TRIED.filter((size) => size < machinesMax), machinesMax]) {
+    const plan = computePlan(question, machines === 1 ? 1 : machines * question.nodesPerMachine);
+    if (plan.fits)
+      return findSmallestFit(question, Math.max(2, tooSmall.at(-1)?.machines ?? 0), plan);
     tooSmall.push(plan);
   }
   return tooSmall.reduce((best, plan) => (plan.usersMax > best.usersMax ? plan : best));
 }
 
 function findSmallestFit(question: PlanRequest, tooFew: number, fitting: Plan): Plan {
-  if (fitting.nodes - tooFew <= 1) return fitting;
-  const between = computePlan(question, (tooFew + fitting.nodes) >> 1);
+  if (fitting.machines - tooFew <= 1) return fitting;
+  const between = computePlan(
+    question,
+    ((tooFew + fitting.machines) >> 1) * question.nodesPerMachine,
+  );
   return between.fits
     ? findSmallestFit(question, tooFew, between)
-    : findSmallestFit(question, between.nodes, fitting);
+    : findSmallestFit(question, between.machines, fitting);
 }
 
-function computePlan(question: PlanRequest, nodes: number): Plan {
+/** Divides a machine's resources among its nodes. */
+function toNodeRequest(request: PlanRequest, nodes: number): PlanRequest {
+  const nodesPerMachine = Math.min(nodes, request.nodesPerMachine);
+  const { cores, memoryBytes, diskBytes = Infinity } = request.machine;
+  const machine = {
+    ...request.machine,
+    cores: cores / nodesPerMachine,
+    memoryBytes: memoryBytes / nodesPerMachine,
+    diskBytes: diskBytes / nodesPerMachine,
+  };
+  const settings = {
+    gatewayThreads: request.gatewayThreads,
+    memoryBytes: CONFIG_TABLE.memoryBytes.default,
+    roles: ['broker', 'gateway'] as const,
+    clusterNodes: nodes === 1 ? [] : ['other nodes'],
+  };
+  const gatewayThreads = countGatewayThreads(settings, { ...machine, platform: 'linux' });
+  return { ...request, machine, nodesPerMachine, gatewayThreads };
+}
+
+function computePlan(request: PlanRequest, nodes: number): Plan {
+  const question = toNodeRequest(request, nodes);
   const { users, habits, machine, costs } = question;
   const even = 2 ** Math.ceil(Math.log2(nodes * SHARDS_EACH));
   const shards = Math.min(SHARDS_MAX, Math.max(CONFIG_TABLE.shards.default, even));
   const replicas = Math.min(nodes, question.replicas);
   const shape = { nodes, shards: question.shards ?? shards, replicas };
-  const traffic = addMarkerResends(computeTraffic(shape, habits));
+  const traffic = computeTraffic(shape, habits, question.gatewayThreads);
   const loadWith = (count: number): Load => computeLoad(question, traffic, count);
   const { demand, used, diskBytes, memoryBytes } = loadWith(users);
   const usersMax = Math.floor(findLargest((count) => findBottleneck(loadWith(count).used)[1] <= 1));
@@ -185,6 +209,8 @@ function computePlan(question: PlanRequest, nodes: number): Plan {
     canBeBuilt,
     isSimulated: nodes <= SIMULATED_NODES_MAX,
     ...shape,
+    machines: Math.ceil(nodes / question.nodesPerMachine),
+    gatewayThreads: question.gatewayThreads,
     messagesPerSecond: roundSignificant(demand.messagesPerSecond),
     connections: Math.round(demand.connections),
     reconnectsPerSecond: roundSignificant(demand.reconnectsPerSecond),
@@ -257,18 +283,24 @@ function computeLoad(question: PlanRequest, traffic: Traffic, users: number): Lo
   const ledShare = Math.max(...traffic.stores.map(({ led }) => led));
   const routeBytes = connections * Math.min(1, traffic.routesPerUser * ledShare) * SIZES.routeBytes;
   const memoryBytes =
-    SIZES.nodeBytes + (connectionsEach * SIZES.connectionBytes + routeBytes) / UTILIZATION_MAX;
+    SIZES.nodeBytes +
+    (traffic.gatewayThreads - 1) * SIZES.gatewayThreadBytes +
+    (connectionsEach * SIZES.connectionBytes + routeBytes) / UTILIZATION_MAX;
   const heldShare = Math.max(...traffic.stores.map(({ held }) => held));
   const diskBytes = LOG_BYTES + (users * storedBytesPerUser(habits) * heldShare) / UTILIZATION_MAX;
-  const rowWrites = countRefreshes(demand) + sumPushCost(question, demand, ({ rows }) => rows);
+  const push = computePushCost(question.costs, question, traffic.shape.nodes);
+  const rowWrites = countRefreshes(demand) + demand.pushesPerSecond * push.rows;
   const used = {
     gateway: cores.most.gateway / UTILIZATION_MAX,
     store: (cores.most.store + cores.most.nodes) / UTILIZATION_MAX,
     nodes: cores.most.nodes / UTILIZATION_MAX,
     main: cores.most.main / UTILIZATION_MAX,
     cores: cores.busiest / machine.cores / UTILIZATION_MAX,
-    // In a cluster, the remaining nodes take over the connections of a failed node.
-    connections: connections / Math.max(1, traffic.shape.nodes - 1) / machine.connectionsMax,
+    // In a cluster, the remaining nodes take over the connections of a failed machine.
+    connections:
+      connections /
+      Math.max(1, traffic.shape.nodes - question.nodesPerMachine) /
+      machine.connectionsMax,
     memory: memoryBytes / machine.memoryBytes,
     routes: routeBytes / SIZES.heapBytes / UTILIZATION_MAX,
     database: cores.database / question.databaseCoresMax / UTILIZATION_MAX,
@@ -288,19 +320,8 @@ function toRates(
   };
 }
 
-/** Returns the whole cluster's total per second. */
-function sumPushCost(
-  { costs: { push }, notifiedShare }: PlanRequest,
-  { pushesPerSecond = 0 }: Demand,
-  read: (cost: PushCost) => number,
-): number {
-  return (
-    pushesPerSecond * (notifiedShare * read(push.sent) + (1 - notifiedShare) * read(push.skipped))
-  );
-}
-
 interface CoreUsage {
-  /** The CPU usage of each component on its most heavily loaded node. */
+  /** The CPU usage of each component on its most heavily loaded node. For the gateway, that of one thread. */
   readonly most: Readonly<Record<Part, number>>;
   /** Totals for a whole node. */
   readonly busiest: number;
@@ -317,15 +338,18 @@ function computeCoreUsage(
   gatherMs: number,
 ): CoreUsage {
   const { costs, habits, machine } = question;
-  const push = mapParts((part) => sumPushCost(question, demand, ({ us }) => us[part]) / 1e6);
+  const { us } = computePushCost(costs, question, traffic.shape.nodes);
+  const push = mapParts((part) => ((demand.pushesPerSecond ?? 0) * us[part]) / 1e6);
   const search = habits.hasSearch ? computeSearchWork(traffic.shape, demand) : {};
+  const deferredSearch = habits.hasSearch ? computeDeferredSearchWork(traffic.shape, demand) : {};
   const sessions = computeSessionCores(costs, traffic, demand);
   const nodes = computeWork(traffic, demand, gatherMs).map((work, i) =>
     mapParts((part) => {
       const share = part === 'store' ? (traffic.stores[i]?.led ?? 0) : 1 / traffic.shape.nodes;
       return (
         computeCores(work[part], costs.unitUs[part]) +
-        computeCores(search, costs.searchUs[part]) +
+        // The main thread tokenizes every message, however long it has waited.
+        computeCores(part === 'main' ? search : deferredSearch, costs.searchUs[part]) +
         share * (sessions[part] + push[part])
       );
     }),
@@ -334,6 +358,7 @@ function computeCoreUsage(
   const own = PARTS.filter((part) => part !== 'database' || nodes.length === 1);
   const wholes = nodes.map((node) => sumBy(own, (part) => node[part]));
   const most = mapParts((part) => Math.max(...nodes.map((node) => node[part])));
+  most.gateway /= traffic.gatewayThreads;
   const busiest = Math.max(...wholes);
   return {
     most,
@@ -354,8 +379,9 @@ function findBottleneck(used: Plan['used']): readonly [Limit, number] {
  * for all smaller amounts.
  */
 function findLargest(holds: (amount: number) => boolean): number {
-  let [low, high] = [0, SEARCHED_MAX];
-  for (let i = 0; i < HALVINGS; i++) {
+  let [low, high] = [0, 1];
+  while (high < SEARCHED_MAX && holds(high)) [low, high] = [high, high * GROWTH];
+  while (high - low > 1) {
     const middle = Math.floor((low + high) / 2);
     if (holds(middle)) low = middle;
     else high = middle;

@@ -1,11 +1,12 @@
 /** The CPU time that online users cause without sending messages: reconnects, sync checks and token refreshes. */
+import { AUTH_WARNING_MS } from '../../api/common/limits.ts';
 import { CONFIG_TABLE } from '../../server/config/config-table.ts';
 import type { Costs } from './costs.ts';
 import type { Traffic } from './traffic.ts';
 import { countResumes, mapParts, type Demand, type Part } from './work.ts';
 
-/** Clients refresh a token when the server warns them, one minute before it expires. */
-const REFRESH_SECONDS = CONFIG_TABLE.accessTokenTtlMs.default / 1000 - 60;
+/** Clients refresh a token when the server warns them that it will expire. */
+const REFRESH_SECONDS = (CONFIG_TABLE.accessTokenTtlMs.default - AUTH_WARNING_MS) / 1000;
 
 export function countRefreshes({ connections }: Demand): number {
   return connections / REFRESH_SECONDS;

@@ -22,13 +22,17 @@ export interface SimulatedCounts {
 export const SIMULATED_NODES_MAX = 128;
 export const COUNTS_FILE: URL = new URL('./simulated-counts.json', import.meta.url);
 
-/** Interpolates between the two nearest sizes. A larger cluster gets the counts of the largest simulated one. */
+/**
+ * Interpolates between the two nearest sizes. A larger cluster gets the counts of the largest simulated one, except for
+ * the records that every store sends to every other.
+ */
 export function readSimulatedCounts(nodes: number): SimulatedCounts {
   const table = JSON.parse(readFileSync(COUNTS_FILE, 'utf8')) as readonly SimulatedCounts[];
   const below = table.findLast((row) => row.nodes <= nodes);
   const above = table.find((row) => row.nodes > nodes);
   invariant(below !== undefined, 'capacity.table-starts-at-one-node');
-  if (above === undefined) return below;
+  if (above === undefined)
+    return { ...below, idlePeerRecords: (below.idlePeerRecords * (nodes - 1)) / (below.nodes - 1) };
   const share = (nodes - below.nodes) / (above.nodes - below.nodes);
   const counts = { ...below };
   for (const name of Object.keys(below) as (keyof SimulatedCounts)[])

@@ -22,6 +22,10 @@ export interface StoreShares {
 
 export interface Traffic extends Omit<SimulatedCounts, 'nodes'> {
   readonly shape: Topology;
+  /** Per node. */
+  readonly gatewayThreads: number;
+  /** The presence polls per second from a gateway to a store that holds some of its users. */
+  readonly pollsPerStore: number;
   readonly stores: readonly StoreShares[];
   /** Connections that receive a message, including the sender's. */
   readonly deliveries: number;
@@ -33,20 +37,25 @@ export interface Traffic extends Omit<SimulatedCounts, 'nodes'> {
 
 /** The size of the largest cluster on which costs are measured. */
 export const MEASURED_NODES = 3;
-/** Assumes that a conversation gets two messages between resends. */
-const RESENT_SHARE = 0.5;
 
-export function computeTraffic(shape: Topology, mix: MessageMix): Traffic {
+export function computeTraffic(
+  shape: Topology,
+  mix: MessageMix,
+  gatewayThreads: number = 1,
+): Traffic {
   const { nodes, ...counts } = readSimulatedCounts(shape.nodes);
   const deliveries = 1 + countRecipients(mix);
   return {
     ...counts,
     shape,
+    gatewayThreads,
+    pollsPerStore: readSimulatedCounts(1).idleGatewayRecords / 2,
     stores: divideShards(shape),
     deliveries,
     marks: (deliveries - 1) * mix.marks,
     rowRecords:
-      (counts.rowRecords * countGateways(mix, nodes)) / countGateways(DEFAULT_USAGE, nodes),
+      (counts.rowRecords * countGateways(mix, shape.nodes * gatewayThreads)) /
+      countGateways(DEFAULT_USAGE, nodes),
     markerRecords: (counts.markerRecords * countMarkerHops(mix)) / countMarkerHops(DEFAULT_USAGE),
     measuredReconnectRecords: readSimulatedCounts(MEASURED_NODES).reconnectRecords,
   };
@@ -54,13 +63,6 @@ export function computeTraffic(shape: Topology, mix: MessageMix): Traffic {
 
 export function countRecipients({ groupShare, groupMembers }: MessageMix): number {
   return 1 - groupShare + groupShare * (groupMembers - 1);
-}
-
-/** Gateways resend each conversation's latest marker after five minutes, which is longer than a simulation or a trial. */
-export function addMarkerResends(traffic: Traffic): Traffic {
-  const { marks, markerRecords, deliveries } = traffic;
-  const resends = Math.min(marks, deliveries - 1) * RESENT_SHARE;
-  return { ...traffic, marks: marks + resends, markerRecords: markerRecords + resends };
 }
 
 /** Returns the expected number of gateways that serve a member of a message's conversation. */

@@ -30,13 +30,15 @@ export interface TrialNodesOptions {
   readonly nodes: number;
   /** If true, even a single node accepts Links. */
   readonly isCluster?: boolean;
+  /** Defaults to one. 0 selects the server's default for this machine. */
+  readonly gatewayThreads?: number;
   readonly hasSearch: boolean;
   readonly flushIntervalMs: number;
 }
 
 /** Cumulative totals since startup. */
 export interface ResourceUsage {
-  /** CPU time in seconds. */
+  /** CPU time in seconds. Gateway threads have similar loads, so `gateway` is the first one and `rest` includes the others. */
   readonly cpu: Readonly<Record<Part, number>>;
   readonly syncs: number;
 }
@@ -57,6 +59,8 @@ const SETTINGS = {
   PARLEY_ACCESS_TOKEN_TTL_MS: '86400000',
   PARLEY_WAL_RESERVE_BYTES: '1048576',
   PARLEY_PUSH_PRIVATE: 'on',
+  // Deferred indexing would start after the trial has ended.
+  PARLEY_SEARCH_LAZY_RATE: String(CONFIG_TABLE.searchLazyRate.max),
   UV_THREADPOOL_SIZE: '16',
 };
 const SERVES = /^node \d+ serves: process \d+, (\S+), (\S+)$/;
@@ -113,6 +117,7 @@ export class TrialNodes {
       ...Object.fromEntries(foreign),
       ...SETTINGS,
       PARLEY_FLUSH_INTERVAL_MS: String(this.#options.flushIntervalMs),
+      PARLEY_GATEWAY_THREADS: String(this.#options.gatewayThreads ?? 1),
       PARLEY_KEY_FILE: keyFile,
       PARLEY_POSTGRES_URL: postgresUrl,
       PARLEY_MEDIA_DIR: join(this.#root, 'media'),

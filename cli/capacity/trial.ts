@@ -160,12 +160,7 @@ export class Trial {
     this.#delaysMs = [];
     this.#measuredFromMs = this.#measuredUntilMs = Infinity;
     const ended = new AbortController();
-    const writing = this.#generateLoad(
-      this.#online,
-      messagesPerSecond,
-      step.groupShare,
-      ended.signal,
-    );
+    const writing = this.#generateLoad(this.#online, { ...step, messagesPerSecond }, ended.signal);
     const [before, after] = await this.#takeSamples(seconds).finally(() => ended.abort());
     await writing;
     await this.#waitForPending();
@@ -192,12 +187,12 @@ export class Trial {
 
   /** Sends all of the step's messages, however long that takes, and waits for their commits. */
   async sendAll(to: 'online' | 'offline', step: Step): Promise<void> {
-    const { messagesPerSecond: rate, groupShare, marks, seconds } = step;
+    const { messagesPerSecond: rate, marks, seconds } = step;
     const targets = to === 'online' ? this.#online : this.#offline;
     this.#markersPerMessage = marks;
     this.#rejection = '';
     const deadline = AbortSignal.timeout(seconds * 1000 + LAST_ONES_MS);
-    await this.#generateLoad(targets, rate, groupShare, deadline, rate * seconds);
+    await this.#generateLoad(targets, step, deadline, rate * seconds);
     await this.#waitForPending();
     if (this.#rejection !== '' || deadline.aborted)
       throw trialError(
@@ -247,8 +242,7 @@ export class Trial {
   /** Latency is measured from the scheduled send time, so stalls are not hidden. */
   async #generateLoad(
     { directs, groups }: Targets,
-    perSecond: number,
-    groupShare: number,
+    { messagesPerSecond: perSecond, groupShare }: Pick<Step, 'messagesPerSecond' | 'groupShare'>,
     ended: AbortSignal,
     countMax = Infinity,
   ): Promise<void> {

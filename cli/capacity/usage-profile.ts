@@ -42,6 +42,8 @@ export const UTILIZATION_MAX = 0.7;
 export const SIZES = {
   /** The memory usage of a node under load, excluding connections. */
   nodeBytes: 1.5e9,
+  /** Each gateway thread after the first. */
+  gatewayThreadBytes: 60e6,
   connectionBytes: 6000,
   /** The size of one online user's route in each store that holds it. */
   routeBytes: 600,

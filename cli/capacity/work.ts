@@ -5,14 +5,24 @@
  * event loop iteration and a single slab. As a result, each message is cheaper on a busy node, and more expensive when
  * the same traffic is spread over more Links.
  */
+import { AUDIT_SHARE, CHECK_INTERVAL_MS } from '../../api/common/limits.ts';
+import { HEARTBEAT_MS as PRESENCE_MS } from '../../api/runtime/presence/local-users.ts';
 import { PROGRESS_MS } from '../../broker/runtime/store-bounds.ts';
 import { LAN_TICKS } from '../../broker/runtime/store-options.ts';
+import { DEFER_MS_MAX, ENTRIES_MAX } from '../../services/search/backlog.ts';
+import {
+  LINK_PINGS,
+  countBatches,
+  countCalls,
+  countControlFrames,
+  countSlabs,
+} from './link-work.ts';
 import type { Topology, Traffic } from './traffic.ts';
 import { CONFIG_TABLE } from '../../server/config/config-table.ts';
 
 /**
- * A node runs one instance of each of these threads, so each can use at most one core. `nodes` is the cost of the
- * Links to other nodes. It shares the store's thread, so new measurements include it in `store`.
+ * A thread can use at most one core, and only `gateway` can have several instances. `nodes` is the cost of the Links to
+ * other nodes. It shares the store's thread, so new measurements include it in `store`.
  */
 export const THREADS = ['gateway', 'store', 'nodes', 'main'] as const;
 /** `rest`: the sync thread, RocksDB and the garbage collector. `database`: the node's share of PostgreSQL. */
@@ -57,21 +67,12 @@ export const HEARTBEAT_MS: number = LAN_TICKS.tickMs * LAN_TICKS.heartbeatTicks;
  * shards.
  */
 const HEARTBEATS_PER_SECOND = 2000 / HEARTBEAT_MS;
-/** Each connection checks for missed changes at this interval, with the same reads as a resume. */
-export const CHECK_SECONDS = 300;
-/** Five heartbeats, and a ping from each end. */
-const LINK_FRAMES_PER_SECOND = 7;
-/** Each of two nodes dials a gateway Link and a Raft Link to the other. */
-const LINKS_PER_PEER = 4;
-/** The maximum rate of each gRPC call that a node makes to every other node. */
-const CALLS_PER_SECOND = { checkpoint: 1, address: 1 / 3, push: 1000 / 350 };
 /** A store whose shards advance reports their progress to every gateway at this rate. */
 const PROGRESS_PER_SECOND = 1000 / PROGRESS_MS;
-/** A gateway reports each online user at this interval, in its polls of the stores. */
-const PRESENCE_SECONDS = 30;
-const PRESENCE_POLLS_PER_SECOND = 2;
 /** The assumed cost of one user's presence report, relative to a marker. */
 const PRESENCE_MARKS = 0.3;
+/** The assumed time between two messages of an active conversation. */
+const REPLY_SECONDS = 300;
 
 export function mapParts<T>(of: (part: Part) => T): Record<Part, T> {
   return Object.fromEntries(PARTS.map((part) => [part, of(part)])) as Record<Part, T>;
@@ -83,9 +84,58 @@ export function sumBy<T>(items: Iterable<T>, of: (item: T) => number): number {
   return sum;
 }
 
-/** Returns the number of reconnects and sync checks per second. */
+/** Returns the number of reconnects and audited sync checks per second. */
 export function countResumes({ connections, reconnectsPerSecond = 0 }: Demand): number {
-  return reconnectsPerSecond + connections / CHECK_SECONDS;
+  return reconnectsPerSecond + (connections * AUDIT_SHARE * 1000) / CHECK_INTERVAL_MS;
+}
+
+/** The work of one node's gateway threads. Users are spread evenly, so all nodes have the same. */
+interface GatewayWork {
+  readonly units: Units;
+  /** The records to and from all stores. */
+  readonly records: number;
+  readonly presenceMarks: number;
+  /** Returns the slabs to and from a store that leads this share of the shards. */
+  readonly countSlabsWith: (led: number) => number;
+}
+
+function computeGatewayWork(traffic: Traffic, demand: Demand, gatherMs: number): GatewayWork {
+  const { stores, gatewayThreads: threads } = traffic;
+  const nodes = stores.length;
+  const [rate, connections] = [demand.messagesPerSecond / nodes, demand.connections / nodes];
+  const pings = (connections * 1000) / CONFIG_TABLE.pingIntervalMs.default;
+  const syncTokens = (connections * 1000) / CHECK_INTERVAL_MS;
+  const reports = (connections * 1000) / PRESENCE_MS;
+  // The simulation has so few users that a gateway polls only some of the stores for presence.
+  const polls =
+    threads * Math.min(nodes * traffic.pollsPerStore, traffic.idleGatewayRecords / 2 + reports);
+  const queries = polls + (countResumes(demand) * traffic.reconnectRecords) / nodes / 2;
+  const progress = threads * Math.min(nodes * PROGRESS_PER_SECOND, demand.messagesPerSecond);
+  const rows = rate * traffic.rowRecords;
+  // A push lookup reaches the gateways that received the message.
+  const lookups = Math.min(rows, (demand.pushesPerSecond ?? 0) / nodes);
+  const receipts = rate * (traffic.markerRecords - traffic.marks);
+  const directions = [
+    { urgent: rate + queries, deferrable: rate * traffic.marks + lookups },
+    { urgent: rows + queries, deferrable: receipts + progress + lookups },
+  ];
+  const records = sumBy(directions, ({ urgent, deferrable }) => urgent + deferrable);
+  const countSlabsWith = (led: number): number =>
+    sumBy(directions, ({ urgent, deferrable }) => {
+      const onLink = { urgent: (urgent * led) / threads, deferrable: (deferrable * led) / threads };
+      return threads * countSlabs(onLink, nodes, gatherMs);
+    });
+  const presenceMarks = reports * PRESENCE_MARKS;
+  const units = {
+    seconds: threads,
+    turns: threads * countBatches((records + pings) / threads, gatherMs),
+    slabs: sumBy(stores, ({ led }) => countSlabsWith(led)) + threads * (nodes - 1) * LINK_PINGS,
+    // Sync tokens, pings and pongs were not measured. They are priced like a message, a delivery and a marker.
+    messages: rate + rows + syncTokens,
+    deliveries: rate * traffic.deliveries + pings,
+    marks: rate * traffic.markerRecords + pings + presenceMarks,
+  };
+  return { units, records, presenceMarks, countSlabsWith };
 }
 
 /** Returns the work that each node does. Records that arrive within `gatherMs` of the first one are batched together. */
@@ -93,74 +143,42 @@ export function computeWork(traffic: Traffic, demand: Demand, gatherMs: number):
   const { stores } = traffic;
   const rate = demand.messagesPerSecond;
   const nodes = stores.length;
-  const gathered = (records: number): number => records / (1 + (records * gatherMs) / 1000);
-  const pings = (demand.connections / nodes) * (1000 / CONFIG_TABLE.pingIntervalMs.default);
-  // The records of one gateway. Users are spread evenly, so all gateways have the same traffic.
-  const rows = (rate * (1 + traffic.rowRecords)) / nodes;
-  const marks = (rate * traffic.markerRecords) / nodes;
-  const resumeRecords = (countResumes(demand) * traffic.reconnectRecords) / nodes;
-  const reports = demand.connections / nodes / PRESENCE_SECONDS;
-  // The simulation has so few users that a gateway polls only some of the stores.
-  const polls = Math.min(
-    nodes * PRESENCE_POLLS_PER_SECOND,
-    traffic.idleGatewayRecords / 2 + reports,
-  );
-  const progress = Math.min(nodes * PROGRESS_PER_SECOND, rate);
-  const records = rows + marks + resumeRecords + 2 * polls + progress;
-  // Each direction of a Link has its own slabs.
-  const upward = (rate * (1 + traffic.marks)) / nodes + resumeRecords / 2 + polls;
-  const countSlabs = (led: number): number =>
-    gathered(led * upward) + gathered(led * (records - upward));
-  const slabs = sumBy(stores, ({ led }) => countSlabs(led));
-  const { checkpoint, address, push } = CALLS_PER_SECOND;
-  const pushRounds = Math.min(push, (demand.pushesPerSecond ?? 0) / nodes);
-  const calls = (nodes - 1) * (Math.min(checkpoint, rate) + address + pushRounds);
-  // A store receives as many idle records as it sends.
-  const idleFrames =
-    (nodes - 1) * LINKS_PER_PEER * LINK_FRAMES_PER_SECOND + 2 * traffic.idlePeerRecords;
-  const gateway = {
-    seconds: 1,
-    turns: gathered(records + pings),
-    slabs,
-    messages: rows,
-    // Pings and pongs were not measured. We assume that a ping costs as much as a delivery, and a pong as much as a
-    // marker.
-    deliveries: (rate * traffic.deliveries) / nodes + pings,
-    marks: marks + pings + reports * PRESENCE_MARKS,
-  };
+  const gateway = computeGatewayWork(traffic, demand, gatherMs);
   const shared = { seconds: 1, messages: rate / nodes };
   return stores.map(({ led, held, peers }) => {
     const raft = [...peers.values()].map(
       (share) => 2 * rate * share * (1 + traffic.marks) + HEARTBEATS_PER_SECOND,
     );
-    const peerRecords = sumBy(raft, (count) => count) + idleFrames;
-    const peerSlabs = sumBy(raft, (count) => 2 * gathered(count / 2)) + idleFrames;
-    const copies = (rate * sumBy(peers.values(), (share) => share)) / 2;
+    // A store receives as many idle records as it sends.
+    const idleFrames = countControlFrames(nodes, peers.size) + 2 * traffic.idlePeerRecords;
+    const peerSlabs = sumBy(raft, (count) => 2 * countBatches(count / 2, gatherMs)) + idleFrames;
+    const copies = (rate * sumBy(peers.values(), Number)) / 2;
     const markCopies = copies * traffic.marks;
-    const own = led * records;
-    const turns = gathered(nodes * own + peerRecords);
-    // Cross-node traffic, both between this gateway and other stores and between this store and other gateways.
-    const crossing = (all: number, ofStore: number): number => all + (nodes - 2) * ofStore;
+    const turns = countBatches(
+      nodes * led * gateway.records + sumBy(raft, Number) + idleFrames,
+      gatherMs,
+    );
+    const slabsPerNode = gateway.countSlabsWith(led);
+    const remoteRate = (rate * led * (nodes - 1)) / nodes;
     const links = {
       seconds: 1,
-      turns: gathered(crossing(records, own) + peerRecords),
-      slabs: crossing(slabs, countSlabs(led)) + peerSlabs,
-      messages: crossing(rows, led * rows) + 2 * copies,
-      marks: crossing(marks, led * marks) + 2 * markCopies,
+      turns,
+      slabs: (nodes - 1) * slabsPerNode + peerSlabs,
+      messages: remoteRate * (1 + traffic.rowRecords) + 2 * copies,
+      marks: remoteRate * traffic.markerRecords + 2 * markCopies,
     };
     return {
-      gateway,
+      gateway: gateway.units,
       store: {
         seconds: 1,
         turns,
-        // The store's thread also pipes the slabs between its node's gateway and the other stores.
-        slabs: (nodes - 1) * countSlabs(led) + slabs + peerSlabs,
+        slabs: nodes * slabsPerNode + peerSlabs,
         messages: rate * led,
         deliveries: rate * led * traffic.rowRecords,
-        marks: led * (rate * traffic.marks + nodes * reports * PRESENCE_MARKS),
+        marks: led * (rate * traffic.marks + nodes * gateway.presenceMarks),
         copies,
         markCopies,
-        calls,
+        calls: countCalls(nodes),
       },
       nodes: nodes === 1 ? {} : links,
       main: shared,
@@ -181,4 +199,13 @@ export function computeSearchWork(
   { messagesPerSecond }: Demand,
 ): Units {
   return { seconds: shards / nodes, messages: messagesPerSecond / nodes };
+}
+
+/** Like `computeSearchWork`, but a busy node defers indexing, so that one read and one write can cover several messages. */
+export function computeDeferredSearchWork(shape: Topology, demand: Demand): Units {
+  const { messages = 0, ...work } = computeSearchWork(shape, demand);
+  if (messages <= CONFIG_TABLE.searchLazyRate.default) return { ...work, messages };
+  // A conversation waits for between half and all of the limit, unless the backlog is full.
+  const reads = messages / (1 + (0.75 * DEFER_MS_MAX) / 1000 / REPLY_SECONDS);
+  return { ...work, messages: Math.max(reads, messages - ENTRIES_MAX / REPLY_SECONDS) };
 }

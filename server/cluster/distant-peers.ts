@@ -1,7 +1,7 @@
 import { getBrokers, type ClusterMap } from '../../broker/placement/cluster-map.ts';
 
 /** In a smaller cluster, heartbeats between all nodes cost little. */
-const DISTANT_BROKERS_MIN = 17;
+export const DISTANT_BROKERS_MIN = 17;
 
 /** Returns the nodes whose routes are watched without heartbeats: in a large cluster, those that share no shard with `node`. */
 export function findDistantPeers(

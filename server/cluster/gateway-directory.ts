@@ -21,8 +21,8 @@ interface QueryResult {
   readonly address: GatewayAddress | undefined;
 }
 
-const POLL_MS = 3000;
-const POLLED_NODES_MAX = 8;
+export const POLL_MS = 3000;
+export const POLLED_NODES_MAX = 8;
 
 export class GatewayDirectory {
   readonly #options: GatewayDirectoryOptions;

@@ -5,7 +5,7 @@
 import type { Clock, Timer, Timers } from '../../core/clock.ts';
 import { HEARTBEAT_MS } from './link-router.ts';
 
-const PING_MS = 1000;
+export const PING_MS = 1000;
 /** This timeout is needed because a machine that loses power does not close its connections. */
 export const SILENT_MS_MAX = 2500;
 /**

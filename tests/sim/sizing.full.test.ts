@@ -1,22 +1,42 @@
 // @covers cli/capacity
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
+import { WORKLOADS } from '../../bench/sizing-workloads.ts';
+import { getBundledCostsPath } from '../../cli/capacity/costs.ts';
+import type { Runs } from '../../cli/capacity/fit.ts';
+import { DEFAULT_CLUSTER } from '../../cli/capacity/plan.ts';
 import { computeTraffic } from '../../cli/capacity/traffic.ts';
-import { CHECK_SECONDS } from '../../cli/capacity/work.ts';
-import { CHECK_INTERVAL_MS } from '../../api/common/limits.ts';
+import { peakRatePerUser } from '../../cli/capacity/usage-profile.ts';
+import { mapParts } from '../../cli/capacity/work.ts';
 import { simulateScale } from './scale-world.ts';
-import { GUIDE_FILE, renderGuide, toSimulatedCounts } from './sizing-table.ts';
+import { CHART_FILE, GUIDE_FILE, LOADS, renderGuide } from './sizing-guide.ts';
+import { toSimulatedCounts } from './sizing-table.ts';
 
 describe('the sizing model', () => {
-  it('fills the tables in the guide', () => {
-    const guide = readFileSync(GUIDE_FILE, 'utf8');
-    const emptied = guide.replaceAll(/^\| (\d+|Chat|Backend) \|.*\n/gm, '');
+  const guide = readFileSync(GUIDE_FILE, 'utf8');
+  const measured = JSON.parse(readFileSync(getBundledCostsPath(), 'utf8')) as Runs;
+
+  it('matches the guide and its chart (run `npm run sizing -- --keep-counts` if it does not)', () => {
+    const emptied = guide.replaceAll(/^\| \d+ [|†].*\n/gm, '');
     assert.notEqual(emptied, guide);
-    const rendered = renderGuide(emptied);
-    for (const row of [/^\| 128 \|/m, /^\| Chat \|/m, /^\| Backend \|/m])
-      assert.match(rendered, row);
-    if (process.env['WRITE_REPORTS'] === '1') writeFileSync(GUIDE_FILE, rendered);
+    assert.deepEqual(renderGuide(emptied, measured), {
+      guide,
+      chart: readFileSync(CHART_FILE, 'utf8'),
+    });
+  });
+
+  it('derives the verdict on 500,000 messages per second from the costs', () => {
+    const render = (factor: number): string => {
+      const runs = measured.runs.map((run) => ({
+        ...run,
+        cores: mapParts((part) => run.cores[part] * factor),
+      }));
+      const linkUs = { storeSlab: factor, gatewaySlab: factor, call: factor };
+      return renderGuide(guide, { ...measured, linkUs, runs }, [1, 32]).guide;
+    };
+    assert.match(render(0.02), /\*\*Backend: \d+ machines carry 500,000/);
+    assert.match(render(5), /\*\*Backend: no size carries 500,000/);
   });
 
   it('predicts the counts of a cluster size and message mix that are not in its table', async () => {
@@ -29,7 +49,19 @@ describe('the sizing model', () => {
     }
   });
 
-  it('uses the gateway’s interval for sync checks', () => {
-    assert.equal(CHECK_SECONDS * 1000, CHECK_INTERVAL_MS);
+  it('has the same workloads as the k6 script', () => {
+    for (const name of ['chat', 'backend'] as const) {
+      const { habits } = LOADS[name];
+      const { groupShare, groupMembers, marks } = habits;
+      const usersPerRate = Number((habits.onlineShare / peakRatePerUser(habits)).toPrecision(6));
+      const { reconnectsPerHour } = DEFAULT_CLUSTER;
+      assert.deepEqual(WORKLOADS[name], {
+        groupShare,
+        groupMembers,
+        marks,
+        reconnectsPerHour,
+        usersPerRate,
+      });
+    }
   });
 });

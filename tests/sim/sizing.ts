@@ -1,18 +1,26 @@
 /**
- * npm run sizing [-- --results FILE]
+ * npm run sizing [-- --results FILE] [--keep-counts]
  *
- * Simulates each cluster size, and regenerates the counts and costs of `parley capacity` and the tables of the sizing
- * guide. FILE holds the output of `npm run sim -- --scale SIZES --json`. Its sizes are not simulated again.
+ * Simulates each cluster size, and regenerates the counts and costs of `parley capacity` and the figures of the sizing
+ * guide. FILE holds the output of `npm run sim -- --scale SIZES --json`. Its sizes are not simulated again. With
+ * --keep-counts, the other sizes keep their recorded counts.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { getBundledCostsPath } from '../../cli/capacity/costs.ts';
 import { fitCosts, type Runs } from '../../cli/capacity/fit.ts';
-import { COUNTS_FILE, type SimulatedCounts } from '../../cli/capacity/simulated-counts.ts';
+import {
+  COUNTS_FILE,
+  readSimulatedCounts,
+  type SimulatedCounts,
+} from '../../cli/capacity/simulated-counts.ts';
 import { simulateScale, type ScaleResult } from './scale-world.ts';
-import { GUIDE_FILE, TABLE_SIZES, renderGuide, toSimulatedCounts } from './sizing-table.ts';
+import { CHART_FILE, GUIDE_FILE, renderGuide } from './sizing-guide.ts';
+import { TABLE_SIZES, toSimulatedCounts } from './sizing-table.ts';
 
-const { values } = parseArgs({ options: { results: { type: 'string' } } });
+const { values } = parseArgs({
+  options: { results: { type: 'string' }, 'keep-counts': { type: 'boolean' } },
+});
 const lines =
   values.results === undefined ? [] : readFileSync(values.results, 'utf8').trim().split('\n');
 const saved = lines.map((line) => JSON.parse(line) as ScaleResult);
@@ -20,7 +28,9 @@ const saved = lines.map((line) => JSON.parse(line) as ScaleResult);
 const table: SimulatedCounts[] = [];
 for (const nodes of TABLE_SIZES) {
   const result = saved.findLast(({ options }) => options.nodes === nodes);
-  table.push(toSimulatedCounts(result ?? (await simulateScale({ nodes }))));
+  if (result === undefined && values['keep-counts'] === true)
+    table.push(readSimulatedCounts(nodes));
+  else table.push(toSimulatedCounts(result ?? (await simulateScale({ nodes }))));
   process.stdout.write(`${JSON.stringify(table.at(-1))}\n`);
 }
 writeJson(COUNTS_FILE, table);
@@ -29,7 +39,8 @@ writeJson(COUNTS_FILE, table);
 const runs = JSON.parse(readFileSync(getBundledCostsPath(), 'utf8')) as Runs;
 writeJson(getBundledCostsPath(), { ...runs, ...fitCosts(runs) });
 
-const guide = renderGuide(readFileSync(GUIDE_FILE, 'utf8'));
+const { guide, chart } = renderGuide(readFileSync(GUIDE_FILE, 'utf8'), runs);
+writeFileSync(CHART_FILE, chart);
 writeFileSync(GUIDE_FILE, guide);
 process.stdout.write(`\n${/^## Cluster sizes[\s\S]*?(?=^## )/m.exec(guide)?.[0] ?? ''}`);
 

@@ -9,7 +9,7 @@ import type { Clock } from '../../../core/clock.ts';
 import type { Fields } from '../../../proto/codec.ts';
 import type { PresenceReport } from '../../../proto/gen/parley/broker/v1/link_pb.ts';
 
-const HEARTBEAT_MS = 30_000;
+export const HEARTBEAT_MS = 30_000;
 const HEARTBEATS_AT_ONCE = 1000;
 const GONE_MS = 60_000;
 
