@@ -32,8 +32,9 @@ const RATE_SECONDS = 120;
 const HEAVY_SECONDS = 60;
 const TEAM_RATE = 50;
 const PUSH_RATE = 500;
-/** Long enough to include the merge of unread counts, which happens once a minute. */
-const PUSH_SECONDS = 70;
+/** Unread counts are merged every two minutes, so this includes one merge. */
+const PUSH_SECONDS = 120;
+const PUSH_WARM = 10;
 
 function print(line: string): void {
   process.stdout.write(`${line}\n`);
@@ -217,7 +218,7 @@ const program: Command = new Command('bench')
       `measurement duration in seconds (rate: ${RATE_SECONDS}; push: ${PUSH_SECONDS}; heavy-account: ${HEAVY_SECONDS})`,
     ),
   )
-  .addOption(createNumberOption('warm', 4, 'warm-up duration in seconds'))
+  .addOption(createNumberOption('warm', 4, `warm-up duration in seconds (push: ${PUSH_WARM})`))
   .addOption(createNumberOption('pairs', 100, 'pairs of users online'))
   .addOption(createNumberOption('window', 8, 'messages in flight per sender'))
   .addOption(createNumberOption('conversations', 100, 'total conversations across all pairs'))
@@ -346,6 +347,7 @@ const program: Command = new Command('bench')
         ...options,
         rate: isGiven('rate') ? options.rate : PUSH_RATE,
         seconds: isGiven('seconds') ? options.seconds : PUSH_SECONDS,
+        warm: isGiven('warm') ? options.warm : PUSH_WARM,
       });
     else if (name === 'team' && !isGiven('rate')) await run(name, { ...options, rate: TEAM_RATE });
     else if (['failover', 'rejoin', 'resize', 'regions', 'capacity'].includes(name))

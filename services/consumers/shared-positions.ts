@@ -55,6 +55,8 @@ const LOCK_MS = 120_000;
  * workers take them over immediately.
  */
 const SEEN_MS = LEASE_MS;
+/** Saving a position also renews its lease, so the renewal that follows does not write that row again. */
+const JUST_RENEWED = `statement_timestamp() + interval '${LEASE_MS - 250} ms'`;
 const TRANSACTION_MS_MAX = 30_000;
 
 export class SharedPositions implements PositionStore {
@@ -143,7 +145,9 @@ export class SharedPositions implements PositionStore {
             where consumer = $1 and holder = $2 and shard in (select shard from given)
             order by shard for update)
           update ${SCHEMA}.positions p
-          set (epoch, position, walked, is_whole) = row(r.epoch, r.position, r.walked, r.is_whole)
+          set (epoch, position, walked, is_whole) = row(r.epoch, r.position, r.walked, r.is_whole),
+            held_until = case when held_until > clock_timestamp()
+              then clock_timestamp() + interval '${LEASE_MS} ms' else held_until end
           from given r where p.consumer = $1 and p.shard = r.shard and (select count(*) from held) = $4
           returning p.shard`,
       },
@@ -179,8 +183,10 @@ export class SharedPositions implements PositionStore {
             where consumer = $1 and worker = $2),
           kept as (
             update ${SCHEMA}.positions set held_until = clock_timestamp() + interval '${LEASE_MS} ms'
-            where consumer = $1 and holder = $2 and held_until > clock_timestamp() returning epoch)
-          select (select count(epoch) from kept) as begun, count(*) as all,
+            where consumer = $1 and holder = $2 and held_until > clock_timestamp()
+              and held_until < ${JUST_RENEWED} returning epoch)
+          select (select count(epoch) from kept) + (select count(epoch) from ${SCHEMA}.positions
+              where consumer = $1 and holder = $2 and held_until >= ${JUST_RENEWED}) as begun, count(*) as all,
             count(*) filter (where not is_helper) as own, bool_or(worker = $2) as is_seen,
             (select count(*) from ${SCHEMA}.positions
               where consumer = $1 and held_until < clock_timestamp()) as free

@@ -26,7 +26,7 @@ const STATES_PER_ROW = 48;
 /** Each worker reads every batch. With more workers than this, writing to `unread` directly is cheaper. */
 export const BATCHING_WORKERS_MAX = 8;
 /** These bound the duration of a merge and the memory of the copies. */
-const BATCH_ROWS_MAX = 1_000;
+const BATCH_ROWS_MAX = 1_500;
 const BATCH_MEMBERS_MAX = 5_000;
 
 export class MemberStates {

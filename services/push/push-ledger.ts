@@ -57,7 +57,7 @@ const CLOSE_MS = 600;
 /** How long a round waits for responses. This must be well below the worker's claim. */
 const OPEN_MS_MAX = 4_000;
 const RECOVER_MS = 1_000;
-const MERGE_MS = 60_000;
+const MERGE_MS = 120_000;
 
 export class PushLedger extends PushTables {
   readonly #options: PushLedgerOptions;

@@ -192,6 +192,22 @@ describe('the push ledger', () => {
       assert.equal(await count('unread where unread > 0'), 1);
     });
 
+  it('renews a lease when it saves the position, and skips fresh leases in a renewal', async () => {
+    const worker = { consumer: 'push', worker: 'a', isHelper: false, shards: 16 };
+    const positions = new SharedPositions({ database, ...worker });
+    const shards = [...(await positions.acquire()).keys()];
+    const setLeases = "update parley_consumers.positions set held_until = 'infinity'";
+    const untouched = "select from parley_consumers.positions where held_until = 'infinity'";
+    await sql(setLeases);
+    await positions.save(
+      shards.map((shard) => ({ shard, epoch: 1, position: 1, walked: undefined, isWhole: true })),
+    );
+    assert.equal((await sql(untouched)).length, 0);
+    await sql(setLeases);
+    assert.equal(await positions.renewIfSettled(), true);
+    assert.equal((await sql(untouched)).length, 16);
+  });
+
   it('notifies about a sequence number that a new epoch reuses', async () => {
     const write = createWrite();
     await deliver(a, write);
