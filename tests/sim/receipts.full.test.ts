@@ -95,8 +95,8 @@ describe('markers and receipts', () => {
     const off = await simulateScale(load);
     const on = await simulateScale({ ...load, deferredRecordsNodesMin: 8 });
     for (const [name, { message, deliveryMs }] of Object.entries({ off, on }))
-      console.log(
-        `NOTE deferral ${name}: ${message.slabs} slabs and ${message.records} records per message, delivered in ${deliveryMs.toFixed(2)} virtual ms`,
+      process.stdout.write(
+        `NOTE deferral ${name}: ${message.slabs} slabs and ${message.records} records per message, delivered in ${deliveryMs.toFixed(2)} virtual ms\n`,
       );
     assert.ok(on.message.slabs <= 17 && on.message.slabs < off.message.slabs);
     assert.ok(on.message.records <= 36);
