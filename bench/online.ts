@@ -103,15 +103,19 @@ export async function runOnline(server: ServerUnderLoad, options: BenchOptions):
   const { pid } = server;
   if (pid === undefined) throw new TypeError('this scenario starts its own server: omit --url');
   const users = await createUsers(server.url, 'online', options.connections);
+  reportStep('Creating conversations');
   await seedConversations(server, users, { ...options, bytes: 100 }, DMS_PER_USER / 2);
+  reportStep('Waiting for the search index');
   await waitForBackgroundWork(server);
   const devices = users.map((user, i) => new Device(server, user, i));
   const sum = (field: 'renewals' | 'failures'): number =>
     devices.reduce((total, device) => total + device[field], 0);
   try {
     const emptyCores = await measureCores(pid, options.seconds / 10);
+    reportStep('Connecting the users');
     await connectEvenly(devices, Math.min(ARRIVAL_MS, options.seconds * 1000));
     await sleep(SETTLE_MS);
+    reportStep('Measuring idle users');
     const renewalsBefore = sum('renewals');
     const cores = await measureCores(pid, options.seconds);
     const idle = {
@@ -122,6 +126,7 @@ export async function runOnline(server: ServerUnderLoad, options: BenchOptions):
       renewals: sum('renewals') - renewalsBefore,
       serverRssMb: Math.round(getServerRss(server) / 1e6),
     };
+    reportStep(`Measuring reconnects, after ${JSON.stringify(idle)}`);
     // No token may expire while its device is disconnected.
     await mapParallel(devices.length, async (i) => devices[i]?.renew(), AT_ONCE);
     const storms: Report[] = [];
@@ -130,6 +135,10 @@ export async function runOnline(server: ServerUnderLoad, options: BenchOptions):
   } finally {
     for (const device of devices) device.close();
   }
+}
+
+function reportStep(step: string): void {
+  process.stderr.write(`${Math.round(process.uptime())} s: ${step} ...\n`);
 }
 
 async function waitForBackgroundWork(server: ServerUnderLoad): Promise<void> {
