@@ -28,6 +28,8 @@ export interface Statement {
   readonly name: string;
   readonly text: string;
   readonly isRead?: boolean;
+  /** Makes `query` plan each call. A plan that was cached while a table was small keeps scanning it as it grows. */
+  readonly isReplanned?: boolean;
 }
 
 export type Value = string | number | boolean | Date | Uint8Array | null | readonly Value[];
@@ -87,7 +89,8 @@ export class Database {
           retryAfterMs: 1_000,
         },
       );
-    const { name, text } = statement;
+    const { text } = statement;
+    const name = statement.isReplanned === true ? '' : statement.name;
     const run = async (): Promise<readonly Row[]> => {
       const result = await this.#pool.query<Row>({ name, text, values: [...values] });
       return result.rows;

@@ -1,5 +1,5 @@
 /** What push keeps about one member of one conversation. The fields are the columns of the `unread` table. */
-import type { UnreadCount } from './push-tables.ts';
+import type { Delivery, UnreadCount } from './push-tables.ts';
 
 export interface Member {
   readonly user: string;
@@ -87,9 +87,15 @@ export function updateNotified(state: MemberState, change: Partial<Notified>): M
   return { ...state, notified, revision: (state.revision ?? 0) + 1 };
 }
 
-export function addShown(state: MemberState, device: string, sequence: number): MemberState {
+/** Unconfirmed messages do not count toward the limit, because the device keeps an earlier one if they all fail. */
+export function addShown(
+  state: MemberState,
+  { device, sequence }: Delivery,
+  isUnconfirmed: (sequence: number) => boolean,
+): MemberState {
   const { shown } = getNotified(state);
-  const sequences = [...(shown[device] ?? []), sequence].slice(-SHOWN_MAX);
+  const earlier = shown[device] ?? [];
+  const sequences = [...earlier, sequence].slice(-SHOWN_MAX - earlier.filter(isUnconfirmed).length);
   return updateNotified(state, { shown: { ...shown, [device]: sequences } });
 }
 

@@ -37,6 +37,7 @@ export class MemberStates {
   readonly #unsaved = new Map<string, MemberState>();
   #batch = createBatch();
   #workers = 0;
+  #erased: ReadonlySet<string> = new Set();
 
   constructor(tables: RoundTables) {
     this.#tables = tables;
@@ -67,6 +68,7 @@ export class MemberStates {
     this.#recent.retain(found.batches);
     this.#recent.add(found.changes);
     this.#workers = found.workers;
+    this.#erased = new Set(found.erased);
     const rows = new Map(found.states.map((state) => [getMemberKey(toMember(state)), state]));
     this.#loaded.clear();
     for (const [key, member] of unique) {
@@ -91,6 +93,11 @@ export class MemberStates {
 
   get(member: Member): MemberState | undefined {
     return this.#loaded.get(getMemberKey(member))?.state;
+  }
+
+  /** Whether the last `load` found that the account is deleted. */
+  isErased(user: string): boolean {
+    return this.#erased.has(user);
   }
 
   getAccepted(member: Member): readonly AcceptedRange[] {
@@ -122,7 +129,7 @@ export class MemberStates {
 
   /** Stores the changed states in one transaction with `round`. If that fails, they are discarded. */
   async write(round: Parameters<RoundTables['write']>[0], mayBatch: boolean): Promise<Set<string>> {
-    const states = [...this.#unsaved.values()];
+    const states = [...this.#unsaved.values()].filter((one) => !this.isErased(one.user_id));
     const changes: ChangeRow[] = [];
     if (mayBatch && this.#workers <= BATCHING_WORKERS_MAX) {
       for (const key of this.#unsaved.keys()) this.#batch.members.add(key);

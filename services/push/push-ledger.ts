@@ -247,10 +247,14 @@ export class PushLedger extends PushTables {
     const hidden = unaccepted.map(({ write }) => write).filter(isMessage);
     try {
       const fresh = await this.#updateMembers(writes, counts, hidden);
-      const entries = fresh.filter(isInRound).map((write) => ({ write }));
+      const entries = fresh
+        .filter((one) => isInRound(one) && !this.#members.isErased(one.user))
+        .map((write) => ({ write }));
       for (const { write } of entries)
         if (isMessage(write) && write.state === 'sending')
-          this.#members.update(write, (state) => addShown(state, write.device, write.sequence));
+          this.#members.update(write, (state) =>
+            addShown(state, write, (sequence) => this.#isUnconfirmed({ ...write, sequence })),
+          );
       const opened = createRounds(entries, clock.nowMs());
       const rows = fresh.filter((one) => !isInRound(one)).map((write) => ({ write }));
       const round = { opened, closed, rows: [...unaccepted, ...rows] };
@@ -321,13 +325,18 @@ export class PushLedger extends PushTables {
       removeShown(state, (device, sequence) => {
         if (!matches(sequence)) return false;
         const one: Delivery = { device, conversation, sequence, kind: 'message', user, timeMs: 0 };
-        const entry = this.#sending.get(getDeliveryKey(one));
-        if (entry !== undefined && entry.result?.state !== 'taken') return false;
+        if (this.#isUnconfirmed(one)) return false;
         removed.push(one);
         return true;
       }),
     );
     return removed;
+  }
+
+  /** Whether an open round sends the delivery and the push service has not accepted it. */
+  #isUnconfirmed(delivery: Delivery): boolean {
+    const entry = this.#sending.get(getDeliveryKey(delivery));
+    return entry !== undefined && entry.result?.state !== 'taken';
   }
 
   #schedule(): void {

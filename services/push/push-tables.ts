@@ -204,7 +204,7 @@ export class PushTables {
   async settle(writes: readonly Settlement[]): Promise<void> {
     if (writes.length === 0) return;
     const tried = writes.map((one) => ({ ...toRecord(one), tried: one.tried }));
-    await this.#write(
+    await this.#updateQueue(
       'settle',
       `with given as (select * from json_to_recordset($1::json)
          as ${RECORD.replace('log jsonb', 'log jsonb, tried boolean')}),
@@ -227,7 +227,7 @@ export class PushTables {
    * other waiting deliveries for the same device and conversation, because we want to push the newest one.
    */
   async claim(limit: number, claimMs: number): Promise<readonly ClaimedDelivery[]> {
-    const rows = await this.#write(
+    const rows = await this.#updateQueue(
       'claim',
       `with r as materialized (select ${KEYS} from ${SCHEMA}.deliveries where due_at <= now()
          order by due_at limit $1 for update skip locked),
@@ -249,7 +249,7 @@ export class PushTables {
   /** Marks the accepted messages that the user has since read. Returns the newest for each device and conversation. */
   protected async markRowsRead(read: readonly ReadPosition[]): Promise<readonly Delivery[]> {
     if (read.length === 0) return [];
-    const rows = await this.#write(
+    const rows = await this.#updateQueue(
       'read_elsewhere',
       `with gone as (update ${SCHEMA}.deliveries d set state = 'read'
          from json_to_recordset($1::json) as r ("user" uuid, conversation uuid, through bigint)
@@ -264,7 +264,7 @@ export class PushTables {
 
   protected async markRowsDeleted(deleted: readonly Deletion[]): Promise<readonly Delivery[]> {
     if (deleted.length === 0) return [];
-    const rows = await this.#write('retract', RETRACT_DELETED, [JSON.stringify(deleted)]);
+    const rows = await this.#updateQueue('retract', RETRACT_DELETED, [JSON.stringify(deleted)]);
     return rows.map(readDelivery);
   }
 
@@ -404,6 +404,11 @@ export class PushTables {
 
   #read(name: string, text: string, values: readonly Value[]): Promise<readonly Row[]> {
     return this.#database.query({ name: `push_${name}`, text, isRead: true }, values);
+  }
+
+  /** The queue is nearly empty until a burst or an outage fills it within seconds. */
+  #updateQueue(name: string, text: string, values: readonly Value[]): Promise<readonly Row[]> {
+    return this.#database.query({ name: `push_${name}`, text, isReplanned: true }, values);
   }
 
   #write(name: string, text: string, values: readonly Value[]): Promise<readonly Row[]> {

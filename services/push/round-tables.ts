@@ -47,6 +47,8 @@ interface Snapshot {
 interface RoundSnapshot extends Snapshot {
   /** The keys of the messages' rows in `deliveries`. */
   readonly existing: readonly string[];
+  /** The members whose accounts are deleted. */
+  readonly erased: readonly string[];
   readonly batches: readonly string[];
   readonly changes: readonly ChangeRow[];
   readonly workers: number;
@@ -107,6 +109,7 @@ const LOAD = `select
   ${toArray(`select d.* from ${MEMBERS}, lateral (${selectAccepted(IS_MEMBER)}) d`)} as accepted,
   array(select concat_ws(' ', ${KEYS}) from unnest($3::uuid[], $4::bigint[]) as m (conversation_id, sequence)
     join ${SCHEMA}.deliveries using (conversation_id, sequence)) as existing,
+  array(select user_id::text from users where user_id = any($1::uuid[]) and kind = 'deleted') as erased,
   array(select batch::text from ${SCHEMA}.changes c group by c.batch) as batches,
   ${toArray(`select batch, number, states from ${SCHEMA}.changes
     where number > coalesce(($5::jsonb ->> batch::text)::integer, 0)`)} as changes,
@@ -175,7 +178,8 @@ export class RoundTables {
     const messages = [
       ...new Map(deliveries.map((one) => [`${one.conversation} ${one.sequence}`, one])).values(),
     ];
-    const [row] = await this.#read('load', LOAD, [
+    const statement = { name: 'push_load', text: LOAD, isRead: true, isReplanned: true };
+    const [row] = await this.#database.query(statement, [
       members.map(({ user }) => user),
       members.map(({ conversation }) => conversation),
       messages.map(({ conversation }) => conversation),

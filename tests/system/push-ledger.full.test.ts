@@ -208,6 +208,43 @@ describe('the push ledger', () => {
     assert.equal((await sql(untouched)).length, 16);
   });
 
+  it('retracts a displayed notification after several later ones have failed', async () => {
+    const shown = createWrite();
+    await deliver(a, shown);
+    const later = [2, 3, 4, 5].map((sequence) => ({ ...shown, sequence }));
+    for (const one of later) await add(a, one);
+    await respond(a, later, 503);
+    await a.add([]);
+    assert.equal((await a.retractDeleted([shown], [shown])).length, 1);
+  });
+
+  it('does not scan the queue for each delivery when a burst follows a quiet period', async () => {
+    const runRound = async (length: number): Promise<void> => {
+      await add(a, ...Array.from({ length }, () => createWrite({ state: 'waiting', dueMs: 0 })));
+      const claimed = await a.claim(length, 60_000);
+      await respond(
+        a,
+        claimed.map((one) => createWrite(one)),
+      );
+    };
+    const countScanned = async (): Promise<number> => {
+      await sql('select pg_stat_force_next_flush()');
+      const [row] = await sql(
+        "select pg_stat_get_tuples_returned('parley_push.deliveries'::regclass) as count",
+      );
+      return Number(row?.['count']);
+    };
+    await add(a, createWrite({ state: 'waiting' }));
+    await sql('alter table parley_push.deliveries set (autovacuum_enabled = off)');
+    await sql('vacuum analyze');
+    for (let i = 0; i < 7; i++) await runRound(3);
+    await runRound(750);
+    const before = await countScanned();
+    await runRound(250);
+    const scanned = (await countScanned()) - before;
+    assert.ok(scanned < 20_000, `${scanned} rows scanned`);
+  });
+
   it('notifies about a sequence number that a new epoch reuses', async () => {
     const write = createWrite();
     await deliver(a, write);
@@ -225,6 +262,9 @@ describe('the push ledger', () => {
       for (const table of ['rounds', 'changes', 'unread', 'deliveries'])
         assert.equal(await count(`${table} t where t::text ~ '${ids}'`), 0, table);
     };
+    await assertErased();
+    // The worker read this recipient before the erasure.
+    await add(a, { ...erased, sequence: 2 });
     await assertErased();
     await respond(a, [kept]);
     await a.flush();
