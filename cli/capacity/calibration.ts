@@ -31,12 +31,15 @@ const STEPS: readonly Step[] = [
   { messagesPerSecond: Infinity, groupShare: 0, marks: 1, seconds: SECONDS },
   { messagesPerSecond: Infinity, groupShare: 0.3, marks: 2, seconds: SECONDS },
 ];
-const SEARCHED: readonly Step[] = [1000, 400, 0].map((messagesPerSecond) => ({
+/** These rates are low, because a busy node throttles indexing, which moves its cost into a later step. */
+const SEARCHED: readonly Step[] = [0, 150, 300].map((messagesPerSecond) => ({
   messagesPerSecond,
   groupShare: 0,
   marks: 1,
-  seconds: SECONDS,
+  seconds: 3 * SECONDS,
 }));
+/** Lets the index catch up with the warm-up. */
+const RESTING: Step = { messagesPerSecond: 0, groupShare: 0, marks: 0, seconds: 15 };
 
 export function describeMachine(): string {
   return `${cpus()[0]?.model.trim() ?? 'unknown processor'}, ${availableParallelism()} cores`;
@@ -65,7 +68,7 @@ export async function calibrate(
   const machine = `${describeMachine()}${isHeldBack ? ' (unreliable: slowed by other load or the disk)' : ''}`;
   print('Measuring search.');
   const withSearch = await withTrial(context, toOptions(1, true), (trial) =>
-    runSteps(trial, SEARCHED),
+    runSteps(trial, SEARCHED, [WARMING, RESTING]),
   );
   print('Measuring push notifications.');
   const push = await withTrial(context, { ...toOptions(1, false), directsEach: 2 }, measurePush);
@@ -80,8 +83,9 @@ function toOptions(nodes: number, hasSearch: boolean): TrialOptions {
 async function runSteps(
   trial: { run(step: Step): Promise<TrialRun> },
   steps: readonly Step[],
+  unmeasured: readonly Step[] = [WARMING],
 ): Promise<Run[]> {
-  await trial.run(WARMING);
+  for (const step of unmeasured) await trial.run(step);
   const runs: Run[] = [];
   for (const step of steps) {
     const one = await trial.run(step);
