@@ -59,6 +59,7 @@ export class Search implements SearchPort, SearchHandlers {
   readonly #external: OpenSearchIndex | undefined;
   /** Undefined if only PostgreSQL is configured. */
   readonly #switch: IndexSwitch | undefined;
+  #tailSearches = 0;
   #incompleteSearches = 0;
   #prepared: Promise<void> | undefined;
 
@@ -127,6 +128,7 @@ export class Search implements SearchPort, SearchHandlers {
       timers: REAL_TIMERS,
     };
     const tail = await new TailFinder(sources, wanted.tailFor).find(wanted);
+    if (tail.ranges.length > 0) this.#tailSearches++;
     if (tail.isIncomplete) this.#incompleteSearches++;
     return { parts: await index.find(wanted), tail };
   }
@@ -151,6 +153,8 @@ export class Search implements SearchPort, SearchHandlers {
 
   metrics(): readonly MetricSample[] {
     const engine = [this.#switch, this.#external].flatMap((part) => part?.metrics() ?? []);
+    const unindexed = 'Searches that included unindexed messages';
+    engine.push(counter('parley_search_unindexed_total', unindexed, this.#tailSearches));
     const incomplete = 'Searches whose unindexed messages were too many or unavailable';
     engine.push(counter('parley_search_incomplete_total', incomplete, this.#incompleteSearches));
     const { lagMs } = this.#switch ?? this.#index;

@@ -14,6 +14,7 @@ import { checkHistory } from '../checker/chat-checker.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { createRandom, NEMESIS_ENV, startLoad } from '../system/nemesis-run.ts';
 import { RestUser, type Json } from '../system/rest-user.ts';
+import { searchIndexed } from '../system/search-indexing.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { CassandraUnderTest } from './cassandra-under-test.ts';
 
@@ -195,7 +196,10 @@ describe('history in Cassandra', () => {
       'the rebuild',
       PATIENCE,
     );
-    assert.equal(await readPrivate('/v1/search/messages?query=private'), '123');
+    assert.equal(
+      await searchIndexed([server], () => readPrivate('/v1/search/messages?query=private')),
+      '123',
+    );
 
     await run('hold', 'add', 'eve', '--reason', 'case 1');
     await waitFor(

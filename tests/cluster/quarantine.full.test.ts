@@ -19,6 +19,7 @@ import { COMMAND_KIND } from '../../core/command.ts';
 import { getSlot, parseId } from '../../core/ids.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { RestUser } from '../system/rest-user.ts';
+import { searchIndexed } from '../system/search-indexing.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const WAIT = { timeoutMs: 60_000, intervalMs: 100 };
@@ -71,7 +72,9 @@ describe('an exception in apply on three nodes', () => {
     ];
     await waitFor(
       async () => {
-        const hits = await read('/v1/search/messages?query=needle');
+        const hits = await searchIndexed(cluster.nodes, () =>
+          read('/v1/search/messages?query=needle'),
+        );
         return hits.includes(broken) && hits.includes(neighbor);
       },
       'the search index',
@@ -154,6 +157,8 @@ describe('an exception in apply on three nodes', () => {
       (await read(`/v1/conversations/${broken}/messages`)).match(/"body":"(poison|queued)"/g),
       ['"body":"poison"', '"body":"queued"'],
     );
+    const hits = await searchIndexed(cluster.nodes, () => read('/v1/search/messages?query=poison'));
+    assert.ok(hits.includes(broken), hits);
     assert.match(await parley('audit', 'list', '--about', broken), /release-quarantine/);
   });
 

@@ -10,7 +10,7 @@ import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
 import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
 import { BackupRunner } from '../system/backup-runner.ts';
 import { MediaClient } from '../system/media-client.ts';
-import { waitForIndexing } from '../system/search-indexing.ts';
+import { searchIndexed } from '../system/search-indexing.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { EngineUnderTest, type Product } from './engine-under-test.ts';
 import { testConnectionCheck, testStore, testZoneBalance } from './store-tests.ts';
@@ -55,8 +55,7 @@ function testServer(engine: EngineUnderTest): void {
     );
   const waitForHits = (query: string, count: number) =>
     waitForSuccess(async () => {
-      await waitForIndexing(server.url);
-      assert.equal(await countHits(query), count);
+      assert.equal(await searchIndexed([server], () => countHits(query)), count);
     }, SLOW);
 
   async function countHits(query: string): Promise<number> {

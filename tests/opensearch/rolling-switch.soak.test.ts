@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { SeparateNodes } from '../cluster/separate-nodes.ts';
 import { MediaClient } from '../system/media-client.ts';
+import { searchIndexed } from '../system/search-indexing.ts';
 import type { ServerUnderTest } from '../system/server-under-test.ts';
 import { EngineUnderTest } from './engine-under-test.ts';
 
@@ -30,7 +31,8 @@ describe('a rolling switch to OpenSearch', () => {
         receiver_id: bob.userId,
         content: `lighthouse ${++sent}`,
       });
-      for (const node of nodes.gateways) await waitFor(() => findsAll(node), 'all hits', SLOW);
+      for (const node of nodes.gateways)
+        await waitFor(() => searchIndexed([node], () => findsAll(node)), 'all hits', SLOW);
     };
     const hasLogged = async (node: ServerUnderTest, text: string): Promise<boolean> => {
       const isLogged = node.log.includes(text);

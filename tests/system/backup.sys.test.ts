@@ -10,6 +10,7 @@ import { findUndeclaredState } from '../../services/inventory/testing/undeclared
 import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
 import { BackupRunner } from './backup-runner.ts';
 import { MediaClient, createRandomBytes } from './media-client.ts';
+import { searchIndexed } from './search-indexing.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 interface Message {
@@ -95,7 +96,9 @@ describe('backups of a running server', () => {
     await sendTexts('four');
     assert.deepEqual((await texts(ana)).toSorted(), ['four', 'one', 'two']);
     const found = async (): Promise<number> => {
-      const { results } = await bob.requestOk('GET /search-messages?q=two');
+      const { results } = await searchIndexed([server], () =>
+        bob.requestOk('GET /search-messages?q=two'),
+      );
       return (results as readonly unknown[]).length;
     };
     await waitFor(async () => (await found()) === 1, 'the index to be filled');

@@ -12,6 +12,7 @@ import { EmbeddedPostgres, formatPostgresUrl } from '../../server/postgres/embed
 import { BackupRunner, waitForExit } from './backup-runner.ts';
 import { createRandomBytes, type Json, MediaClient } from './media-client.ts';
 import { ScheduleUser } from './schedule-user.ts';
+import { searchIndexed } from './search-indexing.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 /** More than the 32 sends that the log remembers for each outbox. */
@@ -152,10 +153,9 @@ describe('point-in-time recovery over a surviving database', () => {
     const word = `w${randomUUID().slice(0, 8)}`;
     for (let i = 0; i < 8; i++)
       await author.send(await author.createGroup(), { message: { text: { body: word } } });
+    const search = () => author.call<{ results: unknown[] }>(`GET /search-messages?q=${word}`);
     await waitFor(
-      async () =>
-        (await author.call<{ results: unknown[] }>(`GET /search-messages?q=${word}`)).results
-          .length === 8,
+      async () => (await searchIndexed([server], search)).results.length === 8,
       'the index to be rebuilt',
     );
   });

@@ -23,6 +23,7 @@ import {
   type Sdk,
 } from '../compat/sdk-device.ts';
 import { unpack } from '../compat/unpack.ts';
+import { searchIndexed } from './search-indexing.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const COMPAT = fileURLToPath(new URL('../compat', import.meta.url));
@@ -90,7 +91,9 @@ async function waitForSearchIndex({ url, dataDir }: ServerUnderTest): Promise<vo
   );
   const token = await logIn(url, 'released.ana');
   await waitFor(async () => {
-    const page = await call(url, 'GET', '/v1/search/messages?query=groups&pageSize=100', { token });
+    const page = await searchIndexed([{ url }], () =>
+      call(url, 'GET', '/v1/search/messages?query=groups&pageSize=100', { token }),
+    );
     return (page.body['hits'] as readonly unknown[] | undefined)?.length === 90;
   }, 'all messages to be indexed');
 }

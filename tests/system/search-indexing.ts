@@ -1,8 +1,28 @@
 /** Controls the indexer of a real server. A search result alone does not show that a message is indexed. */
 import assert from 'node:assert/strict';
 import pg from 'pg';
+import { fetchMetric } from '../../bench/fleet.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { findRunningPostgres } from '../../server/postgres/embedded-postgres.ts';
+
+const WAIT = { timeoutMs: 100_000, intervalMs: 200 };
+
+/** Repeats `search` until the index alone answers it, and returns that result. `nodes` must include every node that may serve it. */
+export async function searchIndexed<T>(
+  nodes: readonly { readonly url: string }[],
+  search: () => Promise<T>,
+): Promise<T> {
+  const readCounts = async (): Promise<string> =>
+    String(
+      await Promise.all(nodes.map(({ url }) => fetchMetric(url, 'parley_search_unindexed_total'))),
+    );
+  const attempt = async () => {
+    const before = await readCounts();
+    const result = await search();
+    return before === (await readCounts()) && { result };
+  };
+  return (await waitFor(attempt, 'a search without unindexed messages', WAIT)).result;
+}
 
 /** Waits until everything that was sent before the call is indexed. */
 export async function waitForIndexing(url: string): Promise<void> {
@@ -12,7 +32,7 @@ export async function waitForIndexing(url: string): Promise<void> {
     const metrics = await (await fetch(`${url}/metrics`)).text();
     return Number(/^parley_search_lag_seconds\S* (\S+)/m.exec(metrics)?.[1]) * 1000 < waitedMs;
   };
-  await waitFor(isIndexed, 'the search index', { timeoutMs: 100_000, intervalMs: 200 });
+  await waitFor(isIndexed, 'the search index', WAIT);
 }
 
 /** Blocks writes to the index in the embedded PostgreSQL while `run` is in progress. */

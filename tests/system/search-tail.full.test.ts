@@ -3,6 +3,7 @@
 /** Tests searches of messages that are not indexed yet, on a real server. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
+import { fetchMetric } from '../../bench/fleet.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { BackupRunner } from './backup-runner.ts';
 import { MediaClient } from './media-client.ts';
@@ -75,6 +76,7 @@ describe('searching messages that are not indexed yet', () => {
       await ana.requestOk(`DELETE /v1/conversations/${chat}/messages/${await send('apple gone')}`);
       const all = ['apple www.example.test', 'apple reply', 'apple edit'];
       assert.deepEqual(await find('apple'), all);
+      assert.equal(await fetchMetric(server.url, 'parley_search_unindexed_total'), 1);
       assert.deepEqual(await find('apple&order=best'), all);
       assert.deepEqual(await find('&kind=link'), all.slice(0, 1));
       assert.deepEqual(await find(`apple&senderUserId=${ana.userId}`), all.slice(1));

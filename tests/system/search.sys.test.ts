@@ -17,7 +17,7 @@ import { SearchTables } from '../../services/search/search-tables.ts';
 import { TokenHashes } from '../../services/search/token-hashes.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import { IdentityFixture } from './identity-fixture.ts';
-import { waitForIndexing } from './search-indexing.ts';
+import { searchIndexed } from './search-indexing.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
@@ -68,7 +68,10 @@ describe('searching messages', () => {
   }
 
   const isFound = (query: string, count: number, who = ann): Promise<boolean> =>
-    waitFor(async () => (await found(query, who)).length === count, `${count} × ${query}`);
+    waitFor(
+      async () => (await searchIndexed([server], () => found(query, who))).length === count,
+      `${count} × ${query}`,
+    );
 
   function parley(...args: readonly string[]): string {
     const env = { ...CLEAN_ENV, ...server.settings };
@@ -114,7 +117,7 @@ describe('searching messages', () => {
     ];
     for (const content of texts)
       await call('POST /messages', ann, { receiver_id: bob?.user_id, content });
-    await waitForIndexing(server.url);
+    await isFound('"red car"', 1);
     for (const [query, text] of cases) assert.deepEqual(await found(query), [text]);
   });
 

@@ -6,6 +6,7 @@ import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { ChatTraffic } from '../cluster/chat-traffic.ts';
 import { BackupRunner } from './backup-runner.ts';
+import { searchIndexed } from './search-indexing.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 import { SplitTraffic } from './split-traffic.ts';
 import { createServiceToken, TopicReader } from './topic-reader.ts';
@@ -70,7 +71,9 @@ describe('splitting the shards of a running server', function () {
     for (const group of traffic.busy) await traffic.reader.sendText(group, 'zeppelin');
     await waitFor(
       async () => {
-        const { hits } = await traffic.reader.request('GET', '/v1/search/messages?query=zeppelin');
+        const { hits } = await searchIndexed([server], () =>
+          traffic.reader.request('GET', '/v1/search/messages?query=zeppelin'),
+        );
         return Array.isArray(hits) && hits.length === traffic.busy.length;
       },
       'the messages to be indexed',

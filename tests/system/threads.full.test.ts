@@ -9,6 +9,7 @@ import { getCodec, type Plain } from '../../proto/codec.ts';
 import * as threadsPb from '../../proto/gen/parley/client/v1/threads_pb.ts';
 import { loadCurrentSdk, loadReleasedSdk, SdkDevice } from '../compat/sdk-device.ts';
 import { RestUser, type Json } from './rest-user.ts';
+import { searchIndexed } from './search-indexing.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const server = new ServerUnderTest({ env: { PARLEY_ENCRYPTION: 'on' } });
@@ -130,7 +131,10 @@ describe('threads on a server', () => {
     );
     assert.equal((await getThread(id)).replies[0]?.content?.message?.expireAfterMs, 3_600_000);
     const search = (): Promise<Json> => call(ana, 'GET', 'search/messages?query=marzipan');
-    await waitFor(async () => JSON.stringify(await search()).includes(id), 'the search result');
+    await waitFor(
+      async () => JSON.stringify(await searchIndexed([server], search)).includes(id),
+      'the search result',
+    );
   });
 
   it('appear inline in a released SDK, whose unread count returns to zero', async () => {

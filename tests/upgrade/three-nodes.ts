@@ -13,6 +13,7 @@ import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import type { Release } from '../../tools/releases.ts';
 import { startLoad, createRandom, type Load } from '../system/nemesis-run.ts';
+import { searchIndexed } from '../system/search-indexing.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { PART_OF_WORD, SearchProbe, WORD } from './search-probe.ts';
 import {
@@ -124,6 +125,7 @@ export function testThreeNodeUpgrade(release: Release): void {
     await runDataset('check', loadBalancer.url, root);
     await search.waitForAll(loadBalancer.url, PART_OF_WORD);
     await verifyLoad(load, true);
+    await searchIndexed(nodes, () => search.waitForAll(loadBalancer.url, PART_OF_WORD));
   });
 }
 

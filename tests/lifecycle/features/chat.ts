@@ -10,6 +10,7 @@ import {
   type DeviceState,
 } from '../../compat/sdk-device.ts';
 import type { Json } from '../../system/rest-user.ts';
+import { searchIndexed } from '../../system/search-indexing.ts';
 import { ANONYMOUS, TRACKED_WORD, WAIT, type Commit, type Feature, type User } from '../world.ts';
 
 const DAY_MS = 86_400_000;
@@ -161,9 +162,9 @@ export const search: Feature<void> = {
     const { bob, tracked } = world.shared;
     const hits: Commit[] = [];
     for (let token: string | undefined = ''; token !== undefined; ) {
-      const page: { hits?: Commit[]; nextPageToken?: string } = await world.call(
-        bob,
-        `GET /v1/search/messages?query=${TRACKED_WORD}&pageSize=100&pageToken=${encodeURIComponent(token)}`,
+      const line: string = `GET /v1/search/messages?query=${TRACKED_WORD}&pageSize=100&pageToken=${encodeURIComponent(token)}`;
+      const page = await searchIndexed(world.installation.nodes, () =>
+        world.call<{ hits?: Commit[]; nextPageToken?: string }>(bob, line),
       );
       hits.push(...(page.hits ?? []));
       token = page.nextPageToken;
