@@ -450,8 +450,7 @@ function scalarListField(name: string, number: number, kind: Scalar): Field {
 }
 
 function readPacked(reader: WireReader, list: unknown[], kind: Scalar, path: string): unknown[] {
-  const length = reader.uint32();
-  const end = reader.pos + length;
+  const end = reader.readEnd();
   for (; reader.pos < end; fieldsDecoded++) list.push(kind.read(reader, path));
   if (reader.pos > end) throw new DecodeError('malformed', path);
   return list;

@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { deriveSeed } from '../../core/testing/test-seed.ts';
 import { countDecodedFields, getCodec } from '../../proto/codec.ts';
+import { UpdateConversationRequestSchema } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import { SendRequestSchema } from '../../proto/gen/parley/client/v1/messages_pb.ts';
 import { ClientFrameSchema } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import * as server from '../../proto/gen/parley/server/v1/server_pb.ts';
@@ -244,6 +245,13 @@ describe('the scanners', () => {
     );
   });
 
+  it('can stop at a packed list that overruns its message, because the decoder does too', () => {
+    const body = Buffer.concat([Buffer.from('12e307820180076adc07', 'hex'), Buffer.alloc(988)]);
+    const before = countDecodedFields();
+    assert.throws(() => getCodec(UpdateConversationRequestSchema).decode(body));
+    assert.equal(countDecodedFields() - before, 3);
+  });
+
   it('count every protobuf field that the decoder reads, however the bytes are damaged', () => {
     const seeds = TABLE_METHODS.flatMap((method) =>
       Array.from(generateFloods({ ...method, bytesMax: 1024 }, 'proto'), ([, body]) => ({
@@ -266,9 +274,13 @@ describe('the scanners', () => {
           // The fields before the error count too.
         }
         // The decoder also counts the tag of a packed list and of a truncated field.
-        assert.ok(countDecodedFields() - before <= 2 * budget.count + 1);
+        const decoded = countDecodedFields() - before;
+        assert.ok(
+          decoded <= 2 * budget.count + 1,
+          `${input.typeName} ${bytes.toString('hex', 0, 32)}: ${decoded} fields decoded, ${budget.count} counted`,
+        );
       }),
-      { seed: deriveSeed(3), numRuns: 1000 },
+      { seed: deriveSeed(3), numRuns: 1000, includeErrorInReport: true },
     );
   });
 });
