@@ -72,6 +72,17 @@ describe('a preallocated file', () => {
     assert.equal(file.isRunning, false);
   });
 
+  it('stops waiting for its next chunk when it is closed', async () => {
+    const disk = newDisk();
+    const file = new Preallocator(disk, 'wal/spare', rethrow);
+    file.begin(10 * MIB);
+    await nextTurn();
+    file.close();
+    await nextTurn();
+    assert.equal(file.isRunning, false);
+    assert.equal(disk.getSize('wal/spare'), undefined);
+  });
+
   it('writes a smaller last chunk without waiting for a full one', async () => {
     const disk = newDisk();
     const file = new Preallocator(disk, 'wal/spare', rethrow);

@@ -17,6 +17,7 @@ export class Preallocator {
   readonly #onError: (thrown: unknown) => void;
   #isRunning = false;
   #isAbandoned = false;
+  #isClosed = false;
   /** The file's target size, the number of bytes we are allowed to write so far, and the number written or in flight. */
   #bytes = 0;
   #allowedBytes = 0;
@@ -79,10 +80,17 @@ export class Preallocator {
     this.#wake?.();
   }
 
+  /** Releases the file handle. The next writer removes the partial file, because a late removal could hit its own. */
+  close(): void {
+    this.#isClosed = true;
+    this.abandon();
+  }
+
   async #run(bytes: number): Promise<void> {
     try {
       await this.#disk.prepare(this.#path, bytes, (left) => this.#nextChunk(left));
     } catch (thrown) {
+      if (this.#isClosed) return;
       await this.#disk.discard(`${this.#path}.tmp`);
       // A full disk is tolerable here. Without a spare file, the next segment just grows as it is written, and without
       // a reserve file, we run out of space sooner. Neither affects acknowledged data. Any other error is a disk

@@ -103,6 +103,11 @@ export class SegmentFiles {
     this.#reserve.abandon();
   }
 
+  close(): void {
+    this.#spare.close();
+    this.#reserve.close();
+  }
+
   /** Removes incomplete files left by an earlier process. */
   start(): void {
     this.#disk.makeDirectory(WAL_DIRECTORY);

@@ -225,6 +225,7 @@ export class WalWriter {
 
   /** Records a clean shutdown at the end of the log. Idempotent. After a failure, it only closes the file. */
   close(): void {
+    this.#files.close();
     if (this.#state !== 'open') return;
     this.#guard(() => {
       if (this.#hasUnsynced) this.#syncFrame();
