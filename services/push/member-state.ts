@@ -1,4 +1,4 @@
-/** What push keeps about one member of one conversation. The fields are the columns of the `unread` table. */
+/** The push state of one member in one conversation. The fields are the columns of the `unread` table. */
 import type { Delivery, UnreadCount } from './push-tables.ts';
 
 export interface Member {
