@@ -82,7 +82,7 @@ export interface ErasureStore {
   ): Promise<readonly Omit<ErasedPart, 'timeMs'>[]>;
   /** Returns the names that are still stored for any of these users whose accounts have been erased. */
   findHeldNames(userIds: readonly string[]): Promise<readonly HeldName[]>;
-  /** Erases the ended sessions and the username. */
+  /** Erases the ended sessions, the username, and what workers have written since `eraseAccount`. */
   eraseRemainder(userId: UserId): Promise<void>;
   /**
    * Rewrites the tables so that their files no longer contain erased data, and completes all erasures in the `traces`

@@ -251,6 +251,15 @@ describe('the push ledger', () => {
     assert.equal((await b.add([write], [{ ...toCount(write), epoch: 2, position: 1 }])).size, 1);
   });
 
+  it('ends an erasure by removing what a round in progress wrote after the first pass', async () => {
+    const { userId } = toCaller((await fresh.signUp('ann')).tokens);
+    const late = createWrite({ user: toUuid('usr', userId) });
+    await add(a, late);
+    await fresh.stores.erasures.eraseRemainder(userId);
+    for (const table of ['rounds', 'changes'])
+      assert.equal(await count(`${table} t where t::text ~ '${late.user}'`), 0, table);
+  });
+
   it('erases one user from shared rows, and deletes rounds after seven days', async () => {
     const { userId } = toCaller((await fresh.signUp('ann')).tokens);
     const [erased, kept] = [createWrite({ user: toUuid('usr', userId) }), createWrite()];

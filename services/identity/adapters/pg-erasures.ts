@@ -227,15 +227,7 @@ export class PgErasures implements ErasureStore {
         parts.push({ what: 'files', count: readNumber(files, 'count') });
         for (const { name, owner } of await session.run(BELONGINGS))
           parts.push(await deleteUserRows(session, { name, owner }, user));
-        // These come first, because push workers move data from them to the other tables.
-        for (const [name, update] of Object.entries(SHARED_ROWS))
-          if (await hasTable(session, name)) {
-            const rows = await session.run(`update ${name} ${update} returning 1`, [user]);
-            parts.push({ what: name.replace('parley_', '').replace('.', ' '), count: rows.length });
-          }
-        for (const [name, owner] of ELSEWHERE)
-          if (await hasTable(session, name))
-            parts.push(await deleteUserRows(session, { name, owner }, user));
+        parts.push(...(await eraseElsewhere(session, user)));
         return parts.filter(({ count }) => count > 0);
       }),
     );
@@ -243,8 +235,10 @@ export class PgErasures implements ErasureStore {
 
   async eraseRemainder(userId: UserId): Promise<void> {
     const user = toUuid('usr', userId);
-    await this.#database.shortSession((session) =>
+    await this.#database.session((session) =>
       inTransaction(session, async () => {
+        // A worker that read the account just before `eraseAccount` may have written about it afterward.
+        await eraseElsewhere(session, user);
         await session.run('delete from sessions where user_id = $1', [user]);
         await session.run('update users set username_key = null where user_id = $1', [user]);
       }),
@@ -297,6 +291,23 @@ export class PgErasures implements ErasureStore {
     );
     return 1;
   }
+}
+
+async function eraseElsewhere(
+  session: DatabaseSession,
+  user: string,
+): Promise<readonly Omit<ErasedPart, 'timeMs'>[]> {
+  const parts = [];
+  // These come first, because push workers move data from them to the other tables.
+  for (const [name, update] of Object.entries(SHARED_ROWS))
+    if (await hasTable(session, name)) {
+      const rows = await session.run(`update ${name} ${update} returning 1`, [user]);
+      parts.push({ what: name.replace('parley_', '').replace('.', ' '), count: rows.length });
+    }
+  for (const [name, owner] of ELSEWHERE)
+    if (await hasTable(session, name))
+      parts.push(await deleteUserRows(session, { name, owner }, user));
+  return parts;
 }
 
 async function hasTable(session: DatabaseSession, name: string): Promise<boolean> {
