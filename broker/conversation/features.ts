@@ -26,6 +26,8 @@ export const FEATURE_LEVEL = {
   pushRounds: 9,
   /** An etag on the system user's commands. Older replicas ignore it, so the proposer checks the level. */
   systemConditions: 9,
+  /** A muted member cannot change a group's name, description, topic or photo. */
+  mutedUpdates: 9,
   /** More than 256 shards. */
   manyShards: 9,
   /** Gateways search the rows that are not indexed yet, so indexing can be deferred. */

@@ -30,6 +30,8 @@ import { SETTINGS_BIT, encodeSettingsByte } from './header.ts';
 import { U48_MAX } from './packed.ts';
 import { encryptionMismatchError } from './encrypted-rows.ts';
 import { checkProperties, checkWritable, setProperties } from './properties.ts';
+import { FEATURE_LEVEL } from './features.ts';
+import { checkMute } from './restrictions.ts';
 import { createDirect } from './direct.ts';
 
 const PICTURE_BYTES_MAX = 64;
@@ -44,7 +46,7 @@ export function applyUpdate(
   const { live, conversation } = context;
   if (isTimerChange(command) && (!live.isCreated || live.header.isDirect))
     return applyDirectTimer(context, command);
-  const forbidden = authorizeUpdate(context, command);
+  const forbidden = authorizeUpdate(context, command) ?? checkMutedUpdate(context, command);
   if (forbidden !== undefined) return reject(context, forbidden);
   const { header } = live;
   const invalid = checkVersion(context, command) ?? checkChannelRules(context, command);
@@ -194,6 +196,18 @@ function authorizeUpdate(
   if (forbidden !== undefined || keepMs === undefined || !live.header.isKeptByOperator)
     return forbidden;
   return createRejection('ROLE_REQUIRED', 'the retention period is set by the server operator');
+}
+
+/** A mute covers every field that shows the caller's own words or image. The member cursor must be at the caller. */
+function checkMutedUpdate(
+  context: ApplyContext,
+  { caller, name, description, pictureMediaId, properties }: UpdateConversationCommand,
+): Rejection | undefined {
+  if (isZero(caller) || context.settings.featureLevel < FEATURE_LEVEL.mutedUpdates)
+    return undefined;
+  return (name ?? description ?? pictureMediaId ?? properties?.topic) === undefined
+    ? undefined
+    : checkMute(context);
 }
 
 /** Returns true if anything changed. */

@@ -62,13 +62,7 @@ export class CallPermissions {
 
   /** Rejects a member whom the application's backend has muted. */
   async requireUnrestricted(): Promise<void> {
-    const { restrictions } = await this.#query(
-      'Link.Details',
-      { conversation: this.#key, withRestrictions: true },
-      { ...this.#caller, user: NO_ID, device: NO_ID },
-    );
-    const own = restrictions.find(({ user }) => encodeId('usr', user) === this.#caller.userId);
-    if (own && own.mutedUntilMs > this.#deps.clock.nowMs())
+    if ((await this.#listRestricted()).includes(this.#caller.userId))
       throw new ParleyError(
         'ROLE_REQUIRED',
         'you are muted in this group: wait until the mute ends',
@@ -113,15 +107,29 @@ export class CallPermissions {
   async listExcluded({ isDirect, participants }: Call): Promise<readonly string[]> {
     if (isDirect) return [];
     const userIds = participants.map(({ userId }) => userId);
-    const [{ members }, blocked] = await Promise.all([
+    const [{ members }, blocked, restricted] = await Promise.all([
       this.#query('Link.Members', { userIds }),
       this.#listBlocked(userIds),
+      this.#listRestricted(),
     ]);
     const own = this.#caller.userId;
     return [
       ...userIds.filter((id) => !members.some(({ userId }) => userId === id)),
+      ...restricted,
       ...blocked.map((id) => (userIds.indexOf(id) > userIds.indexOf(own) ? id : own)),
     ];
+  }
+
+  async #listRestricted(): Promise<readonly string[]> {
+    const { restrictions } = await this.#query(
+      'Link.Details',
+      { conversation: this.#key, withRestrictions: true },
+      { ...this.#caller, user: NO_ID, device: NO_ID },
+    );
+    const nowMs = this.#deps.clock.nowMs();
+    return restrictions.flatMap(({ user, mutedUntilMs }) =>
+      mutedUntilMs > nowMs ? encodeId('usr', user) : [],
+    );
   }
 
   async #listBlocked(userIds: readonly string[]): Promise<readonly string[]> {
