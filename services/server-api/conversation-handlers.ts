@@ -1,8 +1,9 @@
 /** The handlers for conversations and their members. */
+import { badField } from '../../api/common/field-errors.ts';
 import { COMMAND_KIND } from '../../core/command.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import { ROLE } from '../../core/facts.ts';
-import { encodeId } from '../../core/ids.ts';
+import { decodeId, encodeId } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type {
@@ -15,7 +16,7 @@ import type { ServerCallContext, ServerHandlers, UserReferences } from './contra
 import type { ConversationStore } from './conversation-store.ts';
 import { parseGroupFields } from './group-fields.ts';
 import { parseMember, type GroupMembers } from './group-members.ts';
-import { checkBatch, toFailedItem } from './request-rules.ts';
+import { checkBatch, PARLEY_PREFIX, toFailedItem } from './request-rules.ts';
 import {
   formatConversation,
   formatUsers,
@@ -164,6 +165,12 @@ async function upsertGroup(
 ): Promise<Fields<Conversation>> {
   const group = resolveConversation(request.key, call, 'key');
   const fields = parseGroupFields(request);
+  const mistaken = decodeId('cnv', request.key);
+  if (mistaken !== undefined && (await store.exists(mistaken)) && !(await store.exists(group)))
+    throw badField(
+      'key',
+      `is Parley's ID for an existing conversation: write it as ${PARLEY_PREFIX}cnv_…`,
+    );
   const listed = request.members.map((member, i) => {
     const parsed = catchError(() => parseMember(member, lookUp));
     if (parsed instanceof ParleyError) throw toMemberError(parsed, i);

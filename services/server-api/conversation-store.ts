@@ -121,6 +121,16 @@ export class ConversationStore {
     return this.query('Link.Details', conversation, { conversation, withRestrictions });
   }
 
+  async exists(conversation: Uint8Array): Promise<boolean> {
+    try {
+      await this.readDetails(conversation);
+      return true;
+    } catch (thrown) {
+      if (toParleyError(thrown).reason === 'CONVERSATION_UNKNOWN') return false;
+      throw thrown;
+    }
+  }
+
   async listUnread(user: Uint8Array): Promise<Plain<link.UnreadConversation>[]> {
     const all = splitRawIds((await this.query('Link.Directory', user, {}, user)).open);
     const unread: Plain<link.UnreadConversation>[] = [];

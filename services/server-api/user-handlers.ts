@@ -99,17 +99,20 @@ class UserBatches {
     const patches = new Map<string, AppUserPatch>();
     const conditional = new Map<string, AppUserPatch>();
     const conditions = new Map<string, string>();
+    const toExternalId = await this.#resolveUpsertIds(requests.map(({ id }) => id));
     const ids = requests.map((request) => {
       try {
-        const id = checkExternalId(request.id, 'id');
-        if (conditional.has(id) || (request.ifMatch !== '' && patches.has(id)))
+        const id = toExternalId(request.id);
+        // An upsert by Parley's ID must not recreate a user who is deleted in the meantime.
+        const ifMatch = request.ifMatch || (id === request.id ? '' : '*');
+        if (conditional.has(id) || (ifMatch !== '' && patches.has(id)))
           throw badField(
             'id',
-            'is repeated in the batch: list a user only once if you set ifMatch',
+            "is repeated in the batch: list a user only once if you set ifMatch or use Parley's ID",
           );
-        if (request.ifMatch === '') patches.set(id, { ...patches.get(id), ...toPatch(request) });
+        if (ifMatch === '') patches.set(id, { ...patches.get(id), ...toPatch(request) });
         else conditional.set(id, toPatch(request));
-        conditions.set(id, request.ifMatch);
+        conditions.set(id, ifMatch);
         return id;
       } catch (error) {
         return toParleyError(error);
@@ -171,6 +174,29 @@ class UserBatches {
         await end(requireAppUser(found));
       return {};
     });
+  }
+
+  /** Returns a function that converts each ID to an external ID, or throws if the upsert would miss its target. */
+  async #resolveUpsertIds(ids: readonly string[]): Promise<(id: string) => string> {
+    const mistaken = await this.#appUsers.findMistakenIds(ids);
+    const references = ids.filter((id) => parseParleyReference(id) !== undefined);
+    const found = references.length === 0 ? [] : await this.#directory.find(references);
+    const accounts = new Map(references.map((id, i) => [id, found[i]]));
+    return (id) => {
+      if (mistaken.has(id))
+        throw badField(
+          'id',
+          `is Parley's ID for an existing user: write it as ${PARLEY_PREFIX}usr_…`,
+        );
+      const account = accounts.get(id);
+      if (account === undefined) return checkExternalId(id, 'id');
+      if (account instanceof ParleyError || !isAppUser(account))
+        throw badField(
+          'id',
+          'names no user of your application: to create a user, pass your own ID',
+        );
+      return account.external.id;
+    };
   }
 
   /** Reporting success for an existing user's bare `usr_…` would hide that the user still has access. */

@@ -9,7 +9,7 @@ import type { Tokens } from '../contract.ts';
 import { newDeviceId } from '../new-ids.ts';
 import type { AccountRow, IdentityStores } from '../ports.ts';
 import type { SessionLimits, Sessions } from '../sessions.ts';
-import { checkExternalName } from './app-user-rules.ts';
+import { checkExternalName, parseParleyReference } from './app-user-rules.ts';
 import type { AppUser, AppUserStore } from './app-user-store.ts';
 
 /** Validated fields. An absent field keeps its value. */
@@ -52,6 +52,16 @@ export class AppUsers {
   async findAccounts(userIds: readonly UserId[]): Promise<readonly AccountRow[]> {
     const accounts = await this.#options.stores.accounts.findAccounts(userIds);
     return accounts.filter(({ kind }) => kind !== 'deleted');
+  }
+
+  /** Returns the IDs that are the Parley ID of an existing user, and not yet any user's external ID. */
+  async findMistakenIds(externalIds: readonly string[]): Promise<ReadonlySet<string>> {
+    const userIds = externalIds.flatMap((id) => parseParleyReference(`parley:${id}`) ?? []);
+    if (userIds.length === 0) return new Set();
+    const accounts = await this.#options.stores.accounts.findAccounts(userIds);
+    const mistaken = new Set<string>(accounts.map(({ userId }) => userId));
+    for (const { external } of await this.find([...mistaken])) mistaken.delete(external.id);
+    return mistaken;
   }
 
   /** Both maps are keyed by external ID. */

@@ -49,6 +49,11 @@ export async function exchangeToken(
 /** An invalid name or photo must not block the sign-in. */
 async function createUser(users: AppUsers, claims: AppClaims): Promise<AppUser> {
   const { externalId, picture } = claims;
+  if ((await users.findMistakenIds([externalId])).size > 0)
+    throw new ParleyError(
+      'TOKEN_INVALID',
+      "the JWT's sub claim is Parley's ID for an existing user: use your application's ID",
+    );
   const displayName = toDisplayName(claims);
   const patch = { ...(displayName !== '' && { displayName }), ...toPicturePatch(picture) };
   const user = (await users.upsert(new Map([[externalId, patch]]))).get(externalId);

@@ -90,7 +90,7 @@ describe("an application's users", () => {
 
   it('compares IDs exactly', async () => {
     const ids = ['a@b.org', 'A@b.org', 'a/b?c#%', 'é', 'e\u0301', ' ', 'a\0', '__proto__', 'me'];
-    ids.push('😀'.repeat(255), 'parley:usr_x', 'staff', staff.userId);
+    ids.push('😀'.repeat(255), 'parley:usr_x', 'staff', newId('usr', 1));
     const userIds = new Set<string>([staff.userId]);
     for (const id of ids) {
       const user = await upsert(id);
