@@ -8,6 +8,7 @@ import { GrpcPort } from '../gateways/grpc/grpc-port.ts';
 import { createServerService } from '../gateways/grpc/server-service.ts';
 import { SessionsService } from '../gateways/grpc/sessions-service.ts';
 import { Subscriptions } from '../gateways/grpc/subscribe.ts';
+import { createTopicsService, type TopicsPort } from '../gateways/grpc/topics-service.ts';
 import { TlsCertificate } from '../gateways/http/tls-certificate.ts';
 import { KnownUsers } from '../api/runtime/known-users.ts';
 import type { ServerApiPort } from '../api/runtime/ports.ts';
@@ -36,6 +37,7 @@ interface GrpcFrontendOptions extends MainStoresOptions {
   readonly audit: AuditLog;
   /** Returns undefined until the gateway thread has been created. */
   readonly gateway: () => Pick<GatewayCalls, 'getState' | 'connectEdge'> | undefined;
+  readonly topics: TopicsPort;
   readonly media: MessageMedia | undefined;
 }
 
@@ -85,7 +87,12 @@ export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<G
     admission,
   });
   const server = new GrpcPort({
-    services: [broker, sessions, createServerService(admission)],
+    services: [
+      broker,
+      sessions,
+      createServerService(admission),
+      createTopicsService(options.topics),
+    ],
     admission,
     isReady: async () => (await options.gateway()?.getState())?.notReady.length === 0,
     timers: REAL_TIMERS,

@@ -513,7 +513,13 @@ export class ParleyNode {
     const gateway = (): NodeGateway | undefined => this.#gateway?.calls;
     const media = this.#files;
     const { backends } = this.#accountWatcher;
-    return startGrpcFrontend({ ...this.#options, ...stores, accounts, backends, media, gateway });
+    const services = {
+      accounts,
+      backends,
+      media,
+      topics: Workers.createCalls(() => this.#workers),
+    };
+    return startGrpcFrontend({ ...this.#options, ...stores, ...services, gateway });
   }
 
   async #buildStoresOptions(cluster: Cluster): Promise<MainStoresOptions> {

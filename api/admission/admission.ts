@@ -86,7 +86,11 @@ export class Admission {
   admit(policy: Policy, peer: Peer): Promise<Admitted> {
     const { callers } = policy;
     if (callers === 'itself') return this.#admitSession(policy, peer);
-    if (callers === 'backends' || (callers === 'services' && isServiceToken(peer.token)))
+    const servesUsers = this.#options.users !== undefined;
+    if (
+      callers === 'backends' ||
+      (callers === 'services' && (!servesUsers || isServiceToken(peer.token)))
+    )
       return this.#admitService(policy, peer);
     return this.#admitClient(policy, peer);
   }
@@ -185,7 +189,8 @@ export class Admission {
     if (policy.rate !== 'none') this.count(peer, toRateKey(peer.token));
     try {
       if (rule !== undefined) await this.#services.authorize(rule, peer, scopes);
-      if (rule?.callers === 'services') authorizeCall(rule.name, undefined, this.#users.context);
+      if (rule !== undefined && rule.feature !== 'none')
+        authorizeCall(rule.name, undefined, this.#users.context);
       if (policy.authorize !== undefined) await policy.authorize(admitted);
     } catch (error) {
       if (policy.rate === 'none') this.count(peer, `denied ${toRateKey(peer.token)}`);

@@ -65,7 +65,8 @@ describe('row events', () => {
       kind: BODY_KIND.message,
       body: { message },
     });
-    const { messageId, attachments: files, ...data } = event?.data ?? {};
+    const { messageId, attachments: files, body, ...data } = event?.data ?? {};
+    assert.deepEqual(contents.fromJson(JSON.parse(body ?? '')), contents.fromJson({ message }));
     assert.match(messageId ?? '', /^msg_/);
     assert.deepEqual(JSON.parse(files ?? ''), attachments);
     assert.deepEqual(data, {

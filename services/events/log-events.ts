@@ -13,6 +13,7 @@ import { getCodec, type Plain } from '../../proto/codec.ts';
 import type { LoggedAnswer, LoggedConversation } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import {
   ContentSchema,
+  TextMessageSchema,
   type Content,
   type TextMessage,
 } from '../../proto/gen/parley/v1/content_pb.ts';
@@ -38,6 +39,7 @@ interface LogTopic {
 }
 
 const contentCodec = getCodec(ContentSchema);
+const messageCodec = getCodec(TextMessageSchema);
 const KIND_NAMES = new Map<number, string>(
   Object.entries(BODY_KIND).map(([name, kind]) => [kind, name]),
 );
@@ -132,7 +134,6 @@ function toMessageEvents(logged: LoggedRow): readonly EventDraft[] {
   }
 }
 
-/** Returns the parts of a message that go into an event: the text and attachment metadata. */
 function toMessageData(message: Plain<TextMessage> | undefined): EventData {
   if (message === undefined) return {};
   const { text, attachments, fallback, replyTo } = message;
@@ -145,8 +146,11 @@ function toMessageData(message: Plain<TextMessage> | undefined): EventData {
   const mentions = (text?.entities ?? []).flatMap(({ type, userId }) =>
     type === 'mention' ? [userId] : [],
   );
+  const json = messageCodec.toJson(message);
+  const isPlain = text?.entities.length === 0 && Object.keys(json).length === 1;
   return {
     content: text?.body || fallback,
+    body: isPlain ? undefined : JSON.stringify({ message: json }),
     attachments: files.length === 0 ? undefined : JSON.stringify(files),
     mentions: mentions.join(' '),
     replyTo: replyTo || undefined,
@@ -191,7 +195,16 @@ function toConversationEvents({
     : undefined;
   const kind = isGroup ? 'group' : 'direct';
   const target = row.target || undefined;
-  return [['conversation_updated', { kind, change, userId: senderUserId, messageId, target }]];
+  const hasOp = row.bodyKind === BODY_KIND.reaction || row.bodyKind === BODY_KIND.pin;
+  const { reaction, pin } = (hasOp ? decodeContent(row) : undefined) ?? {};
+  const operation = reaction ?? pin;
+  const details = {
+    messageId,
+    target,
+    emoji: reaction?.emoji,
+    op: operation && (operation.op || 'add'),
+  };
+  return [['conversation_updated', { kind, change, userId: senderUserId, ...details }]];
 }
 
 /**

@@ -8,14 +8,14 @@ const TOPIC = 'message-events';
 const PAGE = 400;
 
 /** `counts` gives the number of events per shard, or -1 for a shard without a leader. A position is the number of events read. */
-function createSource(counts: number[]): EventSource {
+function createSource(counts: number[], body = ''): EventSource {
   const createEvent = (shard: number, number: number): TopicEvent => ({
     eventId: `evt_${shard}_${number}`,
     topic: TOPIC,
     type: 'message_sent',
     key: `cnv_${shard}`,
     timeMs: number,
-    data: { content: `${shard}/${number}` },
+    data: { content: `${shard}/${number}`, body },
   });
   return {
     topics: [TOPIC],
@@ -105,6 +105,16 @@ describe('topics', () => {
     const topics = new Topics({ tables: new MemoryTables(), sources: [source], members, clock });
     const page = await topics.read(TOPIC, 'all', 0, { from: 'earliest' });
     assert.deepEqual(new Set(getContents(page)), new Set(['0/1', '1/1']));
+  });
+
+  it('keep each response within the default limit of gRPC clients, and skip no events', async () => {
+    const sources = [createSource([PAGE, PAGE, PAGE, PAGE], '語'.repeat(1000))];
+    const members = { getShards: async () => [] };
+    const topics = new Topics({ tables: new MemoryTables(), sources, members, clock });
+    const first = await topics.read(TOPIC, 'all', 0, { from: 'earliest' });
+    const second = await topics.read(TOPIC, 'all', 0, { after: first.position });
+    assert.ok(Buffer.byteLength(JSON.stringify(first)) < 4 * 2 ** 20);
+    assert.equal(new Set([first, second].flatMap(getContents)).size, 4 * PAGE);
   });
 
   it('start a deleted group from scratch', async () => {

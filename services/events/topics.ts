@@ -47,7 +47,9 @@ const MEMBER_WAIT_MS_MAX = 2_000;
 const SCAN_MS = 5_000;
 /** Once a response reaches this size, the remaining shards are left for the next response. */
 const EVENTS_ENOUGH = 1_000;
-const CHARACTERS_ENOUGH = 400_000;
+const BYTES_ENOUGH = 400_000;
+/** gRPC clients accept 4 MiB by default, and the pages that are read together can exceed that. */
+const BYTES_MAX = 3_500_000;
 const SHARDS_AT_ONCE = 4;
 /**
  * If a read skips more than this many entries without finding any events, the group's position is saved automatically,
@@ -175,11 +177,11 @@ export class Topics {
     const first = this.#rotation++ % Math.max(1, due.length);
     const shards = [...due.slice(first), ...due.slice(0, first)];
     const more: number[] = [];
-    let characters = 0;
+    let bytes = 0;
     let failure: ParleyError | undefined;
     let answered = 0;
     while (shards.length > 0) {
-      const isEnough = events.length >= EVENTS_ENOUGH || characters >= CHARACTERS_ENOUGH;
+      const isEnough = events.length >= EVENTS_ENOUGH || bytes >= BYTES_ENOUGH;
       if (isEnough) return [...more, ...shards];
       const some = shards.splice(0, SHARDS_AT_ONCE);
       const pages = await Promise.allSettled(
@@ -192,9 +194,12 @@ export class Topics {
         }
         answered++;
         const { next, hasMore } = page.value;
+        bytes += estimateBytes(page.value);
+        const fits = events.length === 0 || bytes <= BYTES_MAX;
+        if (hasMore || !fits) more.push(next.shard);
+        if (!fits) continue;
         at.set(next.shard, next);
-        if (hasMore) more.push(next.shard);
-        characters += appendEvents(page.value, events);
+        for (const event of page.value.events) events.push(event);
       }
     }
     // Only fail if every shard failed, so that one shard without a leader does not block the others.
@@ -203,13 +208,14 @@ export class Topics {
   }
 }
 
-function appendEvents(page: SourcePage, events: TopicEvent[]): number {
-  let characters = 0;
-  for (const event of page.events) {
-    events.push(event);
-    characters += (event.data['content']?.length ?? 0) + 300;
+function estimateBytes({ events }: SourcePage): number {
+  let bytes = 0;
+  for (const { data } of events) {
+    bytes += 300;
+    for (const name of ['content', 'body', 'attachments', 'mentions'])
+      bytes += Buffer.byteLength(data[name] ?? '');
   }
-  return characters;
+  return bytes;
 }
 
 function indexByShard(positions: readonly GroupPosition[]): Map<number, GroupPosition> {

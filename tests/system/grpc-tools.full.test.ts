@@ -80,9 +80,15 @@ describe('standard gRPC tools', () => {
 
   it('each port lists its own services', async () => {
     const [grpc, http] = [await inspect('grpc', 'list'), await inspect('http', 'list')];
-    for (const name of [SERVER, 'v1.Health', 'v1.ServerReflection', 'v1alpha.ServerReflection'])
+    for (const name of [
+      SERVER,
+      'TopicsService',
+      'v1.Health',
+      'v1.ServerReflection',
+      'v1alpha.ServerReflection',
+    ])
       assert.ok(grpc.includes(name) && http.includes(name), name);
-    for (const name of ['MessagesService', 'AdminService', 'TopicsService'])
+    for (const name of ['MessagesService', 'AdminService'])
       assert.ok(http.includes(name) && !grpc.includes(name), name);
     assert.ok(grpc.includes(BROKER) && !http.includes(BROKER));
   });
