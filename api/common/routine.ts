@@ -40,7 +40,8 @@ export type RoutineRequest =
   | { readonly ask: 'space' }
   /** Returns the subset of `users` who are disabled or erased. The result is never cached. */
   | { readonly ask: 'disabled-users'; readonly users: readonly Uint8Array[] }
-  | { readonly ask: 'is-app-user'; readonly caller: Caller }
+  /** Returns the subset of `users` whose accounts an application manages. */
+  | { readonly ask: 'app-users'; readonly users: readonly Uint8Array[] }
   | { readonly ask: 'unknown-users'; readonly users: readonly Uint8Array[] }
   | {
       readonly ask: 'identity';
@@ -130,7 +131,7 @@ interface Results {
   'disabled-users': readonly Uint8Array[];
   'unknown-users': readonly Uint8Array[];
   friends: readonly Uint8Array[];
-  'is-app-user': boolean;
+  'app-users': readonly Uint8Array[];
   presence: readonly VisiblePresence[];
   'set-status': Fields<ResponseOf<'Presence.Set'>>;
   search: Candidates;
@@ -220,6 +221,10 @@ export function* waitForSpace(): Routine<void> {
 export function* findUnknownUsers(users: readonly Uint8Array[]): Routine<readonly Uint8Array[]> {
   if (users.length === 0) return [];
   return yield* perform({ ask: 'unknown-users', users });
+}
+
+export function* isAppUser({ user }: Caller): Routine<boolean> {
+  return (yield* perform({ ask: 'app-users', users: [user] })).length > 0;
 }
 
 export function callMedia<C extends keyof MediaOperations>(

@@ -8,7 +8,7 @@ import type { Caller } from '../common/caller.ts';
 import type { GatewayContext } from '../common/contract.ts';
 import { readConversation } from '../encryption/encryption-rules.ts';
 import { repeatAfterSplit } from '../common/repeat-after-split.ts';
-import { perform, queryAll, type Routine } from '../common/routine.ts';
+import { isAppUser, queryAll, type Routine } from '../common/routine.ts';
 import { isShardFailure, listUnavailableShards } from '../sync/availability.ts';
 
 type Shards = Pick<GatewayContext, 'shardCount' | 'isShardUnavailable'>;
@@ -21,8 +21,7 @@ interface DirectoryMatches {
 
 /** An application decides who its users can talk to, so they cannot see or publish channels. */
 export function* requireDirectoryAccess(caller: Caller): Routine<void> {
-  const isAppUser = yield* perform({ ask: 'is-app-user', caller });
-  if (isAppUser)
+  if (yield* isAppUser(caller))
     throw new ParleyError(
       'SCOPE_REQUIRED',
       'an application manages this account, so it cannot use channels: use a regular account',

@@ -12,6 +12,7 @@ import type { Plain } from '../../proto/codec.ts';
 import type * as requests from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import type { ConversationSettings, Me } from '../../proto/gen/parley/v1/types_pb.ts';
 import { parseAddress, type Address } from '../common/address.ts';
+import { authorizeChannelAdd } from './channel-admission.ts';
 import {
   checkListingChange,
   requireDirectoryAccess,
@@ -37,7 +38,7 @@ import {
 } from '../common/limits.ts';
 import { parseProperties } from './conversation-properties.ts';
 import { enableEncryption } from '../encryption/enable-encryption.ts';
-import { isEncrypted, readConversation, requireKeys } from '../encryption/encryption-rules.ts';
+import { readConversation, requireKeys } from '../encryption/encryption-rules.ts';
 import { revokeGuests } from './guests.ts';
 import { LEVEL, requireFeatureLevel } from '../common/feature-level.ts';
 import { encodeMarkerCommand } from '../messages/mark-command.ts';
@@ -205,7 +206,9 @@ export function* addMembers(
   yield* requireCapacity(address.conversation, users, caller, { creates: false, ifVersion });
   yield* requireUsersExist(users);
   yield* requireNotBlocked(caller, users);
-  if (yield* isEncrypted(address.conversation, caller)) yield* requireKeys(users, caller);
+  const conversation = yield* readConversation(address.conversation, caller);
+  yield* authorizeChannelAdd(conversation, users, caller);
+  if (conversation.encryption === 'mls') yield* requireKeys(users, caller);
   const commit = yield* runCommand(
     encodeCommand({
       kind: COMMAND_KIND.addMembers,

@@ -8,6 +8,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { parseId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { InviteAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
 import { parseAddress, type Address } from '../common/address.ts';
 import type { Caller } from '../common/caller.ts';
 import { badField } from '../common/field-errors.ts';
@@ -84,19 +85,21 @@ export function* requireManager(named: string, caller: Caller): Routine<Address>
 
 /** Returns '' if the user is not a member. */
 function* getRole(userId: string, conversationId: string, requester: Caller): Routine<string> {
+  return (yield* readAsMember(userId, conversationId, requester))?.me?.role ?? '';
+}
+
+/** Returns the user's view of the conversation, or undefined if they cannot read it. */
+export function* readAsMember(
+  userId: string,
+  conversationId: string,
+  requester: Caller,
+): Routine<Plain<Conversation> | undefined> {
   const caller = { ...requester, userId, user: parseId('usr', userId, 'userId') };
   const { conversation: key } = parseAddress(conversationId, caller.user, 'conversationId');
   try {
-    const request = { conversationId };
-    const { me } = yield* query({
-      method: 'Conversations.Get',
-      key,
-      caller,
-      request,
-    });
-    return me?.role ?? '';
+    return yield* query({ method: 'Conversations.Get', key, caller, request: { conversationId } });
   } catch (error) {
-    if (error instanceof ParleyError && FORMER_MEMBER.has(error.reason)) return '';
+    if (error instanceof ParleyError && FORMER_MEMBER.has(error.reason)) return undefined;
     throw error;
   }
 }

@@ -11,6 +11,7 @@ import type { CreateGuestRequest } from '../../proto/gen/parley/client/v1/users_
 import { parseAddress } from '../common/address.ts';
 import type { Caller } from '../common/caller.ts';
 import type { GatewayContext } from '../common/contract.ts';
+import { authorizeChannelInvite } from './channel-admission.ts';
 import { getConversation, commandHeader, requireUsersExist } from './conversation-calls.ts';
 import { isInviteAuthorized } from './delegated-access.ts';
 import { requireKeys } from '../encryption/encryption-rules.ts';
@@ -21,7 +22,7 @@ import { badField } from '../common/field-errors.ts';
 import { REQUEST_RULES } from '../methods/request-rules.ts';
 import {
   callIdentity,
-  perform,
+  isAppUser,
   callMedia,
   runCommand,
   query,
@@ -68,8 +69,7 @@ function* createInvite(
   const invite = request.requestId === '' ? context.newUuid() : toInviteId(request.requestId);
   yield* requireFeatureLevel(address.conversation, caller);
   // An invitation would let the user return as a guest after the application revoked their tokens.
-  const isAppUser = yield* perform({ ask: 'is-app-user', caller });
-  if (isAppUser)
+  if (yield* isAppUser(caller))
     throw new ParleyError(
       'SCOPE_REQUIRED',
       'an application manages this account, so it cannot create invitations: add members directly',
@@ -126,6 +126,7 @@ function* acceptInvite(
   const found = yield* tryFindInvite(conversation, { secret });
   if (found?.encrypted === true) yield* requireKeys([caller.user], caller);
   const isBacked = found !== undefined && (yield* isInviteAuthorized(found, caller));
+  if (isBacked) yield* authorizeChannelInvite(conversation, found.creator, caller);
   const presented = isBacked ? secret : NO_SECRET;
   const commit = yield* submitAccept({ conversation, secret: presented, caller, isGuest: false });
   return { response: yield* getConversation(conversation, caller), replayed: commit.replayed };

@@ -230,8 +230,8 @@ export interface IdentityPort {
   findHidingReads(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
   /** Returns the subset of the given users that are disabled or erased. */
   findDisabledUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
-  /** Returns whether an application manages the caller's account. */
-  isAppUser(caller: Caller): Promise<boolean>;
+  /** Returns the users whose accounts an application manages. */
+  findAppUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]>;
   /** Ends all sessions of any guests among the given users, because they have left the only group they belong to. */
   revokeGuests(users: readonly Uint8Array[]): Promise<void>;
   /** Accepts at most 500 users. Unknown users are omitted. */

@@ -259,8 +259,8 @@ export class RoutineRunner {
           (error: unknown) => done(this.#toError(error)),
         );
         return;
-      case 'is-app-user':
-        return this.#settle(identity.isAppUser(request.caller), done);
+      case 'app-users':
+        return this.#settle(identity.findAppUsers(request.users), done);
       case 'disabled-users':
         return this.#settle(identity.findDisabledUsers(request.users), done);
       case 'blocked':

@@ -240,8 +240,8 @@ export class FakeIdentity implements IdentityPort, TokenVerifier, HookVerifier {
     return Promise.resolve(users.filter((user) => this.disabled.has(encodeId('usr', user))));
   }
 
-  isAppUser(): Promise<boolean> {
-    return Promise.resolve(false);
+  findAppUsers(): Promise<readonly Uint8Array[]> {
+    return Promise.resolve([]);
   }
 
   revokeGuests(users: readonly Uint8Array[]): Promise<void> {

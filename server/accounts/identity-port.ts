@@ -112,8 +112,8 @@ export class IdentityGateway implements IdentityPort {
     return toRawIds(await this.#identity.findDisabledUsers({ among: toUserIds(users) }));
   }
 
-  async isAppUser(caller: SessionCaller): Promise<boolean> {
-    return (await this.#identity.getExternalId(toIdentityCaller(caller))) !== undefined;
+  async findAppUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
+    return toRawIds(await this.#identity.findAppUsers(toUserIds(users)));
   }
 
   revokeGuests(users: readonly Uint8Array[]): Promise<void> {

@@ -420,6 +420,8 @@ export interface IdentityService {
   createGuest(request: GuestRequest): Promise<SignInResult>;
   /** Ends all sessions for any of these users who are guests. */
   revokeGuestSessions(userIds: readonly UserId[]): Promise<void>;
+  /** Returns the users whose accounts an application manages. */
+  findAppUsers(userIds: readonly UserId[]): Promise<readonly UserId[]>;
   /** Returns disabled and erased users. */
   findDisabledUsers(filter: DisabledFilter): Promise<readonly UserId[]>;
   /**

@@ -400,6 +400,11 @@ export class Identity implements IdentityService {
     return this.#knownUsers.findUnknown(userIds);
   }
 
+  async findAppUsers(userIds: readonly UserId[]): Promise<readonly UserId[]> {
+    const accounts = await this.#options.stores.accounts.findAccounts(userIds);
+    return accounts.flatMap(({ userId, external }) => (external === undefined ? [] : userId));
+  }
+
   findDisabledUsers(filter: DisabledFilter): Promise<readonly UserId[]> {
     return this.#options.stores.accounts.listDisabledUsers(filter);
   }

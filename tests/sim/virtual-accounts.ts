@@ -116,8 +116,8 @@ class ScopedAccounts implements IdentityPort, TokenVerifier {
     return this.#later(() => []);
   }
 
-  isAppUser(): Promise<boolean> {
-    return this.#later(() => false);
+  findAppUsers(): Promise<readonly Uint8Array[]> {
+    return this.#later(() => []);
   }
 
   /** In the simulation, users never hide their receipts. */

@@ -1,0 +1,54 @@
+/**
+ * Any member of the workspace can join a channel, so membership must not be enough to open it to an application's users.
+ * The log enforces the same rule for guests, but it does not know which users belong to an application.
+ */
+import { isZero, sameBytes } from '../../core/bytes.ts';
+import { ParleyError } from '../../core/errors.ts';
+import { encodeId } from '../../core/ids.ts';
+import type { Plain } from '../../proto/codec.ts';
+import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
+import type { Caller } from '../common/caller.ts';
+import { isAppUser, perform, type Routine } from '../common/routine.ts';
+import { isInGroup, readAsMember } from './delegated-access.ts';
+
+/** `conversation` is the caller's view of it. */
+export function* authorizeChannelAdd(
+  conversation: Plain<Conversation>,
+  users: readonly Uint8Array[],
+  caller: Caller,
+): Routine<void> {
+  if (!conversation.channel || !conversation.me?.role) return;
+  const appUsers = yield* perform({ ask: 'app-users', users: [caller.user, ...users] });
+  if (appUsers.some((user) => sameBytes(user, caller.user)))
+    throw new ParleyError(
+      'SCOPE_REQUIRED',
+      'an application manages this account, so it cannot add members to a channel: contact an owner or admin of the channel',
+    );
+  if (appUsers.length > 0 && !isManager(conversation))
+    throw new ParleyError(
+      'ROLE_REQUIRED',
+      "only owners and admins can add an application's users to a channel",
+    );
+}
+
+export function* authorizeChannelInvite(
+  key: Uint8Array,
+  creator: Uint8Array,
+  caller: Caller,
+): Routine<void> {
+  // Brokers that do not report the creator have no channels.
+  if (isZero(creator) || !(yield* isAppUser(caller))) return;
+  const conversationId = encodeId('cnv', key);
+  const conversation = yield* readAsMember(encodeId('usr', creator), conversationId, caller);
+  // The log rejects the invitation of a former member.
+  if (conversation?.channel !== true || isManager(conversation)) return;
+  if (yield* isInGroup(caller.userId, conversationId, caller)) return;
+  throw new ParleyError(
+    'ROLE_REQUIRED',
+    "this link does not admit an application's users: request a link from an owner or admin of the channel",
+  );
+}
+
+function isManager({ me }: Plain<Conversation>): boolean {
+  return me?.role === 'owner' || me?.role === 'admin';
+}
