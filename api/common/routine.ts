@@ -104,6 +104,8 @@ export interface ModeratedMessage {
   readonly text: string;
   /** The text shown by clients that do not support this kind of message. */
   readonly fallback: string;
+  /** The whole content, in the JSON form of the API. */
+  readonly body: object;
   /** The targets of links in the text. */
   readonly links: readonly string[];
   /** The link preview. */

@@ -131,7 +131,7 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
     const identity = await Identity.open({
       ...{ ...options, stores, passwords, settings: identitySlice(config), mailer, provider },
       background: (name, work) => mails.run(name, work),
-      appJwts: createAppJwtVerifier(config, options.clock),
+      appJwts: createAppJwtVerifier(config, options.clock, options.log),
       supportsAppUsers: () => options.areNodesUpgraded(FEATURE_LEVEL.hardening),
       syncGroups: (userId, named) => groups.sync(userId, named),
     });

@@ -4,6 +4,7 @@ import type { Logger } from '../../core/observe.ts';
 import type { OpenIdProvider } from '../../services/identity/adapters/open-id.ts';
 import type { SmtpMailer } from '../../services/identity/adapters/smtp-mailer.ts';
 import { AppJwtVerifier } from '../../services/identity/app-users/jwt-verifier.ts';
+import { getJwtWarnings } from '../../services/identity/app-users/jwt-warnings.ts';
 import type { Config } from '../config/config-table.ts';
 
 export async function loadOidcProvider(
@@ -20,11 +21,21 @@ export async function loadOidcProvider(
   return new adapter.OpenIdProvider(settings, log, clock);
 }
 
-export function createAppJwtVerifier(config: Config, clock: Clock): AppJwtVerifier | undefined {
+export function createAppJwtVerifier(
+  config: Config,
+  clock: Clock,
+  log: Logger,
+): AppJwtVerifier | undefined {
   const { appJwtIssuer: issuer, appJwtAudience: audience, appJwtJwksUrl: jwksUrl } = config;
   if (issuer === '') return undefined;
   const [key, secret] = [config.appJwtKey.reveal(), config.appJwtSecret.reveal()];
-  return new AppJwtVerifier({ issuer, audience, jwksUrl, key, secret }, clock);
+  const rules = {
+    issuer,
+    claims: config.appJwtClaims,
+    allowsAnonymous: config.appJwtAnonymous === 'allow',
+  };
+  for (const warning of getJwtWarnings(rules)) log.warn(warning);
+  return new AppJwtVerifier({ ...rules, audience, jwksUrl, key, secret }, clock);
 }
 
 export async function loadMailer(config: Config, log: Logger): Promise<SmtpMailer | undefined> {

@@ -136,6 +136,8 @@ export interface Config {
   readonly passwords: 'on' | 'off';
   readonly appJwtIssuer: string;
   readonly appJwtAudience: string;
+  readonly appJwtClaims: string;
+  readonly appJwtAnonymous: 'allow' | 'refuse';
   readonly appJwtJwksUrl: string;
   readonly appJwtKey: Secret;
   readonly appJwtSecret: Secret;
@@ -182,6 +184,7 @@ export interface Config {
   readonly assistantDeadlineMs: number;
   readonly sendHookUrl: string;
   readonly sendHookSecret: Secret;
+  readonly sendHookTimeoutMs: number;
   readonly sendHookUnanswered: 'send' | 'refuse';
   readonly turnUrls: readonly string[];
   readonly turnSecret: Secret;
@@ -783,6 +786,16 @@ export const CONFIG_TABLE: ConfigTable = {
     '',
     'Accepted `aud` claims of application JWTs, separated by commas.',
   ),
+  appJwtClaims: text(
+    '',
+    ONE_LINE,
+    '',
+    '[Rules](../build/jwt-sign-in.md#required-claims) for the claims of application JWTs, separated by commas, such as `aal=aal2,sts!=pending`.',
+  ),
+  appJwtAnonymous: choice(
+    ['allow', 'refuse'],
+    'Whether the anonymous tokens of Supabase and Firebase, and the machine tokens of Auth0, can sign in.',
+  ),
   appJwtJwksUrl: text(
     '',
     /^$|^https?:\/\/[^\s#@/]+(\/[^\s#]*)?$/,
@@ -1048,7 +1061,7 @@ export const CONFIG_TABLE: ConfigTable = {
     '',
     /^$|^https?:\/\/[^\s/?#@]+([/?#]\S*)?$/,
     'URL without a user name',
-    'URL of a [hook](../build/bots.md#moderation-hook) that can reject or modify each message before it is sent. Every send waits up to 300 ms for the response. If empty, no hook is called.',
+    'URL of a [hook](../build/bots.md#moderation-hook) that can reject or modify each message before it is sent. If empty, no hook is called.',
   ),
   sendHookSecret: {
     type: 'secret',
@@ -1059,6 +1072,12 @@ export const CONFIG_TABLE: ConfigTable = {
     reloadable: false,
     doc: 'Secret that signs requests to `PARLEY_SEND_HOOK_URL`. Required if that URL is set.',
   },
+  sendHookTimeoutMs: integer(
+    300,
+    'ms',
+    { min: 50, max: 5_000 },
+    'Time that `PARLEY_SEND_HOOK_URL` has to respond. The sender waits for the response.',
+  ),
   sendHookUnanswered: choice(
     ['send', 'refuse'],
     'Whether messages are allowed or rejected while `PARLEY_SEND_HOOK_URL` is not responding.',

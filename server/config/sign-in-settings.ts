@@ -1,4 +1,8 @@
 /** Checks that the sign-in settings are consistent with each other. */
+import {
+  listRequiredValues,
+  parseClaimRules,
+} from '../../services/identity/app-users/claim-rules.ts';
 import { parseJwtKey } from '../../services/identity/app-users/jwt-key.ts';
 import { isMultiTenantIssuer } from '../../services/identity/sign-in/provider.ts';
 import type { Config } from './config-table.ts';
@@ -49,8 +53,13 @@ function validateAppJwtConfig(config: Config): readonly string[] {
   const sources = [jwksUrl, key, config.appJwtSecret.reveal()].filter((text) => text !== '');
   if (issuer === '' && audience === '' && sources.length === 0) return [];
   const problems: string[] = [];
-  if (issuer === '' || audience === '')
-    problems.push('application JWTs need both PARLEY_APP_JWT_ISSUER and PARLEY_APP_JWT_AUDIENCE');
+  const claims = parseClaimRules(config.appJwtClaims);
+  if ('problem' in claims) problems.push(`PARLEY_APP_JWT_CLAIMS ${claims.problem}`);
+  const requiresParty = 'rules' in claims && listRequiredValues(claims.rules, 'azp').length > 0;
+  if (issuer === '' || (audience === '' && !requiresParty))
+    problems.push(
+      'application JWTs need both PARLEY_APP_JWT_ISSUER and PARLEY_APP_JWT_AUDIENCE (for tokens without an audience, require azp in PARLEY_APP_JWT_CLAIMS)',
+    );
   if (sources.length !== 1)
     problems.push(
       'set exactly one of PARLEY_APP_JWT_JWKS_URL, PARLEY_APP_JWT_KEY and PARLEY_APP_JWT_SECRET',

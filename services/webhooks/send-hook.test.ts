@@ -16,6 +16,7 @@ const MESSAGE: ModeratedMessage = {
   clientMessageId: '0f3c',
   text: 'hi',
   fallback: '',
+  body: {},
   links: [],
   attachments: [],
 };
@@ -28,7 +29,7 @@ class HookFixture {
   hook(unanswered: 'send' | 'refuse' = 'send'): SendHook {
     return new SendHook({
       ...{ url: 'https://rules.example', secret: new Secret('a secret of the operator') },
-      ...{ unanswered, clock: this.time, log: NOOP_LOGGER },
+      ...{ unanswered, deadlineMs: 300, clock: this.time, log: NOOP_LOGGER },
       fetch: async (request) => {
         this.requests.push(request);
         const answer = { url: '', status: 200, headers: {}, body: Buffer.from(''), isCut: false };

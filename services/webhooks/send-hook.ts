@@ -22,12 +22,14 @@ import type { Secret } from '../system/secret.ts';
 interface SendHookSettings {
   readonly sendHookUrl: string;
   readonly sendHookSecret: Secret;
+  readonly sendHookTimeoutMs: number;
   readonly sendHookUnanswered: 'send' | 'refuse';
 }
 
 interface SendHookOptions {
   readonly url: string;
   readonly secret: Secret;
+  readonly deadlineMs: number;
   /** How to handle messages while the hook is not responding. */
   readonly unanswered: 'send' | 'refuse';
   readonly fetch: (request: PublicRequest) => Promise<PublicResponse>;
@@ -35,7 +37,6 @@ interface SendHookOptions {
   readonly log: Logger;
 }
 
-const DEADLINE_MS = 300;
 const ANSWER_BYTES_MAX = 64 * 1024;
 const MISSES_MAX = 3;
 const PAUSE_MS = 60_000;
@@ -67,7 +68,7 @@ export class SendHook implements Metered {
       // text that breaks it.
       if (thrown instanceof ParleyError) this.#recordMiss(thrown.message);
       else this.#logBadResponse(thrown);
-      return this.#fallBack('unanswered', DEADLINE_MS);
+      return this.#fallBack('unanswered', this.#options.deadlineMs);
     }
   }
 
@@ -91,7 +92,7 @@ export class SendHook implements Metered {
   }
 
   async #callHook(message: ModeratedMessage): Promise<Verdict> {
-    const { url, secret, fetch, clock } = this.#options;
+    const { url, secret, fetch, clock, deadlineMs } = this.#options;
     const timeMs = clock.nowMs();
     const body = JSON.stringify({ type: 'message.sending', timeMs, ...message });
     const signed = buildSignedHeaders({ id: message.clientMessageId, timeMs, body }, [
@@ -99,7 +100,7 @@ export class SendHook implements Metered {
     ]);
     const answer = await fetch({
       ...{ url, method: 'POST', body, headers: { 'content-type': 'application/json', ...signed } },
-      ...{ bytesMax: ANSWER_BYTES_MAX, deadlineMs: DEADLINE_MS },
+      ...{ bytesMax: ANSWER_BYTES_MAX, deadlineMs },
     });
     if (answer.status < 200 || answer.status > 299) throw new Error(`status ${answer.status}`);
     return parseVerdict(answer.body.toString('utf8'));
@@ -143,6 +144,7 @@ export function createSendHook(config: SendHookSettings, log: Logger): SendHook 
   return new SendHook({
     url: config.sendHookUrl,
     secret: config.sendHookSecret,
+    deadlineMs: config.sendHookTimeoutMs,
     unanswered: config.sendHookUnanswered,
     fetch: (request) => outside.fetch(request),
     clock: REAL_CLOCK,

@@ -19,7 +19,7 @@ function createVerifier(
 ): AppJwtVerifier {
   const settings = { issuer: 'shop', audience: 'chat', jwksUrl: '', key: '', secret: '' };
   const clock = { nowMs: () => NOW * 1000, monotonicMs };
-  return new AppJwtVerifier({ ...settings, ...source }, clock);
+  return new AppJwtVerifier({ claims: '', allowsAnonymous: true, ...settings, ...source }, clock);
 }
 
 function sign(
@@ -76,6 +76,7 @@ describe('application JWTs', () => {
     [{ iss: 'other' }, /issuer \(iss\) must be "shop"/],
     [{ aud: 'other' }, /audience \(aud\) must be "chat"/],
     [{ aud: undefined }, /\(aud\) is missing.*ID token/],
+    [{ aud: undefined, azp: 'web' }, /\(aud\) is missing.*Clerk/],
     [{ exp: undefined }, /exp claim is missing/],
     [{ iat: undefined }, /iat claim is missing/],
     [{ sub: undefined }, /sub claim is missing/],
@@ -96,6 +97,26 @@ describe('application JWTs', () => {
     it(`names the cause: ${cause.source}`, async () => {
       await assert.rejects(verifier.verify(await sign(claims)), cause);
     });
+
+  it('accepts a required azp in place of an audience, but no token for another service', async () => {
+    const clerk = createVerifier({ key: toPem(EC.publicKey), audience: '', claims: 'azp=web' });
+    assert.equal((await clerk.verify(await sign({ aud: undefined, azp: 'web' }))).externalId, '42');
+    await assert.rejects(clerk.verify(await sign({ aud: undefined })), /azp claim must be "web"/);
+    await assert.rejects(clerk.verify(await sign({ azp: 'web' })), /another service/);
+  });
+
+  it('rejects anonymous and machine tokens unless they are allowed', async () => {
+    const strict = createVerifier({ key: toPem(EC.publicKey), allowsAnonymous: false });
+    await strict.verify(await sign({ is_anonymous: false }));
+    for (const claims of [
+      { is_anonymous: true },
+      { firebase: { sign_in_provider: 'anonymous' } },
+      { sub: 'abc@clients' },
+    ]) {
+      await verifier.verify(await sign(claims));
+      await assert.rejects(strict.verify(await sign(claims)), /anonymous visitor or a machine/);
+    }
+  });
 
   it('rejects unsigned tokens, key confusion, other keys and other formats', async () => {
     const confused = await sign({}, { alg: 'HS256' }, Buffer.from(toPem(EC.publicKey)));

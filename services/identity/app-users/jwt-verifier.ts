@@ -5,14 +5,18 @@ import type { Clock } from '../../../core/clock.ts';
 import { getErrorCode, ParleyError, toErrorMessage } from '../../../core/errors.ts';
 import { invariant } from '../../../core/invariant.ts';
 import { checkExternalId } from './app-user-rules.ts';
+import { findBrokenRule, isAnonymous, parseClaimRules, type ClaimRule } from './claim-rules.ts';
 import { JwksCache } from './jwks-cache.ts';
 import { parseJwtKey, PUBLIC_KEY_ALGORITHMS } from './jwt-key.ts';
 
 /** Exactly one of `jwksUrl`, `key` and `secret` is not empty. */
 export interface AppJwtSettings {
   readonly issuer: string;
-  /** A comma-separated list. */
+  /** A comma-separated list. It can be empty only if `claims` requires `azp`. */
   readonly audience: string;
+  /** Rules for `parseClaimRules`. */
+  readonly claims: string;
+  readonly allowsAnonymous: boolean;
   readonly jwksUrl: string;
   readonly key: string;
   readonly secret: string;
@@ -41,12 +45,16 @@ const JWE_PARTS = 5;
 export class AppJwtVerifier {
   readonly #settings: AppJwtSettings;
   readonly #audiences: string[];
+  readonly #rules: readonly ClaimRule[];
   readonly #clock: Clock;
   readonly #keys: KeySource;
 
   constructor(settings: AppJwtSettings, clock: Clock) {
     this.#settings = settings;
     this.#audiences = settings.audience.split(',').flatMap((each) => each.trim() || []);
+    const parsed = parseClaimRules(settings.claims);
+    invariant('rules' in parsed, 'app-jwt.claims-validated');
+    this.#rules = parsed.rules;
     this.#clock = clock;
     this.#keys = createKeySource(settings, clock);
   }
@@ -60,7 +68,7 @@ export class AppJwtVerifier {
     const { payload } = await jwtVerify(token, this.#keys.getKey, {
       algorithms: [...this.#keys.algorithms],
       issuer: this.#settings.issuer,
-      audience: this.#audiences,
+      ...(this.#settings.audience !== '' && { audience: this.#audiences }),
       requiredClaims: ['sub', 'exp', 'iat'],
       maxTokenAge: JWT_AGE_MS_MAX / 1000,
       clockTolerance: CLOCK_SKEW_SECONDS,
@@ -70,8 +78,23 @@ export class AppJwtVerifier {
     });
     const unitError = findUnitError(payload);
     if (unitError !== undefined) throw unitError;
+    this.#authorize(payload);
     const { sub, iat = 0 } = payload;
     return { externalId: parseSubject(sub), issueTimeMs: iat * 1000, ...readProfile(payload) };
+  }
+
+  #authorize(payload: JWTPayload): void {
+    const { audience, allowsAnonymous } = this.#settings;
+    if (audience === '' && payload.aud !== undefined)
+      throw invalid(
+        'audience (aud) names another service: add it to PARLEY_APP_JWT_AUDIENCE to accept it',
+      );
+    if (!allowsAnonymous && isAnonymous(payload))
+      throw invalid(
+        'subject is an anonymous visitor or a machine: sign in as a user (PARLEY_APP_JWT_ANONYMOUS)',
+      );
+    const broken = findBrokenRule(this.#rules, payload);
+    if (broken !== undefined) throw invalid(`${broken} (PARLEY_APP_JWT_CLAIMS)`);
   }
 
   #convertError(error: unknown): ParleyError {
@@ -95,10 +118,12 @@ export class AppJwtVerifier {
   }
 
   /** The signature is valid at this point, so the expected values are revealed only to the holder of a signed token. */
-  #describeClaim({ claim, reason }: errors.JWTClaimValidationFailed): string {
+  #describeClaim({ claim, reason, payload }: errors.JWTClaimValidationFailed): string {
     const { issuer } = this.#settings;
     const audience = this.#audiences.join('" or "');
     if (claim === 'iss') return `issuer (iss) must be "${issuer}" (PARLEY_APP_JWT_ISSUER)`;
+    if (claim === 'aud' && reason === 'missing' && 'azp' in payload)
+      return 'audience (aud) is missing: with Clerk, remove PARLEY_APP_JWT_AUDIENCE and require azp in PARLEY_APP_JWT_CLAIMS';
     if (claim === 'aud' && reason === 'missing')
       return `audience (aud) is missing: set it to "${audience}" (with Amazon Cognito, send the ID token instead of the access token)`;
     if (claim === 'aud') return `audience (aud) must be "${audience}" (PARLEY_APP_JWT_AUDIENCE)`;

@@ -1,0 +1,79 @@
+import assert from 'node:assert/strict';
+import fc from 'fast-check';
+import { describe, it } from 'mocha';
+import { findBrokenRule, parseClaimRules } from './claim-rules.ts';
+import { getJwtWarnings } from './jwt-warnings.ts';
+
+function check(text: string, claims: object): string | undefined {
+  const parsed = parseClaimRules(text);
+  return 'problem' in parsed ? parsed.problem : findBrokenRule(parsed.rules, claims);
+}
+
+describe('claim rules', () => {
+  it('require every name, and accept any value of a repeated name', () => {
+    const rules = 'aal=aal2, azp=https://a.example, azp=https://b.example,';
+    assert.equal(check(rules, { aal: 'aal2', azp: 'https://b.example' }), undefined);
+    assert.equal(check(rules, { azp: 'https://a.example' }), 'aal claim must be "aal2"');
+    assert.match(check(rules, { aal: 'aal2', azp: '' }) ?? '', /a\.example" or "https/);
+  });
+
+  it('read booleans, lists, nested claims and names with dots', () => {
+    const claims = {
+      email_verified: true,
+      amr: [{ method: 'password' }, { method: 'totp' }],
+      'https://shop.example/roles': ['buyer'],
+      plan: null,
+    };
+    for (const rule of [
+      'email_verified=true',
+      'amr.method=totp',
+      'https://shop.example/roles=buyer',
+    ]) {
+      assert.equal(check(rule, claims), undefined);
+      assert.match(check(rule.replace('=', '!='), claims) ?? '', /must not be/);
+    }
+    for (const rule of ['plan=null', 'constructor.name=Object', 'amr.length=2'])
+      assert.match(check(rule, claims) ?? '', /must be/);
+    assert.equal(check('sts!=pending', claims), undefined);
+  });
+
+  it('reject other notations instead of ignoring them', () => {
+    for (const text of ['aal', 'aal=', 'aal==aal2', 'sts=!a', 'sts!="a"', 'a!=b c!=d', '{"a":"b"}'])
+      assert.match(check(text, {}) ?? '', /invalid rule/, text);
+  });
+
+  it('parse any rules with any spacing', () => {
+    const word = fc.stringMatching(/^[\w.:/|@-]{1,20}$/);
+    const rule = fc.record(
+      { name: word, value: word, isForbidden: fc.boolean() },
+      { noNullPrototype: true },
+    );
+    fc.assert(
+      fc.property(fc.array(rule), fc.constantFrom('', ' ', '\t', '\u00a0'), (rules, space) => {
+        const parts = rules.map((one) => [
+          '',
+          one.name,
+          one.isForbidden ? '!=' : '=',
+          one.value,
+          '',
+        ]);
+        assert.deepEqual(parseClaimRules(parts.map((part) => part.join(space)).join()), { rules });
+      }),
+    );
+  });
+});
+
+describe('warnings about JWT providers', () => {
+  it('name each unsafe setup, and no documented setup', () => {
+    for (const [issuer, claims, count] of [
+      ['https://project.supabase.co/auth/v1', 'aal=aal2', 2],
+      ['https://securetoken.google.com/project', '', 1],
+      ['https://shop.eu.auth0.com/', 'azp=client', 1],
+      ['https://clerk.shop.example', 'azp=https://shop.example,sts!=pending', 1],
+      ['shop', '', 0],
+    ] as const) {
+      assert.equal(getJwtWarnings({ issuer, claims: '', allowsAnonymous: true }).length, count);
+      assert.deepEqual(getJwtWarnings({ issuer, claims, allowsAnonymous: false }), []);
+    }
+  });
+});

@@ -1,0 +1,64 @@
+/** Rules for the claims of an application JWT. A valid signature alone does not prove that a user has fully signed in. */
+
+export interface ClaimRule {
+  readonly name: string;
+  readonly value: string;
+  readonly isForbidden: boolean;
+}
+
+const RULE = /^([^\s=!"'{}]+)\s*(!?)=\s*([^=!"'\s][^="']*)$/;
+
+/** Parses `name=value` and `name!=value` rules, separated by commas. */
+export function parseClaimRules(
+  text: string,
+): { readonly rules: readonly ClaimRule[] } | { readonly problem: string } {
+  const rules: ClaimRule[] = [];
+  for (const part of text.split(',').flatMap((each) => each.trim() || [])) {
+    const [, name, negation, value] = RULE.exec(part) ?? [];
+    if (name === undefined || value === undefined)
+      return {
+        problem: `has the invalid rule ${part}: write name=value or name!=value without quotes, and separate rules with commas`,
+      };
+    rules.push({ name, value, isForbidden: negation === '!' });
+  }
+  return { rules };
+}
+
+/** Describes the first rule that the claims break. Required values with the same name are alternatives. */
+export function findBrokenRule(rules: readonly ClaimRule[], claims: object): string | undefined {
+  for (const { name, value, isForbidden } of rules) {
+    const actual = readValues(claims, name);
+    if (isForbidden) {
+      if (actual.includes(value)) return `${name} claim must not be "${value}"`;
+      continue;
+    }
+    const allowed = listRequiredValues(rules, name);
+    if (!allowed.some((each) => actual.includes(each)))
+      return `${name} claim must be "${allowed.join('" or "')}"`;
+  }
+  return undefined;
+}
+
+export function listRequiredValues(rules: readonly ClaimRule[], name: string): readonly string[] {
+  return rules.flatMap((rule) => (rule.name === name && !rule.isForbidden ? rule.value : []));
+}
+
+/** Recognizes the anonymous visitors of Supabase and Firebase, and the machine tokens of Auth0. */
+export function isAnonymous(claims: object): boolean {
+  return (
+    readValues(claims, 'is_anonymous').includes('true') ||
+    readValues(claims, 'firebase.sign_in_provider').includes('anonymous') ||
+    readValues(claims, 'sub').some((subject) => subject.endsWith('@clients'))
+  );
+}
+
+/** A dot selects a nested claim, unless the whole name is a claim, as with Auth0's names that are URLs. */
+function readValues(parent: unknown, name: string): readonly string[] {
+  if (typeof parent !== 'object' || parent === null) return [];
+  return Object.entries(parent).flatMap(([key, value]: [string, unknown]) => {
+    const items: unknown[] = Array.isArray(value) ? value : [value];
+    if (key === name) return items.filter((item) => typeof item !== 'object').map(String);
+    if (Object.hasOwn(parent, name) || !name.startsWith(`${key}.`)) return [];
+    return items.flatMap((item) => readValues(item, name.slice(key.length + 1)));
+  });
+}
