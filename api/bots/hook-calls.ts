@@ -13,6 +13,8 @@ import type {
 } from '../../proto/gen/parley/client/v1/bots_pb.ts';
 import type { Caller } from '../common/caller.ts';
 import { addMembers, removeMember } from '../conversations/conversation-calls.ts';
+import type { GatewayContext } from '../common/contract.ts';
+import { requireUnmuted } from '../conversations/muted-members.ts';
 import { canCreatorManage, isInGroup, requireManager } from '../conversations/delegated-access.ts';
 import { badField } from '../common/field-errors.ts';
 import { callIdentity, type Routine } from '../common/routine.ts';
@@ -27,8 +29,10 @@ export const HOOK_HANDLERS: Handlers<'Bots.CreateHook' | 'Bots.ListHooks' | 'Bot
 function* createHook(
   request: Plain<CreateHookRequest>,
   caller: Caller,
+  context: GatewayContext,
 ): Routine<Reply<'Bots.CreateHook'>> {
   const { conversationId } = yield* requireManager(request.conversationId, caller);
+  yield* requireUnmuted(conversationId, caller, context.wallMs());
   const params = { conversationId, name: request.name };
   const hook = yield* callIdentity('Bots.CreateHook', params, caller);
   const { hookId = '' } = hook;

@@ -13,6 +13,7 @@ import { parseAddress, type Address } from '../common/address.ts';
 import type { Caller } from '../common/caller.ts';
 import { badField } from '../common/field-errors.ts';
 import { perform, query, type Routine } from '../common/routine.ts';
+import { listMutedMembers } from './muted-members.ts';
 
 interface HookCreator {
   readonly caller: Caller;
@@ -39,13 +40,18 @@ export function* isInviteAuthorized(
   return blocked.length === 0;
 }
 
-/** Rejects unless the webhook's creator has an active account and is an owner or admin of the group. */
-export function* requireHookCreator(hook: HookCreator): Routine<void> {
-  if (yield* canCreatorManage(hook)) return;
-  throw new ParleyError(
-    'ROLE_REQUIRED',
-    'the creator of this webhook no longer manages the group: create a new webhook',
-  );
+/** Rejects unless the webhook's creator has an active account, is an owner or admin of the group, and is not muted. */
+export function* requireHookCreator(hook: HookCreator, nowMs: number): Routine<void> {
+  if (!(yield* canCreatorManage(hook)))
+    throw new ParleyError(
+      'ROLE_REQUIRED',
+      'the creator of this webhook no longer manages the group: create a new webhook',
+    );
+  if ((yield* listMutedMembers(hook.conversationId, hook.caller, nowMs)).includes(hook.creatorId))
+    throw new ParleyError(
+      'ROLE_REQUIRED',
+      'the creator of this webhook is muted in the group: wait until the mute ends',
+    );
 }
 
 export function* canCreatorManage({

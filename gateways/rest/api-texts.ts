@@ -620,7 +620,7 @@ ServerItemResult.error: Absent if the item succeeded.
 ServerUser.id: Your application's ID for the user.
 ServerUser.userId: Parley's ID for the user, which clients see.
 ServerUser.etag: The user's version. Pass it as \`ifMatch\` to make a write conditional.
-ServerUpsertUserRequest.id: Any string of 1 to 255 characters. IDs are compared exactly.
+ServerUpsertUserRequest.id: Any string of 1 to 255 characters. IDs are compared exactly. To update a user by Parley's ID, write \`parley:usr_…\`.
 ServerUpsertUserRequest.name: The display name, of at most 100 characters.
 ServerUpsertUserRequest.avatarUrl: The http or https URL of the user's photo. An empty string removes it. Your clients receive it as \`pictureUrl\`, but Parley's own web client shows initials instead.
 ServerUpsertUserRequest.custom: A JSON object of at most 5 KiB, which replaces the previous one. Other users can read it.

@@ -79,6 +79,7 @@ export class HttpFixture {
       operators: this.operators,
     });
     const hooks = new IncomingHooks({
+      wallMs: () => context.wallMs(),
       ...{ calls: new JsonCalls(runner, context, admission), admission },
       isEnabled: () => true,
     });

@@ -268,6 +268,7 @@ export class HttpFrontend {
     const lostUpgrades = new FailedUpgradeHandler(REAL_CLOCK, log);
     const exports = new ExportPages(admission, this.#options.exports);
     const hooks = new IncomingHooks({
+      wallMs: () => context.wallMs(),
       calls: new JsonCalls(runner, context, admission),
       admission,
       isEnabled: () => context.features.includes('bots'),

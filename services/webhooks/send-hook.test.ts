@@ -86,6 +86,12 @@ describe('the send hook', () => {
     assert.deepEqual(await hook.moderate(MESSAGE), { is: 'refuse', text: 'no' });
   });
 
+  it('rejects a message that is too large for the receiver', async () => {
+    const rules = new HookFixture();
+    rules.answer = () => ({ status: 413 });
+    assert.equal((await rules.hook().moderate(MESSAGE)).is, 'refuse');
+  });
+
   it('blocks messages that get no decision if the operator configures that', async () => {
     const rules = new HookFixture();
     rules.answer = () => ({ status: 500 });

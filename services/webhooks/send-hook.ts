@@ -102,6 +102,9 @@ export class SendHook implements Metered {
       ...{ url, method: 'POST', body, headers: { 'content-type': 'application/json', ...signed } },
       ...{ bytesMax: ANSWER_BYTES_MAX, deadlineMs },
     });
+    // The sender chooses the size, so a request that is too large must not bypass the hook.
+    if (answer.status === 413)
+      return { is: 'refuse', text: 'This message is too large to be checked. Shorten it.' };
     if (answer.status < 200 || answer.status > 299) throw new Error(`status ${answer.status}`);
     return parseVerdict(answer.body.toString('utf8'));
   }

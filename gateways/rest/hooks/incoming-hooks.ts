@@ -24,6 +24,7 @@ interface HooksOptions {
   readonly admission: Admission;
   /** Returns false if the operator has disabled incoming webhooks. */
   readonly isEnabled: () => boolean;
+  readonly wallMs: () => number;
 }
 
 const PATH = /^\/hooks\/(phk_[A-Za-z0-9_-]{1,100})\/?$/;
@@ -78,13 +79,14 @@ export class IncomingHooks implements HttpService {
   }
 
   async #post(exchange: HttpExchange): Promise<void> {
-    const { calls, admission, isEnabled } = this.#options;
+    const { calls, admission, isEnabled, wallMs } = this.#options;
     const { request, address } = exchange;
     const [, secret] = PATH.exec(request.path) ?? [];
     if (secret === undefined || !isEnabled()) throw new SlackError('no_service');
     const { caller, conversationId: to } = await admission.admitHook(
       { ...toPeer(exchange), token: secret },
-      (hook) => calls.runRoutine(requireHookCreator(hook), { caller: hook.caller, address }),
+      (hook) =>
+        calls.runRoutine(requireHookCreator(hook, wallMs()), { caller: hook.caller, address }),
     );
     const body = await readBytes(request);
     const payload = await admission.meter({ caller, address }, body.length, () =>

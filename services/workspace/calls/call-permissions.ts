@@ -1,11 +1,11 @@
 /** Decides who may start, join and stay in a call, from the conversation's log and the users' blocks. */
 import type { Clock } from '../../../core/clock.ts';
-import { NO_ID } from '../../../core/command.ts';
 import { ParleyError } from '../../../core/errors.ts';
-import { encodeId, parseId, type UserId } from '../../../core/ids.ts';
+import { parseId, type UserId } from '../../../core/ids.ts';
 import { isBot } from '../../../api/bots/bots.ts';
 import type { Caller } from '../../../api/common/caller.ts';
 import { badField } from '../../../api/common/field-errors.ts';
+import { listMutedMembers, requireUnmuted } from '../../../api/conversations/muted-members.ts';
 import { readMessageAt } from '../../../api/messages/read-message.ts';
 import { query, type Query, type QueryResponse } from '../../../api/common/routine.ts';
 import type { Plain } from '../../../proto/codec.ts';
@@ -61,12 +61,9 @@ export class CallPermissions {
   }
 
   /** Rejects a member whom the application's backend has muted. */
-  async requireUnrestricted(): Promise<void> {
-    if ((await this.#listRestricted()).includes(this.#caller.userId))
-      throw new ParleyError(
-        'ROLE_REQUIRED',
-        'you are muted in this group: wait until the mute ends',
-      );
+  requireUnrestricted(): Promise<void> {
+    const nowMs = this.#deps.clock.nowMs();
+    return runRoutine(requireUnmuted(this.#conversationId, this.#caller, nowMs), this.#deps);
   }
 
   /** The message proves that the caller may post, so mutes, admin-only groups and send hooks also apply to ringing. */
@@ -110,7 +107,10 @@ export class CallPermissions {
     const [{ members }, blocked, restricted] = await Promise.all([
       this.#query('Link.Members', { userIds }),
       this.#listBlocked(userIds),
-      this.#listRestricted(),
+      runRoutine(
+        listMutedMembers(this.#conversationId, this.#caller, this.#deps.clock.nowMs()),
+        this.#deps,
+      ),
     ]);
     const own = this.#caller.userId;
     return [
@@ -118,18 +118,6 @@ export class CallPermissions {
       ...restricted,
       ...blocked.map((id) => (userIds.indexOf(id) > userIds.indexOf(own) ? id : own)),
     ];
-  }
-
-  async #listRestricted(): Promise<readonly string[]> {
-    const { restrictions } = await this.#query(
-      'Link.Details',
-      { conversation: this.#key, withRestrictions: true },
-      { ...this.#caller, user: NO_ID, device: NO_ID },
-    );
-    const nowMs = this.#deps.clock.nowMs();
-    return restrictions.flatMap(({ user, mutedUntilMs }) =>
-      mutedUntilMs > nowMs ? encodeId('usr', user) : [],
-    );
   }
 
   async #listBlocked(userIds: readonly string[]): Promise<readonly string[]> {

@@ -1,6 +1,6 @@
 // @no-rerun
 // @covers api/conversations/channel-admission services/workspace/calls services/identity/app-users services/server-api gateways/grpc/topics-service services/webhooks/send-hook
-/** What a backend can see, and the rules that its users cannot bypass. */
+/** Tests the content that a backend receives, and the rules that its users cannot bypass. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
@@ -65,7 +65,12 @@ describe("a backend's authority", () => {
       channel: true,
       members: [member.userId],
     });
-    return { owner, member, conversationId, path: `/v1/conversations/${conversationId}` };
+    return {
+      owner,
+      member,
+      conversationId: String(conversationId),
+      path: `/v1/conversations/${String(conversationId)}`,
+    };
   }
 
   before(async () => {
@@ -129,7 +134,11 @@ describe("a backend's authority", () => {
     const customer = await createCustomer();
     const accept = async (user: RestUser, inviter: RestUser) => {
       const { code } = await inviter.request('POST', `${path}/invites`, {});
-      const { reason, status } = await user.request('POST', `/v1/invites/${code}:accept`, {});
+      const { reason, status } = await user.request(
+        'POST',
+        `/v1/invites/${String(code)}:accept`,
+        {},
+      );
       return reason ?? status;
     };
     assert.equal(await accept(customer, member), 'ROLE_REQUIRED');
@@ -172,6 +181,19 @@ describe("a backend's authority", () => {
       assert.match(String((await update(field))['message']), /you are muted/, field);
     await backend.call(`DELETE ${mute}`);
     assert.equal((await update('name'))['name'], 'Call me');
+  });
+
+  it('stops the webhooks of a muted admin until the mute ends', async () => {
+    const { owner, conversationId, path } = await createChannel();
+    const create = () => owner.request('POST', `${path}/hooks`, { name: 'Builds' });
+    const url = server.url + String((await create())['path']);
+    const post = async () =>
+      (await fetch(url, { method: 'POST', body: '{"text":"Call me"}' })).status;
+    const mute = `conversations/parley:${conversationId}/mutes/parley:${owner.userId}`;
+    await backend.call(`PUT ${mute}`, { untilMs: Date.UTC(2100, 0) });
+    assert.deepEqual([await post(), (await create())['status']], [403, 403]);
+    await backend.call(`DELETE ${mute}`);
+    assert.equal(await post(), 200);
   });
 
   it("removes a muted member from a call at another participant's heartbeat", async () => {
@@ -237,7 +259,9 @@ describe("a backend's authority", () => {
       TopicsService,
       createGrpcTransport({ baseUrl: `http://127.0.0.1:${grpcPort}` }),
     );
-    const authorize = (token: unknown) => ({ headers: { authorization: `Bearer ${token}` } });
+    const authorize = (token: unknown) => ({
+      headers: { authorization: `Bearer ${String(token)}` },
+    });
     const [request, options] = [
       { topic: 'message-events', group: 'grpc' },
       authorize(created['text']),
@@ -252,7 +276,8 @@ describe("a backend's authority", () => {
     const pages = topics.subscribe(request, options)[Symbol.asyncIterator]();
     for (const text of ['second', 'third']) {
       await buyer.sendText(conversationId, text);
-      assert.equal((await pages.next()).value.events[0].data.content, text);
+      const page = await pages.next();
+      assert.equal(page.done || page.value.events[0]?.data['content'], text);
     }
     await admin('RevokeToken', { tokenId: (created['token'] as Json)['tokenId'] });
     await assert.rejects(pages.next(), /unauthenticated/);

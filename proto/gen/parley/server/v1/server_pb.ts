@@ -164,7 +164,7 @@ export const UserSchema: GenMessage<User> = /*@__PURE__*/
  */
 export type UpsertUserRequest = Message<"parley.server.v1.UpsertUserRequest"> & {
   /**
-   * Any string of 1 to 255 characters. IDs are compared exactly.
+   * Any string of 1 to 255 characters. IDs are compared exactly. To update a user by Parley's ID, write `parley:usr_…`.
    *
    * @generated from field: string id = 1;
    */

@@ -1,0 +1,36 @@
+/** Applies a backend's mutes to calls and incoming webhooks. The log applies them to a member's own writes. */
+import { NO_ID } from '../../core/command.ts';
+import { ParleyError } from '../../core/errors.ts';
+import { encodeId, parseId } from '../../core/ids.ts';
+import type { Caller } from '../common/caller.ts';
+import { query, type Routine } from '../common/routine.ts';
+
+/** This reads as the server, so check the requester's access first. */
+export function* listMutedMembers(
+  conversationId: string,
+  requester: Caller,
+  nowMs: number,
+): Routine<readonly string[]> {
+  const key = parseId('cnv', conversationId, 'conversationId');
+  const caller = { ...requester, user: NO_ID, device: NO_ID };
+  try {
+    const request = { conversation: key, withRestrictions: true };
+    const { restrictions } = yield* query({ method: 'Link.Details', key, caller, request });
+    return restrictions.flatMap(({ user, mutedUntilMs }) =>
+      mutedUntilMs > nowMs ? encodeId('usr', user) : [],
+    );
+  } catch (error) {
+    // Brokers that do not know the query have no mutes.
+    if (error instanceof ParleyError && error.reason === 'PROTOCOL_UNSUPPORTED') return [];
+    throw error;
+  }
+}
+
+export function* requireUnmuted(
+  conversationId: string,
+  caller: Caller,
+  nowMs: number,
+): Routine<void> {
+  if ((yield* listMutedMembers(conversationId, caller, nowMs)).includes(caller.userId))
+    throw new ParleyError('ROLE_REQUIRED', 'you are muted in this group: wait until the mute ends');
+}
