@@ -11,7 +11,7 @@ import type { Queries } from '../../proto/queries.ts';
 import type { MediaOperations } from '../media/media-operations.ts';
 import type { RequestOf, ResponseOf } from '../methods/method-names.ts';
 import type { IdentityMethod } from '../methods/method-table.ts';
-import type { VisiblePresence } from './contract.ts';
+import type { Content, VisiblePresence } from './contract.ts';
 
 /** How much of a response is decoded: all of it, only the outermost message, or nothing. */
 export type DecodeMode = 'whole' | 'opened' | 'bytes';
@@ -104,8 +104,7 @@ export interface ModeratedMessage {
   readonly text: string;
   /** The text shown by clients that do not support this kind of message. */
   readonly fallback: string;
-  /** The whole content, in the JSON form of the API. */
-  readonly body: object;
+  readonly body: Partial<Pick<Content, 'message'>>;
   /** The targets of links in the text. */
   readonly links: readonly string[];
   /** The link preview. */

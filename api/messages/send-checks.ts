@@ -5,8 +5,6 @@
  */
 import { ParleyError, type Reason } from '../../core/errors.ts';
 import { encodeUuid } from '../../core/ids.ts';
-import { getCodec } from '../../proto/codec.ts';
-import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { Caller, Commit } from '../common/caller.ts';
 import { isUserTraffic } from '../bots/bots.ts';
 import { checkContent } from './content.ts';
@@ -62,7 +60,7 @@ export function* checkSend(
     senderUserId: caller.userId,
     clientMessageId: encodeUuid(send.clientMessageId),
     ...getReadableText(message),
-    body: getCodec(ContentSchema).toJson({ message }),
+    body: { message },
   };
   const verdict = yield* perform({ ask: 'judge', message: shown });
   switch (verdict.is) {

@@ -12,6 +12,8 @@ import {
   type MetricSample,
 } from '../../core/observe.ts';
 import type { ModeratedMessage, Verdict } from '../../api/common/routine.ts';
+import { getCodec } from '../../proto/codec.ts';
+import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { REAL_NETWORK } from '../outbound/public-address.ts';
 import { PublicFetch, type PublicResponse, type PublicRequest } from '../outbound/public-fetch.ts';
 import { parseSecret, buildSignedHeaders } from '../outbound/signature.ts';
@@ -94,7 +96,8 @@ export class SendHook implements Metered {
   async #callHook(message: ModeratedMessage): Promise<Verdict> {
     const { url, secret, fetch, clock, deadlineMs } = this.#options;
     const timeMs = clock.nowMs();
-    const body = JSON.stringify({ type: 'message.sending', timeMs, ...message });
+    const content = getCodec(ContentSchema).toJson(message.body);
+    const body = JSON.stringify({ type: 'message.sending', timeMs, ...message, body: content });
     const signed = buildSignedHeaders({ id: message.clientMessageId, timeMs, body }, [
       parseSecret(secret.reveal()),
     ]);
