@@ -7,13 +7,13 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { createClient } from '@connectrpc/connect';
 import { createGrpcTransport } from '@connectrpc/connect-node';
 import { after, before, describe, it } from 'mocha';
 import { newId } from '../../../core/ids.ts';
 import { TopicsService } from '../../../proto/gen/parley/events/v1/events_pb.ts';
 import { Api, toAdminRoute } from '../../revocation/deployment.ts';
+import { deliberatePause } from '../../../core/testing/deliberate-pause.ts';
 import { findFreePort } from '../../../core/testing/free-port.ts';
 import { RestUser, type Json } from '../rest-user.ts';
 import { ServerUnderTest } from '../server-under-test.ts';
@@ -28,8 +28,7 @@ describe("a backend's authority", () => {
   const hook = createServer((request, response) => {
     void readText(request).then(async (body) => {
       if (!body.includes('forbidden')) return response.end();
-      // This exceeds the default timeout.
-      await sleep(400);
+      await deliberatePause(400, 'the hook exceeds the default timeout');
       return response.end('{"action":"refuse"}');
     });
   });
