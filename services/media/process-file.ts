@@ -116,7 +116,8 @@ async function scan(command: string, content: AsyncIterable<Uint8Array>): Promis
   scanner.stdin.on('error', () => undefined);
   for await (const chunk of content) {
     if (scanner.stdin.destroyed) break;
-    if (!scanner.stdin.write(chunk)) await Promise.race([once(scanner.stdin, 'drain'), exited]);
+    if (!scanner.stdin.write(chunk))
+      await Promise.race([once(scanner.stdin, 'drain').catch(() => undefined), exited]);
   }
   scanner.stdin.end();
   const [code] = (await exited) as [number | null];

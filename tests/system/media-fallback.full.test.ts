@@ -33,15 +33,19 @@ describe('the process that prepares an image', () => {
     return createProcessRunner({ store: { directory, secret: key, linkKey: key }, scan }, 0);
   }
 
+  async function store(media: typeof row, bytes: Buffer): Promise<void> {
+    const file = toFileRef(media);
+    const sha256 = createHash('sha256').update(bytes).digest();
+    const part = { number: 1, sizeBytes: bytes.length, sha256 };
+    await files.begin(file.key);
+    await files.put(file, part, bytes);
+    await files.finish(file, [part]);
+  }
+
   before(async () => {
     directory = mkdtempSync(join(tmpdir(), 'parley-fallback-'));
     files = new DirectoryStore({ directory, secret, links: new SignedLinks(secret) });
-    const file = toFileRef(row);
-    const sha256 = createHash('sha256').update(photo).digest();
-    const part = { number: 1, sizeBytes: photo.length, sha256 };
-    await files.begin(file.key);
-    await files.put(file, part, photo);
-    await files.finish(file, [part]);
+    await store(row, photo);
   });
   after(() => rmSync(directory, { recursive: true }));
 
@@ -60,6 +64,15 @@ describe('the process that prepares an image', () => {
         'postponed: file not found',
       ],
     );
+  });
+
+  it('uses the verdict of a scanner that stops reading early', async () => {
+    // The file must not fit in the pipe.
+    const bytes = Buffer.concat([photo, Buffer.alloc(1024 * 1024)]);
+    const large = { ...row, mediaId: newId('med', Date.now()), sizeBytes: bytes.length };
+    await store(large, bytes);
+    const { outcome } = await runner('exec 0<&-; sleep 0.2; exit 1')(large, 'first');
+    assert.equal(outcome, 'rejected');
   });
 
   it('removes the location in the last attempt too', async () => {
