@@ -34,6 +34,14 @@ export const FEATURE_LEVEL = {
   searchTail: 9,
   /** The boundary between applications, conversation types, locks, deletion, and a backend's changes to DMs. */
   applications: 9,
+  /** Mention counts follow edits, and DMs and mentions in a thread's first message start a follow. */
+  notificationRule: 9,
+  /** Group DMs. */
+  groupDms: 9,
+  /** Unique channel names, and pins and topics by a channel's members and by server admins. */
+  channelRules: 9,
+  /** Votes are independent of reaction limits, and a poll's message cannot change. */
+  polls: 9,
 } as const;
 
 /** The highest level that this version supports. */

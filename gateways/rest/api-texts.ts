@@ -209,10 +209,12 @@ BotEvent.kind: \`press\` or \`command\`.
 BotEvent.userId: The user and the conversation.
 BotEvent.sequence: For a button press, the message and the button.
 Text.body: Verbatim UTF-8, at most 8,000 code points.
-Entity.type: Inline types: bold, italic, strike, code, pre, link, mention, mention_all, mention_here, channel. Types that span whole lines: quote, bullet, number. Their prefixes (\`> \`, \`- \`, \`1. \`) stay in the body for clients that do not support them.
+Entity.type: Inline types: bold, italic, strike, code, pre, link, mention, mention_group, mention_all, mention_here, channel. Types that span whole lines: quote, bullet, number. Their prefixes (\`> \`, \`- \`, \`1. \`) stay in the body for clients that do not support them.
 Entity.offset: The offset in UTF-16 code units from the start of the body. It never splits a surrogate pair.
 Entity.conversationId: For \`channel\`, the channel that the text links to.
 Entity.language: For \`pre\`, the programming language: up to 32 characters from \`a-z 0-9 # + . _ -\`.
+Entity.userGroupId: For \`mention_group\`, the user group.
+Entity.userIds: For \`mention_group\`, the users whom it mentions. The server replaces your value with the group's members at the time of sending. In an encrypted message, the sender's client sets it.
 Attachment.preview: A tiny preview image (at most 4 KiB).
 Attachment.key: The key that decrypts a file encrypted by the sender. Empty if the file is not encrypted.
 Attachment.digest: For an encrypted file, the \`sha256\` that its Media must have.
@@ -302,6 +304,7 @@ Conversation.messageTimerMs: New messages disappear this long after they are sen
 Conversation.key: The key that a named application gave the group. The built-in application's keys are not shown to members.
 Conversation.type: \`direct\`, \`group\`, or the type that an application gave the group. It never changes.
 Conversation.lockedProperties: The fields that only the application's backend can change, such as \`name\` or \`pins\`.
+Conversation.groupDm: True if the group is a DM between three or more users. It notifies like a DM and can never become a channel.
 Me.role: \`member\`, \`owner\`, \`admin\` or \`guest\`. Empty if the user is not a member.
 Me.historyFrom: The first sequence that the user can read.
 Me.notify: \`all\`, \`mentions\` or \`none\`.
