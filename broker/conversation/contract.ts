@@ -231,6 +231,8 @@ export interface ReceiptCounter {
 export interface ConversationView {
   readonly conversation: Uint8Array;
   readonly kind: 'direct' | 'group';
+  /** True for a DM between three or more users. Its `kind` is `group`. */
+  readonly isGroupDm: boolean;
   readonly name: string;
   readonly description: string;
   readonly pictureMediaId: string;

@@ -83,7 +83,8 @@ export const BUCKET_MS: number = 30 * 24 * 3_600_000;
 export const INLINE_SLOTS_MAX = 16;
 export const PAGE_SLOTS = 64;
 
-export const HEADER_KIND = { direct: 1, group: 2, shardSettings: 3 } as const;
+/** Replicas below feature level `groupDms` would treat a group DM as an ordinary group. */
+export const HEADER_KIND = { groupDm: 0, direct: 1, group: 2, shardSettings: 3 } as const;
 
 const KIND_MASK = 3;
 
@@ -166,6 +167,9 @@ export class HeaderCursor {
   }
   get isDirect(): boolean {
     return this.kind === HEADER_KIND.direct;
+  }
+  get isGroupDm(): boolean {
+    return this.kind === HEADER_KIND.groupDm;
   }
   get flags(): number {
     return this.bytes[this.at + 2] ?? 0;

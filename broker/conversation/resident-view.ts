@@ -50,6 +50,9 @@ export class ResidentView implements ConversationView {
   get kind(): 'direct' | 'group' {
     return this.#live.header.isDirect ? 'direct' : 'group';
   }
+  get isGroupDm(): boolean {
+    return this.#live.header.isGroupDm;
+  }
   get name(): string {
     const { header } = this.#live;
     const at = header.at + header.nameOffset;

@@ -81,6 +81,7 @@ async function buildNotice(
   const notice = {
     conversation: raw,
     kind: view.kind,
+    groupDm: view.isGroupDm,
     name: view.name,
     head,
     messages: messages.map((row) => renderMessage({ raw, slot: -1 }, row)),

@@ -195,6 +195,7 @@ function toStandardFields(
   return {
     conversationId: encodeId('cnv', view.conversation),
     kind: view.kind,
+    groupDm: view.isGroupDm,
     name: view.name,
     pictureMediaId: view.pictureMediaId,
     creatorUserId: encodeOptionalId('usr', view.creator),

@@ -24,6 +24,8 @@ import type { Store } from './store.ts';
 export interface Info {
   readonly id: ConversationId;
   readonly kind: 'direct' | 'group';
+  /** True for a DM between three or more users. Its `kind` is `group`. */
+  readonly groupDm?: boolean;
   /** The group's name, or the other user's display name in a direct conversation. Empty until known. */
   readonly name: string;
   /** The group's description, or '' if it has none. */

@@ -273,6 +273,7 @@ export interface ConversationSettings {
 export interface ConversationResource {
   readonly conversationId: ConversationId;
   readonly kind?: 'direct' | 'group';
+  readonly groupDm?: boolean;
   readonly name?: string;
   readonly pictureMediaId?: string;
   readonly creatorUserId?: UserId;

@@ -65,6 +65,7 @@ export function buildInfo(
   return {
     id,
     kind,
+    ...(resource?.groupDm && { groupDm: true }),
     name: peer === undefined ? (resource?.name ?? '') : context.getName(peer),
     description: resource?.description ?? '',
     ...(resource && pickBackendFields(resource)),
