@@ -10,6 +10,7 @@ import { capacityCommand } from './capacity-command.ts';
 import { doctorCommand } from './doctor-command.ts';
 import { exportCommand } from './export-command.ts';
 import { importCommand } from './import-command.ts';
+import { userGroupCommand } from './user-group-commands.ts';
 import { groupCommand } from './group-commands.ts';
 import { quarantineCommand } from './quarantine-commands.ts';
 import { inviteCommand } from './invite-commands.ts';
@@ -94,6 +95,7 @@ export function createProgram(): Command {
     keyCommand(),
     caCommand(),
     userCommand(),
+    userGroupCommand(),
     sessionCommand(),
     inviteCommand(),
     groupCommand(),

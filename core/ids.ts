@@ -30,7 +30,7 @@ export const SLOT_COUNT = 4096;
 export const SEQUENCE_MAX: number = 2 ** 40 - 1;
 
 export type IdPrefix =
-  | 'usr' | 'dev' | 'ses' | 'con' | 'cnv' | 'msg' | 'med' | 'inv' | 'whk' | 'evt' | 'opr' | 'req' | 'rpt'; // biome-ignore format: one line reads best
+  | 'usr' | 'dev' | 'ses' | 'con' | 'cnv' | 'msg' | 'med' | 'inv' | 'whk' | 'evt' | 'opr' | 'req' | 'rpt' | 'ugr'; // biome-ignore format: one line reads best
 
 const ALPHABET = '0123456789abcdefghjkmnpqrstvwxyz';
 const UNDERSCORE = 95;

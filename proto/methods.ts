@@ -19,6 +19,7 @@ import * as client_sign_in from './gen/parley/client/v1/sign_in_pb.ts';
 import * as client_sync from './gen/parley/client/v1/sync_pb.ts';
 import * as client_threads from './gen/parley/client/v1/threads_pb.ts';
 import * as client_user_data from './gen/parley/client/v1/user_data_pb.ts';
+import * as client_user_groups from './gen/parley/client/v1/user_groups_pb.ts';
 import * as client_users from './gen/parley/client/v1/users_pb.ts';
 import * as events_events from './gen/parley/events/v1/events_pb.ts';
 import * as server_server from './gen/parley/server/v1/server_pb.ts';
@@ -105,6 +106,7 @@ export interface ClientMethods {
   'Threads.List': { request: client_threads.ListThreadsRequest; response: client_threads.ListThreadsResponse };
   'UserData.Put': { request: client_user_data.PutUserDataRequest; response: client_user_data.UserRecord };
   'UserData.List': { request: client_user_data.ListUserDataRequest; response: client_user_data.ListUserDataResponse };
+  'UserGroups.List': { request: client_user_groups.ListUserGroupsRequest; response: client_user_groups.ListUserGroupsResponse };
   'Auth.SignUp': { request: client_users.SignUpRequest; response: client_users.AuthResponse };
   'Auth.LogIn': { request: client_users.LogInRequest; response: client_users.AuthResponse };
   'Auth.CreateGuest': { request: client_users.CreateGuestRequest; response: client_users.AuthResponse };
@@ -211,6 +213,7 @@ export const SERVICES: readonly DescService[] = [
   client_sync.SyncService,
   client_threads.ThreadsService,
   client_user_data.UserDataService,
+  client_user_groups.UserGroupsService,
   client_users.AuthService,
   client_users.UsersService,
   client_users.ReportsService,

@@ -32,6 +32,8 @@ import { REAL_CLOCK, REAL_TIMERS } from '../services/system/real-time.ts';
 import { createSendContext } from './broker-client/send-context.ts';
 import { markTransferable } from './links/rpc.ts';
 import { startTelemetry } from './monitoring/telemetry.ts';
+import { createGroupMentionResolver } from '../services/workspace/user-groups/service-mentions.ts';
+import { ConversationStore } from '../services/server-api/conversation-store.ts';
 import type { GatewayCalls } from './threads/gateway-thread.ts';
 import type { ApplicationId } from '../core/application.ts';
 
@@ -101,6 +103,10 @@ export async function startGrpcFrontend(options: GrpcFrontendOptions): Promise<G
     senders,
     surroundings: createSendContext(config, cluster),
     requireImportSupport: (conversation) => new BrokerReader(stores).requireLevel(conversation),
+    resolveGroupMentions: createGroupMentionResolver(
+      new ConversationStore(stores, () => cluster.shards),
+      options.accounts,
+    ),
     media: options.media,
     admission,
   });

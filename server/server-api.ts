@@ -29,6 +29,7 @@ import {
   type GetWebhooks,
 } from '../services/server-api/webhook-handlers.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../services/system/real-time.ts';
+import { createGroupMentionResolver } from '../services/workspace/user-groups/service-mentions.ts';
 import type { BackendGrace } from './accounts/backend-grace.ts';
 import type { DeferredAccounts } from './accounts/deferred-accounts.ts';
 import { IdentityGateway } from './accounts/identity-port.ts';
@@ -87,7 +88,8 @@ export function createServerApi(options: ServerApiOptions): ServerApiPort {
     revokeGuests: (guests) => identity.revokeGuests(guests),
   });
   const context = createSendContext(config, cluster);
-  const sender = new MessageSender({ store, media, context });
+  const resolveGroupMentions = createGroupMentionResolver(store, accounts);
+  const sender = new MessageSender({ store, media, context, resolveGroupMentions });
   const files = new BackendFiles({ store, access, media, context });
   const releaseFiles = async (conversation: Uint8Array): Promise<void> =>
     media?.mediaChanged({ conversation, sequence: 0 });

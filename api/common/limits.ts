@@ -25,6 +25,7 @@ export const ENCRYPTED_MEDIA_MAX: number = ATTACHMENTS_MAX + 1;
 export const PREVIEW_BYTES_MAX = 4096;
 export const CUSTOM_BYTES_MAX: number = 16 * 1024;
 export const MENTIONS_MAX = 500;
+export const GROUP_MENTIONS_MAX = 10;
 export const MEMBERS_REQUEST_MAX = 10_000;
 /** The maximum number of new members to look up without first checking with the store that the group has room for them. */
 export const MEMBERS_UNCHECKED_MAX = 50;

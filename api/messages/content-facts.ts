@@ -13,6 +13,8 @@ export interface ContentFacts {
   readonly expireAfterS?: number;
   /** 16 bytes per user, without duplicates. For a reaction, this holds the zero-padded emoji. */
   readonly mentions: Uint8Array;
+  /** True if the message or edit has a `mention_group` entity. */
+  readonly mentionsGroups?: boolean;
   /** The message being forwarded. */
   readonly forwardOf?: Uint8Array;
   /** The files that the content references. */

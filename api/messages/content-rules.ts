@@ -49,6 +49,8 @@ export const CONTENT_RULES: Readonly<Record<ContentType, MessageRules>> = {
   },
   Text: { body: { maxText: limits.BODY_CODE_POINTS_MAX } },
   Entity: {
+    userGroupId: { id: 'ugr' },
+    userIds: { id: 'usr', maxItems: limits.MENTIONS_MAX },
     language: { pattern: CODE_LANGUAGE, expected: 'a language name in lowercase' },
     type: {
       required: true,
@@ -61,6 +63,7 @@ export const CONTENT_RULES: Readonly<Record<ContentType, MessageRules>> = {
         'link',
         'channel',
         'mention',
+        'mention_group',
         'mention_all',
         'mention_here',
         'quote',

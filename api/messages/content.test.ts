@@ -13,6 +13,7 @@ const contents = getCodec(ContentSchema);
 const USER = encodeId('usr', newRawId(1));
 const OTHER = encodeId('usr', newRawId(2));
 const MEDIA = encodeId('med', newRawId(3));
+const GROUP = { type: 'mention_group', length: 1, userGroupId: encodeId('ugr', newRawId(4)) };
 const TARGET = { target: { sequence: 4 } };
 
 function check(json: object): ContentFacts {
@@ -75,6 +76,29 @@ const REFUSED: readonly [string, object, string][] = [
     'BAD_FIELD body.message.text.entities[0]',
   ],
   ['one that ends inside a pair', entity({ offset: 2 }), 'BAD_FIELD body.message.text.entities[0]'],
+  [
+    'a mention of no user group',
+    entity({ type: 'mention_group' }),
+    'BAD_ID body.message.text.entities[0].userGroupId',
+  ],
+  [
+    'users on another entity',
+    entity({ userIds: [USER] }),
+    'BAD_FIELD body.message.text.entities[0]',
+  ],
+  [
+    'more than 10 group mentions',
+    text(
+      'a',
+      Array.from({ length: 11 }, () => GROUP),
+    ),
+    'BAD_FIELD body.message.text.entities',
+  ],
+  [
+    'a group mention in an edit by outbox number',
+    { edit: { target: { clientSeq: 1 }, ...text('a', [GROUP]) } },
+    'BAD_FIELD body.edit.target',
+  ],
   [
     'a mention of nobody',
     entity({ type: 'mention' }),

@@ -61,6 +61,7 @@ function getMessageFacts(message: TextMessage): ContentFacts {
     target,
     threadRoot,
     mentions: mentions.users,
+    mentionsGroups: mentions.hasGroups,
   };
   const expireAfterS = Math.ceil(message.expireAfterMs / 1000);
   return { ...facts, expireAfterS, ...getForwardFacts(message), ...getMediaFacts(message) };
@@ -78,7 +79,7 @@ function getMediaFacts(message: TextMessage): { mediaIds?: readonly string[] } {
 
 function getEditFacts(edit: NonNullable<Content['edit']>): ContentFacts {
   if (edit.message === undefined) throw badField('body.edit.message', 'is required');
-  checkMessage(edit.message, 'body.edit.message');
+  const mentions = checkMessage(edit.message, 'body.edit.message');
   // An edit cannot change the message's expiry.
   if (edit.message.expireAfterMs !== 0) throw uneditableField('body.edit.message.expireAfterMs');
   if (edit.message.forwardUserId) throw uneditableField('body.edit.message.forwardUserId');
@@ -90,7 +91,11 @@ function getEditFacts(edit: NonNullable<Content['edit']>): ContentFacts {
   // A message that references files is later looked up by its sequence number.
   if (media.mediaIds !== undefined && (edit.target?.clientSeq ?? 0) > 0)
     throw badField('body.edit.target', 'requires a sequence if the edit has attachments');
-  return { ...facts, ...getForwardFacts(edit.message), ...media };
+  const mentionsGroups = mentions.hasGroups;
+  // The edit keeps the users of the message's group mentions, which requires reading that message.
+  if (mentionsGroups && (edit.target?.clientSeq ?? 0) > 0)
+    throw badField('body.edit.target', 'requires a sequence if the edit mentions a user group');
+  return { ...facts, mentionsGroups, ...getForwardFacts(edit.message), ...media };
 }
 
 function getReactionFacts(reaction: NonNullable<Content['reaction']>): ContentFacts {
@@ -126,9 +131,10 @@ function getTargetFacts(bodyKind: BodyKind, target: Target, field: string): Cont
 interface Mentions {
   readonly users: Uint8Array;
   readonly all: boolean;
+  readonly hasGroups: boolean;
 }
 
-const NO_MENTIONS: Mentions = { users: EMPTY, all: false };
+const NO_MENTIONS: Mentions = { users: EMPTY, all: false, hasGroups: false };
 
 function checkMessage(message: TextMessage, field: string): Mentions {
   const { text, attachments, custom } = message;
@@ -151,10 +157,18 @@ function checkBody(text: Text, field: string): Mentions {
   if (text.entities.length === 0) return NO_MENTIONS;
   const users = new Set<string>();
   let all = false;
+  let groups = 0;
   for (const [i, entity] of text.entities.entries()) {
     checkEntity(entity, text.body, `${field}.entities[${i}]`);
     if (entity.type === 'mention') users.add(entity.userId);
     if (entity.type === 'mention_all') all = true;
+    if (entity.type !== 'mention_group') continue;
+    if (++groups > limits.GROUP_MENTIONS_MAX)
+      throw badField(
+        `${field}.entities`,
+        `must not mention user groups more than ${limits.GROUP_MENTIONS_MAX} times`,
+      );
+    for (const userId of entity.userIds) users.add(userId);
   }
   if (users.size > limits.MENTIONS_MAX)
     throw badField(`${field}.entities`, `must not mention more than ${limits.MENTIONS_MAX} users`);
@@ -164,7 +178,7 @@ function checkBody(text: Text, field: string): Mentions {
     raw.set(decodeId('usr', user) ?? EMPTY, at);
     at += 16;
   }
-  return { users: raw, all };
+  return { users: raw, all, hasGroups: groups > 0 };
 }
 
 function checkEntity(entity: Entity, body: string, field: string): void {
@@ -178,6 +192,9 @@ function checkEntity(entity: Entity, body: string, field: string): void {
     throw badField(`${field}.language`, 'is only allowed for code blocks');
   if (type === 'mention') parseId('usr', userId, `${field}.userId`);
   else if (userId !== '') throw badField(`${field}.userId`, 'is only allowed for mentions');
+  if (type === 'mention_group') parseId('ugr', entity.userGroupId, `${field}.userGroupId`);
+  else if (entity.userGroupId || entity.userIds?.length)
+    throw badField(field, 'can have userGroupId and userIds only if it mentions a user group');
   if (type === 'channel') parseId('cnv', entity.conversationId, `${field}.conversationId`);
   else if (entity.conversationId)
     throw badField(`${field}.conversationId`, 'is only allowed for channel links');

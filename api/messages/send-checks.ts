@@ -14,7 +14,10 @@ import { findStoredReaction } from './reaction-forms.ts';
 import { runCommand, type Routine } from '../common/routine.ts';
 import { prepareSend, type PreparedSend } from './send.ts';
 import { addForwardAuthor } from './forward-author.ts';
+import { resolveGroupMentions } from './group-mentions.ts';
 import { callSendHook, isModerated, refusedError } from './send-hook-calls.ts';
+import { badField } from '../common/field-errors.ts';
+import { MENTIONS_MAX } from '../common/limits.ts';
 import { findVeto } from './send-veto.ts';
 import { getVisibleContent } from './visible-fields.ts';
 
@@ -26,6 +29,8 @@ export interface SendDecision {
   readonly error?: ParleyError;
   /** The content that replaces the original. */
   readonly changed?: Content | undefined;
+  /** True if `changed` differs from the original only in its group mentions. */
+  readonly isTextKept?: boolean;
 }
 
 type TextMessage = NonNullable<Content['message']>;
@@ -42,6 +47,37 @@ const PLAINTEXT_REJECTED =
 
 /** Fails if a required lookup is unavailable. */
 export function* checkSend(
+  send: PreparedSend,
+  caller: Caller,
+  context: Pick<GatewayContext, 'hasSendHook'>,
+): Routine<SendDecision> {
+  const decision = yield* applyRules(send, caller, context);
+  return send.mentionsGroups && decision.veto === undefined
+    ? yield* checkGroupMentions(send, caller, decision)
+    : decision;
+}
+
+/** Adds the users of the mentioned groups. The groups may have grown since an earlier attempt, so a rejection is a veto. */
+export function* checkGroupMentions(
+  send: PreparedSend,
+  caller: Caller,
+  decision: SendDecision,
+): Routine<SendDecision> {
+  const changed = yield* resolveGroupMentions(send, caller, decision.changed);
+  try {
+    send.checkChanged(changed);
+  } catch {
+    return toVeto(
+      badField(
+        'body',
+        `is too large with the members of its user groups, or mentions more than ${MENTIONS_MAX} users: mention fewer groups`,
+      ),
+    );
+  }
+  return { changed, isTextKept: decision.changed === undefined };
+}
+
+function* applyRules(
   send: PreparedSend,
   caller: Caller,
   context: Pick<GatewayContext, 'hasSendHook'>,
@@ -88,7 +124,7 @@ export function toSenderError(
  */
 export function* notifySender(
   { content, conversation, conversationId }: PreparedSend,
-  { changed }: SendDecision,
+  { changed, isTextKept }: SendDecision,
   {
     commit,
     caller,
@@ -100,7 +136,7 @@ export function* notifySender(
   },
 ): Routine<void> {
   const message = changed?.message ?? changed?.edit?.message;
-  if (message === undefined || content === undefined) return;
+  if (message === undefined || content === undefined || isTextKept === true) return;
   // Adding a forward's author leaves the text unchanged.
   if (message.forwardUserId) return;
   const target = content.edit?.target ?? { sequence: commit.sequence, clientSeq: 0 };
@@ -119,7 +155,7 @@ export function* notifySender(
     ...context,
     features: FEATURES,
   });
-  yield* runCommand(edit.command());
+  yield* runCommand(edit.command(undefined, edit.mentionsGroups ? body : undefined));
 }
 
 function toEditMessage(message: TextMessage): TextMessage {

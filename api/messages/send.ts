@@ -23,6 +23,7 @@ import { canonicalizeReaction } from './reaction-forms.ts';
 import { badField, tooLarge } from '../common/field-errors.ts';
 import type { Sealed } from '../encryption/encrypted-content.ts';
 import { removeForwardAuthor } from './forward-author.ts';
+import { KEEPS_GROUP_MENTIONS, setGroupMentions } from './group-mentions.ts';
 import type { Caller } from '../common/caller.ts';
 import type { Content, GatewayContext } from '../common/contract.ts';
 
@@ -53,6 +54,10 @@ export interface PreparedSend {
    * different content.
    */
   readonly isVariantReaction: boolean;
+  /** True if the content mentions user groups. `command` omits these mentions unless the caller passes in resolved content. */
+  readonly mentionsGroups: boolean;
+  /** Throws if content that is meant to replace the original exceeds a limit. */
+  checkChanged(changed: Content | undefined): void;
   /**
    * Builds the command. If a reason is given, the command carries it as a veto. If `changed` is given, it replaces the
    * content, but the send is still deduplicated by its original content.
@@ -89,6 +94,13 @@ export function prepareSend(
   const { conversation, conversationId, peer } = address;
   const canonical = canonicalizeReaction(content);
   const unattributed = removeForwardAuthor(content);
+  const claimsGroups =
+    facts.mentionsGroups === true && !caller.scopes.includes(KEEPS_GROUP_MENTIONS);
+  const unresolved = claimsGroups
+    ? setGroupMentions(unattributed ?? content, new Map())
+    : unattributed;
+  // A forward must not notify the groups that its source mentions.
+  const mentionsGroups = claimsGroups && facts.forwardOf === undefined;
   return {
     conversation,
     conversationId,
@@ -97,12 +109,17 @@ export function prepareSend(
     mediaIds: facts.mediaIds ?? [],
     changes: getChangedSequence(facts),
     clientMessageId,
-    content: unattributed ?? content,
+    content: (mentionsGroups ? unattributed : unresolved) ?? content,
     outbox,
     commit: (facts.flags & SEND_FLAG.mlsCommit) === 0 ? undefined : content?.sealed,
     isImported: origin !== undefined,
     isVariantReaction: canonical !== undefined,
-    command: (veto = off, changed = canonical ?? unattributed) => {
+    mentionsGroups,
+    checkChanged: (changed) => {
+      checkContent(changed);
+      if (changed !== undefined) checkSize(context.encodeContent(changed), changed);
+    },
+    command: (veto = off, changed = canonical ?? unresolved) => {
       const finalFacts = changed === undefined ? facts : checkContent(changed);
       const written = changed === undefined ? bytes : context.encodeContent(changed);
       const isVeto = veto !== undefined;

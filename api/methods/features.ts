@@ -38,6 +38,7 @@ const NAMES = [
   'erasure',
   'eraseMessages',
   'keeping',
+  'userGroups',
 ] as const;
 
 export type Feature = (typeof NAMES)[number];

@@ -206,6 +206,8 @@ const TABLE = {
   'Emoji.Create': { handler: 'workspace', callers: 'signed-in', feature: 'customEmoji', outage: 'renew' },
   'Emoji.Delete': { handler: 'workspace', callers: 'signed-in', feature: 'customEmoji', outage: 'renew' },
 
+  'UserGroups.List': { handler: 'workspace', callers: 'signed-in', feature: 'userGroups', outage: 'grace', applications: 'empty' },
+
   'Notifications.GetSettings': { handler: 'workspace', callers: 'signed-in', feature: 'none', outage: 'renew', guests: true, applications: 'allowed' },
   'Notifications.UpdateSettings': { handler: 'workspace', callers: 'signed-in', feature: 'none', outage: 'renew', guests: true, applications: 'allowed' },
   'Notifications.ListActivity': { handler: 'workspace', callers: 'signed-in', feature: 'activity', outage: 'renew', guests: true, applications: 'allowed' },

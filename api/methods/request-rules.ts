@@ -19,6 +19,7 @@ type CheckedRequest =
   | 'DeleteEmojiRequest'
   | 'GetEmojiImagesRequest'
   | 'GetThreadRequest'
+  | 'ListUserGroupsRequest'
   | 'UpdateThreadRequest'
   | 'MakeLinkCardRequest'
   | 'RunRequest'
@@ -81,6 +82,7 @@ export const REQUEST_RULES: Readonly<Record<CheckedRequest, MessageRules>> = {
   CreateEmojiRequest: { name: required(EMOJI_NAME), image: required({ maxBytes: 128 * 1024 }) },
   DeleteEmojiRequest: { name: required(EMOJI_NAME) },
   GetEmojiImagesRequest: { names: { ...EMOJI_NAME, maxItems: 8 } },
+  ListUserGroupsRequest: { userGroupIds: { id: 'ugr', maxItems: limits.GROUP_MENTIONS_MAX } },
   GetThreadRequest: { root: POSITIVE, before: COUNT, after: COUNT, around: COUNT },
   UpdateThreadRequest: { root: POSITIVE, readThrough: COUNT },
   MakeLinkCardRequest: { url: PAGE_URL },

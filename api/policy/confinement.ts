@@ -14,6 +14,7 @@ const WORKSPACE_FEATURES: ReadonlySet<string> = new Set<Feature>([
   'invites',
   'guests',
   'assistant',
+  'userGroups',
 ]);
 
 /** Returns undefined for a workspace account. */

@@ -18,7 +18,15 @@ import type { MediaProblem } from '../media/media-operations.ts';
 
 const UNKNOWN: MediaProblem = { mediaId: '', trouble: 'unknown' };
 
+/** Returns the arguments of `send.command` for a send that mentions user groups. */
+export type GroupMentionResolver = (
+  send: PreparedSend,
+  caller: Caller,
+) => Promise<{ readonly veto: Reason | undefined; readonly changed: Content | undefined }>;
+
 export interface PublishDependencies {
+  /** If absent, group mentions become plain text. */
+  readonly resolveGroupMentions?: GroupMentionResolver;
   readonly stores: Stores;
   readonly users: KnownUsers;
   readonly senders: Pick<DisabledSenders, 'isDisabled'>;
@@ -53,10 +61,10 @@ export function buildCommand(
         return findStoredReaction(send, caller, deps.stores, (changed) =>
           done(changed instanceof ParleyError ? changed : send.command(undefined, changed)),
         );
-      if (send.mediaIds.length === 0 && !send.isImported) return done(send.command());
-      computeVeto(send, caller, deps).then(
-        (veto) => done(send.command(veto)),
-        (error: unknown) => done(toParleyError(error)),
+      if (send.mediaIds.length === 0 && !send.isImported && !send.mentionsGroups)
+        return done(send.command());
+      buildCheckedCommand(send, caller, deps).then(done, (error: unknown) =>
+        done(toParleyError(error)),
       );
     });
   });
@@ -81,13 +89,15 @@ function findStoredReaction(
   });
 }
 
-async function computeVeto(
+async function buildCheckedCommand(
   send: PreparedSend,
   caller: Caller,
-  { media, requireImportSupport }: PublishDependencies,
-): Promise<Reason | undefined> {
+  { media, requireImportSupport, resolveGroupMentions }: PublishDependencies,
+): Promise<Uint8Array> {
   if (send.isImported) await requireImportSupport(send.conversation);
-  return referenceFiles(send, caller, media);
+  const veto = await referenceFiles(send, caller, media);
+  const groups = send.mentionsGroups ? await resolveGroupMentions?.(send, caller) : undefined;
+  return send.command(veto ?? groups?.veto, groups?.changed);
 }
 
 /** A service can only reference files uploaded by the user it is sending as. */

@@ -18,6 +18,7 @@ import { ChannelsService } from '../../proto/gen/parley/client/v1/channels_pb.ts
 import { BotsService } from '../../proto/gen/parley/client/v1/bots_pb.ts';
 import { ConversationsService } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
 import { KeysService } from '../../proto/gen/parley/client/v1/keys_pb.ts';
+import { UserGroupsService } from '../../proto/gen/parley/client/v1/user_groups_pb.ts';
 import { EmojiService } from '../../proto/gen/parley/client/v1/emoji_pb.ts';
 import { MediaService } from '../../proto/gen/parley/client/v1/media_pb.ts';
 import {
@@ -62,6 +63,7 @@ const SERVICES = [
   KeysService,
   MediaService,
   EmojiService,
+  UserGroupsService,
   MessagesService,
   NotificationsService,
   NotifyService,

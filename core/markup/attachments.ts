@@ -229,7 +229,7 @@ class BlockWriter {
       case 'channel':
         return this.#text.channel(field('channel_id'));
       case 'usergroup':
-        return out.write(`@${field('usergroup_id')}`);
+        return this.#text.userGroup(field('usergroup_id'));
       case 'broadcast':
         return this.#text.broadcast(field('range'));
       case 'date':

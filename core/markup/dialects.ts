@@ -1,4 +1,5 @@
 /** Converts Slack's mrkdwn and Mattermost's Markdown, including their links, mentions and emoji names. */
+import { decodeId } from '../ids.ts';
 import { normalizeLineEnds } from '../text-cleanup.ts';
 import type { EmojiNames } from './emoji-names.ts';
 import { matchAt, writeInline, writeMarkup, type Syntax, type Token } from './parser.ts';
@@ -10,7 +11,7 @@ export interface NameResolver {
   /** Slack refers to channels by id. */
   readonly getChannelName?: (key: string) => string | undefined;
   readonly emoji: EmojiNames;
-  /** True if `<!here>`, `<!channel>` and `<!everyone>` are mentions. Otherwise they are plain text. */
+  /** True if `<!here>`, `<!channel>`, `<!everyone>` and `<!subteam^ugr_…>` are mentions. Otherwise they are plain text. */
   readonly mentionsAll?: boolean;
 }
 
@@ -116,6 +117,12 @@ export class DialectWriter {
     else this.#out.within({ type: 'mention', person: user }, write);
   }
 
+  userGroup(userGroupId: string, label = ''): void {
+    const write = (): void => this.#out.write(label || `@${userGroupId}`);
+    if (this.#names.mentionsAll !== true || decodeId('ugr', userGroupId) === undefined) write();
+    else this.#out.within({ type: 'mention_group', userGroupId }, write);
+  }
+
   channel(key: string, label = ''): void {
     this.#out.write(`#${label.replace(/^#/, '') || (this.#names.getChannelName?.(key) ?? key)}`);
   }
@@ -158,7 +165,8 @@ export class DialectWriter {
         if (isCode) out.write(this.#formatMention(key, label));
         else this.user(key, label);
       else if (target.startsWith('!'))
-        if (id !== '')
+        if (key === 'subteam' && !isCode) this.userGroup(id, label);
+        else if (id !== '')
           out.write(label || (key === 'date' ? formatDate(Number(id)) || source : `@${id}`));
         else if (isCode) out.write(`@${key}`);
         else this.broadcast(key);

@@ -7,6 +7,7 @@ export interface TextEntity {
   readonly offset: number;
   readonly length: number;
   readonly person?: string;
+  readonly userGroupId?: string;
   readonly url?: string;
   readonly language?: string;
 }
@@ -46,7 +47,10 @@ export class TextWriter {
   }
 
   /** Applies the entity to any text that `write` adds. */
-  within(entity: Pick<TextEntity, 'type' | 'person' | 'url'>, write: () => void): void {
+  within(
+    entity: Pick<TextEntity, 'type' | 'userGroupId' | 'person' | 'url'>,
+    write: () => void,
+  ): void {
     const offset = this.#body.length + this.#separator.length;
     const place = this.#entities.length;
     write();
@@ -117,9 +121,9 @@ function sliceEntities({ entities }: FormattedText, from: number, to: number): T
 /** A large number of links can exceed the message size limit even if their labels are short. */
 function computeFittingLength(entities: readonly TextEntity[], max: number): number {
   let bytes = 0;
-  for (const { offset, url = '', person: user } of entities) {
+  for (const { offset, url = '', userGroupId, person: user } of entities) {
     bytes += ENTITY_OVERHEAD_BYTES + Buffer.byteLength(url);
-    if (user !== undefined) bytes += USER_ID_BYTES;
+    if ((user ?? userGroupId) !== undefined) bytes += USER_ID_BYTES;
     if (bytes > ENTITY_BYTES_MAX && offset > 1) return offset;
   }
   return max;

@@ -151,6 +151,7 @@ Threads.Update: Follows or unfollows a thread, or marks its replies as read, on 
 Threads.List: Lists the threads that you follow, most recently active first. It covers the 500 most recently active threads of each conversation, and omits threads without replies. To read only \`unreadThreads\`, set \`pageSize\` to 1.
 UserData.Put: Creates, replaces or deletes a record. Your other devices receive a \`hint\` frame with the topic \`userData\`.
 UserData.List: Lists the records that changed after a revision, oldest change first. Only the latest 200 deletions are listed. If your number of records differs from \`total\` after the last page, discard them and list again from revision 0.
+UserGroups.List: Lists user groups, ordered by handle. A server has at most 500. The list is empty for application users.
 Topics.List: Lists the event topics. The call requires a service token with the \`events:read\` scope.
 Topics.Read: Returns the events after the last commit of \`group\`, a consumer group name that you choose.
 Topics.Subscribe: Streams events as they occur. An empty response is sent every 20 s as a keepalive.
@@ -789,6 +790,10 @@ PutUserDataRequest.ifRevision: If set, the record must have this revision. 0 req
 ListUserDataRequest.since: The revision of the last record that you listed, or 0 for all records.
 ListUserDataResponse.records: At most 500 records, or about 128 KiB.
 ListUserDataResponse.total: The number of your records that are not deleted.
+UserGroup.handle: The text after the \`@\`. No user has the same username.
+UserGroup.memberCount: Excludes disabled accounts.
+UserGroup.userIds: The members whose accounts are enabled. Set only if the request has \`userGroupIds\`.
+ListUserGroupsRequest.userGroupIds: Returns only these groups, with their members. At most 10. Unknown IDs are ignored.
 ReadTopicRequest.group: The consumer group name: 1 to 50 characters from a-z 0-9 . _ -. A new group starts with the next new event.
 ReadTopicRequest.waitMs: How long to wait if no event is available, at most 25,000.
 ReadTopicRequest.after: Continues after this position from an earlier response, whether or not it was committed.

@@ -29,6 +29,8 @@ import { Identity } from '../../services/identity/identity.ts';
 import type { KeyWrap } from '../../services/identity/ports.ts';
 import type { ProviderFailure } from '../../services/identity/sign-in/provider.ts';
 import { inspectDatabase } from '../../services/inventory/store-contents.ts';
+import { UserGroupTable } from '../../services/workspace/user-groups/user-group-table.ts';
+import { UserGroups } from '../../services/workspace/user-groups/user-groups.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { identitySlice } from '../config/config-slices.ts';
 import type { Config } from '../config/config-table.ts';
@@ -79,6 +81,8 @@ export interface Accounts {
   readonly settings: PgSettings;
   readonly keyedRequests: PgStores['keyedRequests'];
   readonly setup: PgStores['setup'];
+  readonly userGroups: UserGroups;
+  readonly accountStore: Pick<PgStores['accounts'], 'findAccounts'>;
   /** The single sign-on provider, or undefined if none is configured. */
   readonly provider: { readonly failure: ProviderFailure | undefined } | undefined;
   /**
@@ -101,6 +105,7 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
   const postgres = config.postgresUrl.isEmpty() ? createEmbedded(config, log) : undefined;
   let stores: PgStores | undefined;
   let passwords: ArgonPasswords | undefined;
+  let userGroups: UserGroups | undefined;
   let maintenance: NodeJS.Timeout | undefined;
   const stopping = new AbortController();
   const tasks = new Tasks({ max: 1, log });
@@ -108,6 +113,7 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
   const groups = new ProviderGroups(options);
   const stop = async (postgresDeadlineMs?: number): Promise<void> => {
     clearInterval(maintenance);
+    userGroups?.stop();
     stopping.abort();
     await Promise.race([mails.stop(), sleep(MAILS_STOP_MS, undefined, { ref: false })]);
     await Promise.all([tasks.stop(), groups.stop()]);
@@ -134,6 +140,7 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
       migrateAccounts(opened, { ...options, isSealed }, stopping.signal),
     );
     passwords = createPasswordHasher(config, Math.max(1, Math.floor(availableParallelism() / 2)));
+    userGroups = await startUserGroups(options, opened);
     const mailer = await loadMailer(config, log);
     const provider = await loadOidcProvider(config, log, options.clock);
     const identity = await Identity.open({
@@ -141,7 +148,11 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
       background: (name, work) => mails.run(name, work),
       appJwts: createJwtVerifiers(options, stopping.signal),
       supportsAppUsers: () => options.areNodesUpgraded(FEATURE_LEVEL.hardening),
-      syncGroups: (userId, named) => groups.sync(userId, named),
+      syncGroups: async (userId, named) => {
+        // Without a groups claim, every user would seem to have left every group.
+        if (config.oidcGroupsClaim !== '') await userGroups?.syncSsoGroups(userId, named);
+        await groups.sync(userId, named);
+      },
     });
     const tidyUp = async (): Promise<void> => {
       await identity.maintain();
@@ -171,6 +182,8 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
       audit,
       settings,
       setup,
+      userGroups,
+      accountStore: opened.accounts,
       keyedRequests,
       provider,
       stop,
@@ -179,6 +192,22 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
     await stop();
     throw postgres === undefined ? withAdvice(toParleyError(thrown)) : thrown;
   }
+}
+
+async function startUserGroups(options: AccountsOptions, stores: PgStores): Promise<UserGroups> {
+  const { config, clock, audit, log } = options;
+  const { database, cipher } = stores;
+  const areNodesUpgraded = async (): Promise<boolean> => {
+    if (!(await options.areNodesUpgraded(FEATURE_LEVEL.notificationRule))) return false;
+    // A sign-up compares its username with the handles by hash.
+    await stores.beginNameEncryption();
+    return true;
+  };
+  const table = new UserGroupTable({ database, cipher, clock, areNodesUpgraded });
+  const isEnabled = (): boolean => !config.featuresOff.includes('userGroups');
+  const userGroups = new UserGroups({ table, isEnabled, audit, log });
+  await userGroups.start();
+  return userGroups;
 }
 
 function createRegistry(options: AccountsOptions, stores: PgStores): ApplicationRegistry {

@@ -67,6 +67,7 @@ export class AdminApi implements OperatorPort {
         backups,
         registry: () => this.#requireAccounts().registry,
         workspace: this.setup,
+        userGroups: () => this.#requireAccounts(),
         webhookPrivate: config.webhookPrivate,
       }),
       audit: hasAccounts ? options.audit : createLoggerAudit(log),

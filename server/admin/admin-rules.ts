@@ -165,6 +165,21 @@ const RULES: Rules = {
   startExport: sensitiveRule('user', ['conversationId', 'held']),
   readExport: bulkRule('exportId'),
 
+  listUserGroups: readRule(),
+  getUserGroup: readRule('userGroupId'),
+  createUserGroup: {
+    ...writeRule('', ['handle', 'ssoGroup', 'userIds', 'replace']),
+    makes: 'userGroupId',
+  },
+  updateUserGroup: writeRule('userGroupId', [
+    'handle',
+    'ssoGroup',
+    'addUserIds',
+    'removeUserIds',
+    'removeOthers',
+  ]),
+  deleteUserGroup: writeRule('userGroupId'),
+
   listGroups: readRule('', ['search']),
   getGroup: readRule('conversationId'),
   removeGroupMember: writeRule('userId', ['conversationId']),

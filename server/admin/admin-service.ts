@@ -12,6 +12,7 @@ import type { ApplicationRegistry } from '../../services/applications/registry.t
 import { addApplicationNames, applicationHandlers } from './application-service.ts';
 import { auditHandlers } from './audit-service.ts';
 import { createUserHandlers } from './user-service.ts';
+import { createUserGroupHandlers, type UserGroupAccounts } from './user-group-service.ts';
 import { privacyHandlers } from './privacy-service.ts';
 import { settingsHandlers, type SettingsServiceDependencies } from './settings-service.ts';
 import { signInHandlers } from './sign-in-service.ts';
@@ -38,6 +39,8 @@ export interface AdminServiceOptions {
   readonly workspace?: Pick<AdminHandlers, 'updateWorkspace'>;
   /** Absent if no server is running. */
   readonly registry?: () => ApplicationRegistry;
+  /** Absent if no server is running. */
+  readonly userGroups?: () => UserGroupAccounts;
   /** Returns undefined if no workers run on this node. */
   readonly workers: () => WorkerHandlers | undefined;
   /** Returns undefined if no server is running. */
@@ -109,6 +112,7 @@ export function createAdminHandlers(options: AdminServiceOptions): AdminHandlers
     ...credentialHandlers(options),
     ...applicationHandlers(() => requireGateway(options.registry)(), options.administration),
     ...botHandlers(options),
+    ...createUserGroupHandlers(() => requireGateway(options.userGroups)()),
     ...reportHandlers(options),
     ...privacyHandlers(options),
     getProjections: async (request) => requireProjections(options).getProjections(request),

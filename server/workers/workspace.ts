@@ -18,6 +18,7 @@ import type { CallPusher } from '../../services/push/contract.ts';
 import { CallService } from '../../services/workspace/calls/call-service.ts';
 import { Notifications } from '../../services/workspace/notifications/notifications.ts';
 import { UserData } from '../../services/workspace/user-data/user-data.ts';
+import type { UserGroups } from '../../services/workspace/user-groups/user-groups.ts';
 import { ScheduleService } from '../../services/workspace/scheduling/schedule-service.ts';
 import type { SendHooks } from '../../services/webhooks/send-hooks.ts';
 import { createSendContext } from '../broker-client/send-context.ts';
@@ -83,7 +84,12 @@ export class Workspace implements WorkspaceCalls {
       source: options.broker.createActivitySource(options.shards),
     });
     const userData = new UserData({ database, cipher, sendHint });
-    this.#services = [calls, channels, schedule, emoji, notifications, userData];
+    const getUserGroups = (): UserGroups => options.accounts.requireOpen().userGroups;
+    const userGroups = {
+      handlers: { 'UserGroups.List': async (...args) => getUserGroups().listVisible(...args) },
+      exportUser: async (userId) => getUserGroups().exportUser(userId),
+    } satisfies WorkspaceService;
+    this.#services = [calls, channels, schedule, emoji, notifications, userData, userGroups];
     this.#handlers = {
       ...calls.handlers,
       ...channels.handlers,
@@ -91,6 +97,7 @@ export class Workspace implements WorkspaceCalls {
       ...emoji.handlers,
       ...notifications.handlers,
       ...userData.handlers,
+      ...userGroups.handlers,
     };
   }
 

@@ -169,6 +169,8 @@ export const MERGE_RULES: Readonly<Record<DurableTable, MergeRule>> = {
     ...combine(merged, `n.created_at <= ${merged.at}`),
     ...replaceRows(merged, `${HAS_ACCOUNT} and b.created_at <= ${merged.endAt}`),
   ]),
+  user_groups: merge(mergeUserGroups),
+  user_group_members: merge(mergeUserGroupMembers),
   user_data: merge((merged) => [
     ...combine(merged, `to_timestamp(n.revision / 1e3) <= ${merged.at}`),
     `delete from base_user_data b using user_data t where ${merged.same('b', 't')} and b.encrypted = t.encrypted`,
@@ -246,6 +248,41 @@ function mergeSettings(merged: MergedTable): string[] {
       '',
       `update live_settings t set value = ${value}, set_at = now()
         where ${merged.undoesEdits} and value is distinct from ${value} returning name`,
+    ),
+  ];
+}
+
+/** A group does not return, or get its old handle back, if a user or another group now has that handle. */
+function mergeUserGroups(merged: MergedTable): string[] {
+  const { at, endAt, undoesEdits, same } = merged;
+  const isFree = `not exists (select from users where username_key = b.handle_key)
+    and not exists (select from user_groups o where o.handle_key = b.handle_key and not (${same('o', 'b')}))`;
+  return [
+    ...combine(merged, `n.updated_at <= ${at}`),
+    `delete from base_user_groups where created_at > ${endAt}`,
+    `create temp table rewound_user_groups on commit drop as select user_group_id from base_user_groups b
+      where ${undoesEdits} or not exists (select from user_groups t where ${same('t', 'b')})`,
+    // The two backups can have different groups with the same handle.
+    `update user_groups t set handle_key = b.handle_key, sso_key = b.sso_key, encrypted = b.encrypted, updated_at = now()
+      from (select distinct on (handle_key) * from base_user_groups order by handle_key, updated_at desc) b
+      where ${same('t', 'b')} and ${undoesEdits} and ${isFree}`,
+    insertMissing(merged, isFree),
+  ];
+}
+
+/** A group gets its members from the backup that supplied its row. A returning account rejoins its groups. */
+function mergeUserGroupMembers(merged: MergedTable): string[] {
+  const isFromNext = `user_group_id in
+    (select user_group_id from base_user_groups join next_user_groups using (user_group_id, updated_at))`;
+  const isRewound = 'user_group_id in (table rewound_user_groups)';
+  const hasReturned = 'user_id in (select user_id from returned)';
+  return [
+    `delete from ${merged.base} where ${isFromNext} and not ${hasReturned}`,
+    `insert into ${merged.base} select * from ${merged.next} where ${isFromNext} on conflict do nothing`,
+    `delete from user_group_members where ${isRewound}`,
+    insertMissing(
+      merged,
+      `(${isRewound} or ${hasReturned}) and ${HAS_ACCOUNT} and user_group_id in (select user_group_id from user_groups)`,
     ),
   ];
 }

@@ -3,6 +3,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { directConversationRaw, encodeId, encodeUuid, parseId } from '../../core/ids.ts';
 import { resolveCaller, type PublishDependencies } from '../../api/runtime/service-send.ts';
 import type { Caller } from '../../api/common/caller.ts';
+import { KEEPS_GROUP_MENTIONS } from '../../api/messages/group-mentions.ts';
 import { prepareSend, type PreparedSend } from '../../api/messages/send.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
@@ -14,7 +15,7 @@ export function prepareRow(
   target: number | undefined,
   context: PublishDependencies['surroundings'],
 ): { readonly send: PreparedSend; readonly caller: Caller } {
-  const caller = resolveCaller(senderUserId, ['act_as', 'import']);
+  const caller = resolveCaller(senderUserId, ['act_as', 'import', KEEPS_GROUP_MENTIONS]);
   if (body?.delete !== undefined)
     throw new ParleyError('BAD_FIELD', 'an import cannot delete messages', { field: 'body' });
   const other = directUserIds.find((id) => id !== senderUserId) ?? senderUserId;

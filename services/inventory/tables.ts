@@ -59,6 +59,8 @@ const ACCOUNT_TABLES = {
   signup_codes: 'durable',
   usage_samples: 'durable',
   user_data: 'durable',
+  user_group_members: 'durable',
+  user_groups: 'durable',
   user_mails: 'durable',
   user_words: 'durable',
   users: 'durable',

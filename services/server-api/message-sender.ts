@@ -31,7 +31,7 @@ export interface ResolvedSend {
   readonly idempotencyKey: string;
 }
 
-interface MessageSenderOptions {
+interface MessageSenderOptions extends Pick<PublishDependencies, 'resolveGroupMentions'> {
   readonly store: ConversationStore;
   readonly context: PublishDependencies['surroundings'];
   readonly media: Pick<MediaService, 'mediaChanged'> | undefined;
@@ -50,7 +50,7 @@ export class MessageSender {
     { application, to, sender, body, idempotencyKey }: ResolvedSend,
     retainFiles: (send: PreparedSend) => Promise<Reason | undefined>,
   ): Promise<Proposal> {
-    const { store, context } = this.#options;
+    const { store, context, resolveGroupMentions } = this.#options;
     if (body.sealed !== undefined) throw encryptedError();
     const senderId = sender?.userId ?? encodeId('usr', getSystemUser(application));
     const caller = resolveCaller(senderId, ['import']);
@@ -72,7 +72,8 @@ export class MessageSender {
       ? await findMessage(store, send.conversation, body.reaction?.target?.sequence ?? 0)
       : undefined;
     const changed = reactedTo && matchExistingForm(send.content, reactedTo.reactions);
-    return () => this.#commit(send, send.command(veto, changed));
+    const groups = send.mentionsGroups ? await resolveGroupMentions?.(send, caller) : undefined;
+    return () => this.#commit(send, send.command(veto ?? groups?.veto, changed ?? groups?.changed));
   }
 
   /** Deletes any message, even if the server does not let users delete theirs. */

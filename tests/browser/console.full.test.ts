@@ -120,6 +120,7 @@ describe('the operator console', () => {
   it('opens every page with content and without axe violations', async () => {
     const pages = [
       'People',
+      'User groups',
       'Groups',
       'Reports',
       'Invitations',

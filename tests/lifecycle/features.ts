@@ -29,6 +29,7 @@ import {
   encryptedChats,
 } from './features/chat.ts';
 import { attachments, emojiAndLogo } from './features/files.ts';
+import { userGroups } from './features/user-groups.ts';
 import type { Feature } from './world.ts';
 
 export const FEATURES: Readonly<Record<string, Feature>> = {
@@ -62,4 +63,5 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
   encryptedChats,
   attachments,
   emojiAndLogo,
+  userGroups,
 };

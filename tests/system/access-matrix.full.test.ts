@@ -260,6 +260,7 @@ const ACCESS: Readonly<Record<string, Access>> = {
   'Emoji.GetImages': { serves: 'signed-in' },
   'Emoji.Create': { serves: 'signed-in' },
   'Emoji.Delete': { serves: 'signed-in' },
+  'UserGroups.List': { serves: 'signed-in' },
   'Bots.Press': {
     serves: MEMBERS,
     request: ({ conversationId }) => ({ conversationId, sequence: 1, buttonId: 'x' }),

@@ -45,6 +45,7 @@ import { openDirectoryStore } from '../../services/media/file-directory.ts';
 import { type FileRef, type FileStore, PART_BYTES } from '../../services/media/ports.ts';
 import { writeWholeFile } from '../../services/media/write-file.ts';
 import { Secret } from '../../services/system/secret.ts';
+import { UserGroupTable } from '../../services/workspace/user-groups/user-group-table.ts';
 import { IdentityFixture, type Node, toCaller } from './identity-fixture.ts';
 
 const SECRET = new Uint8Array(32).fill(7);
@@ -321,6 +322,28 @@ describe('accounts and files in backups and restores', () => {
     assert.deepEqual(await sql(state), [true, false, '1', true]);
     assert.deepEqual((await restore(base)).rewoundSettings?.ids, ['historyMs']);
     assert.deepEqual(await sql(state), [false, true, null, true]);
+  });
+
+  it('user groups return with their members, unless their handle was reused', async () => {
+    const [{ userId: ana }, { userId: bob }] = [await signUp('ana'), await signUp('bob')];
+    const table = (): UserGroupTable =>
+      new UserGroupTable({ ...live.stores, clock: live.clock, areNodesUpgraded: async () => true });
+    const put = (handle: string, userId: string): Promise<string> =>
+      table().create({ handle, name: '', ssoGroup: '', userIds: [userId], replace: true });
+    const list = async (): Promise<string[]> =>
+      (await table().list()).map(({ handle, userIds }) => [handle, ...userIds].join(' '));
+    await put('changed', ana);
+    const removed = [await put('deleted', ana), await put('group', ana), await put('user', ana)];
+    const base = await backUp();
+    for (const id of removed) await table().delete(id);
+    await Promise.all([put('changed', bob), put('group', bob), signUp('user')]);
+    await restore(base, { isPointInTime: false });
+    assert.deepEqual(await list(), [`changed ${bob}`, `deleted ${ana}`, `group ${bob}`]);
+    const next = await backUp();
+    await restore(base);
+    assert.deepEqual(await list(), [`changed ${ana}`, `deleted ${ana}`, `group ${bob}`]);
+    await restore(base, { plan: { base, next, untilMs: next.timeMs } });
+    assert.deepEqual(await list(), [`changed ${bob}`, `deleted ${ana}`, `group ${bob}`]);
   });
 
   it('a scheduled message that was sent while the backup ran gets its text from the backup before', async () => {

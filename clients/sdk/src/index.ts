@@ -49,6 +49,7 @@ export type {
 export { isQuietTime } from './workspace/notification-settings.ts';
 export * from './workspace/assistant.ts';
 export * from './workspace/emoji.ts';
+export * from './workspace/user-groups.ts';
 export { ClientError } from './protocol/errors.ts';
 export { type HostPort, type HostSignal, platformHost } from './host.ts';
 export { directConversationId, groupConversationId, isId, SYSTEM_USER_ID } from './protocol/ids.ts';

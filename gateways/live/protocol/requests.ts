@@ -203,6 +203,7 @@ export class Requests {
     const { peer, forwardOf, mediaIds, commit } = send;
     const needsCheck =
       send.isVariantReaction ||
+      send.mentionsGroups ||
       isRestrictedPeer(send.peer, this.#caller(), this.#context) ||
       isModerated(this.#caller(), this.#context);
     if (forwardOf !== undefined || mediaIds.length > 0 || commit !== undefined || needsCheck) {

@@ -43,8 +43,9 @@ export const ACCOUNT_COLUMNS = `user_id, username, sealed, password_hash, kind, 
 /** User search omits an application's users, so that nobody can list its customers. */
 const IS_SEARCHABLE = "suspended_at is null and kind in ('person', 'bot') and external_key is null";
 
-/** Rejects a write if its format does not match the cluster's current format, or if it duplicates a plaintext username. */
-const IS_FREE = `$21::boolean = ${IS_ENCRYPTED} and not exists (select 1 from users where username = $20)`;
+/** Rejects a write if its format does not match the cluster's current format, or if it duplicates a plaintext username or a user group's handle. */
+const IS_FREE = `$21::boolean = ${IS_ENCRYPTED} and not exists (select 1 from users where username = $20)
+  and not exists (select 1 from user_groups where handle_key = $7)`;
 const INTO_USERS = `insert into users (user_id, ${NAME_COLUMNS}, password_hash, kind,
   picture_media_id, status, reads_privacy, last_seen_privacy, created_at, updated_at, version,
   is_username_chosen)`;
@@ -83,6 +84,11 @@ const GOOD_CODE: Statement = {
 const BY_USERNAME: Statement = {
   name: 'users_by_username',
   text: `select ${ACCOUNT_COLUMNS} from users where username = $1 or username_key = $2`,
+  isRead: true,
+};
+const FIND_HANDLE: Statement = {
+  name: 'users_find_handle',
+  text: 'select 1 from user_groups where handle_key = $1',
   isRead: true,
 };
 const BY_ID: Statement = {
@@ -124,6 +130,7 @@ const UPDATE: Statement = {
       version = version + 1
       where user_id = $1 and version = $2 and $18::boolean = ${IS_ENCRYPTED}
         and not exists (select 1 from users where username = $17 and user_id <> $1)
+        and not exists (select 1 from user_groups where handle_key = $8 and handle_key is distinct from username_key)
       returning ${ACCOUNT_COLUMNS}),
     words as (select user_id, unnest($16::text[]) collate "C" as word from changed),
     added as (insert into user_words (user_id, word) select user_id, word from words
@@ -309,7 +316,9 @@ export class PgAccounts implements AccountStore {
       throw thrown;
     }
     const holder = await this.findByUsername(fields.username);
-    return holder === undefined || holder.userId === write.userId ? 'stale' : 'taken';
+    if (holder !== undefined) return holder.userId === write.userId ? 'stale' : 'taken';
+    const key = hashUsername(this.#encryption.sealer, fields.username);
+    return (await this.#database.query(FIND_HANDLE, [key])).length > 0 ? 'taken' : 'stale';
   }
 
   async setPasswordHash(

@@ -28,6 +28,8 @@ import { EXPORTS_AND_FILE_NAMES } from '../../database/migrations/0019-exports-a
 import { CREDENTIALS } from '../../database/migrations/0020-credentials.ts';
 import { PART_HASHES } from '../../database/migrations/0021-part-hashes.ts';
 import { APP_USERS } from '../../database/migrations/0022-app-users.ts';
+import { USER_GROUPS } from '../../database/migrations/0033-user-groups.ts';
+import type { FieldCipher } from '../../database/field-cipher.ts';
 import { CUSTOM_EMOJI } from '../../database/migrations/0027-custom-emoji.ts';
 import { DEFAULT_CHANNELS } from '../../database/migrations/0023-default-channels.ts';
 import { NOTIFICATION_SETTINGS } from '../../database/migrations/0024-notification-settings.ts';
@@ -91,6 +93,7 @@ export const MIGRATIONS: readonly Migration[] = [
   APPLICATIONS,
   APP_USER_TERMS,
   FORMER_APP_USERS,
+  USER_GROUPS,
 ];
 
 interface PgStoresOptions extends DatabaseOptions {
@@ -121,6 +124,8 @@ export class PgStores implements IdentityStores {
   readonly keyedRequests: PgKeyedRequests;
   readonly factors: PgFactors;
   readonly database: Database;
+  /** Encrypts names at rest. */
+  readonly cipher: FieldCipher;
   readonly #encryption: NameEncryption;
   readonly #keyWrap: KeyWrap;
 
@@ -129,6 +134,7 @@ export class PgStores implements IdentityStores {
     const sealing = new NameEncryption(database);
     const { sealer } = sealing;
     this.database = database;
+    this.cipher = sealer;
     this.#encryption = sealing;
     this.#keyWrap = options.keyWrap;
     this.accounts = new PgAccounts(database, sealing);

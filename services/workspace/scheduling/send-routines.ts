@@ -14,8 +14,10 @@ import type { PolicyContext } from '../../../api/policy/confinement.ts';
 import type { IdentityService } from '../../identity/contract.ts';
 import { parseUserId } from '../../identity/new-ids.ts';
 import { encodeId } from '../../../core/ids.ts';
+import { listUserGroups, type UserGroupSource } from '../user-groups/service-mentions.ts';
 
 export interface RoutineDependencies extends PolicyContext {
+  readonly accounts: UserGroupSource;
   readonly identity: Pick<IdentityService, 'findAppRoles'>;
   readonly stores: Pick<Stores, 'command' | 'query'>;
   readonly files: MediaService;
@@ -34,9 +36,10 @@ export async function runRoutine<T>(routine: Routine<T>, deps: RoutineDependenci
 
 async function executeRequest(
   request: RoutineRequest,
-  { identity, stores, files, sendHook }: RoutineDependencies,
+  { accounts, identity, stores, files, sendHook }: RoutineDependencies,
 ): Promise<unknown> {
   if (request.ask === 'judge') return sendHook.moderate(request.message);
+  if (request.ask === 'identity') return listUserGroups(request, accounts);
   if (request.ask === 'app-role') {
     const userId = parseUserId(encodeId('usr', request.user), 'userId');
     return (await identity.findAppRoles([userId]))[0]?.role;

@@ -33,7 +33,7 @@ export async function withTargetExpiry(
   return { sealed: { ...body.sealed, expireAfterMs } };
 }
 
-async function findMessage(
+export async function findMessage(
   context: EncryptionContext,
   id: ConversationId,
   sequence: Sequence,

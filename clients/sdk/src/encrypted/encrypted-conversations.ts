@@ -5,7 +5,7 @@ import type { Conversation, MemberList } from '../conversation-interface.ts';
 import type { Key } from '../message-interface.ts';
 import type { NewGroup } from '../encrypted-interface.ts';
 import type { EncryptOptions } from '../protocol/content-port.ts';
-import type { Body, ConversationId, Sequence, UserId } from '../protocol/contract.ts';
+import type { Body, ConversationId, Sequence, Text, UserId } from '../protocol/contract.ts';
 import { ClientError, shouldRetryLater, getReason, getRetryAfterMs } from '../protocol/errors.ts';
 import { directConversationId } from '../protocol/ids.ts';
 import { newUuid } from '../protocol/uuid.ts';
@@ -17,6 +17,7 @@ import { BackgroundReader } from './background-reader.ts';
 import { type MessageChanges, listReactors, withLaterReactors } from './changes.ts';
 import { EditCleanup, withTargetExpiry } from './edit-lifetime.ts';
 import { updateGroup, type UpdateRequest, retryUntilKeys, withoutKeys } from './group-info.ts';
+import { listGroupMentions, resolveGroupMentions } from './group-mentions.ts';
 import { LocalSearch, type SearchRequest } from './local-search.ts';
 import { Decryptor } from './decryptor.ts';
 import { GroupInfoSender } from './group-info-sender.ts';
@@ -182,6 +183,25 @@ class LiveEncryptedConversations implements EncryptedConversations {
     return sealed === undefined || sealed instanceof Promise
       ? this.#withRetry(body, sealed, seal)
       : withPlaintextFields(sealed, body);
+  }
+
+  resolveMentions(id: ConversationId, body: Body): Promise<Text> | undefined {
+    const content = body.message ?? body.edit?.message;
+    const text = content?.text;
+    if (text === undefined || listGroupMentions(content).length === 0) return undefined;
+    const resolve = async (tries: number): Promise<Text> => {
+      try {
+        // The server resolves the mentions in plaintext.
+        if (!(await this.isEncrypted(id))) return text;
+        return await resolveGroupMentions(this.#context, id, body);
+      } catch (error) {
+        if (!shouldRetryLater(getReason(error)) || (tries >= TRIES_MAX && this.#isOnline))
+          throw error;
+        await this.#sleep(Math.max(getRetryAfterMs(error), RETRY_MS * 2 ** tries));
+        return resolve(tries + 1);
+      }
+    };
+    return resolve(0);
   }
 
   isVoid(key: Key, reason: Reason): boolean {

@@ -3,6 +3,21 @@ import { describe, it } from 'mocha';
 import { sanitizeBody } from './sanitize-content.ts';
 
 describe('a decrypted message', () => {
+  it('keeps only valid IDs in its group mentions', () => {
+    const [user, userGroupId] = ['usr', 'ugr'].map((prefix) => `${prefix}_${'1'.repeat(26)}`);
+    const mention = { type: 'mention_group', offset: 0, length: 1, userGroupId };
+    const entities = [
+      { ...mention, userIds: [user, 'x', 7] },
+      { ...mention, userIds: user },
+      { ...mention, userGroupId: 'x' },
+    ];
+    const { message } = sanitizeBody({ message: { text: { body: 'a', entities } } } as never);
+    assert.deepEqual(message?.text?.entities, [
+      { ...mention, userIds: [user] },
+      { ...mention, userIds: [] },
+    ]);
+  });
+
   it('has the shorter of its own lifetime and the envelope’s', () => {
     for (const [own, envelope] of [
       [0, 5000],

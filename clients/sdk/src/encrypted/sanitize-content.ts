@@ -3,7 +3,7 @@
  * into the shape that the rest of the code expects. Limits similar to the server's are enforced, and links that a
  * browser would execute are removed.
  */
-import type { Body, TextMessage } from '../protocol/contract.ts';
+import type { Body, Entity, TextMessage } from '../protocol/contract.ts';
 import { isId } from '../protocol/ids.ts';
 import { findGraphemeStart, toSingleLine } from '../protocol/text-cleanup.ts';
 import { pickThreadFields } from '../log/thread-summary.ts';
@@ -31,6 +31,8 @@ const ENTITY = {
 } as const;
 const ATTACHMENTS_MAX = 10;
 const ENTITIES_MAX = 8_000;
+export const GROUP_MENTIONS_MAX = 10;
+const GROUP_USERS_MAX = 500;
 /** In UTF-16 code units, enough for 8,000 characters. */
 const BODY_UNITS_MAX = 16_000;
 const EMOJI_UNITS_MAX = 64;
@@ -198,17 +200,29 @@ function sanitizeMessage(value: unknown): TextMessage {
 
 function sanitizeText(written: string, entities: unknown): NonNullable<TextMessage['text']> {
   const body = limitUnits(written, BODY_UNITS_MAX);
-  const kept = toList(entities, ENTITIES_MAX).flatMap((each) => {
+  let groups = 0;
+  const kept = toList(entities, ENTITIES_MAX).flatMap((each): Entity[] => {
     const entity = pickFields(each, ENTITY) as { type?: string; url?: string; userId?: string };
     const { offset = 0, length = 0 } = entity as { offset?: number; length?: number };
     if (entity.type === undefined || length < 1 || offset + length > body.length) return [];
     if (entity.type === 'mention' && !isId('usr', entity.userId ?? '')) return [];
+    if (entity.type === 'mention_group')
+      return ++groups > GROUP_MENTIONS_MAX ? [] : sanitizeGroupMention(each, { offset, length });
     const { conversationId = '' } = entity as { conversationId?: string };
     if (entity.type === 'channel' && !isId('cnv', conversationId)) return [];
     const isScript = SCRIPT_URL.test((entity.url ?? '').replace(UNSEEN_IN_URL, ''));
     return isScript ? [] : [{ ...entity, type: entity.type }];
   });
   return kept.length === 0 ? { body } : { body, entities: kept };
+}
+
+function sanitizeGroupMention(entity: Fields, span: { offset: number; length: number }): Entity[] {
+  const { userGroupId, userIds: listed } = entity;
+  if (typeof userGroupId !== 'string' || !isId('ugr', userGroupId)) return [];
+  const userIds = (Array.isArray(listed) ? listed.slice(0, GROUP_USERS_MAX) : []).filter(
+    (id): id is string => typeof id === 'string' && isId('usr', id),
+  );
+  return [{ type: 'mention_group', ...span, userGroupId, userIds }];
 }
 
 function sanitizeAttachment(file: Fields): { readonly mediaId: string }[] {

@@ -111,6 +111,8 @@ export type ComparisonEvent =
 export interface EncryptResult {
   readonly entry: OutboxEntry;
   readonly sealed: Body | Failure;
+  /** Replaces the entry's action, so that the sender's copy matches the encrypted content. */
+  readonly action?: OutboxEntry['action'];
 }
 
 export interface SettledSend extends Place {

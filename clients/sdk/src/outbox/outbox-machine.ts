@@ -207,7 +207,7 @@ export class OutboxMachine {
   }
 
   #onEncrypted(results: readonly EncryptResult[]): void {
-    for (const { entry, sealed } of results) {
+    for (const { entry, sealed, action = entry.action } of results) {
       const send = this.#contents.sends.get(entry.key);
       if (send === undefined) continue;
       send.isSealing = false;
@@ -215,7 +215,7 @@ export class OutboxMachine {
       // Skip the send if it failed in the meantime, since its content may have been changed.
       if (send.step !== 'queued' || send.entry.action !== entry.action) continue;
       if ('reason' in sealed) this.#contents.fail(send, sealed);
-      else send.entry = { ...send.entry, body: sealed };
+      else send.entry = { ...send.entry, action, body: sealed };
     }
   }
 

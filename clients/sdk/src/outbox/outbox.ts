@@ -10,6 +10,7 @@ import type {
   ConversationId,
   Message,
   ServerFrame,
+  Text,
 } from '../protocol/contract.ts';
 import {
   ClientError,
@@ -325,6 +326,8 @@ export class Outbox {
       if (!this.#isStopped) this.#step({ is: 'sealed', results });
     };
     const results = entries.map((entry) => {
+      const resolving = this.#content.resolveMentions?.(entry.conversationId, toBody(entry.action));
+      if (resolving !== undefined) return this.#encryptResolved(entry, resolving);
       const sealing = { key: entry.key };
       const sealed = this.#content.seal(entry.conversationId, toBody(entry.action), sealing);
       if (!(sealed instanceof Promise)) return { entry, sealed };
@@ -336,6 +339,18 @@ export class Outbox {
     // If all results are already available, continue synchronously.
     if (results.every((result) => 'entry' in result)) ended(results);
     else void Promise.all(results.map(async (result) => result)).then(ended);
+  }
+
+  async #encryptResolved(entry: OutboxEntry, resolving: Promise<Text>): Promise<EncryptResult> {
+    try {
+      const text = await resolving;
+      const { conversationId, key, action: old } = entry;
+      const action = 'content' in old ? { ...old, content: { ...old.content, text } } : old;
+      const sealed = await this.#content.seal(conversationId, toBody(action), { key });
+      return { entry, action, sealed };
+    } catch (error) {
+      return { entry, sealed: toFailure({ reason: getReason(error) }) };
+    }
   }
 
   #onResponse(entry: OutboxEntry, frame: ServerFrame | undefined): void {

@@ -4,7 +4,7 @@
  * quotes and previews, and the ciphertext, which is resent unchanged until the server accepts it.
  */
 import type { Key } from '../message-interface.ts';
-import type { Body, ConversationId } from './contract.ts';
+import type { Body, ConversationId, Text } from './contract.ts';
 import { ClientError } from './errors.ts';
 import type { Reason } from './reasons.ts';
 
@@ -21,6 +21,8 @@ export interface ContentPort {
    * ClientError, the send fails with that reason.
    */
   seal(conversationId: ConversationId, body: Body, sealing: EncryptOptions): Body | Promise<Body>;
+  /** Called before `seal`. Returns the text with its group mentions resolved, or undefined if it has none. */
+  resolveMentions?(conversationId: ConversationId, body: Body): Promise<Text> | undefined;
   /** Returns true if the ciphertext was rejected because the keys have changed. In that case, the content is encrypted again. */
   isVoid?(key: Key, reason: Reason): boolean;
   /** Returns true if files marked `plain` must be encrypted anyway. Called right before they are uploaded. */

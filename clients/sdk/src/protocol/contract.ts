@@ -27,6 +27,7 @@ export interface Entity {
     | 'link'
     | 'channel'
     | 'mention'
+    | 'mention_group'
     | 'mention_all'
     | 'mention_here'
     | 'quote'
@@ -42,6 +43,10 @@ export interface Entity {
   readonly conversationId?: ConversationId;
   readonly userId?: UserId;
   readonly url?: string;
+  /** For `mention_group`, the user group. */
+  readonly userGroupId?: string;
+  /** For `mention_group`, the members of the conversation whom it mentions. Your value is replaced. */
+  readonly userIds?: readonly UserId[];
 }
 
 export interface Text {

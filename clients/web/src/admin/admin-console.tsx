@@ -13,6 +13,7 @@ import { Invitations } from './invitations.tsx';
 import { LiveSettings } from './live-settings.tsx';
 import { AdminClient, AdminProvider, AdminError } from './admin-client.ts';
 import { Overview } from './overview.tsx';
+import { UserGroups } from './user-groups.tsx';
 import { Users } from './users.tsx';
 import { buildLink, PAGES, type PageName, useAdminRoute } from './route.ts';
 import { Integrations } from './integrations.tsx';
@@ -27,6 +28,7 @@ export { loadAdminStrings } from './admin-strings.ts';
 const SHOWN: Readonly<Record<PageName, readonly [IconName, () => ReactNode]>> = {
   overview: ['info', Overview],
   people: ['person', Users],
+  'user-groups': ['bell', UserGroups],
   groups: ['unread', Groups],
   reports: ['report', Reports],
   invitations: ['link', Invitations],

@@ -7,6 +7,7 @@ import { useMemo, useSyncExternalStore } from 'react';
 export const PAGES = [
   'overview',
   'people',
+  'user-groups',
   'groups',
   'reports',
   'invitations',

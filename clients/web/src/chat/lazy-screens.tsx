@@ -41,6 +41,9 @@ export const NewConversation = lazyScreen(
 export const ReactionSheet = lazyScreen(
   async () => (await import('../timeline/reaction-sheet.tsx')).ReactionSheet,
 );
+export const UserGroupSheet = lazyScreen(
+  async () => (await import('../timeline/user-group-sheet.tsx')).UserGroupSheet,
+);
 export const ReceiptSheet = lazyScreen(
   async () => (await import('../timeline/receipts.tsx')).ReceiptSheet,
 );

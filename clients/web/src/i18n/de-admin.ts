@@ -1,4 +1,5 @@
 /** German strings for the admin console. */
+import { deUserGroups } from './de-user-groups.ts';
 import { deApplications } from './de-applications.ts';
 import type { enAdmin } from './en-admin.ts';
 
@@ -11,6 +12,7 @@ export const deAdmin: typeof enAdmin = {
   pages: {
     overview: 'Übersicht',
     people: 'Personen',
+    'user-groups': 'Benutzergruppen',
     groups: 'Gruppen',
     reports: 'Meldungen',
     invitations: 'Einladungen',
@@ -23,6 +25,7 @@ export const deAdmin: typeof enAdmin = {
     audit: 'Audit-Log',
   },
   apps: deApplications,
+  userGroups: deUserGroups,
   noAdmin: 'Du hast keine Adminrechte.',
   noAdminMore: 'Ein Admin kann sie so vergeben: parley user role … admin',
   loading: 'Wird geladen…',
@@ -339,6 +342,7 @@ export const deAdmin: typeof enAdmin = {
     reactions: 'Reaktionen',
     pins: 'Angeheftete Nachrichten',
     customEmoji: 'Eigene Emojis',
+    userGroups: 'Benutzergruppen',
     forwarding: 'Weiterleiten',
     expiry: 'Verschwindende Nachrichten',
     keeping: 'Aufbewahrung pro Chat',

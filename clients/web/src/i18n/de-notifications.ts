@@ -48,5 +48,8 @@ export const deNotifications = {
   quietHoursEnds: { from: 'Beginn', to: 'Ende' },
   quietHoursInvalid: 'Gib zwei verschiedene Uhrzeiten ein.',
   mentionEveryone: 'Alle Mitglieder benachrichtigen',
+  mentionGroup: (count: number): string => `${count} ${count === 1 ? 'Mitglied' : 'Mitglieder'}`,
+  userGroupNote: 'Eine Erwähnung benachrichtigt nur die Mitglieder, die im Chat sind.',
+  userGroupDeleted: 'Diese Benutzergruppe wurde gelöscht.',
   mentionOnline: 'Mitglieder benachrichtigen, die online sind',
 };

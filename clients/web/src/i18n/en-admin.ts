@@ -1,4 +1,5 @@
 /** English strings for the admin console. */
+import { enUserGroups } from './en-user-groups.ts';
 import { enApplications } from './en-applications.ts';
 
 const pluralize = (count: number, one: string, more: string): string =>
@@ -10,6 +11,7 @@ export const enAdmin = {
   pages: {
     overview: 'Overview',
     people: 'People',
+    'user-groups': 'User groups',
     groups: 'Groups',
     reports: 'Reports',
     invitations: 'Invitations',
@@ -22,6 +24,7 @@ export const enAdmin = {
     audit: 'Audit log',
   },
   apps: enApplications,
+  userGroups: enUserGroups,
   noAdmin: 'You don’t have admin access.',
   noAdminMore: 'An admin can grant it with: parley user role … admin',
   loading: 'Loading…',
@@ -341,6 +344,7 @@ export const enAdmin = {
     reactions: 'Reactions',
     pins: 'Pinned messages',
     customEmoji: 'Custom emoji',
+    userGroups: 'User groups',
     forwarding: 'Forwarding',
     expiry: 'Disappearing messages',
     keeping: 'Retention per chat',

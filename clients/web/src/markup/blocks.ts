@@ -15,6 +15,8 @@ export interface Segment {
   readonly channel?: string;
   /** The mentioned user, or 'all' for everyone. */
   readonly mentions?: string;
+  /** Set if the mention is of a user group. `mentions` is then 'all'. */
+  readonly userGroup?: Entity;
 }
 
 export interface Block {
@@ -127,6 +129,7 @@ function splitSegments({ body, entities = [] }: FormattedText, { from, to }: Spa
       ...(channel === undefined ? {} : { channel }),
       ...(href === undefined ? {} : { href }),
       ...(mention === undefined ? {} : { mentions: mention.userId ?? 'all' }),
+      ...(mention?.userGroupId === undefined ? {} : { userGroup: mention }),
     };
   });
 }

@@ -24,7 +24,7 @@ export interface ParsedMarkup {
 /** Looks up a member by lowercase username or display name. Returns undefined if there is no match. */
 export type MentionResolver = (name: string) => MentionTarget | undefined;
 
-interface MentionTarget extends Pick<Entity, 'type' | 'userId'> {
+interface MentionTarget extends Pick<Entity, 'type' | 'userId' | 'userGroupId'> {
   /** The text displayed for the mention. */
   readonly name?: string;
 }

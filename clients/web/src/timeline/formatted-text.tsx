@@ -1,9 +1,12 @@
 /** Renders a message's text with formatting, links and mentions. Text is never converted to HTML. */
 import type { Text } from '@parley/sdk';
 import { useClient, useMe } from '@parley/sdk/react';
-import { Fragment, type ReactNode, useMemo } from 'react';
+import { Fragment, type ReactNode, useMemo, useState } from 'react';
+import { createPortal } from 'react-dom';
 import { lazyModule } from '../chat/lazy-module.ts';
+import { UserGroupSheet } from '../chat/lazy-screens.tsx';
 import { openConversation } from '../chat/route.ts';
+import { useHasFeature } from '../chat/use-feature.ts';
 import { EmojiText } from '../emoji/lazy-emoji.tsx';
 import { type Block, toBlocks, type Segment } from '../markup/blocks.ts';
 import { useCopy } from '../status/toasts.tsx';
@@ -113,7 +116,8 @@ interface PieceProps {
 
 function StyledPiece({ piece, isActive }: PieceProps): ReactNode {
   let shown: ReactNode = piece.text;
-  if (piece.mentions !== undefined) shown = <Mention piece={piece} isActive={isActive} />;
+  if (piece.userGroup !== undefined) shown = <GroupMention piece={piece} isActive={isActive} />;
+  else if (piece.mentions !== undefined) shown = <Mention piece={piece} isActive={isActive} />;
   else if (piece.href === undefined && !piece.styles.includes('code'))
     shown = <EmojiText text={piece.text} />;
   for (const style of piece.styles) {
@@ -121,6 +125,34 @@ function StyledPiece({ piece, isActive }: PieceProps): ReactNode {
     shown = <Tag>{shown}</Tag>;
   }
   return shown;
+}
+
+/** A mention of a user group lists its members. */
+function GroupMention({ piece, isActive }: PieceProps): ReactNode {
+  const me = useMe();
+  const canList = useHasFeature()('userGroups') && me.kind !== 'guest' && piece.href === undefined;
+  const [isOpen, setOpen] = useState(false);
+  const { userGroupId = '', userIds = [] } = piece.userGroup ?? {};
+  const props = {
+    className: 'mention',
+    'data-me': userIds.includes(me.userId),
+    children: <bdi>{piece.text}</bdi>,
+  };
+  if (!canList) return <span {...props} />;
+  return (
+    <>
+      <button {...props} type="button" tabIndex={isActive ? 0 : -1} onClick={() => setOpen(true)} />
+      {isOpen &&
+        createPortal(
+          <UserGroupSheet
+            userGroupId={userGroupId}
+            written={piece.text}
+            close={() => setOpen(false)}
+          />,
+          document.body,
+        )}
+    </>
+  );
 }
 
 /** A mention of a user opens the direct conversation with that user. */

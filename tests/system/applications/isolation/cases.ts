@@ -180,6 +180,7 @@ export function listCases(target: Ids, own: Own): Cases {
     'Channels.Preview': [{ conversationId: channelId }],
     'Channels.Join': [{ conversationId: channelId }],
     'Channels.SetDefault': [{ conversationId: channelId, isDefault: true }],
+    'UserGroups.List': [{}],
     'Emoji.List': [{}],
     'Emoji.GetImages': [{ names: [target.emoji] }],
     'Emoji.Create': [{ name: 'new', image: IMAGE }],

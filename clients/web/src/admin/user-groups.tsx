@@ -1,0 +1,229 @@
+/** The user groups page: lists and creates user groups, and edits their members and settings. */
+import { type ReactNode, useState } from 'react';
+import { Flag } from '../art/flag.tsx';
+import { Icon } from '../art/icons.tsx';
+import { useAdmin, useQuery } from './admin-client.ts';
+import { adminStrings } from './admin-strings.ts';
+import { ActionButton, ErrorMessage, Rows, Section, TextField } from './components.tsx';
+import type { ManagedUser } from './contract.ts';
+import { buildLink, replaceRoute, useAdminRoute } from './route.ts';
+import { SearchField } from './search-field.tsx';
+import { getDisplayName } from './user-row.tsx';
+
+interface UserGroup {
+  readonly userGroupId: string;
+  readonly handle: string;
+  readonly name?: string;
+  readonly ssoGroup?: string;
+  readonly memberCount?: number;
+}
+
+type Member = ManagedUser & { readonly disabled?: boolean; readonly externalId?: string };
+type Update = (change: object) => Promise<void>;
+
+const CANDIDATES_MAX = 8;
+
+export function UserGroups(): ReactNode {
+  const { id } = useAdminRoute();
+  return id === '' ? <UserGroupList /> : <UserGroupDetails key={id} userGroupId={id} />;
+}
+
+function UserGroupList(): ReactNode {
+  const operator = useAdmin();
+  const { userGroups: text } = adminStrings;
+  const [handle, setHandle] = useState('');
+  const [name, setName] = useState('');
+  const { answer, error, refetch } = useQuery<{ userGroups?: UserGroup[] }>('ListUserGroups');
+  const items = answer && (answer.userGroups ?? []);
+  const create = async (): Promise<void> => {
+    const request = { handle: toHandle(handle), name };
+    const { userGroupId } = await operator.call<UserGroup>('CreateUserGroup', request);
+    location.hash = buildLink('user-groups', userGroupId);
+  };
+  return (
+    <>
+      <Section title={text.createTitle} note={text.createNote}>
+        <div className="admin-form">
+          <TextField label={text.handle} value={handle} onChange={setHandle} hint="oncall" />
+          <TextField label={text.name} value={name} onChange={setName} />
+          <ActionButton label={text.create} isMain act={create} />
+        </div>
+      </Section>
+      <Rows list={{ items, error, refetch, loadMore: undefined }} empty={text.none}>
+        {(group) => (
+          <li key={group.userGroupId}>
+            <a className="person pick" href={buildLink('user-groups', group.userGroupId)}>
+              <Flag id={group.userGroupId} name={group.handle} group />
+              <span className="stack grow">
+                <span className="name clip">@{group.handle}</span>
+                <span className="under clip">{describeGroup(group)}</span>
+              </span>
+              <Icon name="next" size={18} />
+            </a>
+          </li>
+        )}
+      </Rows>
+    </>
+  );
+}
+
+function UserGroupDetails({ userGroupId }: { userGroupId: string }): ReactNode {
+  const operator = useAdmin();
+  const { userGroups: text } = adminStrings;
+  const { answer, error, refetch } = useQuery<{ userGroup: UserGroup; members?: Member[] }>(
+    'GetUserGroup',
+    { userGroupId },
+  );
+  if (answer === undefined) return <ErrorMessage text={error} onRetry={refetch} />;
+  const { userGroup: group, members = [] } = answer;
+  const update: Update = (change) =>
+    operator.call('UpdateUserGroup', { userGroupId, ...change }).then(refetch);
+  const remove = async (): Promise<void> => {
+    await operator.call('DeleteUserGroup', { userGroupId });
+    location.hash = buildLink('user-groups');
+  };
+  return (
+    <>
+      <div className="admin-who">
+        <Flag id={userGroupId} name={group.handle} group size="large" />
+        <span className="stack">
+          <span className="part-title clip">@{group.handle}</span>
+          <span className="note">{describeGroup(group)}</span>
+          <code className="note clip">{userGroupId}</code>
+        </span>
+      </div>
+      <Section title={text.members} note={group.ssoGroup && text.ssoMembersNote}>
+        {members.length === 0 && <p className="muted">{text.noMembers}</p>}
+        <ul className="admin-rows">
+          {members.map((user) => (
+            <MemberRow key={user.userId} user={user}>
+              <ActionButton
+                label={text.remove}
+                name={text.removeUser(getDisplayName(user))}
+                isDestructive
+                act={() => update({ removeUserIds: [user.userId] })}
+              />
+            </MemberRow>
+          ))}
+        </ul>
+        <AddMember members={members} update={update} />
+      </Section>
+      <Settings group={group} update={update} />
+      <ActionButton
+        label={text.delete}
+        isDestructive
+        confirm={[text.askDelete(group.handle), text.askDeleteMore]}
+        act={remove}
+      />
+    </>
+  );
+}
+
+function AddMember({ members, update }: { members: readonly Member[]; update: Update }): ReactNode {
+  const { userGroups: text } = adminStrings;
+  const { search = '' } = useAdminRoute().query;
+  return (
+    <>
+      <SearchField page="user-groups" name="search" label={text.search} hint={text.searchHint} />
+      {search !== '' && <Candidates search={search} members={members} update={update} />}
+    </>
+  );
+}
+
+function Candidates(props: {
+  search: string;
+  members: readonly Member[];
+  update: Update;
+}): ReactNode {
+  const { userGroups: text } = adminStrings;
+  const { id } = useAdminRoute();
+  const { answer, error, refetch } = useQuery<{ users?: Member[] }>('ListUsers', {
+    search: props.search.replace(/^@/, ''),
+    limit: 50,
+  });
+  const isCandidate = ({ userId, externalId }: Member): boolean =>
+    externalId === undefined && !props.members.some((member) => member.userId === userId);
+  const items = answer && (answer.users ?? []).filter(isCandidate).slice(0, CANDIDATES_MAX);
+  const add = async ({ userId }: Member): Promise<void> => {
+    await props.update({ addUserIds: [userId] });
+    replaceRoute(buildLink('user-groups', id));
+  };
+  return (
+    <Rows list={{ items, error, refetch, loadMore: undefined }} empty={text.noUsers}>
+      {(user) => (
+        <MemberRow key={user.userId} user={user}>
+          <ActionButton
+            label={text.add}
+            name={text.addUser(getDisplayName(user))}
+            act={() => add(user)}
+          />
+        </MemberRow>
+      )}
+    </Rows>
+  );
+}
+
+function MemberRow({ user, children }: { user: Member; children: ReactNode }): ReactNode {
+  const isDisabled = user.disabled === true || user.disableTimeMs !== undefined;
+  return (
+    <li className="admin-row">
+      <span className="stack grow">
+        <span className="name clip" dir="auto">
+          {getDisplayName(user)}
+        </span>
+        <span className="under clip">
+          @{user.username}
+          {isDisabled && ` · ${adminStrings.disabled}`}
+        </span>
+      </span>
+      {children}
+    </li>
+  );
+}
+
+function Settings({ group, update }: { group: UserGroup; update: Update }): ReactNode {
+  const { userGroups: text } = adminStrings;
+  const [draft, setDraft] = useState<Partial<UserGroup>>({});
+  const [isSaved, setSaved] = useState(false);
+  const field = (key: 'handle' | 'name' | 'ssoGroup'): ReactNode => (
+    <TextField
+      label={text[key]}
+      value={draft[key] ?? group[key] ?? ''}
+      onChange={(value) => {
+        setDraft({ ...draft, [key]: key === 'handle' ? toHandle(value) : value });
+        setSaved(false);
+      }}
+    />
+  );
+  return (
+    <Section title={text.settings}>
+      <div className="admin-form">
+        {field('handle')}
+        {field('name')}
+      </div>
+      {field('ssoGroup')}
+      <p className="note">{text.ssoNote}</p>
+      <div className="setting">
+        <ActionButton
+          label={adminStrings.saveWorkspace}
+          isMain
+          act={() => update(draft).then(() => setSaved(true))}
+        />
+        <span className="note" role="status">
+          {isSaved && adminStrings.saved}
+        </span>
+      </div>
+    </Section>
+  );
+}
+
+function describeGroup({ name, memberCount = 0, ssoGroup }: UserGroup): string {
+  const { userGroups: text } = adminStrings;
+  return [name, text.memberCount(memberCount), ssoGroup && text.fromSso]
+    .filter(Boolean)
+    .join(' · ');
+}
+
+function toHandle(typed: string): string {
+  return typed.trim().replace(/^@/, '').toLowerCase();
+}
