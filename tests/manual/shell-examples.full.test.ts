@@ -76,7 +76,7 @@ describe('the shell examples of the manual', () => {
       const folder = await createWorkingFolder();
       let output = '';
       for (const { code } of runnable.filter((block) => block.page === page))
-        output += await runBlock(code, folder, output);
+        output += await runBlock(inReaderShell(code), folder, output);
     });
 
   it('fail on an HTTP error, a failed command, an unknown program and a foreign address', async () => {
@@ -210,3 +210,10 @@ describe('the shell examples of the manual', () => {
     return folder;
   }
 });
+
+/** A reader runs a page's blocks in one shell, so a block keeps the functions and variables of the earlier ones. */
+function inReaderShell(script: string): string {
+  const state = '"$HOME/.shell-state"';
+  const save = `{ declare -f; declare -p $(compgen -v -X '[!a-z]*'); } >${state}`;
+  return `[[ ! -f ${state} ]] || source ${state}\n${script}\n${save}`;
+}
