@@ -15,6 +15,8 @@ const EXIT_BAD_CONFIG = 78;
 /** A quoted value, which can span lines, or a setting name without `=`. Keep in sync with settings-file.ts. */
 const QUOTED_OR_MALFORMED =
   /^[ \t]*(?:[^\s#=][^\n=]*=[ \t]*(['"`])[^]*?\1|(?:export[ \t]+)?PARLEY_[^\n=]*$)/gm;
+/** `parseEnv` ends a line only at LF. Keep in sync with settings-file.ts. */
+const LINE_END = /\r\n?|[\x85\u2028\u2029]+(?=[ \t]*(?:#|export |PARLEY_|$))/g;
 
 const given = process.argv.slice(2);
 const isHelpOrVersion =
@@ -57,7 +59,7 @@ function parseSettings(text) {
 
 function readSettings() {
   try {
-    return readFileSync(SETTINGS, 'utf8');
+    return readFileSync(SETTINGS, 'utf8').replace(LINE_END, '\n');
   } catch (error) {
     if (error.code === 'ENOENT') return '';
     return exitWithError(

@@ -4,7 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'mocha';
 import { loadConfig, type Config } from './config.ts';
-import { readSettingsFile, getSettingsPath, formatSettings } from './settings-file.ts';
+import {
+  readSettingsFile,
+  getSettingsPath,
+  formatSettings,
+  prepareSettingsUpdate,
+} from './settings-file.ts';
 
 describe('settings next to the data directory', () => {
   const root = mkdtempSync(join(tmpdir(), 'parley-settings-'));
@@ -27,6 +32,22 @@ describe('settings next to the data directory', () => {
     assert.equal(loaded({ PARLEY_SIGNUP: 'invite' }).signup, 'invite');
     const named = loaded({ PARLEY_POSTGRES_URL_FILE: 'pg' });
     assert.equal(named.postgresUrl.reveal(), 'postgres://from/file');
+  });
+
+  it('are read, checked and updated with any line ending', () => {
+    for (const end of ['\r', '\r\n', '\r\r\n', '\x85', '\u2028']) {
+      const write = (...lines: string[]): void =>
+        writeFileSync(getSettingsPath(dataDir), lines.join(end) + end);
+      write('# Ours', 'PARLEY_SIGNUP=closed', 'PARLEY_REGION=a');
+      assert.equal(loaded().signup, 'closed', JSON.stringify(end));
+      prepareSettingsUpdate(dataDir, { PARLEY_REGION: 'b' })();
+      assert.deepEqual(
+        { ...readSettingsFile(dataDir) },
+        { PARLEY_SIGNUP: 'closed', PARLEY_REGION: 'b' },
+      );
+      write('PARLEY_SIGNUP: closed', 'PARLEY_REGION=a');
+      assert.throws(() => loaded(), /line 1: expected NAME=value/);
+    }
   });
 
   it('are read in full from files saved by Windows editors, or startup fails', () => {

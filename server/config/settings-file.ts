@@ -18,7 +18,7 @@ export function readSettingsFile(dataDir: string): Readonly<Record<string, strin
   const file = getSettingsPath(dataDir);
   let text: string;
   try {
-    text = decodeText(readFileSync(file));
+    text = readLines(file);
   } catch (cause) {
     const code = getErrorCode(cause) ?? String(cause);
     if (code === 'ENOENT' || code === 'ENOTDIR') return {};
@@ -42,6 +42,14 @@ export function readSettingsFile(dataDir: string): Readonly<Record<string, strin
   if (problems.length > 0)
     throw new ParleyError('BAD_FIELD', `invalid configuration:\n- ${problems.join('\n- ')}`);
   return parseEnv(text);
+}
+
+/** Unicode line separators can also be part of a value, so they count only before a setting or a comment. */
+const LINE_END = /\r\n?|[\x85\u2028\u2029]+(?=[ \t]*(?:#|export |PARLEY_|$))/g;
+
+/** `parseEnv` ends a line only at LF, so a comment would hide every setting after any other line ending. */
+function readLines(file: string): string {
+  return decodeText(readFileSync(file)).replace(LINE_END, '\n');
 }
 
 /** Matches an assignment with a quoted value, which can span lines, or else a line with a setting name but no `=`. */
@@ -90,13 +98,11 @@ export function prepareSettingsUpdate(
     );
   }
   const replaced = new RegExp(
-    `^[ \\t]*(export[ \\t]+)?(${names.join('|')})(_FILE)?[ \\t]*=.*\\r?\\n?`,
+    `^[ \\t]*(export[ \\t]+)?(${names.join('|')})(_FILE)?[ \\t]*=.*\\n?`,
     'gm',
   );
   return () => {
-    const kept = existsSync(file)
-      ? decodeText(readFileSync(file)).replace(replaced, '').trimEnd()
-      : '';
+    const kept = existsSync(file) ? readLines(file).replace(replaced, '').trimEnd() : '';
     writeFileAtomic(file, kept === '' ? added : `${kept}\n${added}`);
   };
 }
