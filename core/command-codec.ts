@@ -275,6 +275,7 @@ function decodeSend(bytes: Uint8Array, header: CommonFields): SendCommand {
     body: send.body,
     ...(send.expireAfterS === 0 ? {} : { expireAfterS: send.expireAfterS }),
     ...(send.threadRoot === 0 ? {} : { threadRoot: send.threadRoot }),
+    ...(send.pollShape === 0 ? {} : { pollShape: send.pollShape }),
   };
 }
 

@@ -126,6 +126,8 @@ export interface SendCommand extends CommandHeader {
   readonly expireAfterS?: number;
   /** The root of the thread that the message replies in. Absent or 0 for any other send. */
   readonly threadRoot?: number;
+  /** The shape (poll-shape.ts) of a message's poll, or of the poll that an edit or a reaction targets. */
+  readonly pollShape?: number;
 }
 
 export interface MarkCommand extends CommandHeader {
@@ -475,6 +477,8 @@ const THREAD_ROOT_BYTES = 8;
 export const SEND_OFFSET = {
   /** u8: a BODY_KIND value, EXPIRING, REPLY or ENCRYPTED_REPLY. */
   bodyKind: 56,
+  /** u8 */
+  pollShape: 57,
   /** u16 */
   mentionCount: 58,
   /** u32 */
@@ -557,6 +561,7 @@ export function encodeSend(command: Omit<SendCommand, 'kind'>): Uint8Array {
     bytes[SEND_OFFSET.bodyKind] = command.bodyKind === BODY_KIND.sealed ? ENCRYPTED_REPLY : REPLY;
     writeU53(view, bodyEnd, threadRoot);
   }
+  bytes[SEND_OFFSET.pollShape] = command.pollShape ?? 0;
   view.setUint16(SEND_OFFSET.mentionCount, command.mentions.length / 16, true);
   view.setUint32(SEND_OFFSET.expireAfterS, expireAfterS, true);
   writeU53(view, SEND_OFFSET.clientSeq, command.clientSeq);
@@ -612,6 +617,9 @@ export class SendView {
     const kind = this.bytes[SEND_OFFSET.bodyKind];
     if (kind === ENCRYPTED_REPLY) return BODY_KIND.sealed;
     return kind === EXPIRING || kind === REPLY ? BODY_KIND.message : (kind as BodyKind);
+  }
+  get pollShape(): number {
+    return this.#view.getUint8(SEND_OFFSET.pollShape);
   }
   get mentionCount(): number {
     return this.#view.getUint16(SEND_OFFSET.mentionCount, true);

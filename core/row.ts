@@ -35,8 +35,10 @@ export const ROW_AT = {
   outbox: 88,
   clientMessageId: 104,
   payloadHash: 120,
-  /** u16, followed by two zero bytes. */
+  /** u16 */
   mentionCount: 136,
+  /** u8 (poll-shape.ts), followed by a zero byte. */
+  pollShape: 138,
   /** u32 */
   expireAfterS: 140,
 } as const;
@@ -107,6 +109,7 @@ export function redactRow(row: Uint8Array): Uint8Array {
   view.setUint32(ROW_AT.length, ROW_FIXED_BYTES, true);
   view.setUint16(ROW_AT.flags, view.getUint16(ROW_AT.flags, true) | ROW_FLAG.redacted, true);
   view.setUint16(ROW_AT.mentionCount, 0, true);
+  redacted[ROW_AT.pollShape] = 0;
   return redacted;
 }
 
@@ -224,6 +227,9 @@ export class RowView {
   get dueMs(): number {
     const afterS = u32At(this.bytes, ROW_AT.expireAfterS);
     return afterS === 0 ? 0 : this.timeMs + afterS * 1000;
+  }
+  get pollShape(): number {
+    return this.bytes[ROW_AT.pollShape] ?? 0;
   }
   get mentionCount(): number {
     return u16At(this.bytes, ROW_AT.mentionCount);

@@ -146,7 +146,7 @@ function checkMessage(message: TextMessage, field: string): Mentions {
   if (custom !== undefined) checkFields(custom, CONTENT_RULES.Custom, `${field}.custom`);
   if (message.card !== undefined) checkLinkPreview(message.card, `${field}.card`);
   checkButtons(message.buttons, !isBlank(text?.body ?? ''), `${field}.buttons`);
-  if (message.poll !== undefined) checkPoll(message.poll, text, `${field}.poll`);
+  if (message.poll !== undefined) checkPoll(message.poll, message, `${field}.poll`);
   if (message.origin !== undefined)
     checkFields(message.origin, CONTENT_RULES.Origin, `${field}.origin`);
   return text === undefined ? NO_MENTIONS : checkBody(text, `${field}.text`);

@@ -82,7 +82,7 @@ function* handleSend(
 }
 
 function* commitSend(send: PreparedSend, judgement: SendDecision): Routine<Commit> {
-  const bytes = send.command(judgement.veto, judgement.changed);
+  const bytes = send.command(judgement.veto, judgement.changed, judgement.targetShape);
   try {
     return yield* runCommand(bytes);
   } catch (error) {

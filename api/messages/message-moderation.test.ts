@@ -109,6 +109,23 @@ describe('custom message rules', () => {
     assert.deepEqual(await send(ann, bob, 'a longer text'), { body: 'shorter' });
   });
 
+  it('keep a poll if they change only the text around it, and reject it otherwise', async () => {
+    const { ann, bob } = open();
+    const { runner, surroundings } = running.gateway;
+    const calls = new JsonCalls(runner, surroundings, createGatewayAdmission(running));
+    const context = { caller: ann, address: '' };
+    const poll = { question: 'Lunch?', options: ['Soup', 'Salad'] };
+    const body = { message: { text: { body: 'Lunch? Soup Salad' }, poll } };
+    const sendPoll = (): ReturnType<typeof calls.call> =>
+      calls.call('Messages.Send', { to: `direct:${bob.userId}`, body }, context);
+    verdict = ({ text }) => ({ is: 'change', text: `${text} (external)` });
+    const { conversationId } = (await sendPoll()).json;
+    const { json } = await calls.call('Messages.List', { conversationId }, context);
+    assert.match(JSON.stringify(json), /"options":\["Soup","Salad"\]/);
+    verdict = ({ text }) => ({ is: 'change', text: text.replace('Soup', '****') });
+    await assert.rejects(sendPoll(), { reason: 'MESSAGE_REFUSED' });
+  });
+
   it('defer messages when the rules are mandatory and unavailable', async () => {
     const { ann, bob } = open();
     verdict = () => ({ is: 'later', retryAfterMs: 50 });

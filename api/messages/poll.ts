@@ -1,22 +1,79 @@
-/** Validates polls. */
+/** Validates polls, and looks up the poll that an edit or a vote targets (docs/decisions/0096-poll-shapes.md). */
+import { NO_ID } from '../../core/command.ts';
+import { toParleyError, TRANSIENT_REASONS } from '../../core/errors.ts';
+import { parseVote, toPollShape } from '../../core/poll-shape.ts';
 import { isBlank } from '../../core/text-cleanup.ts';
 import type { Plain } from '../../proto/codec.ts';
-import type { Poll } from '../../proto/gen/parley/v1/content_pb.ts';
+import type { Poll, TextMessage } from '../../proto/gen/parley/v1/content_pb.ts';
 import { CONTENT_RULES } from './content-rules.ts';
+import type { Caller } from '../common/caller.ts';
+import type { Content } from '../common/contract.ts';
 import { badField } from '../common/field-errors.ts';
 import { checkFields } from '../common/field-rule.ts';
+import type { Routine } from '../common/routine.ts';
+import { readMessageAt } from './read-message.ts';
 
-/** The text must repeat the poll, because older clients, search, reports and the send hook read only the text. */
+const NUMBERED_LINE = /^[ \t]*([1-9]\ufe0f?\u20e3|🔟).*/gmu;
+
 export function checkPoll(
   poll: Plain<Poll>,
-  text: { readonly body: string } | undefined,
+  { text, origin }: Plain<TextMessage>,
   field: string,
 ): void {
   checkFields(poll, CONTENT_RULES.Poll, field);
   if (poll.options.length < 2) throw badField(`${field}.options`, 'must have at least 2 items');
-  const parts = [poll.question, ...poll.options];
-  if (parts.some((part) => isBlank(part)))
+  if ([poll.question, ...poll.options].some((part) => isBlank(part)))
     throw badField(field, 'must not have a blank question or option');
-  if (!parts.every((part) => text?.body.includes(part)))
-    throw badField(field, 'requires a text that contains the question and every option');
+  const problem = findPollProblem(poll, text?.body ?? '', origin !== undefined);
+  if (problem !== undefined) throw badField(field, problem);
+}
+
+/**
+ * The text must repeat the poll, because older clients, search, reports and the send hook read only the text. Users of
+ * older clients vote by the numbers in the text, so those must match too, except in imported history.
+ */
+export function findPollProblem(
+  { question, options }: Plain<Poll>,
+  body: string,
+  isImported: boolean = false,
+): string | undefined {
+  if (![question, ...options].every((part) => body.includes(part)))
+    return 'requires a text that contains the question and every option';
+  const isNumberedRight = [...body.matchAll(NUMBERED_LINE)].every(([line, keycap = '']) => {
+    const option = options[parseVote(keycap) - 1];
+    return option !== undefined && line.includes(/.*/.exec(option)?.[0] ?? '');
+  });
+  return isNumberedRight || isImported
+    ? undefined
+    : 'requires a text in which each line that starts with a keycap emoji has the option with that number';
+}
+
+/** Returns the sequence of the message that the content edits or votes on, or 0. */
+export function getPollTarget(content: Content | undefined): number {
+  const reaction = content?.reaction;
+  const change = reaction !== undefined && parseVote(reaction.emoji) > 0 ? reaction : content?.edit;
+  return change?.target?.sequence ?? 0;
+}
+
+/** Reads with a service's access, because the sender may have hidden the message. The broker authorizes the send. */
+export function* readPollShape(
+  send: { readonly conversation: Uint8Array; readonly pollTarget: number },
+  caller: Caller,
+): Routine<number> {
+  const service = { ...caller, user: NO_ID, device: NO_ID };
+  try {
+    const target = yield* readMessageAt(send.conversation, send.pollTarget, service);
+    return toPollShape(target?.content?.message?.poll);
+  } catch (error) {
+    ignoreUnreadable(error);
+    return 0;
+  }
+}
+
+/** An error about the conversation or its rows is left to the broker, which first checks the sender's access. */
+export function ignoreUnreadable(error: unknown): undefined {
+  const { reason } = toParleyError(error);
+  if (TRANSIENT_REASONS.has(reason) || reason === 'OVERLOADED' || reason === 'DEADLINE')
+    throw error;
+  return undefined;
 }

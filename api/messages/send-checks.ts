@@ -9,6 +9,7 @@ import { checkContent } from './content.ts';
 import type { Content, GatewayContext } from '../common/contract.ts';
 import { requireKeyUpdate } from '../encryption/encryption-rules.ts';
 import { FEATURES } from '../methods/features.ts';
+import { findPollProblem, readPollShape } from './poll.ts';
 import { readMessageAt } from './read-message.ts';
 import { findStoredReaction } from './reaction-forms.ts';
 import { runCommand, type Routine } from '../common/routine.ts';
@@ -31,6 +32,8 @@ export interface SendDecision {
   readonly changed?: Content | undefined;
   /** True if `changed` differs from the original only in its group mentions. */
   readonly isTextKept?: boolean;
+  /** The shape of the poll that the send edits or votes on. */
+  readonly targetShape?: number;
 }
 
 type TextMessage = NonNullable<Content['message']>;
@@ -45,16 +48,20 @@ const PLAINTEXT_REJECTED =
   'this conversation is end-to-end encrypted and does not accept plaintext: ' +
   'send from the web client or the SDK with its `e2ee` option, or use an unencrypted conversation';
 
+const POLL_REJECTED =
+  "this server's rules do not allow the poll's wording: change it and try again";
+
 /** Fails if a required lookup is unavailable. */
 export function* checkSend(
   send: PreparedSend,
   caller: Caller,
   context: Pick<GatewayContext, 'hasSendHook'>,
 ): Routine<SendDecision> {
-  const decision = yield* applyRules(send, caller, context);
-  return send.mentionsGroups && decision.veto === undefined
-    ? yield* checkGroupMentions(send, caller, decision)
-    : decision;
+  let decision = yield* applyRules(send, caller, context);
+  if (send.mentionsGroups && decision.veto === undefined)
+    decision = yield* checkGroupMentions(send, caller, decision);
+  if (send.pollTarget === 0) return decision;
+  return { ...decision, targetShape: yield* readPollShape(send, caller) };
 }
 
 /** Adds the users of the mentioned groups. The groups may have grown since an earlier attempt, so a rejection is a veto. */
@@ -92,6 +99,9 @@ function* applyRules(
   if (visible && context.hasSendHook(caller, visible.kind)) {
     const verdict = yield* callSendHook(visible, send, caller);
     if (verdict.is === 'refuse') return { veto: TRANSPORT, refusal: verdict.text };
+    const poll = send.content?.message?.poll;
+    if (verdict.is === 'change' && poll && findPollProblem(poll, verdict.text) !== undefined)
+      return { veto: TRANSPORT, refusal: POLL_REJECTED };
     if (verdict.is === 'change')
       return visible.body?.message === undefined
         ? { veto: TRANSPORT, refusal: '' }
@@ -137,8 +147,8 @@ export function* notifySender(
 ): Routine<void> {
   const message = changed?.message ?? changed?.edit?.message;
   if (message === undefined || content === undefined || isTextKept === true) return;
-  // Adding a forward's author leaves the text unchanged.
-  if (message.forwardUserId) return;
+  // Adding a forward's author leaves the text unchanged, and a poll cannot be edited.
+  if (message.forwardUserId || message.poll !== undefined) return;
   const target = content.edit?.target ?? { sequence: commit.sequence, clientSeq: 0 };
   if (target.sequence === 0) return;
   // This could be a retry, and the sender may have edited the message since the first attempt. Don't overwrite that
@@ -167,8 +177,8 @@ function replaceText(content: Content | undefined, body: string): Content {
   const change = (message: TextMessage): TextMessage => {
     const isAsLong = message.text?.body.length === body.length;
     const entities = isAsLong ? (message.text?.entities ?? []) : [];
-    // Clear the fallback and the poll, which would still contain the original text.
-    return { ...message, text: { body, entities }, fallback: '', poll: undefined };
+    // Clear the fallback, which would still contain the original text.
+    return { ...message, text: { body, entities }, fallback: '' };
   };
   const { message, edit } = content ?? {};
   const changed = {

@@ -8,6 +8,7 @@ import { encodeSend, NO_ID, SEND_FLAG } from '../../core/command.ts';
 import { ParleyError, type Reason } from '../../core/errors.ts';
 import { decodeUuid } from '../../core/ids.ts';
 import { setOriginTime } from '../../core/origin-time.ts';
+import { toPollShape } from '../../core/poll-shape.ts';
 import { BODY_KIND } from '../../core/row.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { SendRequest as SendRequestMessage } from '../../proto/gen/parley/client/v1/messages_pb.ts';
@@ -19,6 +20,7 @@ import type { ContentFacts } from './content-facts.ts';
 import { authorizeGuestSend } from '../conversations/guests.ts';
 import { COMMIT_BYTES_MAX, CONTENT_BYTES_MAX } from '../common/limits.ts';
 import { findContentVeto } from '../methods/features.ts';
+import { getPollTarget } from './poll.ts';
 import { canonicalizeReaction } from './reaction-forms.ts';
 import { badField, tooLarge } from '../common/field-errors.ts';
 import type { Sealed } from '../encryption/encrypted-content.ts';
@@ -58,11 +60,13 @@ export interface PreparedSend {
   readonly mentionsGroups: boolean;
   /** Throws if content that is meant to replace the original exceeds a limit. */
   checkChanged(changed: Content | undefined): void;
+  /** The message that the send edits or votes on, or 0. If it is a poll, pass its shape to `command`. */
+  readonly pollTarget: number;
   /**
    * Builds the command. If a reason is given, the command carries it as a veto. If `changed` is given, it replaces the
    * content, but the send is still deduplicated by its original content.
    */
-  command(veto?: Reason, changed?: Content): Uint8Array;
+  command(veto?: Reason, changed?: Content, targetShape?: number): Uint8Array;
 }
 
 /** Validates a send and rejects it if it is malformed. */
@@ -119,7 +123,8 @@ export function prepareSend(
       checkContent(changed);
       if (changed !== undefined) checkSize(context.encodeContent(changed), changed);
     },
-    command: (veto = off, changed = canonical ?? unresolved) => {
+    pollTarget: getPollTarget(canonical ?? content),
+    command: (veto = off, changed = canonical ?? unresolved, targetShape = 0) => {
       const finalFacts = changed === undefined ? facts : checkContent(changed);
       const written = changed === undefined ? bytes : context.encodeContent(changed);
       const isVeto = veto !== undefined;
@@ -140,6 +145,7 @@ export function prepareSend(
         peer: peer ?? NO_ID,
         mentions: finalFacts.mentions,
         expireAfterS: veto === undefined ? (finalFacts.expireAfterS ?? 0) : 0,
+        pollShape: targetShape || toPollShape((changed ?? content)?.message?.poll),
         body: veto === undefined ? written : utf8(veto),
       });
       if (origin !== undefined) setOriginTime(command, origin.timeMs);

@@ -102,7 +102,7 @@ export function findContentVeto(content: Content, offers: EnabledFeatures): Reas
   const needed = [
     edit && 'edit',
     erased && 'delete',
-    reaction && 'reactions',
+    (reaction ?? (message?.origin ? undefined : message?.poll)) && 'reactions',
     pin && 'pins',
     message !== undefined && message.threadRoot > 0 && 'threads',
     message !== undefined && message.forwardOf !== '' && 'forwarding',

@@ -7,6 +7,8 @@ import type { ListMessagesResponse } from '../../proto/gen/parley/client/v1/mess
 import type { KnownUsers } from './known-users.ts';
 import { getQuery } from '../codecs/methods.ts';
 import type { MediaPort } from './ports.ts';
+import { toPollShape } from '../../core/poll-shape.ts';
+import { ignoreUnreadable } from '../messages/poll.ts';
 import { UNREADABLE } from '../messages/read-message.ts';
 import { matchExistingForm } from '../messages/reaction-forms.ts';
 import type { PreparedSend } from '../messages/send.ts';
@@ -57,12 +59,13 @@ export function buildCommand(
       if (isDisabled instanceof ParleyError) return done(isDisabled);
       // Imported history may come from users who have since left.
       if (isDisabled && !send.isImported) return done(send.command('ACCOUNT_SUSPENDED'));
-      if (send.isVariantReaction)
-        return findStoredReaction(send, caller, deps.stores, (changed) =>
-          done(changed instanceof ParleyError ? changed : send.command(undefined, changed)),
-        );
-      if (send.mediaIds.length === 0 && !send.isImported && !send.mentionsGroups)
-        return done(send.command());
+      const needsLookup =
+        send.isVariantReaction ||
+        send.pollTarget > 0 ||
+        send.mediaIds.length > 0 ||
+        send.mentionsGroups ||
+        send.isImported;
+      if (!needsLookup) return done(send.command());
       buildCheckedCommand(send, caller, deps).then(done, (error: unknown) =>
         done(toParleyError(error)),
       );
@@ -70,34 +73,47 @@ export function buildCommand(
   });
 }
 
-/** Looks up which variant of the reaction is stored on the target message, as the other gateways do. */
-function findStoredReaction(
-  { content, conversation: key, conversationId }: PreparedSend,
-  { user, device }: Caller,
-  stores: Stores,
-  done: (outcome: Content | undefined | ParleyError) => void,
-): void {
-  const sequence = content?.reaction?.target?.sequence ?? 0;
-  if (sequence === 0) return done(undefined);
-  const { number, input, output } = getQuery('Messages.List');
-  const request: object = { conversationId, sequence };
-  stores.query({ number, key, user, device }, input.encode(request), (outcome) => {
-    if (outcome instanceof ParleyError)
-      return done(UNREADABLE.has(outcome.reason) ? undefined : outcome);
-    const { messages } = output.decode(outcome.bytes) as Plain<ListMessagesResponse>;
-    done(matchExistingForm(content, messages[0]?.reactions ?? []));
-  });
-}
-
+/** Looks up a reaction's stored form, the target's poll, files and user groups, as the other gateways do. */
 async function buildCheckedCommand(
   send: PreparedSend,
   caller: Caller,
-  { media, requireImportSupport, resolveGroupMentions }: PublishDependencies,
+  deps: PublishDependencies,
 ): Promise<Uint8Array> {
-  if (send.isImported) await requireImportSupport(send.conversation);
-  const veto = await referenceFiles(send, caller, media);
-  const groups = send.mentionsGroups ? await resolveGroupMentions?.(send, caller) : undefined;
-  return send.command(veto ?? groups?.veto, groups?.changed);
+  const { content, pollTarget } = send;
+  const reactedTo = send.isVariantReaction ? (content?.reaction?.target?.sequence ?? 0) : 0;
+  const own = await readMessage(send, reactedTo, caller.user, deps.stores).catch(
+    (error: unknown) => {
+      if (!UNREADABLE.has(toParleyError(error).reason)) throw error;
+      return undefined;
+    },
+  );
+  const target = await readMessage(send, pollTarget, NO_ID, deps.stores).catch(ignoreUnreadable);
+  if (send.isImported) await deps.requireImportSupport(send.conversation);
+  const veto = await referenceFiles(send, caller, deps.media);
+  const groups = send.mentionsGroups ? await deps.resolveGroupMentions?.(send, caller) : undefined;
+  return send.command(
+    veto ?? groups?.veto,
+    own ? matchExistingForm(content, own.reactions) : groups?.changed,
+    toPollShape(target?.content?.message?.poll),
+  );
+}
+
+function readMessage(
+  { conversation: key, conversationId }: PreparedSend,
+  sequence: number,
+  user: Uint8Array,
+  stores: Stores,
+): Promise<Plain<ListMessagesResponse>['messages'][number] | undefined> {
+  if (sequence === 0) return Promise.resolve(undefined);
+  const { number, input, output } = getQuery('Messages.List');
+  const request: object = { conversationId, sequence };
+  return new Promise((resolve, reject) =>
+    stores.query({ number, key, user, device: NO_ID }, input.encode(request), (outcome) =>
+      outcome instanceof ParleyError
+        ? reject(outcome)
+        : resolve((output.decode(outcome.bytes) as Plain<ListMessagesResponse>).messages[0]),
+    ),
+  );
 }
 
 /** A service can only reference files uploaded by the user it is sending as. */

@@ -27,7 +27,8 @@ import {
 } from './overlay.ts';
 import { isSameIdAt } from './packed.ts';
 import { addPin, dropPin, findPinOrigin, PINS_MAX } from './pins.ts';
-import { changeReactions, REACTION_KINDS_MAX } from './reactions.ts';
+import { checkPollEdit, checkVote, findPollShape } from './polls.ts';
+import { changeReactions, REACTION_KINDS_MAX, unpadEmoji } from './reactions.ts';
 import { accept, appendSent, type SendContext } from './sent-row.ts';
 import { findSequence } from './send-window.ts';
 import { removeReply } from './threads.ts';
@@ -70,7 +71,7 @@ export function findControlHandler(
 function applyEdit(context: ApplyContext, sending: SendContext): ApplyResult {
   const target = resolveTarget(context, sending);
   if ('is' in target) return reject(context, target);
-  const forbidden = checkEdit(context, target);
+  const forbidden = checkEdit(context, target) ?? checkPollEdit(context, sending.send, target.row);
   if (forbidden !== undefined) return reject(context, forbidden);
   const { row, sequence } = appendSent(context, sending, target.sequence);
   const edit = { sequence, timeMs: context.nowMs, body: sending.send.body };
@@ -125,12 +126,15 @@ function applyReaction(context: ApplyContext, sending: SendContext): ApplyResult
   const isRemoved = sending.send.has(SEND_FLAG.remove);
   const { slot } = context.live.member;
   const emoji = unpadEmoji(sending.send.mentions);
-  const reactions = changeReactions(overlay.rest, { emoji, slot, isRemoved });
+  const shape = findPollShape(context, sending.send, of);
+  const reactions = changeReactions(overlay.rest, { emoji, slot, isRemoved, isPoll: shape !== 0 });
   if (reactions === 'same')
     return isRemoved
       ? acceptUnchanged(context, sending, { sequence: of.sequence, timeMs: of.timeMs })
       : acceptUnchanged(context, sending, getLastChange(overlay));
   if (reactions === 'full') return reject(context, reactionKindsError());
+  const invalid = isRemoved ? undefined : checkVote(context, shape, emoji, overlay.rest);
+  if (invalid !== undefined) return reject(context, invalid);
   const { row, sequence } = appendSent(context, sending, target.sequence);
   const change = { sequence, timeMs: context.nowMs, reactions };
   const value = encodeOverlay(withReactions(overlay, change));
@@ -145,9 +149,10 @@ function applyReaction(context: ApplyContext, sending: SendContext): ApplyResult
 
 /** Validates an imported reaction before a slot is allocated for its sender, because a rejected command must not change any state. */
 export function checkFirstReaction(
-  { live, targets }: ApplyContext,
+  context: ApplyContext,
   { send }: SendContext,
 ): Rejection | undefined {
+  const { live, targets } = context;
   const isPlain = !send.has(SEND_FLAG.remove) && !send.has(SEND_FLAG.targetIsClientSeq);
   const isStored = isPlain && send.target >= Math.max(1, live.header.firstKept);
   const target = isStored ? targets.get(live.resident, send.target) : undefined;
@@ -159,6 +164,7 @@ export function checkFirstReaction(
     emoji: unpadEmoji(send.mentions),
     slot: live.header.slotCount,
     isRemoved: false,
+    isPoll: findPollShape(context, send, new RowView(target.row)) !== 0,
   };
   return changeReactions(overlay.rest, change) === 'full' ? reactionKindsError() : undefined;
 }
@@ -211,11 +217,6 @@ function canModerate(context: ApplyContext, { send }: SendContext): boolean {
   if (isSystemCaller(context, send.caller)) return true;
   const { role } = context.live.member;
   return role === ROLE.owner || role === ROLE.admin;
-}
-
-/** Strips the zero padding. */
-function unpadEmoji(filled: Uint8Array): Uint8Array {
-  return filled.subarray(0, filled.findLastIndex((byte) => byte !== 0) + 1);
 }
 
 function commitOverlay(

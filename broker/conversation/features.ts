@@ -42,6 +42,8 @@ export const FEATURE_LEVEL = {
   channelRules: 9,
   /** Votes are independent of reaction limits, and a poll's message cannot change. */
   polls: 9,
+  /** Other outboxes cannot evict the outbox of scheduled messages. */
+  scheduleOutbox: 9,
 } as const;
 
 /** The highest level that this version supports. */

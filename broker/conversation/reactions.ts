@@ -6,10 +6,11 @@
  *
  * Bit s of the full bitmap represents the member in slot s. Only the bytes between the first and last set bits are
  * stored. Each emoji therefore takes at most one bit per member, no matter how many members react: 63 bytes in a group
- * of 500, and 1,250 bytes in a group of 10,000. A message can have at most 20 distinct emojis.
+ * of 500, and 1,250 bytes in a group of 10,000. A message can have at most 20 distinct emojis, plus a poll's votes.
  */
 import { ByteReader, ByteWriter, EMPTY, sameBytes, text } from '../../core/bytes.ts';
 import { canonicalEmoji } from '../../core/emoji-forms.ts';
+import { parseVote } from '../../core/poll-shape.ts';
 
 export const REACTION_KINDS_MAX = 20;
 
@@ -34,6 +35,8 @@ export interface ReactionChange {
   readonly emoji: Uint8Array;
   readonly slot: number;
   readonly isRemoved: boolean;
+  /** If true, votes do not count toward the limit of distinct emojis. */
+  readonly isPoll?: boolean;
 }
 
 /**
@@ -42,14 +45,15 @@ export interface ReactionChange {
  */
 export function changeReactions(
   part: Uint8Array,
-  { emoji, slot, isRemoved }: ReactionChange,
+  change: ReactionChange,
 ): Uint8Array | 'same' | 'full' {
+  const { emoji, slot, isRemoved } = change;
   const { kinds, rest } = decodeReactions(part);
   const i = kinds.findIndex((kind) => sameBytes(kind.emoji, emoji));
   const kind = kinds[i];
   if (hasBit(kind, slot) !== isRemoved) return 'same';
   if (kind === undefined) {
-    if (kinds.length >= REACTION_KINDS_MAX) return 'full';
+    if (isFull(kinds, change)) return 'full';
     kinds.push(flipBit({ emoji, begin: slot >>> 3, bits: EMPTY }, slot));
     return encodeReactions(kinds, rest);
   }
@@ -84,6 +88,17 @@ export function listReactors(
     if (emojis.length > 0) found.push({ slot, emojis });
   }
   return found;
+}
+
+/** Strips the zero padding. */
+export function unpadEmoji(filled: Uint8Array): Uint8Array {
+  return filled.subarray(0, filled.findLastIndex((byte) => byte !== 0) + 1);
+}
+
+function isFull(kinds: readonly ReactionKind[], { emoji, isPoll }: ReactionChange): boolean {
+  if (isPoll !== true) return kinds.length >= REACTION_KINDS_MAX;
+  if (parseVote(text(emoji)) > 0) return false;
+  return kinds.filter((kind) => parseVote(text(kind.emoji)) === 0).length >= REACTION_KINDS_MAX;
 }
 
 function hasBit(kind: ReactionKind | undefined, slot: number): boolean {

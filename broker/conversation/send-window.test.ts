@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { decodeUuid } from '../../core/ids.ts';
+import { SCHEDULE_OUTBOX_ID } from '../../core/schedule-outbox.ts';
+import { FEATURE_LEVEL } from './features.ts';
 import {
   assertRejected,
   assertReplayed,
@@ -117,6 +120,20 @@ describe('a send window', () => {
     send(OUTBOXES_MAX + 1, 1, 0);
     assertRejected(send(2, 2, 1), 'OUT_OF_ORDER', { lastAccepted: 0 });
     assert.equal(getSequence(send(1, 3, 2)), OUTBOXES_MAX + 3);
+  });
+
+  it('of scheduled messages is not evicted, once the shard supports that', () => {
+    for (const featureLevel of [FEATURE_LEVEL.hardening, FEATURE_LEVEL.scheduleOutbox]) {
+      const { shard, id, a, b } = new DirectFixture();
+      shard.settings({ featureLevel });
+      const send = (outbox: Uint8Array) =>
+        shard.send({ to: id, from: a, peer: b, outbox, clientSeq: 1 });
+      const scheduled = decodeUuid(SCHEDULE_OUTBOX_ID) ?? assert.fail();
+      send(scheduled);
+      for (let box = 1; box <= OUTBOXES_MAX; box++) send(testId(box, 7));
+      const isKept = featureLevel === FEATURE_LEVEL.scheduleOutbox;
+      assert.equal(getSequence(send(scheduled)), isKept ? 1 : OUTBOXES_MAX + 2);
+    }
   });
 });
 

@@ -8,7 +8,9 @@
  * who found a collision could only affect their own sends.
  */
 import { readU53, writeU53 } from '../../core/bytes.ts';
+import { decodeUuid } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
+import { SCHEDULE_OUTBOX_ID } from '../../core/schedule-outbox.ts';
 import type { LiveConversation } from './live-conversation.ts';
 import { readU48, isSameIdAt, writeU48 } from './packed.ts';
 import {
@@ -43,6 +45,8 @@ export interface WindowQuery {
   readonly clientSeq: number;
   readonly after: number;
   readonly nowMs: number;
+  /** A scheduled message can be retried days later, so its outbox must not be evicted. */
+  readonly keepsScheduleOutbox?: boolean;
 }
 
 /** The offsets, within the encoded command, of the fields used for key ring lookups. */
@@ -220,7 +224,7 @@ function findEntry(sender: SenderCursor, window: number, clientSeq: number): num
 function addWindow(live: LiveConversation, question: WindowQuery): number {
   const sender = live.sender;
   dropIdle(live, question.nowMs);
-  if (sender.windowCount === OUTBOXES_MAX) dropWindow(live, findLongestIdle(sender));
+  if (sender.windowCount === OUTBOXES_MAX) dropWindow(live, findLongestIdle(sender, question));
   const offset = sender.keysOffset;
   live.spliceSender(offset, 0, WINDOW_FIXED_BYTES + CAPACITY_AT_FIRST * WINDOW_ENTRY_BYTES);
   sender.windowCount += 1;
@@ -239,13 +243,15 @@ function dropIdle(live: LiveConversation, nowMs: number): void {
   }
 }
 
-function findLongestIdle(sender: SenderCursor): number {
+function findLongestIdle(sender: SenderCursor, question: WindowQuery): number {
+  const kept = question.keepsScheduleOutbox === true ? decodeUuid(SCHEDULE_OUTBOX_ID) : undefined;
   let offset = SENDER_FIXED_BYTES;
   let found = offset;
   let oldestMs = Number.MAX_SAFE_INTEGER;
   for (let left = sender.windowCount; left > 0; left--) {
     const timeMs = readU53(sender.view, sender.at + offset + 24);
-    if (timeMs < oldestMs) {
+    const isKept = kept !== undefined && isSameIdAt(sender.bytes, sender.at + offset, kept, 0);
+    if (timeMs < oldestMs && !isKept) {
       oldestMs = timeMs;
       found = offset;
     }

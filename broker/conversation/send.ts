@@ -26,6 +26,7 @@ import { createDirect } from './direct.ts';
 import { FEATURE_LEVEL } from './features.ts';
 import { SETTINGS_BIT } from './header.ts';
 import { applyMessageTimer, checkOwnExpiry } from './message-timer.ts';
+import { isVote } from './polls.ts';
 import { checkWritable } from './properties.ts';
 import {
   checkEncryption,
@@ -57,6 +58,7 @@ export function applySend(context: ApplyContext, send: SendView): ApplyResult {
       clientSeq: send.clientSeq,
       after: send.after,
       nowMs,
+      keepsScheduleOutbox: context.settings.featureLevel >= FEATURE_LEVEL.scheduleOutbox,
     },
   };
   if (!live.isCreated) return applyFirst(context, sending);
@@ -293,8 +295,9 @@ function authorize(context: ApplyContext, send: SendView): Rejection | undefined
   const restricted = checkMute(context) ?? checkOwnExpiry(context, send);
   if (restricted !== undefined) return restricted;
   if (member.role === ROLE.owner || member.role === ROLE.admin) return undefined;
-  // Members of an announcement-only channel can still react and vote.
-  if (send.bodyKind === BODY_KIND.reaction && header.isChannel) return undefined;
+  // Members of an announcement-only group can still vote. In a channel, they can also react.
+  if (send.bodyKind === BODY_KIND.reaction && (header.isChannel || isVote(context, send)))
+    return undefined;
   if ((header.settings & SETTINGS_BIT.sendAdminsOnly) !== 0)
     return createRejection('ROLE_REQUIRED', 'only owners and admins can send messages here');
   const isMessage =

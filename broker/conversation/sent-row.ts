@@ -11,6 +11,7 @@ import { BODY_KIND, ROW_AT, ROW_FIXED_BYTES, ROW_FLAG, ROW_VERSION } from '../..
 import { advanceHead, type ApplyContext } from './apply-context.ts';
 import { freezeNewSlot } from './frozen-markers.ts';
 import { isSameIdAt } from './packed.ts';
+import { findPollShape } from './polls.ts';
 import { toRecentId, type RecentId } from './recent-ids.ts';
 import { recordNumber, recordKey, type KeyQuery, type WindowQuery } from './send-window.ts';
 
@@ -104,6 +105,7 @@ export function appendSent(
   view.setUint16(at + ROW_AT.mentionCount, isReaction ? 0 : send.mentionCount, true);
   if (bodyKind === BODY_KIND.message || isSealed)
     view.setUint32(at + ROW_AT.expireAfterS, send.expireAfterS, true);
+  if (bodyKind === BODY_KIND.message) bytes[at + ROW_AT.pollShape] = findPollShape(context, send);
   bytes.set(send.bytes.subarray(restAt, send.bodyEnd), at + ROW_FIXED_BYTES);
   const row = bytes.subarray(at, at + length);
   context.targets.retain(live.resident, sequence, row);

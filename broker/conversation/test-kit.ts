@@ -67,6 +67,7 @@ export interface SendOptions {
   readonly mentions?: readonly Uint8Array[];
   readonly expireAfterS?: number;
   readonly threadRoot?: number;
+  readonly pollShape?: number;
   /** Only used for reactions. */
   readonly emoji?: string;
 }
@@ -102,6 +103,7 @@ export function buildSendCommand(options: SendOptions): Uint8Array {
     peer: peer ?? NO_ID,
     expireAfterS: options.expireAfterS ?? 0,
     threadRoot: options.threadRoot ?? 0,
+    pollShape: options.pollShape ?? 0,
     mentions: mentions.length === 0 ? new Uint8Array(0) : mentions,
     body,
   });

@@ -6,6 +6,8 @@ import { getSystemUser, SYSTEM_USER_ID } from '../../core/system-user.ts';
 import type { Content } from '../../api/common/contract.ts';
 import { FEATURES } from '../../api/methods/features.ts';
 import { badField } from '../../api/common/field-errors.ts';
+import { toPollShape } from '../../core/poll-shape.ts';
+import { ignoreUnreadable } from '../../api/messages/poll.ts';
 import { matchExistingForm } from '../../api/messages/reaction-forms.ts';
 import { prepareSend, type PreparedSend } from '../../api/messages/send.ts';
 import { resolveCaller, type PublishDependencies } from '../../api/runtime/service-send.ts';
@@ -73,7 +75,12 @@ export class MessageSender {
       : undefined;
     const changed = reactedTo && matchExistingForm(send.content, reactedTo.reactions);
     const groups = send.mentionsGroups ? await resolveGroupMentions?.(send, caller) : undefined;
-    return () => this.#commit(send, send.command(veto ?? groups?.veto, changed ?? groups?.changed));
+    const target =
+      send.pollTarget > 0
+        ? await findMessage(store, send.conversation, send.pollTarget).catch(ignoreUnreadable)
+        : undefined;
+    const shape = toPollShape(target?.content?.message?.poll);
+    return () => this.#commit(send, send.command(veto ?? groups?.veto, changed ?? groups?.changed, shape));
   }
 
   /** Deletes any message, even if the server does not let users delete theirs. */

@@ -204,6 +204,7 @@ export class Requests {
     const needsCheck =
       send.isVariantReaction ||
       send.mentionsGroups ||
+      send.pollTarget > 0 ||
       isRestrictedPeer(send.peer, this.#caller(), this.#context) ||
       isModerated(this.#caller(), this.#context);
     if (forwardOf !== undefined || mediaIds.length > 0 || commit !== undefined || needsCheck) {
@@ -259,7 +260,7 @@ export class Requests {
 
   /** For a message that was modified, `onNotified` is called once the sender has been notified of the outcome. */
   #propose(id: number, send: PreparedSend, judgement: SendDecision, onNotified?: () => void): void {
-    const command = send.command(judgement.veto, judgement.changed);
+    const command = send.command(judgement.veto, judgement.changed, judgement.targetShape);
     const respond = this.#createResponder(id, send, judgement);
     const done: Done<Commit> =
       onNotified === undefined

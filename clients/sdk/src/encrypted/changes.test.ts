@@ -3,7 +3,13 @@ import fc from 'fast-check';
 import { describe, it } from 'mocha';
 import { applyControl, pickNewer, toTombstone } from '../log/message-merge.ts';
 import type { Body, LogRow, Message } from '../protocol/contract.ts';
-import { type MemberChanges, listReactors, withChange, withChanges } from './changes.ts';
+import {
+  type MemberChanges,
+  listReactors,
+  withChange,
+  withChanges,
+  withLaterChanges,
+} from './changes.ts';
 import { sanitizeBody, NO_ROW } from './sanitize-content.ts';
 
 const ANA = 'usr_ana';
@@ -148,3 +154,36 @@ describe('content that no server has validated', () => {
     for (const body of unusable) assert.equal(sanitizeBody(body as Body), NO_ROW);
   });
 });
+
+for (const merge of [withChanges, withLaterChanges])
+  describe(`a poll in ${merge.name}`, () => {
+    const poll = { question: 'Lunch?', options: ['Soup', 'Salad'] };
+    const text = { body: 'Lunch? Soup Salad' };
+    const apply = (multiple: boolean, sender: string, bodies: readonly Body[]): Message =>
+      merge(
+        { ...first, content: { message: { text, poll: { ...poll, multiple } } } },
+        collectChanges(bodies.map((body, i) => ({ sequence: 4 + i, senderUserId: sender, body }))),
+        'usr_me',
+      );
+    const count = (multiple: boolean, emojis: readonly string[], sender = 'usr_bo'): string[] => {
+      const bodies = emojis.map((emoji): Body => ({ reaction: { target, emoji, op: 'add' } }));
+      return (apply(multiple, sender, bodies).reactions ?? []).map(({ emoji }) => emoji).sort();
+    };
+
+    it('ignores an edit by its author', () => {
+      const edit = { target, message: { text: { body: 'Lunch? Salad Soup' } } };
+      assert.deepEqual(apply(false, ANA, [{ edit }]).content, apply(false, ANA, []).content);
+    });
+
+    it('counts each valid vote once', () => {
+      const emojis = ['2️⃣', '3️⃣', '1\u20e3', '1️⃣', '👍'];
+      assert.deepEqual(count(false, emojis), ['1️⃣', '👍']);
+      assert.deepEqual(count(true, emojis), ['1️⃣', '2️⃣', '👍']);
+      assert.deepEqual(count(false, ['2️⃣', '1️⃣', '3️⃣'], 'usr_me'), ['1️⃣', '2️⃣']);
+    });
+
+    it('accepts a vote from a member who has reached the limit of reactions', () => {
+      const others = Array.from({ length: 40 }, (_, i) => `:e${i}:`);
+      assert.ok(count(false, [...others, '2️⃣']).includes('2️⃣'));
+    });
+  });

@@ -13,6 +13,9 @@ import type {
 } from '../protocol/contract.ts';
 import { applyControl, applyReaction } from '../log/message-merge.ts';
 import { canonicalEmoji } from '../protocol/emoji-forms.ts';
+import { findVotedOption, getVoteEmoji, parseVote, type Poll } from '../protocol/poll.ts';
+
+type ReactionRows = readonly (readonly [emoji: string, row: number])[];
 
 /** One member's changes to one message. */
 export interface MemberChanges {
@@ -24,13 +27,13 @@ export interface MemberChanges {
   /** The rows of earlier edits that `edit` superseded. They must be deleted along with the message. */
   readonly olderEdits?: readonly Sequence[];
   /** The newest row for each emoji. Negative if that row removed the emoji. */
-  readonly reactions?: readonly (readonly [emoji: string, row: number])[];
+  readonly reactions?: ReactionRows;
   /**
    * The oldest encrypted row for each emoji, with the same sign convention as `reactions`. Only set for messages sent
    * before encryption was turned on. If that row removed the emoji, this member's reaction is still included in the
    * server's count.
    */
-  readonly firstReactions?: readonly (readonly [emoji: string, row: number])[];
+  readonly firstReactions?: ReactionRows;
 }
 
 /** A decrypted edit or reaction. */
@@ -48,7 +51,7 @@ type HistoryMessage = Message & { readonly plaintextReactions?: readonly Reactio
 /** The changes to one message, keyed by member. */
 export type MessageChanges = ReadonlyMap<UserId, MemberChanges>;
 
-/** Limitation: the maximum number of emoji per member on one message. Additional emoji are not shown. */
+/** Limitation: the maximum number of emoji per member on one message, not counting votes. Additional emoji are not shown. */
 const EMOJIS_MAX = 40;
 /** Limitation: the maximum number of superseded edits per message that are tracked for deletion. */
 const OLDER_EDITS_MAX = 1_000;
@@ -75,8 +78,28 @@ export function withChange(before: MemberChanges, row: ChangeRow): MemberChanges
   const known = reactions.find(([each]) => each === emoji)?.[1] ?? 0;
   if (Math.abs(known) >= sequence) return held;
   const others = reactions.filter(([each]) => each !== emoji);
-  if (others.length >= EMOJIS_MAX) return held;
+  if (isFull(others, emoji)) return held;
   return { ...held, reactions: [...others, [emoji, op === 'remove' ? 0 - sequence : sequence]] };
+}
+
+function isFull(reactions: ReactionRows, emoji: string): boolean {
+  return parseVote(emoji) < 0 && reactions.length >= EMOJIS_MAX;
+}
+
+/**
+ * Returns the reactions that a member has added, under the server's rules for polls. A vote counts once in any form,
+ * and a single-choice poll counts the lowest option, as `tallyVotes` does in every version. Users still see their own
+ * extra votes, so that they can withdraw them.
+ */
+function listAdded(reactions: ReactionRows, poll: Poll | undefined, isMine: boolean): ReactionRows {
+  const added = reactions.filter(([, row]) => row > 0);
+  if (poll === undefined) return added;
+  const votes = added.filter(([emoji]) => findVotedOption(poll, emoji) >= 0);
+  const counted = [...new Map(votes.map(([emoji, row]) => [parseVote(emoji), row]))]
+    .sort(([a], [b]) => a - b)
+    .slice(0, poll.multiple === true ? undefined : 1)
+    .map(([index, row]) => [getVoteEmoji(index), row] as const);
+  return [...added.filter(([emoji]) => parseVote(emoji) < 0), ...(isMine ? votes : counted)];
 }
 
 function withFirstReaction(held: MemberChanges, { sequence, body }: ChangeRow): MemberChanges {
@@ -85,7 +108,7 @@ function withFirstReaction(held: MemberChanges, { sequence, body }: ChangeRow): 
   const { firstReactions = [] } = held;
   const known = firstReactions.find(([each]) => each === emoji)?.[1] ?? Infinity;
   const others = firstReactions.filter(([each]) => each !== emoji);
-  if (Math.abs(known) <= sequence || others.length >= EMOJIS_MAX) return held;
+  if (Math.abs(known) <= sequence || isFull(others, emoji)) return held;
   return {
     ...held,
     firstReactions: [...others, [emoji, op === 'remove' ? 0 - sequence : sequence]],
@@ -113,9 +136,8 @@ export function withLaterChanges(
       changeSequence += 1;
     }
   for (const [userId, { reactions: latest = [] }] of changes)
-    for (const [emoji, row] of latest)
-      if (row > 0)
-        reactions = applyReaction(reactions, { emoji, isAdded: true, isMine: userId === me });
+    for (const [emoji] of listAdded(latest, message.content?.message?.poll, userId === me))
+      reactions = applyReaction(reactions, { emoji, isAdded: true, isMine: userId === me });
   return { ...changed, reactions, plaintextReactions, changeSequence };
 }
 
@@ -128,16 +150,18 @@ export function withChanges(message: Message, changes: MessageChanges, me: UserI
   if (message.deleted === true || message.content?.message === undefined) return message;
   const { reactions: _reactions, ...opened } = message;
   const { sequence, senderUserId = '' } = message;
-  // Only the author may edit a message.
-  const edit = changes.get(senderUserId)?.edit;
+  // Only the author may edit a message, and nobody may edit a poll.
+  const { poll } = message.content.message;
+  const edit = poll === undefined ? changes.get(senderUserId)?.edit : undefined;
   const edited = edit === undefined ? opened : withEdit({ ...opened, changeSequence: 0 }, edit, me);
   let known = sequence + 1 + (edit?.row ?? 0);
   const added: { readonly emoji: string; readonly row: number; readonly isMine: boolean }[] = [];
-  for (const [userId, { reactions = [] }] of changes)
-    for (const [emoji, row] of reactions) {
-      known += Math.abs(row);
-      if (row > 0) added.push({ emoji, row, isMine: userId === me });
-    }
+  for (const [userId, { reactions = [] }] of changes) {
+    const isMine = userId === me;
+    for (const [, row] of reactions) known += Math.abs(row);
+    for (const [emoji, row] of listAdded(reactions, poll, isMine))
+      added.push({ emoji, row, isMine });
+  }
   added.sort((a, b) => a.row - b.row);
   const reactions = added.reduce<readonly ReactionCount[]>(
     (all, { emoji, isMine }) => applyReaction(all, { emoji, isAdded: true, isMine }),

@@ -5,7 +5,7 @@ import type { Conversation, MemberList } from '../conversation-interface.ts';
 import type { Key } from '../message-interface.ts';
 import type { NewGroup } from '../encrypted-interface.ts';
 import type { EncryptOptions } from '../protocol/content-port.ts';
-import type { Body, ConversationId, Sequence, Text, UserId } from '../protocol/contract.ts';
+import type { Body, ConversationId, Message, Sequence, Text, UserId } from '../protocol/contract.ts';
 import { ClientError, shouldRetryLater, getReason, getRetryAfterMs } from '../protocol/errors.ts';
 import { directConversationId } from '../protocol/ids.ts';
 import { newUuid } from '../protocol/uuid.ts';
@@ -415,7 +415,12 @@ class LiveEncryptedConversations implements EncryptedConversations {
     const shown: DisclosedContent[] = [];
     for (const sequence of sequences) {
       const { senderUserId = '' } = (await client.row(id, sequence)) ?? {};
-      const row = (await this.#loadChanges(id, sequence)).get(senderUserId)?.edit?.row ?? sequence;
+      const edit = (await this.#loadChanges(id, sequence)).get(senderUserId)?.edit;
+      const range = { from: [id, sequence], through: [id, sequence] };
+      const [cached] = await this.#context.store.readCache('messages', range);
+      // A poll's edits are ignored, so the reporter saw the original.
+      const isPoll = (cached?.value as Message | undefined)?.content?.message?.poll !== undefined;
+      const row = edit === undefined || isPoll ? sequence : edit.row;
       const content = await getDisclosedContent(client, id, { sequence, row });
       if (content !== undefined) shown.push(content);
     }

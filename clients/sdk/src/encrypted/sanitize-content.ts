@@ -8,6 +8,7 @@ import { isId } from '../protocol/ids.ts';
 import { findGraphemeStart, toSingleLine } from '../protocol/text-cleanup.ts';
 import { pickThreadFields } from '../log/thread-summary.ts';
 import type { ThreadFields } from '../protocol/thread-contract.ts';
+import { parseVote } from '../protocol/poll.ts';
 
 /** A row that does not appear in the timeline. It looks like a control row with no target message. */
 export const NO_ROW: Body = { pin: { target: {} } };
@@ -142,9 +143,17 @@ function sanitizePoll({ poll, text }: Fields): Pick<TextMessage, 'poll'> {
     options.length > POLL_OPTIONS_MAX
   )
     return {};
-  return options.every(isInText)
+  return options.every(isInText) && isNumberedInOrder(String(body), options)
     ? { poll: { question, options, multiple: multiple === true } }
     : {};
+}
+
+/** Users of clients without polls vote by the numbers in the text. */
+function isNumberedInOrder(body: string, options: readonly string[]): boolean {
+  return [...body.matchAll(/^[ \t]*([1-9]\ufe0f?\u20e3|🔟).*/gmu)].every(([line, keycap = '']) => {
+    const option = options[parseVote(keycap)];
+    return option !== undefined && line.includes(/.*/.exec(option)?.[0] ?? '');
+  });
 }
 
 function limitUnits(text: string, max: number): string {

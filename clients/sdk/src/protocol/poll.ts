@@ -12,8 +12,13 @@ export function getVoteEmoji(index: number): string {
   return index === 9 ? '🔟' : `${index + 1}\ufe0f\u20e3`;
 }
 
-/** Returns the index of the option that a reaction votes for, or -1. The variation selector is optional. */
+/** Returns the option index that a keycap emoji stands for, or -1. The variation selector is optional. */
+export function parseVote(emoji: string): number {
+  return emoji === '🔟' ? 9 : Number(/^(\d)\ufe0f?\u20e3$/.exec(emoji)?.[1] ?? 0) - 1;
+}
+
+/** Returns the index of the option that a reaction votes for, or -1. */
 export function findVotedOption(poll: Poll | undefined, emoji: string): number {
-  const index = emoji === '🔟' ? 9 : Number(/^(\d)\ufe0f?\u20e3$/.exec(emoji)?.[1]) - 1;
+  const index = parseVote(emoji);
   return index < (poll?.options.length ?? 0) ? index : -1;
 }

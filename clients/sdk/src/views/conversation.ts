@@ -175,6 +175,9 @@ export class LiveConversation implements Conversation, TimelineOwner {
     const { outbox } = this.#context;
     const rewritten = outbox.rewrite(key, content, () => draft.take());
     if (rewritten !== undefined) return rewritten;
+    // The server cannot reject this edit, and every recipient would ignore it.
+    if (this.#findRow(key)?.content?.poll && this.info.get().encrypted)
+      throw new ClientError('BAD_FIELD', 'a poll cannot be edited: delete it and send a new poll');
     // A failed message may already be on the server, so resend it unchanged and then apply this edit to it.
     outbox.getRef(key)?.retry();
     return this.#enqueue({ is: 'edit', target: this.#toRowRef(key), content }, { draft });

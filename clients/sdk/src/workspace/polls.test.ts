@@ -15,6 +15,14 @@ describe('polls', () => {
     assert.deepEqual(tallyVotes({ ...poll, multiple: true }, reactors), [['ana'], ['ana']]);
   });
 
+  it('are decrypted as plain text if the text numbers the options differently', () => {
+    const { text } = createPoll({ ...poll, options: ['Salad', 'Soup'] });
+    assert.equal(
+      sanitizeBody({ message: { poll, text: text ?? assert.fail() } }).message?.poll,
+      undefined,
+    );
+  });
+
   it('are decrypted only from a new message whose text lists the options', () => {
     const message = createPoll(poll);
     assert.deepEqual(sanitizeBody({ message }).message, message);

@@ -48,7 +48,9 @@ export function ComposerMenu(props: ComposerMenuProps): ReactNode {
   if (staging.canAdd) items.push({ label: strings.addFiles, icon: 'file', run: pickFiles });
   if (staging.canAdd && hasCamera())
     items.push({ label: strings.takePhoto, icon: 'camera', run: () => setSheet('camera') });
-  if (hasFeature('reactions'))
+  const { encrypted, settings } = props.conversation.info.get();
+  // Members could not vote in an encrypted announcement-only group.
+  if (hasFeature('reactions') && !(encrypted && settings.send === 'admins'))
     items.push({ label: strings.poll.create, icon: 'poll', run: () => setSheet('poll') });
   if (hasFeature('scheduling') && !isGuest)
     items.push({ label: strings.schedule.title, icon: 'clock', run: () => setSheet('schedule') });

@@ -1,10 +1,12 @@
-/** Decides who can vote in a poll, using the broker's rule for reactions. */
+/** Decides who can vote in a poll, using the broker's rule for votes. */
 import type { Info } from '@parley/sdk';
 
-/** Members of an announcement-only channel can vote although they cannot post. */
+/** Members of an announcement-only group can vote, unless encryption keeps the server from recognizing a vote. */
 export function canVoteIn(
-  info: Pick<Info, 'canSend' | 'channel' | 'role' | 'closed' | 'archivedForAll'>,
+  info: Pick<Info, 'canSend' | 'kind' | 'encrypted' | 'role' | 'closed' | 'archivedForAll'>,
 ): boolean {
   const isOpen = !info.closed && !info.archivedForAll;
-  return info.canSend || (info.channel && info.role !== undefined && isOpen);
+  return (
+    info.canSend || (info.kind === 'group' && !info.encrypted && info.role !== undefined && isOpen)
+  );
 }

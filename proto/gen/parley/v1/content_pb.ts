@@ -176,7 +176,7 @@ export type TextMessage = Message<"parley.v1.TextMessage"> & {
   threadBroadcast: boolean;
 
   /**
-   * The text must contain the question and every option. An edit cannot set a poll, and removes an existing one.
+   * The text must contain the question and every option. A poll cannot be edited, or added by an edit.
    *
    * @generated from field: parley.v1.Poll poll = 16;
    */
