@@ -31,6 +31,14 @@ export function parseAddress(text: string, caller: Uint8Array, field: string): A
   return { conversation, conversationId: encodeId('cnv', conversation), peer };
 }
 
+/** Replaces a `direct:` address in a request's `conversationId` with the conversation's ID. */
+export function resolveDirect<R extends object>(request: R, caller: Caller | undefined): R {
+  const text = 'conversationId' in request ? String(request.conversationId) : '';
+  if (caller === undefined || !text.startsWith(DIRECT)) return request;
+  const { conversationId } = parseAddress(text, caller.user, 'conversationId');
+  return { ...request, conversationId };
+}
+
 /** Returns the conversation IDs, regardless of which address form the client used. */
 export function parseConversations(
   names: readonly string[],

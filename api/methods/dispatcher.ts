@@ -17,6 +17,7 @@ import { checkVisibleFields } from '../messages/send-hook-calls.ts';
 import { getVisibleFields } from '../messages/visible-fields.ts';
 import { createReport } from '../messages/report-calls.ts';
 import { callIdentity, waitForSpace, type Routine } from '../common/routine.ts';
+import { resolveDirect } from '../common/address.ts';
 import type { Caller } from '../common/caller.ts';
 import type { Response, GatewayContext } from '../common/contract.ts';
 import type { SyncPosition } from '../sync/sync-token.ts';
@@ -120,8 +121,12 @@ function runHandler(
   caller: Caller | undefined,
   context: GatewayContext,
 ): Routine<CallOutcome> {
-  if (isHandledBy(method, 'identity') || isHandledBy(method, 'workspace'))
-    return toReply(callIdentity(method, request, caller));
+  if (isHandledBy(method, 'identity')) return toReply(callIdentity(method, request, caller));
+  if (isHandledBy(method, 'workspace')) {
+    // A scheduled message can create a DM, which requires the other user's ID.
+    const resolved = method === 'Schedule.Create' ? request : resolveDirect(request, caller);
+    return toReply(callIdentity(method, resolved, caller));
+  }
   if (hasPublicHandler(method)) return PUBLIC_HANDLERS[method](request, context);
   invariant(caller !== undefined, 'gateway.caller-known');
   if (isHandledBy(method, 'store')) return toReply(forwardRead(method, request, caller, context));

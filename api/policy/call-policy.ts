@@ -41,6 +41,16 @@ const GUARDS: { readonly [M in MethodName]?: Guard<RequestOf<M>> } = {
     if (request.conversationId === '') yield* requireVisibleUser(request.userId, caller, context);
     return request;
   },
+  *'Schedule.Create'(request, caller, context) {
+    const address = parseAddress(request.conversationId, caller.user, 'conversationId');
+    const { conversationId, peer } = address;
+    if (!isRestrictedPeer(peer, caller, context)) return request;
+    if (request.message === undefined || (yield* isExistingDirect(address, caller, context)))
+      return { ...request, conversationId };
+    yield* requirePermission('start_dms', 'direct', caller, context);
+    if (yield* canReachPeer(peer, caller, context)) return request;
+    throw unknownUserError(encodeId('usr', peer));
+  },
   'Keys.Get': filterKeyOwners,
   'Keys.Claim': filterKeyOwners,
   'Conversations.CreateInvite': requireWorkspaceGroup,

@@ -1,5 +1,5 @@
 /** The field rules of the Schedule methods. */
-import { SEQUENCE_MAX } from '../../core/ids.ts';
+import { getIdPattern, SEQUENCE_MAX } from '../../core/ids.ts';
 import { COUNT } from '../messages/content-rules.ts';
 import type { FieldRule, MessageRules } from '../common/field-rule.ts';
 
@@ -9,12 +9,16 @@ const UUID: FieldRule = {
   pattern: /^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$/,
   expected: 'a UUID',
 };
+const ADDRESS: FieldRule = {
+  required: true,
+  pattern: new RegExp(`^(${getIdPattern('cnv')}|direct:${getIdPattern('usr')})$`),
+};
 const ITEM_ID: FieldRule = { ...UUID, required: true };
 
 export const SCHEDULE_RULES: Readonly<Record<ScheduleRequest, MessageRules>> = {
   CreateScheduledRequest: {
     requestId: ITEM_ID,
-    conversationId: { required: true, id: 'cnv' },
+    conversationId: ADDRESS,
     sequence: { minimum: 0, maximum: SEQUENCE_MAX },
     dueTimeMs: { required: true, minimum: 1 },
   },

@@ -80,7 +80,8 @@ export class MessageSender {
         ? await findMessage(store, send.conversation, send.pollTarget).catch(ignoreUnreadable)
         : undefined;
     const shape = toPollShape(target?.content?.message?.poll);
-    return () => this.#commit(send, send.command(veto ?? groups?.veto, changed ?? groups?.changed, shape));
+    return () =>
+      this.#commit(send, send.command(veto ?? groups?.veto, changed ?? groups?.changed, shape));
   }
 
   /** Deletes any message, even if the server does not let users delete theirs. */

@@ -8,9 +8,9 @@ export class ScheduleUser {
   readonly password: string = 'correct horse battery';
   userId = '';
   sessionId = '';
+  token = '';
   readonly #username = `u${randomUUID()}`;
   readonly #server: { readonly url: string };
-  #token = '';
 
   constructor(server: { readonly url: string }) {
     this.#server = server;
@@ -24,7 +24,7 @@ export class ScheduleUser {
       username: this.#username,
       password: this.password,
     });
-    ({ userId: this.userId, sessionId: this.sessionId, accessToken: this.#token } = tokens);
+    ({ userId: this.userId, sessionId: this.sessionId, accessToken: this.token } = tokens);
     return this;
   }
 
@@ -32,7 +32,7 @@ export class ScheduleUser {
     const [method = '', path = ''] = route.split(' ');
     const headers = {
       'content-type': 'application/json',
-      ...(this.#token && { authorization: `Bearer ${this.#token}` }),
+      ...(this.token && { authorization: `Bearer ${this.token}` }),
     };
     const response = await fetch(this.#server.url + path, {
       method,

@@ -5,6 +5,7 @@
 import { PgAuditStore } from '../../audit/pg-audit-store.ts';
 import { APP_USER_TERMS } from '../../database/migrations/0031-app-user-terms.ts';
 import { FORMER_APP_USERS } from '../../database/migrations/0032-former-app-users.ts';
+import { SCHEDULED_PEERS } from '../../database/migrations/0034-scheduled-peers.ts';
 import type { IdentityStores, KeyWrap } from '../ports.ts';
 import { Database, type DatabaseOptions } from '../../database/database.ts';
 import { migrate, type Migration } from '../../database/migrate.ts';
@@ -94,6 +95,7 @@ export const MIGRATIONS: readonly Migration[] = [
   APP_USER_TERMS,
   FORMER_APP_USERS,
   USER_GROUPS,
+  SCHEDULED_PEERS,
 ];
 
 interface PgStoresOptions extends DatabaseOptions {

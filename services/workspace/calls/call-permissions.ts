@@ -17,7 +17,7 @@ import type { QueryMethod } from '../../../core/query.ts';
 import { requirePermission } from '../../../api/policy/grants.ts';
 
 export interface PermissionDependencies extends RoutineDependencies {
-  readonly identity: Pick<IdentityService, 'getRelations' | 'findAppRoles'>;
+  readonly identity: RoutineDependencies['identity'] & Pick<IdentityService, 'getRelations'>;
   readonly clock: Clock;
 }
 

@@ -8,6 +8,7 @@ import {
   TRANSIENT_REASONS,
 } from '../../../core/errors.ts';
 import { encodeId, encodeUuid, hashTo16Bytes } from '../../../core/ids.ts';
+import { SCHEDULE_OUTBOX_ID } from '../../../core/schedule-outbox.ts';
 import { getSystemUser } from '../../../core/system-user.ts';
 import type { Caller } from '../../../api/common/caller.ts';
 import { perform, type Routine, runCommand } from '../../../api/common/routine.ts';
@@ -19,9 +20,11 @@ import {
 } from '../../../api/messages/send-checks.ts';
 import { type PreparedSend, prepareSend } from '../../../api/messages/send.ts';
 import { type PublishDependencies, resolveCaller } from '../../../api/runtime/service-send.ts';
+import { getCodec } from '../../../proto/codec.ts';
+import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
 import type { ConversationStore } from '../../server-api/conversation-store.ts';
 import { buildReminder, ensureReminderGroup } from './reminder-group.ts';
-import { type Claim, LEASE_MS, REVOKED_TEXT } from './schedule-table.ts';
+import { type Claim, type Item, LEASE_MS, REVOKED_TEXT } from './schedule-table.ts';
 import { type RoutineDependencies, runRoutine } from './send-routines.ts';
 import { type PolicyContext, requireApplication } from '../../../api/policy/confinement.ts';
 import { requirePermission } from '../../../api/policy/grants.ts';
@@ -35,10 +38,14 @@ export interface SenderDependencies extends RoutineDependencies {
   readonly clock: Clock;
 }
 
-/** The log keeps outboxes per sender and conversation, so one ID serves all users. It must never change. */
-const OUTBOX_ID = '00000000-0000-8000-8000-7363686564ff';
 /** The log forgets an outbox that is idle for 90 days. */
 const DEDUPLICATION_MS = 89 * 86_400_000;
+
+const PASSED_TEXT =
+  "a scheduled message with a later time was already sent here: send this one yourself, and ask your admin to check the server's clock";
+const ENCRYPTED_TEXT =
+  'the conversation is now end-to-end encrypted: copy the text and send it yourself';
+const PLACEHOLDER = getCodec(ContentSchema).fromJson({ message: { text: { body: '-' } } });
 
 /** Returns undefined if the item is in the log, or the rejection if it is not. Throws if the outcome is unknown. */
 export async function sendItem(
@@ -53,22 +60,27 @@ export async function sendItem(
   const systemUserId = encodeId('usr', getSystemUser(getApplicationOfId(userId)));
   const caller = resolveCaller(message ? userId : systemUserId, []);
   const to = message
-    ? claim.conversationId
+    ? getAddress(claim)
     : await ensureReminderGroup(deps.store, userId).catch(toPermanentError);
   if (to instanceof ParleyError) return to;
   const request = {
     to,
     body: message ? { message } : buildReminder(claim, deps.config.publicUrl),
-    outboxId: OUTBOX_ID,
+    outboxId: SCHEDULE_OUTBOX_ID,
     clientSeq,
     clientMessageId: deriveMessageId(claim),
   };
   const prepare = (after: number): PreparedSend =>
     prepareSend({ ...request, after }, caller, deps.context);
+  let checked: SendDecision;
+  try {
+    checked = await checkItem(claim, prepare(0), caller, deps);
+  } catch (thrown) {
+    checked = toVeto(toParleyError(thrown));
+    // The content may violate a rule that was added after it was scheduled. A veto does not need it.
+    request.body = PLACEHOLDER;
+  }
   const send = prepare(0);
-  const checked = await checkItem(claim, send, caller, deps).catch((thrown: unknown) =>
-    toVeto(toParleyError(thrown)),
-  );
   const propose = async (prepared: PreparedSend): Promise<ParleyError | undefined> => {
     if (clock.monotonicMs() > deadlineMs)
       throw new ParleyError('BACKEND_UNAVAILABLE', 'the claim is about to expire');
@@ -76,16 +88,31 @@ export async function sendItem(
     return runRoutine(runCommand(command), deps).then(() => undefined, toParleyError);
   };
   let error = await propose(send);
-  if (error?.reason === 'OUT_OF_ORDER')
+  if (error?.reason === 'OUT_OF_ORDER' && !isPassed(error, claim))
     error = await propose(prepare(Number(error.details['lastAccepted'])));
-  // A restore repeats sent items. If later items have pushed this number out of the window, the log has it too.
-  if (error?.reason === 'TOO_OLD') return undefined;
-  // Only this item uses the number, so a conflict means that it was sent, for example with another public URL.
-  if (error === undefined || error.reason === 'IDEMPOTENCY_CONFLICT') return undefined;
+  if (error === undefined) return undefined;
+  // Only this item uses the number, so a conflict means that it was sent, for example with another public URL. A restore
+  // repeats sent items. If later items have pushed this number out of the window, the log has it too.
+  const isUsed = error.reason === 'IDEMPOTENCY_CONFLICT' || error.reason === 'TOO_OLD';
+  if (isUsed && !claim.isFirstAttempt) return undefined;
+  if (isUsed || isPassed(error, claim)) return new ParleyError('OUT_OF_ORDER', PASSED_TEXT);
+  if (error.reason === 'ENCRYPTION_MISMATCH') return new ParleyError(error.reason, ENCRYPTED_TEXT);
   if (error.reason === checked.veto) return toSenderError(checked, error, send);
   if (error.reason === 'OUT_OF_ORDER' || (isTemporary(error) && error.reason !== 'SLOW_MODE'))
     throw error;
   return error;
+}
+
+export function getAddress({
+  conversationId,
+  peerId,
+}: Pick<Item, 'conversationId' | 'peerId'>): string {
+  return peerId === '' ? conversationId : `direct:${peerId}`;
+}
+
+/** Whether the log lacks the claim's number and has accepted a higher one, so that it can never accept the claim's. */
+function isPassed({ reason, details }: ParleyError, { clientSeq }: Claim): boolean {
+  return reason === 'OUT_OF_ORDER' && Number(details['lastAccepted']) >= clientSeq;
 }
 
 export function isTemporary({ reason }: ParleyError): boolean {
@@ -111,6 +138,8 @@ async function checkItem(
   caller: Caller,
   deps: SenderDependencies,
 ): Promise<SendDecision> {
+  // The user must still find the notice after the account or the feature is enabled again.
+  if (claim.isNotice) return {};
   if (claim.isSuspended) return { veto: 'ACCOUNT_SUSPENDED' };
   if (claim.isRevoked) throw new ParleyError('SESSION_REVOKED', REVOKED_TEXT);
   if (!deps.context.features.includes('scheduling')) return { veto: 'FEATURE_DISABLED' };
@@ -124,8 +153,10 @@ function* checkPolicy(send: PreparedSend, sender: Caller, context: PolicyContext
   if (context.getPolicy(getApplication(sender.user))?.isConfined === false) return;
   requireApplication(sender, context);
   const caller = { ...sender, appRole: yield* perform({ ask: 'app-role', user: sender.user }) };
-  yield* requirePermission('schedule', send, caller, context);
-  yield* authorizeFiles(send, caller, context);
+  const isNewDirect = send.peer !== undefined;
+  if (isNewDirect) yield* requirePermission('start_dms', 'direct', caller, context);
+  yield* requirePermission('schedule', isNewDirect ? 'direct' : send, caller, context);
+  yield* authorizeFiles(send, caller, context, isNewDirect);
 }
 
 /** Returns a UUIDv8 that changes with each edit, because a send hook may cache its verdict by message ID. */

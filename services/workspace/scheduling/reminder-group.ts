@@ -3,6 +3,7 @@ import { COMMAND_KIND } from '../../../core/command.ts';
 import { ROLE } from '../../../core/facts.ts';
 import { encodeId, parseId } from '../../../core/ids.ts';
 import { deriveKeyedGroup } from '../../../core/system-user.ts';
+import { toSingleLine, truncate } from '../../../core/text-cleanup.ts';
 import type { Content } from '../../../api/common/contract.ts';
 import { getCodec } from '../../../proto/codec.ts';
 import { ContentSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
@@ -10,6 +11,8 @@ import type { ConversationStore } from '../../server-api/conversation-store.ts';
 import type { Claim } from './schedule-table.ts';
 import { getApplicationOfId } from '../../../core/application.ts';
 import { REMINDER_KEY_PREFIX } from '../../../core/conversation-owner.ts';
+
+const CAUSE_LENGTH_MAX = 500;
 
 /** Creates the group if necessary, adds the user again if they have left it, and returns its ID. */
 export async function ensureReminderGroup(
@@ -46,13 +49,15 @@ export async function ensureReminderGroup(
 
 /** The content is only a pointer. It mentions the user, so that it also notifies under "mentions only". */
 export function buildReminder(
-  { userId, conversationId, sequence }: Claim,
+  { userId, conversationId, sequence, failureText }: Claim,
   publicUrl: string,
 ): Content {
+  // A send hook can supply the cause.
+  const cause = failureText && `\nReason: ${truncate(toSingleLine(failureText), CAUSE_LENGTH_MAX)}`;
   const text =
     sequence > 0
       ? 'Here is your reminder about a message.'
-      : 'A scheduled message could not be sent.';
+      : `A scheduled message could not be sent.${cause}`;
   const link = publicUrl && `\n${publicUrl.replace(/\/$/, '')}/#/c/${conversationId}/${sequence}`;
   return getCodec(ContentSchema).fromJson({
     message: {

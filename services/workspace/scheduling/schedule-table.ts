@@ -1,4 +1,5 @@
 /** Reads and writes the `scheduled_items` table. Every state change is one conditional statement. */
+import { randomUUID } from 'node:crypto';
 import { ParleyError } from '../../../core/errors.ts';
 import { getMessageMediaIds } from '../../../core/message-media.ts';
 import type { Caller } from '../../../api/common/caller.ts';
@@ -18,7 +19,12 @@ import {
   toUuid,
 } from '../../database/rows.ts';
 
-export type Item = Plain<pb.ScheduledItem>;
+export interface Item extends Plain<pb.ScheduledItem> {
+  /** The other user, if the message must create its direct conversation. Otherwise empty. */
+  readonly peerId: string;
+  /** When the item was first postponed for its `failureReason`, or 0. */
+  readonly delayTimeMs: number;
+}
 
 export interface ItemKey {
   readonly userId: string;
@@ -30,6 +36,11 @@ export interface Claim extends Item {
   readonly userId: string;
   /** The time of the first claim in microseconds. It stays the same until the log accepts or rejects the item. */
   readonly clientSeq: number;
+  /** False if an earlier claim or a restore has used `clientSeq`, in which case the log may already have the item. */
+  readonly isFirstAttempt: boolean;
+  /** Identifies this claim, so that it cannot release the claim of a node that took over. */
+  readonly lease: string;
+  readonly isNotice: boolean;
   readonly isSuspended: boolean;
   readonly isRevoked: boolean;
 }
@@ -48,14 +59,17 @@ const PAGE_BYTES = 128 * 1024;
 
 const KEY = 'user_id = $1 and item_id = $2';
 const IS_OPEN = `state not in ('sent', 'canceled') and kind <> 'notice'`;
+/** The log may already have an item that a restore repeats, so it cannot change until the worker has checked. */
+const IS_UNSENT = `state in ('pending', 'failed') and client_seq >= 0`;
+const IS_CLAIMED = `state = 'sending' and attempt_at = $3::text::timestamptz`;
 const NOW_US = '(extract(epoch from clock_timestamp()) * 1000000)::bigint';
 const CLEAR = `encrypted = null, failure = null, media_ids = '{}', session_id = null, attempt_at = null`;
 const COLUMNS = `i.*, kind = 'message' and not exists (select 1 from sessions s
   where s.session_id = i.session_id and revoked_at is null) as is_revoked`;
 const LOCK = `select 1 from users where user_id = $1 and kind <> 'deleted' for no key update`;
 const INSERT = `insert into scheduled_items
-    (user_id, item_id, kind, conversation_id, lane, sequence, session_id, due_at, attempt_at, encrypted, media_ids)
-  select $1, $2, $3, $4, $5, $6, $7, greatest($8, now()), greatest($8, now()), $9, coalesce($10::uuid[], '{}')
+    (user_id, item_id, kind, conversation_id, lane, sequence, session_id, due_at, attempt_at, encrypted, media_ids, peer_id)
+  select $1, $2, $3, $4, $5, $6, $7, greatest($8, now()), greatest($8, now()), $9, coalesce($10::uuid[], '{}'), $11
   where (select count(*) from scheduled_items where user_id = $1 and ${IS_OPEN}) < ${ITEMS_MAX}
   on conflict do nothing`;
 /** The latest finished items are kept without their content, so that a repeated Create does not send twice. */
@@ -69,26 +83,35 @@ const SQL = {
     where coalesce(bytes, 0) < ${PAGE_BYTES} order by item_id`,
   update: `update scheduled_items i set state = 'pending', failure = null, version = version + 1, session_id = $4,
       due_at = greatest(coalesce($5, due_at), now()), attempt_at = greatest(coalesce($5, due_at), now()),
-      encrypted = coalesce($6, encrypted), media_ids = coalesce($7, media_ids), client_seq = greatest(client_seq, 0)
-    where ${KEY} and $3::bigint in (0, version) and state in ('pending', 'failed') returning ${COLUMNS}`,
+      encrypted = coalesce($6, encrypted), media_ids = coalesce($7, media_ids)
+    where ${KEY} and $3::bigint in (0, version) and ${IS_UNSENT} returning ${COLUMNS}`,
   cancel: `update scheduled_items i set state = 'canceled', client_seq = ${NOW_US}, ${CLEAR}
-    where ${KEY} and state in ('pending', 'failed', 'canceled') returning ${COLUMNS}`,
-  // The outer condition is checked again after a concurrent claim, edit or cancellation commits.
+    where ${KEY} and (state = 'canceled' or ${IS_UNSENT}) returning ${COLUMNS}`,
+  // The outer condition is checked again after a concurrent claim, edit or cancellation commits. A new number exceeds
+  // the lane's others even if the clock has moved back, and a postponed message holds back the messages after it.
   claim: `update scheduled_items i set state = 'sending', attempt_at = now() + interval '${LEASE_MS} ms',
-      client_seq = case when state = 'sending' or client_seq < 0 then abs(client_seq) else ${NOW_US} end
+      client_seq = case when state = 'sending' or client_seq < 0 then abs(client_seq) else greatest(${NOW_US},
+        (select max(abs(client_seq)) + 1 from scheduled_items o where o.user_id = i.user_id and o.lane = i.lane)) end
     where attempt_at <= now() and (user_id, item_id) = (select user_id, item_id from scheduled_items d
       where attempt_at <= now() and not exists (select 1 from scheduled_items o
-        where o.user_id = d.user_id and o.lane = d.lane and o.state = 'sending' and o.item_id <> d.item_id)
+        where o.user_id = d.user_id and o.lane = d.lane and o.item_id <> d.item_id and (o.state = 'sending' or
+          (o.kind = 'message' and o.state = 'pending' and o.failure is not null
+            and d.state = 'pending' and d.failure is null and d.client_seq >= 0)))
       order by attempt_at, created_at limit 1)
-    returning ${COLUMNS}, (select suspended_at is not null from users u where u.user_id = i.user_id) as is_suspended`,
+    returning ${COLUMNS}, attempt_at::text as lease,
+      (select suspended_at is not null from users u where u.user_id = i.user_id) as is_suspended,
+      (select abs(client_seq) <> i.client_seq from scheduled_items o
+        where o.user_id = i.user_id and o.item_id = i.item_id) as is_first`,
   complete: `update scheduled_items set state = 'sent', ${CLEAR} where ${KEY} and client_seq = $3`,
-  postpone: `update scheduled_items set state = 'pending', attempt_at = now() + $4 * interval '1 ms'
-    where ${KEY} and client_seq = $3 and state = 'sending'`,
+  postpone: `update scheduled_items set state = $4, attempt_at = now() + $5 * interval '1 ms',
+      failure = case when kind = 'notice' then failure else $6 end
+    where ${KEY} and ${IS_CLAIMED}`,
   fail: `with failed as (update scheduled_items set state = 'failed', failure = $4, attempt_at = null
-      where ${KEY} and client_seq = $3 and state = 'sending' returning *)
-    insert into scheduled_items (user_id, item_id, kind, conversation_id, lane, due_at, attempt_at)
-    select user_id, gen_random_uuid(), 'notice', conversation_id, user_id, now(), now() from failed
-    where kind = 'message'`,
+      where ${KEY} and ${IS_CLAIMED} returning *)
+    insert into scheduled_items (user_id, item_id, kind, conversation_id, lane, due_at, attempt_at, failure)
+    select user_id, $5, 'notice', conversation_id, user_id, now(), now(), $6 from failed
+    where kind = 'message' and (select count(*) from scheduled_items
+      where user_id = $1 and kind = 'notice' and attempt_at is not null) < ${ITEMS_MAX}`,
 };
 
 export class ScheduleTable {
@@ -100,7 +123,10 @@ export class ScheduleTable {
     this.#cipher = deps.cipher;
   }
 
-  async create(request: Plain<pb.CreateScheduledRequest>, caller: Caller): Promise<Item> {
+  async create(
+    request: Plain<pb.CreateScheduledRequest> & Pick<Item, 'peerId'>,
+    caller: Caller,
+  ): Promise<Item> {
     const { requestId: itemId, message, sequence } = request;
     const key = { userId: caller.userId, itemId };
     const user = toUuid('usr', caller.userId);
@@ -115,6 +141,7 @@ export class ScheduleTable {
       ],
       ...[sequence, toUuid('ses', caller.sessionId), new Date(request.dueTimeMs)],
       ...this.#encodeMessage(key, message),
+      request.peerId === '' ? null : toUuid('usr', request.peerId),
     ];
     const hasAccount = await this.#database.shortSession((session) =>
       inTransaction(session, async () => {
@@ -138,7 +165,7 @@ export class ScheduleTable {
     return this.#queryItem('find', key);
   }
 
-  async list(userId: string, afterItemId = ''): Promise<Plain<pb.ListScheduledResponse>> {
+  async list(userId: string, afterItemId = ''): Promise<{ items: Item[]; hasMore: boolean }> {
     const rows = await this.#query('list', [toUuid('usr', userId), afterItemId || null]);
     return {
       items: rows.map((row) => this.#toItem(row)),
@@ -169,6 +196,9 @@ export class ScheduleTable {
       ...this.#toItem(row),
       userId: readUserId(row),
       clientSeq: readNumber(row, 'client_seq'),
+      isFirstAttempt: row['is_first'] === true,
+      lease: readText(row, 'lease'),
+      isNotice: row['kind'] === 'notice',
       isSuspended: row['is_suspended'] !== false,
       isRevoked: row['is_revoked'] === true,
     };
@@ -178,14 +208,31 @@ export class ScheduleTable {
     await this.#queryItem('complete', claim, [claim.clientSeq]);
   }
 
-  async postpone(claim: Claim, delayMs: number): Promise<void> {
-    await this.#queryItem('postpone', claim, [claim.clientSeq, delayMs]);
+  /** If `keepsClaim` is true, the next attempt repeats the `clientSeq`, and the user cannot change the item until then. */
+  async postpone(
+    claim: Claim,
+    { reason, message }: ParleyError,
+    retry: { readonly delayMs: number; readonly delayTimeMs: number; readonly keepsClaim: boolean },
+  ): Promise<void> {
+    await this.#queryItem('postpone', claim, [
+      claim.lease,
+      retry.keepsClaim ? 'sending' : 'pending',
+      retry.delayMs,
+      this.#cipher.seal(getCipherContext(claim, 'failure'), [reason, message, retry.delayTimeMs]),
+    ]);
   }
 
   /** Keeps the content, and queues a notice for the user. */
   async fail(claim: Claim, { reason, message }: ParleyError): Promise<void> {
-    const failure = this.#cipher.seal(getCipherContext(claim, 'failure'), [reason, message]);
-    await this.#queryItem('fail', claim, [claim.clientSeq, failure]);
+    const notice = { userId: claim.userId, itemId: randomUUID() };
+    const encrypt = (key: ItemKey): Value =>
+      this.#cipher.seal(getCipherContext(key, 'failure'), [reason, message]);
+    await this.#queryItem('fail', claim, [
+      claim.lease,
+      encrypt(claim),
+      notice.itemId,
+      encrypt(notice),
+    ]);
   }
 
   #query(name: keyof typeof SQL, values: readonly Value[]): Promise<readonly Row[]> {
@@ -223,7 +270,7 @@ export class ScheduleTable {
     const willFail = row['state'] === 'pending' && row['is_revoked'] === true;
     const stored = decrypt('failure') ?? (row['state'] === 'failed' ? RESTORED : undefined);
     const failure = willFail ? ['SESSION_REVOKED', REVOKED_TEXT] : stored;
-    const [failureReason = '', failureText = ''] = Array.isArray(failure)
+    const [failureReason = '', failureText = '', delayTimeMs = 0] = Array.isArray(failure)
       ? failure.map(String)
       : [];
     return {
@@ -236,6 +283,8 @@ export class ScheduleTable {
       failureReason,
       failureText,
       version: readNumber(row, 'version'),
+      peerId: row['peer_id'] === null ? '' : readUserId(row, 'peer_id'),
+      delayTimeMs: Number(delayTimeMs),
     };
   }
 }

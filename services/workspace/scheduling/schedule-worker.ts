@@ -1,6 +1,6 @@
 /** Claims due items and records their outcomes. Every node runs a worker. */
 import type { Timer } from '../../../core/clock.ts';
-import { toParleyError } from '../../../core/errors.ts';
+import { type ParleyError, toParleyError } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/observe.ts';
 import type { WorkProbe } from '../../database/work-probe.ts';
 import type { SendHint } from '../contract.ts';
@@ -15,6 +15,14 @@ export interface WorkerDependencies extends SenderDependencies {
 
 const LOOPS_MAX = 8;
 const RETRY_MS = 5_000;
+/** A temporary error, such as an unavailable send hook, fails an item that is this late. */
+const LATE_MS_MAX = 3_600_000;
+/** After downtime, every item is late, so the error must also have lasted this long. */
+const DELAY_MS_MIN = 60_000;
+/** How long a proposal is assumed to be able to remain in flight. */
+const IN_FLIGHT_MS = 600_000;
+const NOTICE_RETRY_MS = 3_600_000;
+const NOTICE_LATE_MS_MAX = 30 * 86_400_000;
 
 export class ScheduleWorker {
   readonly #table: ScheduleTable;
@@ -66,10 +74,39 @@ export class ScheduleWorker {
   async #send(claim: Claim): Promise<void> {
     const rejection = await sendItem(claim, this.#deps);
     if (rejection === undefined) return this.#table.complete(claim);
-    if (!isTemporary(rejection)) return this.#table.fail(claim, rejection);
-    return this.#table.postpone(
-      claim,
-      rejection.retryAfterMs ?? Number(rejection.details['retryAfterMs'] ?? RETRY_MS),
-    );
+    const nowMs = this.#deps.clock.nowMs();
+    const { reason } = rejection;
+    const delayTimeMs = (claim.failureReason === reason && claim.delayTimeMs) || nowMs;
+    const delayMs = getRetryDelay(claim, rejection, { nowMs, delayTimeMs });
+    if (delayMs === undefined) {
+      if (claim.isNotice)
+        this.#deps.log.warn('a user could not be notified of a failed scheduled message', {
+          reason,
+        });
+      return this.#table.fail(claim, rejection);
+    }
+    // The node that lost this claim may have a proposal in flight. A new number would let both commit.
+    const keepsClaim =
+      !claim.isFirstAttempt &&
+      reason !== 'OUT_OF_ORDER' &&
+      Math.abs(nowMs - claim.clientSeq / 1000) < IN_FLIGHT_MS;
+    return this.#table.postpone(claim, rejection, { delayMs, delayTimeMs, keepsClaim });
   }
+}
+
+/** Returns undefined if the item has failed. */
+export function getRetryDelay(
+  { dueTimeMs, isNotice, isFirstAttempt }: Pick<Claim, 'dueTimeMs' | 'isNotice' | 'isFirstAttempt'>,
+  rejection: ParleyError,
+  { nowMs, delayTimeMs }: { readonly nowMs: number; readonly delayTimeMs: number },
+): number | undefined {
+  const { reason, retryAfterMs, details } = rejection;
+  const lateMs = nowMs - dueTimeMs;
+  // Later items have passed the repeated number, so the item needs a new one.
+  if (reason === 'OUT_OF_ORDER' && !isFirstAttempt) return 0;
+  const delayMs = retryAfterMs ?? Number(details['retryAfterMs'] ?? RETRY_MS);
+  if (isNotice && lateMs > NOTICE_LATE_MS_MAX) return undefined;
+  if (isNotice) return isTemporary(rejection) ? delayMs : NOTICE_RETRY_MS;
+  const hasTimedOut = lateMs > LATE_MS_MAX && nowMs - delayTimeMs > DELAY_MS_MIN;
+  return reason === 'SLOW_MODE' || (isTemporary(rejection) && !hasTimedOut) ? delayMs : undefined;
 }

@@ -13,12 +13,12 @@ import type { MediaService } from '../../media/contract.ts';
 import type { PolicyContext } from '../../../api/policy/confinement.ts';
 import type { IdentityService } from '../../identity/contract.ts';
 import { parseUserId } from '../../identity/new-ids.ts';
-import { encodeId } from '../../../core/ids.ts';
+import { encodeId, parseId } from '../../../core/ids.ts';
 import { listUserGroups, type UserGroupSource } from '../user-groups/service-mentions.ts';
 
 export interface RoutineDependencies extends PolicyContext {
   readonly accounts: UserGroupSource;
-  readonly identity: Pick<IdentityService, 'findAppRoles'>;
+  readonly identity: Pick<IdentityService, 'findAppRoles' | 'findUnknownUsers'>;
   readonly stores: Pick<Stores, 'command' | 'query'>;
   readonly files: MediaService;
   readonly sendHook: { moderate(message: ModeratedMessage): Promise<Verdict> };
@@ -43,6 +43,10 @@ async function executeRequest(
   if (request.ask === 'app-role') {
     const userId = parseUserId(encodeId('usr', request.user), 'userId');
     return (await identity.findAppRoles([userId]))[0]?.role;
+  }
+  if (request.ask === 'unknown-users') {
+    const ids = request.users.map((user) => parseUserId(encodeId('usr', user), 'userId'));
+    return (await identity.findUnknownUsers(ids)).map((id) => parseId('usr', id, 'userId'));
   }
   if (request.ask === 'command')
     return new Promise((resolve, reject) =>

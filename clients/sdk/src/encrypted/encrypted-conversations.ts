@@ -5,7 +5,14 @@ import type { Conversation, MemberList } from '../conversation-interface.ts';
 import type { Key } from '../message-interface.ts';
 import type { NewGroup } from '../encrypted-interface.ts';
 import type { EncryptOptions } from '../protocol/content-port.ts';
-import type { Body, ConversationId, Message, Sequence, Text, UserId } from '../protocol/contract.ts';
+import type {
+  Body,
+  ConversationId,
+  Message,
+  Sequence,
+  Text,
+  UserId,
+} from '../protocol/contract.ts';
 import { ClientError, shouldRetryLater, getReason, getRetryAfterMs } from '../protocol/errors.ts';
 import { directConversationId } from '../protocol/ids.ts';
 import { newUuid } from '../protocol/uuid.ts';

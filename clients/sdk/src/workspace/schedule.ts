@@ -86,7 +86,10 @@ export function parseReminder({
 
 /** The server would also reject the request, but only after it has seen the text. */
 function requireUnencrypted(client: Client, id: ConversationId): void {
-  const { encrypted, onServer } = client.conversation(id).info.get();
+  const conversation = id.startsWith('direct:')
+    ? client.direct(id.slice(7))
+    : client.conversation(id);
+  const { encrypted, onServer } = conversation.info.get();
   if (encrypted)
     throw new ClientError(
       'ENCRYPTION_MISMATCH',

@@ -69,6 +69,8 @@ export const deComposer = {
       range: 'Wähle einen Zeitpunkt in den nächsten 12 Monaten.',
       skipped: 'Diese Uhrzeit entfällt durch die Zeitumstellung. Wähle eine andere.',
     },
+    slowMode: 'Wartet auf den langsamen Modus.',
+    delayed: 'Durch ein Serverproblem verzögert. Parley versucht es erneut.',
     errors: {
       QUOTA_EXCEEDED:
         'Du hast 200 geplante Nachrichten und Erinnerungen, oder dein Speicher ist voll. Lösche zuerst etwas.',
@@ -77,6 +79,9 @@ export const deComposer = {
         'Das Gerät, das sie geplant hat, wurde abgemeldet. Sende sie jetzt oder plane sie neu.',
       ENCRYPTION_MISMATCH:
         'Der Chat ist jetzt Ende-zu-Ende-verschlüsselt. Kopiere den Text und sende ihn selbst.',
+      CONVERSATION_CLOSED: 'Der Chat ist archiviert oder geschlossen.',
+      ROLE_REQUIRED: 'Du darfst in diesem Chat nicht schreiben.',
+      OUT_OF_ORDER: 'Die Uhr des Servers wurde umgestellt. Kopiere den Text und sende ihn selbst.',
       MESSAGE_UNKNOWN: 'Die ursprüngliche Nachricht ist nicht mehr verfügbar.',
       TOO_OLD:
         'Der Server konnte das Ergebnis nicht bestätigen. Prüfe den Chat, bevor du erneut sendest.',

@@ -68,6 +68,8 @@ export const enComposer = {
       range: 'Choose a time within the next year.',
       skipped: 'The clocks skip this time. Choose another.',
     },
+    slowMode: 'Waiting for slow mode.',
+    delayed: 'Delayed by a server problem. Parley will try again.',
     errors: {
       QUOTA_EXCEEDED:
         'You’ve reached the limit of 200 scheduled messages and reminders, or your file storage is full. Delete something first.',
@@ -76,6 +78,9 @@ export const enComposer = {
         'The device that scheduled it was signed out. Send it now, or edit it to schedule it again.',
       ENCRYPTION_MISMATCH:
         'This chat is now end-to-end encrypted. Copy the text and send it yourself.',
+      CONVERSATION_CLOSED: 'This chat is archived or closed.',
+      ROLE_REQUIRED: 'You aren’t allowed to post in this chat.',
+      OUT_OF_ORDER: 'The server’s clock changed. Copy the text and send it yourself.',
       MESSAGE_UNKNOWN: 'The original message is no longer available.',
       TOO_OLD: 'The server couldn’t confirm the result. Check the chat before you send it again.',
     } as Readonly<Record<string, string>>,

@@ -96,6 +96,9 @@ function ItemRow({ item, onEdit }: { item: ScheduledItem; onEdit: () => void }):
       ) : (
         <p className="note">{state === 'sending' ? text.sending : formatDueTime(item.dueTimeMs)}</p>
       )}
+      {state === 'pending' && item.failureReason && (
+        <p className="note">{item.failureReason === 'SLOW_MODE' ? text.slowMode : text.delayed}</p>
+      )}
       {error && (
         <p className="error" role="alert">
           {error}

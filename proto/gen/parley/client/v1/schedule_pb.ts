@@ -60,7 +60,8 @@ export type ScheduledItem = Message<"parley.client.v1.ScheduledItem"> & {
   state: string;
 
   /**
-   * The error reason of a failed item, such as `NOT_A_MEMBER` or `SESSION_REVOKED`.
+   * The error reason of a failed item, such as `NOT_A_MEMBER` or `SESSION_REVOKED`. A pending item has one if it
+   * is delayed, such as `SLOW_MODE`.
    *
    * @generated from field: string failure_reason = 7;
    */
@@ -96,6 +97,8 @@ export type CreateScheduledRequest = Message<"parley.client.v1.CreateScheduledRe
   requestId: string;
 
   /**
+   * A conversation ID, or direct:usr_….
+   *
    * @generated from field: string conversation_id = 2;
    */
   conversationId: string;
@@ -236,7 +239,8 @@ export const ScheduleService: GenService<{
    * Schedules a message or a reminder. Reminders arrive in a private group named Reminders.
    *
    * Errors: `CONVERSATION_UNKNOWN`, `NOT_A_MEMBER`, `MESSAGE_UNKNOWN`, `MEDIA_UNKNOWN`, `ENCRYPTION_MISMATCH` (a message
-   * for an end-to-end encrypted conversation), `QUOTA_EXCEEDED` (more than 200 items).
+   * for an end-to-end encrypted conversation), `QUOTA_EXCEEDED` (more than 200 items), `USER_UNKNOWN`,
+   * `CONVERSATION_CLOSED`, `BLOCKED`, `ROLE_REQUIRED` (you cannot post there).
    *
    * @generated from rpc parley.client.v1.ScheduleService.Create
    */

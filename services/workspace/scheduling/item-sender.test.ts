@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { describe, it } from 'mocha';
+import { text } from '../../../core/bytes.ts';
+import { SendView } from '../../../core/command.ts';
+import { isReason, ParleyError } from '../../../core/errors.ts';
+import { encodeId } from '../../../core/ids.ts';
+import { deriveKeyedGroup, SYSTEM_USER_ID } from '../../../core/system-user.ts';
+import { getCodec } from '../../../proto/codec.ts';
+import { ContentSchema, TextMessageSchema } from '../../../proto/gen/parley/v1/content_pb.ts';
+import { type SenderDependencies, sendItem } from './item-sender.ts';
+import type { Claim } from './schedule-table.ts';
+
+describe('a scheduled message that violates a newer content rule', () => {
+  it('is proposed as a veto and reported, instead of being retried forever', async () => {
+    const claim = {
+      userId: SYSTEM_USER_ID,
+      conversationId: encodeId('cnv', deriveKeyedGroup('crew')),
+      message: getCodec(TextMessageSchema).fromJson({
+        text: { body: 'Lunch?\n1️⃣ Salad\n2️⃣ Soup' },
+        poll: { question: 'Lunch?', options: ['Soup', 'Salad'] },
+      }),
+      ...{ peerId: '', clientSeq: 1, isFirstAttempt: true },
+    };
+    const deps = {
+      clock: { nowMs: () => 0, monotonicMs: () => 0 },
+      context: {
+        encodeContent: (content: object) => getCodec(ContentSchema).encode(content),
+        hashPayload: () => randomBytes(16),
+        features: ['scheduling'],
+      },
+      stores: {
+        command(bytes: Uint8Array, done: (error: ParleyError) => void): void {
+          const veto = text(new SendView(bytes).body);
+          done(isReason(veto) ? new ParleyError(veto, 'vetoed') : assert.fail());
+        },
+      },
+    };
+    const rejection = await sendItem(
+      claim as unknown as Claim,
+      deps as unknown as SenderDependencies,
+    );
+    assert.match(rejection?.message ?? '', /the option with that number/);
+  });
+});
